@@ -2,6 +2,7 @@
 //! `cargo workbook` read them through this crate, which depends on no node, so that the first page builds fast.
 
 pub mod promises;
+pub mod questions;
 
 use std::fs;
 use std::path::{Path, PathBuf};

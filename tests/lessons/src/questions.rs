@@ -1,0 +1,106 @@
+//! The questions of a chapter: `solutions/*/questions.toml`.
+//!
+//! A question is a case from an exercise's scenario, in plain words. Its right choice is what the reference does in that
+//! case, and each wrong choice is what a known mistake does. `cargo workbook author mistakes` proves both.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+/// A situation, and what may come of it. Texts are plain, except for `code` in backticks.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Question {
+    /// Its name in a reader's progress. It is unique in the book, and stays when the words change.
+    pub id: String,
+    /// The exercise that makes this decision: `5.2`.
+    pub exercise: String,
+    /// The ids of the chapter's promises that it is about.
+    #[serde(default)]
+    pub promises: Vec<String>,
+    /// The section that explains it: `ch05-failing-over.html#who-leads`.
+    pub section: String,
+    /// What the reader is asked.
+    pub situation: String,
+    /// For the proof: pieces of the scenario's transcript, in their order. Each result follows the last piece.
+    #[serde(skip_serializing)]
+    pub case: Vec<String>,
+    /// Two to four, of which exactly one is right.
+    #[serde(rename(deserialize = "choice"))]
+    pub choices: Vec<Choice>,
+}
+
+/// An answer that the reader can choose.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Choice {
+    /// The answer. It does not refer to other choices.
+    pub text: String,
+    /// Why this is right, or what the mistake would do.
+    pub why: String,
+    /// The known mistake of the exercise that gives this answer: `half-is-enough`. The right choice has none.
+    pub mistake: Option<String>,
+    /// For the proof: this answer in the words of the transcript.
+    #[serde(skip_serializing)]
+    pub result: String,
+}
+
+impl Choice {
+    /// True if the reference gives this answer.
+    pub fn is_right(&self) -> bool {
+        self.mistake.is_none()
+    }
+}
+
+impl Question {
+    /// The index of the right choice.
+    ///
+    /// # Panics
+    ///
+    /// If there is none. [`load`] refuses such a question.
+    pub fn answer(&self) -> usize {
+        self.choices.iter().position(Choice::is_right).expect("a question has a right choice")
+    }
+}
+
+/// The questions of a chapter. `root` is the repository. Choices are sorted by their text, so that their order cannot
+/// tell which one is right.
+pub fn load(root: &Path, chapter: u32) -> Result<Vec<Question>, String> {
+    #[derive(Deserialize)]
+    struct File {
+        #[serde(default)]
+        question: Vec<Question>,
+    }
+    let mut questions = crate::read::<File>(root, chapter, "questions.toml")?.question;
+    for Question { id, choices, .. } in &mut questions {
+        let right = choices.iter().filter(|choice| choice.is_right()).count();
+        if right != 1 || !(2..=4).contains(&choices.len()) {
+            return Err(format!(
+                "question {id} of chapter {chapter} needs two to four choices, exactly one of them without a `mistake`"
+            ));
+        }
+        choices.sort_by_cached_key(|choice| sort_key(&choice.text));
+    }
+    Ok(questions)
+}
+
+/// Sorts by the alphabet, and numbers by their value: 9 comes before 10.
+fn sort_key(text: &str) -> Vec<(String, Option<u64>)> {
+    let key = |word: &str| {
+        let word = word.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "");
+        word.parse().map_or((word, None), |number| (String::new(), Some(number)))
+    };
+    text.split_whitespace().map(key).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_are_sorted_by_the_alphabet_and_numbers_by_value() {
+        let mut texts = ["Never.", "After 1,000 ms.", "`MOVED`", "After 90 ms.", "At once."];
+        texts.sort_by_key(|text| sort_key(text));
+        assert_eq!(texts, ["After 90 ms.", "After 1,000 ms.", "At once.", "`MOVED`", "Never."]);
+    }
+}
