@@ -53,54 +53,28 @@ pub use effect::{ConnId, Effect, FileEffect, FileEvent, FileId, Peer, ProgramEnd
 pub use meters::{Host, Meters, OomScore};
 pub use node::{Node, REDIS_VERSION, Watched, WatchedReplica};
 
-/// Each layer of the node, named once: the reference answers, or the learner's under a feature.
+/// Each layer of the node, named once: the reference answers, or the learner's under the lab's feature. With the
+/// feature `switch`, the reference comes with its known wrong answers.
 pub mod layers {
-    #[cfg(feature = "lab-0")]
-    pub use lab_0 as wire;
-    #[cfg(not(feature = "lab-0"))]
-    pub use solution_0 as wire;
+    macro_rules! layer {
+        ($name:ident, $feature:literal, $lab:ident, $solution:ident) => {
+            #[cfg(all(not(feature = $feature), feature = "switch"))]
+            pub use switch::$name;
+            #[cfg(feature = $feature)]
+            pub use $lab as $name;
+            #[cfg(not(any(feature = $feature, feature = "switch")))]
+            pub use $solution as $name;
+        };
+    }
 
-    #[cfg(feature = "lab-1")]
-    pub use lab_1 as one_replica;
-    #[cfg(not(feature = "lab-1"))]
-    pub use solution_1 as one_replica;
-
-    #[cfg(feature = "lab-2")]
-    pub use lab_2 as offsets;
-    #[cfg(not(feature = "lab-2"))]
-    pub use solution_2 as offsets;
-
-    #[cfg(feature = "lab-3")]
-    pub use lab_3 as trees;
-    #[cfg(feature = "lab-4")]
-    pub use lab_4 as watching;
-    #[cfg(not(feature = "lab-3"))]
-    pub use solution_3 as trees;
-    #[cfg(not(feature = "lab-4"))]
-    pub use solution_4 as watching;
-
-    #[cfg(feature = "lab-5")]
-    pub use lab_5 as failover;
-    #[cfg(not(feature = "lab-5"))]
-    pub use solution_5 as failover;
-
-    #[cfg(feature = "lab-6")]
-    pub use lab_6 as sharding;
-    #[cfg(not(feature = "lab-6"))]
-    pub use solution_6 as sharding;
-
-    #[cfg(feature = "lab-7")]
-    pub use lab_7 as gossip;
-    #[cfg(not(feature = "lab-7"))]
-    pub use solution_7 as gossip;
-
-    #[cfg(feature = "lab-8")]
-    pub use lab_8 as redirection;
-    #[cfg(not(feature = "lab-8"))]
-    pub use solution_8 as redirection;
-
-    #[cfg(feature = "lab-9")]
-    pub use lab_9 as election;
-    #[cfg(not(feature = "lab-9"))]
-    pub use solution_9 as election;
+    layer!(wire, "lab-0", lab_0, solution_0);
+    layer!(one_replica, "lab-1", lab_1, solution_1);
+    layer!(offsets, "lab-2", lab_2, solution_2);
+    layer!(trees, "lab-3", lab_3, solution_3);
+    layer!(watching, "lab-4", lab_4, solution_4);
+    layer!(failover, "lab-5", lab_5, solution_5);
+    layer!(sharding, "lab-6", lab_6, solution_6);
+    layer!(gossip, "lab-7", lab_7, solution_7);
+    layer!(redirection, "lab-8", lab_8, solution_8);
+    layer!(election, "lab-9", lab_9, solution_9);
 }

@@ -95,6 +95,8 @@ struct Slot {
     ticks: u32,
     /// When the process wants a tick, by its clock; it changes only by what happens to the process.
     deadline: Option<Millis>,
+    #[cfg(feature = "switch")]
+    mistakes: switch::Mistakes,
 }
 
 /// The simulated world. See the [module](self).
@@ -147,8 +149,17 @@ impl<'t> World<'t> {
             last_tick: Millis::ZERO,
             ticks: 0,
             deadline: None,
+            #[cfg(feature = "switch")]
+            mistakes: switch::Mistakes::current(),
         });
         id
+    }
+
+    /// Lets a host give these wrong answers from now on, after restarts too. Until then it has the set that was in
+    /// force when it was added.
+    #[cfg(feature = "switch")]
+    pub fn set_mistakes(&mut self, id: HostId, mistakes: switch::Mistakes) {
+        self.slots[id.0].mistakes = mistakes;
     }
 
     /// Starts a host that is not running: for the first time, or after a crash.
@@ -170,7 +181,11 @@ impl<'t> World<'t> {
             restarts: slot.restarts,
             disk: slot.disk.clone(),
         };
-        slot.host = Some((slot.factory)(&boot));
+        slot.host = {
+            #[cfg(feature = "switch")]
+            let _in_force = slot.mistakes.enter();
+            Some((slot.factory)(&boot))
+        };
         slot.restarts += 1;
         self.step(id, Input::Start)
     }

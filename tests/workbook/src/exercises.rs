@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+pub(crate) use regions::mistakes::Mistake;
 use serde::{Deserialize, Serialize};
 
 use crate::region;
@@ -53,22 +54,6 @@ pub(crate) struct Credit {
     /// How the log lines begin that tell of its decisions. None: its first run alone is worth a line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) log: Vec<String>,
-}
-
-/// A plausible wrong answer, with code that makes it.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Mistake {
-    /// `trusts-negative-length`.
-    pub(crate) name: String,
-    /// What the answer does wrong: "accepts $-1 as a length and waits for ever".
-    pub(crate) why: String,
-    /// The label of the region, if the exercise has several.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) region: Option<String>,
-    /// Rust code that replaces the region; to write nothing is a mistake, too. A handout has none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) body: Option<String>,
 }
 
 /// The exercises of a lab, in order of their numbers, without its design task.

@@ -12,12 +12,11 @@
 use std::fs;
 use std::hash::{BuildHasher, Hasher, RandomState};
 
+use regions::seals::sum;
+pub(crate) use regions::seals::{sealed, unsealed};
 use serde::{Deserialize, Serialize};
 
 use crate::repo::Repo;
-
-#[path = "../seal/src/code.rs"]
-mod code;
 
 /// What makes a copy a handout, at its root.
 pub(crate) const FILE: &str = "handout.toml";
@@ -29,10 +28,6 @@ const HEAD: &str = "\
 # `cargo workbook solution N.M` and `diff N` open an answer when your own passes. To give up before takes the key that
 # whoever made this handout may have; without the line below there is none.
 ";
-
-const OPENS: &str = "seal::open!(";
-/// What stands outside every function: types and their methods.
-const OPENS_ITEMS: &str = "seal::items!(";
 
 /// What a handout says of itself.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,45 +88,9 @@ pub(crate) fn new_key() -> String {
     format!("{}-{}", part(), part())
 }
 
-fn sum(word: &str) -> String {
-    format!("{:016x}", code::sum(word.trim().as_bytes()))
-}
-
-/// A body as a handout holds it, indented.
-pub(crate) fn sealed(body: &str, indent: &str) -> String {
-    let lines: String = code::close(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
-    let (opens, closes) = if indent.is_empty() { (OPENS_ITEMS, ");") } else { (OPENS, ")") };
-    format!("{indent}{opens}\n{indent}    \"\n{lines}{indent}    \"\n{indent}{closes}\n")
-}
-
-/// The body behind a seal; one that is not sealed is what it is.
-pub(crate) fn unsealed(body: &str) -> Result<String, String> {
-    let body_of = |opens, closes| body.trim().strip_prefix(opens)?.strip_suffix(closes);
-    let digits = body_of(OPENS, ")").or_else(|| body_of(OPENS_ITEMS, ");"));
-    match digits {
-        None => Ok(body.to_string()),
-        Some(digits) => code::open(digits.trim().trim_matches('"')),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_seal_keeps_the_body_with_its_comments() {
-        let body = "    // Why.\n    let text = \"a)\";\n\n    text.len()";
-        let shut = sealed(body, "    ");
-        assert!(
-            shut.starts_with("    seal::open!(\n        \"\n        ")
-                && shut.ends_with("        \"\n    )\n")
-        );
-        assert!(!shut.contains("Why") && !shut.contains("text"));
-        assert_eq!(unsealed(&shut).as_deref(), Ok(body));
-        assert_eq!(unsealed(body).as_deref(), Ok(body));
-        assert_eq!(unsealed(&sealed("struct A;", "")).as_deref(), Ok("struct A;"));
-        assert!(unsealed(&shut.replacen('\n', "\n00", 1)).is_err());
-    }
 
     #[test]
     fn giving_up_takes_the_key_and_some_handouts_have_none() {

@@ -4,13 +4,11 @@
 
 mod answers;
 mod author;
-mod code;
 mod exercises;
 mod handout;
 mod name;
 mod nodes;
 mod progress;
-mod region;
 mod repo;
 mod scoring;
 mod show;
@@ -24,6 +22,7 @@ use std::process::ExitCode;
 use answers::Other;
 use clap::{Parser, Subcommand};
 use name::Name;
+use regions::{code, region};
 use repo::Repo;
 
 /// The tool of this workbook. Without a command, it shows where you are and what comes next.

@@ -1,7 +1,8 @@
 //! Where things are in the repository.
 
-use std::fs;
 use std::path::{Path, PathBuf};
+
+pub(crate) use regions::files::{read, rust_files, slashes, sorted_entries, write};
 
 /// The repository and its labs.
 pub(crate) struct Repo {
@@ -128,56 +129,6 @@ fn title(manifest: &toml::Table) -> String {
 fn is_detour(manifest: &toml::Table) -> bool {
     let field = || manifest.get("package")?.get("metadata")?.get("workbook")?.get("detour")?.as_bool();
     field().unwrap_or(false)
-}
-
-/// Reads a file; the error names it.
-pub(crate) fn read(path: &Path) -> Result<String, String> {
-    fs::read_to_string(path).map_err(|error| format!("cannot read {}: {error}", path.display()))
-}
-
-/// Writes a file and the directories above it; the error names it.
-pub(crate) fn write(path: &Path, text: &str) -> Result<(), String> {
-    let complain = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
-    if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent).map_err(complain)?;
-    }
-    fs::write(path, text).map_err(complain)
-}
-
-/// What is in a directory, by name.
-pub(crate) fn sorted_entries(directory: &Path) -> Result<Vec<PathBuf>, String> {
-    let complain = |error| format!("cannot read {}: {error}", directory.display());
-    let entries = fs::read_dir(directory).map_err(complain)?;
-    let mut paths = entries
-        .map(|entry| entry.map(|entry| entry.path()))
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(complain)?;
-    paths.sort();
-    Ok(paths)
-}
-
-/// All `.rs` files below a directory, relative to it, by name.
-pub(crate) fn rust_files(directory: &Path) -> Result<Vec<PathBuf>, String> {
-    let mut found = Vec::new();
-    let mut left = vec![directory.to_path_buf()];
-    while let Some(next) = left.pop() {
-        for path in sorted_entries(&next)? {
-            if path.is_dir() {
-                left.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs")
-                && let Ok(relative) = path.strip_prefix(directory)
-            {
-                found.push(relative.to_path_buf());
-            }
-        }
-    }
-    found.sort();
-    Ok(found)
-}
-
-/// With forward slashes on every system, for messages and generated files.
-pub(crate) fn slashes(path: &Path) -> String {
-    path.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
 }
 
 /// The last part of a path.

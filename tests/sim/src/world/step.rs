@@ -165,6 +165,8 @@ impl World<'_> {
         let now = self.clock(id);
         let slot = &mut self.slots[id.0];
         let Some(mut host) = slot.host.take() else { return Ok(()) };
+        #[cfg(feature = "switch")]
+        let in_force = slot.mistakes.enter();
         let before = self.net.trace.as_ref().and_then(|trace| Some((trace.events.len(), host.state()?)));
         let mut io = Io { net: &mut self.net, disk: &mut slot.disk, me: id.0, now, exit: false };
         body(&mut *host, &mut io);
@@ -188,6 +190,8 @@ impl World<'_> {
                 slot.choked.push(conn);
             }
         }
+        #[cfg(feature = "switch")]
+        drop(in_force);
         if exit {
             for conn in self.conns_of(id.0) {
                 self.net.close(conn);

@@ -4,7 +4,7 @@
 //! comments and braces.
 
 /// What is code in a source, and what only looks like it.
-pub(crate) struct Code {
+pub struct Code {
     /// For each line, whether it begins in code. One that begins inside a string or a comment does not.
     lines: Vec<bool>,
     /// The braces that are code, by their byte.
@@ -14,7 +14,7 @@ pub(crate) struct Code {
 impl Code {
     /// Reads a source. Where a string or a comment has no end, everything counts as code: better a wrong line than
     /// none.
-    pub(crate) fn of(text: &str) -> Code {
+    pub fn of(text: &str) -> Code {
         let mut code = Code { lines: vec![true], braces: Vec::new() };
         let bytes = text.as_bytes();
         let mut at = 0;
@@ -36,12 +36,12 @@ impl Code {
     }
 
     /// Whether a line, counted from 0, begins in code.
-    pub(crate) fn begins(&self, line: usize) -> bool {
+    pub fn begins(&self, line: usize) -> bool {
         self.lines.get(line).copied().unwrap_or(true)
     }
 
     /// The first block that opens at or after a byte: what stands between its braces. None if it has no end.
-    pub(crate) fn block(&self, from: usize) -> Option<std::ops::Range<usize>> {
+    pub fn block(&self, from: usize) -> Option<std::ops::Range<usize>> {
         let mut open = 0usize;
         let mut start = None;
         for (at, opens) in self.braces.iter().copied().skip_while(|(at, _)| *at < from) {
@@ -61,7 +61,7 @@ impl Code {
 }
 
 /// A source without its comments.
-pub(crate) fn without_comments(text: &str) -> String {
+pub fn without_comments(text: &str) -> String {
     let mut out = String::new();
     let mut rest = text;
     while !rest.is_empty() {

@@ -18,22 +18,22 @@ use crate::code::Code;
 
 /// One region of a file. Lines count from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Region {
+pub struct Region {
     /// The exercise: `0.3`.
-    pub(crate) id: String,
+    pub id: String,
     /// Tells the regions of one exercise apart.
-    pub(crate) label: Option<String>,
+    pub label: Option<String>,
     /// The line of the opening marker.
-    pub(crate) open: usize,
+    pub open: usize,
     /// The line of the closing marker.
-    pub(crate) close: usize,
+    pub close: usize,
     /// What the opening marker is indented by.
-    pub(crate) indent: String,
+    pub indent: String,
 }
 
 impl Region {
     /// `0.3 bulk_length`, as in the marker.
-    pub(crate) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         match &self.label {
             Some(label) => format!("{} {label}", self.id),
             None => self.id.clone(),
@@ -41,21 +41,22 @@ impl Region {
     }
 
     /// The lines between the markers.
-    pub(crate) fn body<'a>(&self, text: &'a str) -> Vec<&'a str> {
+    pub fn body<'a>(&self, text: &'a str) -> Vec<&'a str> {
         text.lines().skip(self.open + 1).take(self.close - self.open - 1).collect()
     }
 }
 
 /// A line that opens or closes a region, as far as it can be read.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Marker {
+pub enum Marker {
     /// `// <exercise 0.3 label>`, with the name of the region.
     Open(String),
+    /// `// </exercise>`.
     Close,
 }
 
 /// Reads a line as a marker. [`parse`] says what is wrong with one that only looks like it.
-pub(crate) fn marker(line: &str) -> Option<Marker> {
+pub fn marker(line: &str) -> Option<Marker> {
     let comment = line.trim().strip_prefix("//")?.trim();
     if comment.starts_with("</exercise") {
         return Some(Marker::Close);
@@ -66,7 +67,7 @@ pub(crate) fn marker(line: &str) -> Option<Marker> {
 }
 
 /// Finds the regions of a file. Errors name `file:line`.
-pub(crate) fn parse(file: &Path, text: &str) -> Result<Vec<Region>, String> {
+pub fn parse(file: &Path, text: &str) -> Result<Vec<Region>, String> {
     let mut regions: Vec<Region> = Vec::new();
     let mut pending: Option<Region> = None;
     let code = Code::of(text);
@@ -124,17 +125,13 @@ pub(crate) fn parse(file: &Path, text: &str) -> Result<Vec<Region>, String> {
 }
 
 /// `0.3`, `10.12`.
-pub(crate) fn is_id(text: &str) -> bool {
+pub fn is_id(text: &str) -> bool {
     let number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     text.split_once('.').is_some_and(|(lab, exercise)| number(lab) && number(exercise))
 }
 
 /// The text with the body of each region replaced. `body` gives the new lines, indented; None keeps the old ones.
-pub(crate) fn replace(
-    text: &str,
-    regions: &[Region],
-    mut body: impl FnMut(&Region) -> Option<String>,
-) -> String {
+pub fn replace(text: &str, regions: &[Region], mut body: impl FnMut(&Region) -> Option<String>) -> String {
     let lines: Vec<&str> = text.lines().collect();
     let mut out = String::with_capacity(text.len());
     let mut at = 0;
@@ -156,7 +153,7 @@ pub(crate) fn replace(
 }
 
 /// Moves a block of lines so that its least indented line stands at `indent`.
-pub(crate) fn reindent(block: &str, indent: &str) -> String {
+pub fn reindent(block: &str, indent: &str) -> String {
     let lines: Vec<&str> = block.trim_matches('\n').lines().collect();
     let least =
         lines.iter().filter(|line| !line.trim().is_empty()).map(|line| leading(line)).min().unwrap_or(0);

@@ -1,0 +1,78 @@
+//! The known wrong answers of a lab, as `solutions/*/exercises/N.M.toml` declares them.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use crate::copy::{Choice, Source};
+use crate::{files, seals};
+
+/// A plausible wrong answer, with code that makes it.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Mistake {
+    /// `trusts-negative-length`.
+    pub name: String,
+    /// What the answer does wrong: "accepts $-1 as a length and waits for ever".
+    pub why: String,
+    /// The label of the region, if the exercise has several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
+    /// Rust code that replaces the region; to write nothing is a mistake, too. A handout has it sealed, or not at all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+}
+
+/// The wrong answers of the solution in this folder that have code, as choices for its `sources`.
+pub fn choices(solution: &Path, sources: &[Source]) -> Result<Vec<Choice>, String> {
+    #[derive(Deserialize)]
+    struct Exercise {
+        id: String,
+        #[serde(default)]
+        mistakes: Vec<Mistake>,
+    }
+    let mut choices = Vec::new();
+    for path in files::sorted_entries(&solution.join("exercises"))? {
+        if path.extension().is_none_or(|extension| extension != "toml") {
+            continue;
+        }
+        let Exercise { id, mistakes } =
+            toml::from_str(&files::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))?;
+        for mistake in mistakes {
+            let Some(body) = mistake.body else { continue };
+            let name = format!("{id}/{}", mistake.name);
+            let region = region_of(sources, &id, mistake.region.as_deref()).ok_or_else(|| {
+                format!("{name}: no region takes it; give `region` if the exercise has several")
+            })?;
+            choices.push(Choice { name, region, body: seals::unsealed(&body)? });
+        }
+    }
+    Ok(choices)
+}
+
+/// The name of the exercise's region with this label. Without a label, it must have only one.
+fn region_of(sources: &[Source], id: &str, label: Option<&str>) -> Option<String> {
+    let all = sources.iter().flat_map(|source| &source.regions);
+    let mut found =
+        all.filter(|region| region.id == id && (label.is_none() || region.label.as_deref() == label));
+    found.next().filter(|_| found.next().is_none()).map(|region| region.name())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::region;
+
+    #[test]
+    fn a_mistake_belongs_to_one_region() {
+        let text = ["0.1 f", "0.1 g", "0.2 h"]
+            .map(|name| format!("// <exercise {name}>\n// </exercise>\n"))
+            .concat();
+        let sources =
+            [Source { file: "a.rs".into(), regions: region::parse(Path::new(""), &text).unwrap(), text }];
+        assert_eq!(region_of(&sources, "0.1", Some("g")).as_deref(), Some("0.1 g"));
+        assert_eq!(region_of(&sources, "0.2", None).as_deref(), Some("0.2 h"));
+        assert_eq!(region_of(&sources, "0.1", None), None);
+        assert_eq!(region_of(&sources, "0.1", Some("h")), None);
+    }
+}

@@ -1,0 +1,50 @@
+//! The bodies of a handout, which a macro opens while they are compiled.
+
+#[path = "../../../workbook/seal/src/code.rs"]
+mod code;
+
+const OPENS: &str = "seal::open!(";
+/// What stands outside every function: types and their methods.
+const OPENS_ITEMS: &str = "seal::items!(";
+
+/// A body as a handout holds it, indented.
+pub fn sealed(body: &str, indent: &str) -> String {
+    let lines: String = code::close(body).iter().map(|line| format!("{indent}    {line}\n")).collect();
+    let (opens, closes) = if indent.is_empty() { (OPENS_ITEMS, ");") } else { (OPENS, ")") };
+    format!("{indent}{opens}\n{indent}    \"\n{lines}{indent}    \"\n{indent}{closes}\n")
+}
+
+/// The body behind a seal; one that is not sealed is what it is.
+pub fn unsealed(body: &str) -> Result<String, String> {
+    let body_of = |opens, closes| body.trim().strip_prefix(opens)?.strip_suffix(closes);
+    let digits = body_of(OPENS, ")").or_else(|| body_of(OPENS_ITEMS, ");"));
+    match digits {
+        None => Ok(body.to_string()),
+        Some(digits) => code::open(digits.trim().trim_matches('"')),
+    }
+}
+
+/// The checksum by which a handout knows its key.
+pub fn sum(word: &str) -> String {
+    format!("{:016x}", code::sum(word.trim().as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_seal_keeps_the_body_with_its_comments() {
+        let body = "    // Why.\n    let text = \"a)\";\n\n    text.len()";
+        let shut = sealed(body, "    ");
+        assert!(
+            shut.starts_with("    seal::open!(\n        \"\n        ")
+                && shut.ends_with("        \"\n    )\n")
+        );
+        assert!(!shut.contains("Why") && !shut.contains("text"));
+        assert_eq!(unsealed(&shut).as_deref(), Ok(body));
+        assert_eq!(unsealed(body).as_deref(), Ok(body));
+        assert_eq!(unsealed(&sealed("struct A;", "")).as_deref(), Ok("struct A;"));
+        assert!(unsealed(&shut.replacen('\n', "\n00", 1)).is_err());
+    }
+}

@@ -1,0 +1,101 @@
+//! The switch: which body of each region runs on this thread.
+//!
+//! Each copy of a lab that `regions::copy` writes has this file, too, with its own `NAMES`.
+
+use std::cell::Cell;
+
+use crate::NAMES;
+
+/// A set of wrong answers. For each region it holds the number of a body; 0 is the usual one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Mistakes([u8; NAMES.len()]);
+
+thread_local! {
+    static CHOSEN: Cell<[u8; NAMES.len()]> = Cell::new(Mistakes::of_process().0);
+}
+
+/// The number of the body that runs in a region.
+pub(crate) fn body(region: usize) -> u8 {
+    CHOSEN.with(|chosen| {
+        let chosen: &Cell<[u8]> = chosen;
+        chosen.as_slice_of_cells()[region].get()
+    })
+}
+
+/// The names of all wrong answers that are built in.
+pub fn names() -> impl Iterator<Item = &'static str> {
+    NAMES.iter().copied().flatten().copied()
+}
+
+impl Mistakes {
+    /// The usual answer runs everywhere.
+    pub const NONE: Mistakes = Mistakes([0; NAMES.len()]);
+
+    /// The set with these names, such as `5.2/half-is-enough`.
+    ///
+    /// # Errors
+    /// If a name is unknown, or two of them replace the same body.
+    pub fn named(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Mistakes, String> {
+        let mut set = Mistakes::NONE;
+        for name in names {
+            let name = name.as_ref();
+            let (region, body) = find(name).ok_or_else(|| format!("there is no wrong answer {name:?}"))?;
+            let other = std::mem::replace(&mut set.0[region], body);
+            if other != 0 && other != body {
+                let other = NAMES[region][usize::from(other) - 1];
+                return Err(format!("{other} and {name} replace the same function: choose one of them"));
+            }
+        }
+        Ok(set)
+    }
+
+    /// The set that is in force on this thread.
+    pub fn current() -> Mistakes {
+        Mistakes(CHOSEN.get())
+    }
+
+    /// Calls `run` with this set in force, in place of the current one.
+    pub fn during<R>(self, run: impl FnOnce() -> R) -> R {
+        let _in_force = self.enter();
+        run()
+    }
+
+    /// Puts this set in force until the guard is dropped.
+    pub fn enter(self) -> Guard {
+        Guard(Mistakes(CHOSEN.replace(self.0)))
+    }
+
+    /// The set with which each thread begins. Unknown names belong to the copy of another lab in the same program.
+    fn of_process() -> Mistakes {
+        let mut set = Mistakes::NONE;
+        if cfg!(not(target_family = "wasm")) {
+            let names = std::env::var("HA_MISTAKES").unwrap_or_default();
+            names.split(',').filter_map(find).for_each(|(region, body)| set.0[region] = body);
+        }
+        set
+    }
+}
+
+impl Default for Mistakes {
+    fn default() -> Mistakes {
+        Mistakes::NONE
+    }
+}
+
+/// The region of a wrong answer, and its number there.
+fn find(name: &str) -> Option<(usize, u8)> {
+    NAMES.iter().enumerate().find_map(|(region, names)| {
+        let at = names.iter().position(|known| *known == name)?;
+        Some((region, u8::try_from(at + 1).ok()?))
+    })
+}
+
+/// Brings the earlier set back when it is dropped.
+#[must_use = "the set is in force only while the guard lives"]
+pub struct Guard(Mistakes);
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        CHOSEN.set(self.0.0);
+    }
+}

@@ -1,0 +1,10 @@
+//! The layers of a node with all known wrong answers in them, and the switch that chooses among these.
+//!
+//! Each module is the solution of a lab, as the build script has copied it. It gives the reference's answers unless a
+//! set of [`Mistakes`] is in force. With the feature `switch` of `node` or `sim`, these modules are `node::layers`.
+
+mod chosen;
+
+pub use chosen::{Guard, Mistakes, names};
+
+include!(concat!(env!("OUT_DIR"), "/layers.rs"));
