@@ -18,6 +18,7 @@ use crate::experiment::Experiment;
 use crate::include::Include;
 use crate::mistakes::{Mistakes, Proofs};
 use crate::problem::Problem;
+use crate::quiz::Quiz;
 use crate::scene::Scene;
 use crate::times::Times;
 use crate::workspace::normalized;
@@ -45,6 +46,9 @@ pub fn book(book: &mut Book, src: &Path) -> Expanded {
         let Some(path) = &chapter.source_path else { return };
         let mut page = Page { file: src.join(path), src, whole: &whole, fence: None, done: &mut all };
         chapter.content = page.expand(&chapter.content);
+        if let Err(what) = whole.quiz.insert(path, &mut chapter.content) {
+            page.problem(0, what);
+        }
     });
     all
 }
@@ -55,6 +59,7 @@ struct Whole {
     contents: Contents,
     catalog: Catalog,
     times: Option<Times>,
+    quiz: Quiz,
 }
 
 impl Whole {
@@ -69,7 +74,15 @@ impl Whole {
             done.sources.insert(file);
             times
         });
-        Whole { mistakes: Mistakes::collect(book), contents: Contents::collect(book, src), catalog, times }
+        let contents = Contents::collect(book, src);
+        let mut quiz = Quiz::default();
+        for page in &contents.pages {
+            if let Err(what) = quiz.read(&root(src), page, &contents, &catalog) {
+                done.problems.push(Problem::new(src.join(&page.path), 0, what));
+            }
+        }
+        done.sources.extend(quiz.files.iter().cloned());
+        Whole { mistakes: Mistakes::collect(book), contents, catalog, times, quiz }
     }
 }
 
@@ -229,7 +242,7 @@ impl Page<'_> {
                 include.read(&folder)
             }
             "transcript" | "figure" | "plot" | "table" | "mistakes" | "syllabus" | "differences"
-            | "times"
+            | "times" | "understood"
                 if !alone || self.fence.is_some() =>
             {
                 Err(format!("`{{{{#{name}}}}}` stands on a line of its own, outside code blocks"))
@@ -245,6 +258,7 @@ impl Page<'_> {
                 });
                 self.whole.mistakes.to_markdown(&proofs.unwrap_or_default(), &self.whole.known())
             }
+            "understood" => Ok(self.whole.quiz.overview()),
             "syllabus" => {
                 let (syllabus, file) = syllabus::read(self.src)?;
                 self.done.sources.insert(file);

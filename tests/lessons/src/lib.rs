@@ -3,6 +3,7 @@
 
 pub mod promises;
 pub mod questions;
+pub mod review;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The command line: what libtest understands, and `--seed N`.
+//! The command line: what libtest understands, several exercises, and `--seed N`.
 
 use std::ffi::OsString;
 
@@ -7,6 +7,8 @@ use libtest_mimic::Arguments;
 /// What was asked for.
 pub(crate) struct Request {
     pub(crate) arguments: Arguments,
+    /// Exercises that are named beside the one filter that `arguments` can hold.
+    pub(crate) ids: Vec<String>,
     pub(crate) seed: Option<u64>,
 }
 
@@ -35,11 +37,25 @@ fn parse_seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| format!("--seed needs a number, not \"{text}\""))
 }
 
+/// Takes the ids of exercises out of the arguments if there are several, as in `5.1 5.2 5.4`.
+pub(crate) fn take_ids(arguments: &mut Vec<OsString>) -> Vec<String> {
+    let is_id = |word: &str| {
+        word.split_once('.')
+            .is_some_and(|(lab, number)| [lab, number].iter().all(|part| part.parse::<u32>().is_ok()))
+    };
+    let is_filter = |at: &usize| arguments[*at].to_str().is_some_and(is_id) && arguments[at - 1] != "--skip";
+    let places: Vec<usize> = (1..arguments.len()).filter(is_filter).collect();
+    if places.len() < 2 {
+        return Vec::new();
+    }
+    places.into_iter().rev().map(|at| arguments.remove(at).to_string_lossy().into_owned()).collect()
+}
+
 /// Which exercises (by index) the arguments select.
 ///
 /// A filter that is an exercise's id means that exercise alone (`1.1` is not `1.10`); any other filter is looked
 /// for in `id title`, ignoring case.
-pub(crate) fn select(arguments: &Arguments, exercises: &[(String, String)]) -> Vec<usize> {
+pub(crate) fn select(arguments: &Arguments, ids: &[String], exercises: &[(String, String)]) -> Vec<usize> {
     if arguments.ignored || arguments.bench {
         return Vec::new();
     }
@@ -50,8 +66,9 @@ pub(crate) fn select(arguments: &Arguments, exercises: &[(String, String)]) -> V
         }
         format!("{id} {title}").to_lowercase().contains(&filter.to_lowercase())
     };
+    let filters: Vec<&String> = arguments.filter.iter().chain(ids).collect();
     let wanted = |exercise: &(String, String)| {
-        arguments.filter.as_deref().is_none_or(|filter| matches(filter, exercise))
+        (filters.is_empty() || filters.iter().any(|filter| matches(filter, exercise)))
             && !arguments.skip.iter().any(|filter| matches(filter, exercise))
     };
     (0..exercises.len()).filter(|&index| wanted(&exercises[index])).collect()
@@ -77,16 +94,19 @@ mod tests {
     }
 
     fn selected(line: &str) -> Vec<usize> {
-        let words: Vec<_> = ["score"].into_iter().chain(line.split_whitespace()).collect();
+        let mut words = ["score"].into_iter().chain(line.split_whitespace()).map(OsString::from).collect();
+        let ids = take_ids(&mut words);
         let exercises = [("1.1", "Six steps"), ("1.2", "The answer"), ("1.10", "Steps back")];
         let exercises = exercises.map(|(id, title)| (id.to_string(), title.to_string()));
-        select(&Arguments::from_iter(words), &exercises)
+        select(&Arguments::from_iter(words), &ids, &exercises)
     }
 
     #[test]
     fn an_id_selects_itself_and_other_words_search() {
         assert_eq!(selected(""), [0, 1, 2]);
         assert_eq!(selected("1.1"), [0]);
+        assert_eq!(selected("1.2 --nocapture 1.1"), [0, 1]);
+        assert_eq!(selected("1.1 1.2 back --skip 1.2"), [0, 2]);
         assert_eq!(selected("steps"), [0, 2]);
         assert_eq!(selected("steps --skip 1.10"), [0]);
         assert_eq!(selected("--exact 1.10"), [2]);

@@ -23,6 +23,9 @@ pub(crate) const RUNS: &str = "SCORE_RUNS";
 /// Where to write the result as JSON.
 pub(crate) const JSON: &str = "SCORE_JSON";
 
+/// The folder with earlier results. A tool sets it if a person will read the screen, which may then offer the quiz.
+pub(crate) const HISTORY: &str = "SCORE_HISTORY";
+
 /// In how many storms a design is tried (`STORM_SEEDS`).
 pub(crate) fn storms() -> u64 {
     number("STORM_SEEDS").unwrap_or(200)

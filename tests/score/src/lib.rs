@@ -28,6 +28,7 @@ mod fingerprint;
 mod judge;
 mod knobs;
 mod lab;
+mod offer;
 mod parent;
 mod report;
 mod runs;
@@ -54,11 +55,12 @@ pub fn main(lab: Lab) -> ExitCode {
     if let Ok(id) = env::var(knobs::CHILD) {
         return child::main(lab, &id);
     }
-    let (rest, seed) = match args::take_seed(env::args_os()) {
+    let (mut rest, seed) = match args::take_seed(env::args_os()) {
         Ok(taken) => taken,
         Err(complaint) => return refuse(&complaint),
     };
-    let request = args::Request { arguments: Arguments::from_iter(rest), seed };
+    let ids = args::take_ids(&mut rest);
+    let request = args::Request { arguments: Arguments::from_iter(rest), ids, seed };
     let catalog = match catalog::Catalog::parse(lab.catalog) {
         Ok(catalog) => catalog,
         Err(error) => return refuse(&format!("tests/lab-{}/catalog.json: {error}", lab.id)),
@@ -72,7 +74,11 @@ fn run(lab: &Lab, catalog: &catalog::Catalog, request: &args::Request) -> ExitCo
     exercises.extend(lab.task.as_ref().and(catalog.task.clone()));
     let names: Vec<_> =
         exercises.iter().map(|exercise| (exercise.id.clone(), exercise.title.clone())).collect();
-    let chosen = args::select(arguments, &names);
+    // With a typo among several exercises, the others would pass and hide it.
+    if let Some(id) = request.ids.iter().find(|id| names.iter().all(|(known, _)| known != *id)) {
+        return refuse(&format!("lab {} has no exercise {id}. `-- --list` names them all", lab.id));
+    }
+    let chosen = args::select(arguments, &request.ids, &names);
     if arguments.list {
         return list(arguments, &names, &chosen);
     }
@@ -117,6 +123,7 @@ fn run(lab: &Lab, catalog: &catalog::Catalog, request: &args::Request) -> ExitCo
         layer: catalog.layer,
         rows: &rows,
         task: task.as_ref(),
+        offers_quiz: request.seed.is_none() && offer::claim(lab, catalog, &rows),
         filtered_out: exercises.len() - chosen.len(),
         seed: request.seed,
         seconds: begun.elapsed().as_secs_f64(),

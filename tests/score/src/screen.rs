@@ -25,6 +25,8 @@ pub(crate) struct Screen<'a> {
     pub(crate) rows: &'a [Row],
     /// The design task.
     pub(crate) task: Option<&'a Row>,
+    /// The core passes for the first time.
+    pub(crate) offers_quiz: bool,
     pub(crate) filtered_out: usize,
     pub(crate) seed: Option<u64>,
     pub(crate) seconds: f64,
@@ -59,6 +61,11 @@ impl Screen<'_> {
         }
         if self.seed.is_some() {
             self.replays(&mut out);
+        }
+        if self.offers_quiz {
+            let quiz = format!("cargo workbook quiz {}", self.lab);
+            let _ =
+                writeln!(out, "  The core is written. Check what you have understood:  {}\n", quiz.bold());
         }
         self.result_line(&mut out);
         out

@@ -307,6 +307,7 @@ fn main() -> ExitCode {
         ("exits", "exits", &[], 101),
         ("one_exercise", "squares", &["9.2"], 0),
         ("no_such_exercise", "right", &["9.7"], 0),
+        ("a_typo_among_several_exercises", "right", &["9.1", "9.22"], 2),
         ("list", "right", &["--list"], 0),
         ("list_for_tools", "right", &["--list", "--format", "terse"], 0),
         ("design_beside_the_points", "design_panics", &[], 0),
@@ -322,6 +323,7 @@ fn main() -> ExitCode {
         .iter()
         .map(|&(name, kind, arguments, code)| Trial::test(name, move || screen(name, kind, arguments, code)))
         .collect();
+    trials.push(Trial::test("the_quiz_is_offered_once", quiz_offer));
     trials.push(Trial::test("json_report", json_report));
     trials.push(Trial::test("the_runs_of_a_failure_are_kept", kept_runs));
     trials.push(Trial::test("a_missing_snapshot_is_not_the_learners_fault", missing_snapshot));
@@ -375,6 +377,19 @@ fn masked(text: &str) -> String {
         }
     });
     masked.collect::<Vec<_>>().join("\n")
+}
+
+fn quiz_offer() -> Result<(), Failed> {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("history-of-a-fake");
+    let _ = std::fs::remove_dir_all(&folder);
+    let offers = |kind: &str, arguments: &[&str]| -> Result<bool, Failed> {
+        let output = command(kind)?.env("SCORE_HISTORY", &folder).args(arguments).output()?;
+        Ok(String::from_utf8(output.stdout)?.contains("cargo workbook quiz 9"))
+    };
+    assert!(!offers("squares", &[])? && !offers("right", &["9.2"])?, "the core has not passed");
+    assert!(offers("core", &["9.1", "9.2"])?);
+    assert!(!offers("right", &[])?, "a second time");
+    Ok(())
 }
 
 fn json_report() -> Result<(), Failed> {

@@ -21,7 +21,7 @@ const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third questi
 
 /// One more rung each time; `all` shows every rung. Of a lab, those of the exercise that is next.
 pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
-    let mut progress = Progress::load(repo)?;
+    let progress = Progress::load(repo)?;
     let exercise = match name.exercise {
         Some(_) => exercises::find(repo, &name.to_string())?.1,
         None => {
@@ -34,11 +34,12 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
         }
     };
     let id = &exercise.id;
-    let entry = progress.exercise(id);
     let rungs = exercise.hints.len();
-    entry.hints = if all { rungs } else { (entry.hints + 1).min(rungs) };
-    let shown = entry.hints;
-    progress.save(repo)?;
+    let progress = Progress::edit(repo, |progress| {
+        let entry = progress.exercise(id);
+        entry.hints = if all { rungs } else { (entry.hints + 1).min(rungs) };
+    })?;
+    let shown = progress.exercises[id].hints;
     println!("\n  {}\n", format!("{} {}", exercise.id, exercise.title).bold());
     let names = if exercise.world.is_some() { QUESTIONS } else { RUNGS };
     for (number, text) in exercise.hints.iter().take(shown).enumerate() {
@@ -122,13 +123,13 @@ fn put_back(
     for (path, text) in &changed {
         repo::write(&repo.path(path), text)?;
     }
-    let mut progress = Progress::load(repo)?;
-    for id in ids {
-        progress.exercise(&id).state = "not-started".to_string();
-    }
-    // What was scored last holds no more, but the learner is in this lab.
-    let _ = repo::write(&progress::last_score(repo, lab), "{}");
-    progress.save(repo)?;
+    Progress::edit(repo, |progress| {
+        for id in ids {
+            progress.exercise(&id).state = "not-started".to_string();
+        }
+        // What was scored last holds no more, but the learner is in this lab.
+        let _ = repo::write(&progress::last_score(repo, lab), "{}");
+    })?;
     println!("  Reset {what}. Your code is in {}", backup.display());
     Ok(())
 }
@@ -142,7 +143,7 @@ fn confirm(question: &str) -> Result<bool, String> {
 }
 
 /// Copies files to `progress-backup/N`, the first number that is free.
-fn backup<'a>(repo: &Repo, files: impl Iterator<Item = &'a Path>) -> Result<PathBuf, String> {
+pub(crate) fn backup<'a>(repo: &Repo, files: impl Iterator<Item = &'a Path>) -> Result<PathBuf, String> {
     let all = Path::new("progress-backup");
     // Git need not know about it, whatever its own settings are.
     repo::write(&repo.path(all).join(".gitignore"), "*\n")?;
@@ -167,8 +168,7 @@ pub(crate) type GivesUp<'a> = Option<Option<&'a str>>;
 pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result<(), String> {
     let id = &name.to_string();
     let (lab, exercise) = exercises::find(repo, id)?;
-    let mut progress = Progress::load(repo)?;
-    if !progress.passed(id) {
+    if !Progress::load(repo)?.passed(id) {
         let Some(key) = gives_up else {
             return Err(format!(
                 "{id} does not pass yet, or was not scored after your last change. A hint helps more: cargo workbook hint {id}. \
@@ -176,8 +176,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
             ));
         };
         may_give_up(repo, key)?;
-        progress.exercise(id).gave_up = true;
-        progress.save(repo)?;
+        Progress::edit(repo, |progress| progress.exercise(id).gave_up = true)?;
     }
     let path = lab.solution.join(&exercise.file);
     println!("\n  {} {}, {}\n", exercise.id, exercise.title, repo::slashes(&path));
@@ -258,7 +257,7 @@ fn starter_bodies(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Result<Bodies,
 }
 
 /// The bodies of an exercise in a file, by the names of their regions.
-fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, String> {
+pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, String> {
     let text = source::read(&repo.path(path))?;
     let regions = region::parse(path, &text)?;
     let body = |region: &Region| {
@@ -303,40 +302,7 @@ fn line_diff<'a>(old: &'a str, new: &'a str) -> Vec<(char, &'a str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// A small repository of its own in the temporary directory.
-    struct Sandbox(PathBuf);
-
-    impl Sandbox {
-        fn new(name: &str) -> Sandbox {
-            let root = std::env::temp_dir().join(format!("workbook-{name}-{}", std::process::id()));
-            let _ = fs::remove_dir_all(&root);
-            let solution =
-                "//! Docs.\n\npub fn one() -> u8 {\n    // <exercise 0.1>\n    1\n    // </exercise>\n}\n";
-            let toml = "id = \"0.1\"\ntitle = \"One\"\npoints = 5\nfile = \"src/lib.rs\"\nchapter = \"a.html#b\"\n\
-                        rule = \"r\"\nhints = [\"h\"]\n";
-            for (path, text) in [
-                ("Cargo.toml", ""),
-                (
-                    "solutions/wire/Cargo.toml",
-                    "[package]\ndescription = \"Chapter 0, the wire: reference answers\"\n",
-                ),
-                ("solutions/wire/src/lib.rs", solution),
-                ("solutions/wire/exercises/0.1.toml", toml),
-                ("labs/lab-0-wire/src/lib.rs", &solution.replace("    1\n", "    2\n")),
-                ("tests/lab-0/suite.rs", ""),
-            ] {
-                repo::write(&root.join(path), text).unwrap();
-            }
-            Sandbox(root)
-        }
-    }
-
-    impl Drop for Sandbox {
-        fn drop(&mut self) {
-            let _ = fs::remove_dir_all(&self.0);
-        }
-    }
+    use crate::fixture::small_workbook;
 
     fn name(text: &str) -> Name {
         text.parse().unwrap()
@@ -344,8 +310,7 @@ mod tests {
 
     #[test]
     fn a_reset_puts_the_region_back_and_loses_nothing() {
-        let sandbox = Sandbox::new("reset");
-        let repo = Repo::open(&sandbox.0).unwrap();
+        let (_folder, repo) = small_workbook();
         assert_eq!(repo.labs[0].title, "The wire");
         reset(&repo, name("0.1"), true).unwrap();
         let file = repo.path("labs/lab-0-wire/src/lib.rs");
@@ -363,8 +328,7 @@ mod tests {
 
     #[test]
     fn a_reset_repairs_what_the_compiler_cannot_read() {
-        let sandbox = Sandbox::new("encodings");
-        let repo = Repo::open(&sandbox.0).unwrap();
+        let (_folder, repo) = small_workbook();
         let file = repo.path("labs/lab-0-wire/src/lib.rs");
         reset(&repo, name("0"), true).unwrap();
         let starter = repo::read(&file).unwrap();
@@ -388,8 +352,7 @@ mod tests {
 
     #[test]
     fn what_does_not_exist_is_explained() {
-        let sandbox = Sandbox::new("explain");
-        let repo = Repo::open(&sandbox.0).unwrap();
+        let (_folder, repo) = small_workbook();
         let error = |result: Result<(), String>| result.unwrap_err();
         assert_eq!(error(hint(&repo, name("7.1"), false)), "there is no lab 7. The labs so far: 0");
         assert_eq!(error(hint(&repo, name("0.9"), false)), "lab 0 has no exercise 0.9. It has: 0.1");

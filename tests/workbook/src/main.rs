@@ -4,11 +4,16 @@
 
 mod answers;
 mod author;
+mod checkpoint;
 mod exercises;
+#[cfg(test)]
+mod fixture;
 mod handout;
 mod name;
 mod nodes;
+mod overview;
 mod progress;
+mod quiz;
 mod repo;
 mod scoring;
 mod show;
@@ -35,12 +40,12 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Score a lab or an exercise (without a number: the lab that you are in)
+    /// Score labs or exercises (without a number: the lab that you are in)
     Score {
-        /// The lab, such as 5 or lab-5, or the exercise
-        lab: Option<Name>,
+        /// Labs, such as 5 or lab-5, or exercises, such as 5.1 5.2
+        names: Vec<Name>,
         /// Every lab
-        #[arg(long, conflicts_with = "lab")]
+        #[arg(long, conflicts_with = "names")]
         all: bool,
         /// Print the result as JSON
         #[arg(long)]
@@ -70,6 +75,21 @@ enum Task {
         /// All hints at once
         #[arg(long)]
         all: bool,
+    },
+    /// Check what you have understood: up to ten questions, which need no code
+    Quiz {
+        /// The lab or the exercise (without a number: all labs that you have begun)
+        about: Option<Name>,
+    },
+    /// Save your answer to an exercise before an experiment
+    Checkpoint {
+        /// The exercise
+        exercise: Name,
+    },
+    /// Get your answer back from its checkpoint and score it; a copy of the experiment is kept
+    Undo {
+        /// The exercise
+        exercise: Name,
     },
     /// Reset an exercise (0.3) or a whole lab (0) to its start, and keep a copy of your code
     Reset {
@@ -191,8 +211,15 @@ fn quiet_when_nobody_reads() {
 fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
     let done = |()| true;
     match task {
-        None => scoring::overview(repo).map(done),
-        Some(Task::Score { lab, all, json }) => scoring::score_all(repo, lab, all, json),
+        None => overview::overview(repo).map(done),
+        Some(Task::Score { names, all, json }) => scoring::score_all(repo, &names, all, json),
+        Some(Task::Quiz { about }) => quiz::quiz(repo, about).map(done),
+        Some(Task::Checkpoint { exercise }) => checkpoint::checkpoint(repo, exercise).map(done),
+        Some(Task::Undo { exercise }) => {
+            checkpoint::undo(repo, exercise)?;
+            // Otherwise the progress would keep the experiment's result.
+            scoring::score_all(repo, &[exercise], false, false).map(|_| true)
+        }
         Some(Task::Watch { lab }) => scoring::watch(repo, lab).map(done),
         Some(Task::Show { exercise, all, open }) => show::show(repo, exercise, all, open).map(done),
         Some(Task::Hint { exercise, all }) => answers::hint(repo, exercise, all).map(done),
@@ -213,5 +240,30 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
         Some(Task::Prepare { labs }) => nodes::prepare::prepare(repo, &labs).map(done),
         Some(Task::Tend { words }) => nodes::start::tend(&words),
         Some(Task::Author(task)) => author::run(repo, &task),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_commands_and_folders_that_assistants_are_given_exist() {
+        let repo = Repo::find().unwrap();
+        let text = repo::read(&repo.path("AGENTS.md")).unwrap();
+        let code = || text.split('`').skip(1).step_by(2);
+        let commands: Vec<_> = code().filter(|code| code.starts_with("cargo workbook")).collect();
+        assert!(commands.len() >= 10, "{commands:?}");
+        for command in commands {
+            if let Err(error) = Cli::try_parse_from(command.split_whitespace().skip(1)) {
+                panic!("{command}: {error}");
+            }
+            for id in command.split_whitespace().filter(|word| region::is_id(word)) {
+                exercises::find(&repo, id).unwrap();
+            }
+        }
+        for folder in code().filter(|code| code.ends_with('/')) {
+            assert!(repo.path(folder).is_dir(), "{folder}");
+        }
     }
 }

@@ -1,9 +1,11 @@
 //! `progress.toml`: what a learner has done so far. Learners can read and change the file, and git ignores it.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::PathBuf;
+use std::{fmt, fs, io};
 
+use lessons::questions::{self, Question};
+use lessons::review::Record;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -16,11 +18,33 @@ const HEAD: &str = "\
 ";
 
 /// The file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Progress {
     /// By exercise: `0.3`.
     #[serde(default)]
     pub(crate) exercises: BTreeMap<String, Exercise>,
+    /// The answers in `cargo workbook quiz`, by the id of the question.
+    #[serde(default)]
+    pub(crate) questions: BTreeMap<String, Record>,
+}
+
+/// How many of some questions are understood.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Tally {
+    pub(crate) understood: usize,
+    pub(crate) of: usize,
+}
+
+impl Tally {
+    pub(crate) fn is_complete(self) -> bool {
+        self.understood == self.of
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&format!("{} of {}", self.understood, self.of))
+    }
 }
 
 /// How one exercise stands.
@@ -100,15 +124,72 @@ impl Progress {
         self.exercises.get(id).is_some_and(|exercise| exercise.state == "passed")
     }
 
-    /// Writes the file.
-    pub(crate) fn save(&self, repo: &Repo) -> Result<(), String> {
-        repo::write(&path(repo), &self.to_text())
+    /// True if an exercise of this lab has passed or failed.
+    pub(crate) fn has_begun(&self, lab: &Lab) -> bool {
+        let mut of_lab = self.exercises.iter().filter(|(id, _)| exercises::number(id).0 == lab.id);
+        of_lab.any(|(_, exercise)| ["passed", "failed"].contains(&exercise.state.as_str()))
     }
 
-    fn to_text(&self) -> String {
+    /// How the learner has answered a question so far.
+    pub(crate) fn record(&self, question: &Question) -> Record {
+        self.questions.get(&question.id).copied().unwrap_or_default()
+    }
+
+    /// How many of these questions are understood.
+    pub(crate) fn understanding(&self, questions: &[Question]) -> Tally {
+        let understood = questions.iter().filter(|question| self.record(question).is_understood()).count();
+        Tally { understood, of: questions.len() }
+    }
+
+    /// Whether all questions about an exercise are understood. None: it has no questions.
+    pub(crate) fn understood(&self, id: &str, questions: &[Question]) -> Option<bool> {
+        let mut own = questions.iter().filter(|question| question.exercise == id).peekable();
+        own.peek().is_some().then(|| own.all(|question| self.record(question).is_understood()))
+    }
+
+    /// Reads the file, changes it and writes it, all under a lock: a quiz may run beside `watch`. Returns what was written.
+    pub(crate) fn edit(repo: &Repo, change: impl FnOnce(&mut Progress)) -> Result<Progress, String> {
+        // A link to the file stays a link.
+        let path = fs::canonicalize(path(repo)).unwrap_or_else(|_| path(repo));
+        let complain = |error: io::Error| format!("cannot write {}: {error}", path.display());
+        fs::create_dir_all(repo.path("target")).map_err(complain)?;
+        let lock = fs::File::create(repo.path("target/progress.lock")).map_err(complain)?;
+        // Some network drives have no locks. There, progress is saved without one.
+        let _ = lock.lock();
+        let mut progress = Progress::load(repo)?;
+        change(&mut progress);
+        // Only the summary needs the questions, so a broken file of questions must not cost a result.
+        let labs = repo.labs.iter().filter_map(|lab| questions::load(&repo.root, lab.id).ok());
+        let text = progress.to_text(&labs.flatten().collect::<Vec<_>>());
+        // After a rename the file is whole, whenever Ctrl-C comes.
+        let new = path.with_extension("toml.new");
+        fs::write(&new, text).and_then(|()| fs::rename(&new, &path)).map_err(complain)?;
+        Ok(progress)
+    }
+
+    /// Written and understood side by side, for people who read the file.
+    fn summary(&self, questions: &[Question]) -> String {
+        let is_begun = |one: &&Question| self.passed(&one.exercise) || self.questions.contains_key(&one.id);
+        let mut ids: Vec<_> = questions.iter().filter(is_begun).map(|question| &question.exercise).collect();
+        if ids.is_empty() {
+            return String::new();
+        }
+        ids.sort_by_key(|id| exercises::number(id));
+        ids.dedup();
+        let mut text =
+            "# The exercises with questions. This table is calculated from those below.\n[summary]\n"
+                .to_string();
+        for id in ids {
+            let (written, understood) = (self.passed(id), self.understood(id, questions) == Some(true));
+            text.push_str(&format!("\"{id}\" = {{ written = {written}, understood = {understood} }}\n"));
+        }
+        text + "\n"
+    }
+
+    fn to_text(&self, questions: &[Question]) -> String {
         let mut ids: Vec<_> = self.exercises.keys().collect();
         ids.sort_by_key(|id| exercises::number(id));
-        let mut text = HEAD.to_string();
+        let mut text = HEAD.to_string() + &self.summary(questions);
         for id in ids {
             let exercise = &self.exercises[id];
             if exercise.state == "not-started" && exercise.hints == 0 && !exercise.gave_up {
@@ -116,6 +197,9 @@ impl Progress {
             }
             let body = toml::to_string(exercise).unwrap_or_default();
             text.push_str(&format!("[exercises.\"{id}\"]\n{body}\n"));
+        }
+        if !self.questions.is_empty() {
+            text += &toml::to_string(&BTreeMap::from([("questions", &self.questions)])).unwrap_or_default();
         }
         text
     }
@@ -141,7 +225,7 @@ mod tests {
             {"id": "1.10", "state": "failed"}, {"id": "1.9", "state": "passed"}],
             "task": {"id": "1.11", "state": "failed", "safe": true, "live": true, "lean": false}}));
         progress.exercise("1.10").hints = 2;
-        let text = progress.to_text();
+        let text = progress.to_text(&[]);
         let expected = "[exercises.\"1.9\"]\nstate = \"passed\"\n\n[exercises.\"1.10\"]\nstate = \"failed\"\nhints = 2\n\n\
             [exercises.\"1.11\"]\nstate = \"failed\"\nstars = [\"safe\", \"live\"]\n\n";
         assert_eq!(text, format!("{HEAD}{expected}"));
@@ -161,7 +245,32 @@ mod tests {
         assert!(!files.is_empty());
         for file in files {
             let text = repo::read(&file).unwrap();
-            assert_eq!(toml::from_str::<Progress>(&text).unwrap().to_text(), text, "{}", file.display());
+            assert_eq!(toml::from_str::<Progress>(&text).unwrap().to_text(&[]), text, "{}", file.display());
         }
+    }
+
+    #[test]
+    fn a_quiz_beside_a_score_loses_neither_result() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        let changes: [fn(&mut Progress); 2] = [
+            |progress| progress.exercise("0.1").hints += 1,
+            |progress| progress.questions.entry("first".into()).or_default().misses += 1,
+        ];
+        std::thread::scope(|scope| {
+            for change in changes {
+                let repo = &repo;
+                scope.spawn(move || (0..100).for_each(|_| drop(Progress::edit(repo, change).unwrap())));
+            }
+        });
+        let progress = Progress::load(&repo).unwrap();
+        assert_eq!((progress.exercises["0.1"].hints, progress.questions["first"].misses), (100, 100));
+    }
+
+    #[test]
+    fn a_broken_file_is_named_and_left_as_it_is() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        repo::write(&path(&repo), "[exercises").unwrap();
+        assert!(Progress::edit(&repo, |_| ()).unwrap_err().contains("progress.toml"));
+        assert_eq!(repo::read(&path(&repo)).unwrap(), "[exercises");
     }
 }

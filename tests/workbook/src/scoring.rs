@@ -1,4 +1,4 @@
-//! `score`, `watch` and the overview.
+//! `score` and `watch`, and which exercise comes next.
 
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, SystemTime};
 use std::{env, fs};
 
-use colored::Colorize;
+use lessons::questions::{self, Question};
 use notify::{RecursiveMode, Watcher};
 use serde_json::{Value, json};
 
@@ -25,117 +25,11 @@ pub(crate) fn cargo() -> Command {
     Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// `cargo workbook` without more: where you are, and what next.
-pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
-    let progress = Progress::load(repo)?;
-    progress.save(repo)?;
-    println!("\n  {}\n", "Redis High Availability by Hand".bold());
-    let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
-    for lab in &repo.labs {
-        let exercises = exercises::load(repo, lab)?;
-        let of: u64 = exercises.iter().map(|exercise| exercise.points).sum();
-        let points: u64 = exercises
-            .iter()
-            .filter(|exercise| progress.passed(&exercise.id))
-            .map(|exercise| exercise.points)
-            .sum();
-        let task = exercises::task(repo, lab)?;
-        let stars = task.as_ref().map_or(String::new(), |task| stars(&progress, &task.id));
-        let score = format!("{points} of {of}");
-        let line =
-            format!("  {:>2}  {:<widest$}  {}  {score:<10}  {stars}", lab.id, lab.title, bar(points, of));
-        let line = line.trim_end();
-        match terminal::columns() {
-            // No room for a bar.
-            Some(columns) if columns < widest + 40 => {
-                let line = format!("  {:>2}  {points:>3} of {of:<3}  {}", lab.id, lab.title);
-                println!("{}", line.chars().take(columns).collect::<String>());
-            }
-            _ => println!("{line}"),
-        }
-    }
-    println!();
-    let here = &repo.labs[current(repo, &progress).unwrap_or(0)];
-    costs(repo, here);
-    if here.layer && is_through(repo, here, &progress)? {
-        println!("  {}  with lab {}: the core and the design", "Done".green().bold(), here.id);
-        println!(
-            "        run      cargo workbook drill {}    your code in real nodes, one of which crashes\n",
-            here.id
-        );
-    }
-    let next = next(repo, &progress)?;
-    let watch = format!("cargo workbook watch {}", next.as_ref().map_or(1, |(lab, _)| lab.id));
-    match next {
-        Some((lab, exercise)) => {
-            println!("  {}  {} {}", "Next".bold(), exercise.id, exercise.title);
-            println!("        read the book, {}", exercise.chapter);
-            println!("        write    {}/{}", repo::slashes(&lab.lab), exercise.file);
-            println!("        score    cargo test -p {}", lab.package());
-            println!("        stuck?   cargo workbook hint {}\n", exercise.id);
-        }
-        None => println!("  Every exercise so far passes.\n"),
-    }
-    println!("  Three ways in");
-    for (way, command, what) in [
-        ("read", "cargo workbook start", "the book, and the nodes it talks about"),
-        ("write", watch.as_str(), "a score at each save"),
-        ("run", "cargo workbook cluster up", "the reference nodes, for redis-cli or ha-cli"),
-    ] {
-        let line = format!("        {way:<8} {command:<26}");
-        if terminal::columns().is_some_and(|columns| columns < line.len() + 1 + what.len()) {
-            println!("{}\n{:17}{what}", line.trim_end(), "");
-        } else {
-            println!("{line} {what}");
-        }
-    }
-    println!();
-    Ok(())
-}
-
-/// What the design task of a lab has earned.
-fn stars(progress: &Progress, id: &str) -> String {
-    let earned = progress.exercises.get(id).map_or(&[][..], |exercise| &exercise.stars);
-    let mark = |star: &str| if earned.iter().any(|one| one == star) { '★' } else { '☆' };
-    ["safe", "live", "lean"].map(mark).iter().collect::<String>().yellow().to_string()
-}
-
-/// What the design of this lab costs, beside the reference's: two who have one can compare.
-fn costs(repo: &Repo, lab: &Lab) {
-    let report = fs::read_to_string(progress::last_score(repo, lab)).unwrap_or_default();
-    let report: Value = serde_json::from_str(&report).unwrap_or_default();
-    let task = &report["task"];
-    let Some(spent) = task["spent"].as_array().filter(|spent| !spent.is_empty()) else { return };
-    println!(
-        "  Your design {} {}",
-        task["id"].as_str().unwrap_or_default(),
-        task["title"].as_str().unwrap_or_default()
-    );
-    for one in spent {
-        let text = |field: &str| one[field].as_str().unwrap_or_default();
-        let yours = format!("{} {}", one["yours"], text("unit"));
-        println!("        {}: {}, the reference: {}", text("name"), yours.trim_end(), one["reference"]);
-    }
-    println!();
-}
-
-fn bar(points: u64, of: u64) -> String {
-    const WIDTH: u64 = 20;
-    let full = (points * WIDTH).checked_div(of).unwrap_or(0);
-    let text: String = (0..WIDTH).map(|at| if at < full { '█' } else { '░' }).collect();
-    if of > 0 && points == of { text.green().to_string() } else { text }
-}
-
 /// The lab that the learner is in: the one scored last, or else the last with a result. `None`: nothing has begun.
-fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
+pub(crate) fn current(repo: &Repo, progress: &Progress) -> Option<usize> {
     let scored = repo.labs.iter().enumerate().filter_map(|(index, lab)| Some((scored_at(repo, lab)?, index)));
-    let begun = |lab: &Lab| {
-        let mut results = progress.exercises.iter();
-        let states = ["passed", "failed"];
-        results.any(|(id, result)| exercises::number(id).0 == lab.id && states.contains(&&*result.state))
-    };
     let last = scored.max().map(|(_, index)| index);
-    last.or_else(|| repo.labs.iter().rposition(begun))
+    last.or_else(|| repo.labs.iter().rposition(|lab| progress.has_begun(lab)))
 }
 
 /// When the learner has last scored a lab.
@@ -145,10 +39,20 @@ fn scored_at(repo: &Repo, lab: &Lab) -> Option<SystemTime> {
 }
 
 /// Keeps a result in the place of an older one of `cargo test`. The file's time tells where the learner is, and a run of all
-/// labs does not change that. Nothing else depends on the file, so a failure does no harm.
+/// labs does not change that. The result is in the progress, too, so a failure does no harm.
 fn keep(repo: &Repo, lab: &Lab, report: &Value, all: bool) {
     let before = scored_at(repo, lab).unwrap_or(SystemTime::UNIX_EPOCH);
     let path = progress::last_score(repo, lab);
+    // The harness learns from this file whether the core passes, so exercises that were not scored now stay in it.
+    let earlier: Value = serde_json::from_slice(&fs::read(&path).unwrap_or_default()).unwrap_or_default();
+    let mut report = report.clone();
+    if let Some(exercises) = report["exercises"].as_array_mut() {
+        for old in earlier["exercises"].as_array().into_iter().flatten() {
+            if exercises.iter().all(|new| new["id"] != old["id"]) {
+                exercises.push(old.clone());
+            }
+        }
+    }
     let written = repo::write(&path, &report.to_string());
     if written.is_ok() && all {
         let _ = fs::File::options().append(true).open(path).and_then(|file| file.set_modified(before));
@@ -169,7 +73,7 @@ pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>,
 }
 
 /// Whether nothing is open in a lab but extras.
-fn is_through(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<bool, String> {
+pub(crate) fn is_through(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<bool, String> {
     let exercises = exercises::load_all(repo, lab)?;
     let mut way = exercises.iter().filter(|exercise| is_on_the_way(exercise));
     Ok(way.all(|exercise| progress.done(&exercise.id)))
@@ -182,7 +86,7 @@ fn is_on_the_way(exercise: &Exercise) -> bool {
 
 /// What is open next: in the learner's lab, then in those after it, then in those that were passed over. First come the core
 /// exercises and the design tasks, without those of detours that the learner has not taken; then these; then the extras.
-fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>, String> {
+pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>, String> {
     next_from(repo, progress, current(repo, progress))
 }
 
@@ -210,11 +114,14 @@ fn next_from(
 
 /// Scores what is named, every lab, or the lab that the learner is in. Returns true if everything passes. Of all labs, most are
 /// still to come: there it is enough that nothing fails.
-pub(crate) fn score_all(repo: &Repo, name: Option<Name>, all: bool, json: bool) -> Result<bool, String> {
-    let labs = match name {
-        Some(name) => vec![repo.lab(name.lab)?.clone()],
-        None if all => repo.labs.clone(),
-        None => {
+pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> Result<bool, String> {
+    names.iter().try_for_each(|name| require(repo, *name))?;
+    let labs = match names {
+        [_, ..] => {
+            repo.labs.iter().filter(|lab| names.iter().any(|name| name.lab == lab.id)).cloned().collect()
+        }
+        [] if all => repo.labs.clone(),
+        [] => {
             let next = next(repo, &Progress::load(repo)?)?.map(|(lab, _)| lab);
             next.or_else(|| repo.labs.last().cloned()).into_iter().collect()
         }
@@ -222,7 +129,10 @@ pub(crate) fn score_all(repo: &Repo, name: Option<Name>, all: bool, json: bool) 
     let mut reports = Vec::new();
     let mut passed = true;
     for lab in labs {
-        let report = score(repo, &lab, name, all, !json)?;
+        let mut report = score(repo, &lab, names, all, !json)?;
+        if json {
+            add_understanding(&mut report, &Progress::load(repo)?, &questions::load(&repo.root, lab.id)?);
+        }
         let failed = |exercise: &Value| exercise["state"] == "failed";
         let good = match all {
             true => !report["exercises"].as_array().is_some_and(|exercises| exercises.iter().any(failed)),
@@ -238,36 +148,59 @@ pub(crate) fn score_all(repo: &Repo, name: Option<Name>, all: bool, json: bool) 
     Ok(passed)
 }
 
-/// Scores one lab, or the exercise of it that is named, and remembers the result. One that comes to no score has an
-/// `error` instead of exercises.
-fn score(repo: &Repo, lab: &Lab, name: Option<Name>, all: bool, show: bool) -> Result<Value, String> {
-    let only = name.filter(|name| name.exercise.is_some()).map(|name| name.to_string());
-    if let Some(id) = &only {
-        exercises::find(repo, id)?;
+/// Refuses a lab or an exercise that does not exist.
+fn require(repo: &Repo, name: Name) -> Result<(), String> {
+    match name.exercise {
+        Some(_) => exercises::find(repo, &name.to_string()).map(drop),
+        None => repo.lab(name.lab).map(drop),
     }
-    let Some(report) = run_suite(repo, &lab.package(), only.as_deref(), show)? else {
+}
+
+/// Puts what is understood beside what is written, in the report of a lab.
+fn add_understanding(report: &mut Value, progress: &Progress, questions: &[Question]) {
+    report["questions"] = json!(progress.understanding(questions));
+    for exercise in report["exercises"].as_array_mut().into_iter().flatten() {
+        exercise["written"] = (exercise["state"] == "passed").into();
+        exercise["understood"] =
+            exercise["id"].as_str().and_then(|id| progress.understood(id, questions)).into();
+    }
+}
+
+/// The exercises of a lab among the names. None at all stands for the whole lab.
+fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
+    let own = names.iter().filter(|name| name.lab == lab);
+    own.map(|name| name.exercise.map(|_| name.to_string())).collect::<Option<_>>().unwrap_or_default()
+}
+
+/// Scores one lab, or those of its exercises that are named, and remembers the result. One that comes to no score has an
+/// `error` instead of exercises.
+fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Value, String> {
+    let Some(report) = run_suite(repo, &lab.package(), &named_exercises(names, lab.id), show)? else {
         let of: u64 = exercises::load(repo, lab)?.iter().map(|exercise| exercise.points).sum();
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
         return Ok(json!({"lab": lab.id, "points": 0, "of": of, "exercises": [], "error": error}));
     };
-    let mut progress = Progress::load(repo)?;
-    progress.absorb(&report);
-    progress.save(repo)?;
-    keep(repo, lab, &report, all);
+    Progress::edit(repo, |progress| {
+        progress.absorb(&report);
+        keep(repo, lab, &report, all);
+    })?;
     Ok(report)
 }
 
-/// Builds and runs the suite of a package, or one exercise of it. None if it did not come to a score (it does not
+/// Builds and runs the suite of a package, or only some exercises. None if it did not come to a score (it does not
 /// compile, say).
 pub(crate) fn run_suite(
     repo: &Repo,
     package: &str,
-    only: Option<&str>,
+    only: &[String],
     show: bool,
 ) -> Result<Option<Value>, String> {
     let path = Scratch::new(package);
     let mut command = suite(repo, package);
     command.env("SCORE_JSON", &path.0);
+    if show {
+        command.env("SCORE_HISTORY", repo.path("target/score"));
+    }
     // Captured, and shown in a better order: warnings first, the screen last.
     if show && colored::control::SHOULD_COLORIZE.should_colorize() {
         command.args(["--color", "always"]).env("CLICOLOR_FORCE", "1");
@@ -317,6 +250,7 @@ impl Drop for Scratch {
 
 /// Scores at each save, until Ctrl-C.
 pub(crate) fn watch(repo: &Repo, name: Name) -> Result<(), String> {
+    require(repo, name)?;
     let lab = repo.lab(name.lab)?;
     let (saved, saves) = mpsc::channel();
     let notice = move |event: notify::Result<notify::Event>| {
@@ -333,7 +267,7 @@ pub(crate) fn watch(repo: &Repo, name: Name) -> Result<(), String> {
         if io::stdout().is_terminal() && !terminal::is_dumb() {
             print!("\x1b[2J\x1b[H");
         }
-        score(repo, lab, Some(name), false, true)?;
+        score(repo, lab, &[name], false, true)?;
         println!("  Watching {}. Save a file to score again; Ctrl-C ends.", lab.lab.display());
         if saves.recv().is_err() {
             return Ok(());
@@ -374,5 +308,26 @@ mod tests {
         let [wire, design] = [Some(0), Some(2)].map(|here| after(here, &["2.1", "2.3", "2.7", "2.10"]));
         assert!(wire.starts_with("0."), "{wire}");
         assert!(design.starts_with("4."), "after lab 2 comes lab 4, and not {design}");
+    }
+
+    #[test]
+    fn a_whole_lab_includes_its_named_exercises() {
+        let names = ["5.1", "2.3", "5.4", "2"].map(|name| name.parse().unwrap());
+        assert_eq!(named_exercises(&names, 5), ["5.1", "5.4"]);
+        assert!(named_exercises(&names, 2).is_empty());
+    }
+
+    #[test]
+    fn a_report_has_written_and_understood_side_by_side() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        let mut progress = Progress::default();
+        progress.questions.entry("first".into()).or_default().streak = 1;
+        let mut report =
+            json!({"exercises": [{"id": "0.1", "state": "passed"}, {"id": "0.2", "state": "failed"}]});
+        add_understanding(&mut report, &progress, &questions::load(&repo.root, 0).unwrap());
+        let expected = json!({"questions": {"understood": 1, "of": 2}, "exercises": [
+            {"id": "0.1", "state": "passed", "written": true, "understood": false},
+            {"id": "0.2", "state": "failed", "written": false, "understood": null}]});
+        assert_eq!(report, expected);
     }
 }

@@ -148,7 +148,7 @@ fn declared_task(task: &Exercise, lab: &Lab, complaints: &mut Complaints) {
 
 fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), String> {
     let package = lab.package();
-    let Some(report) = scoring::run_suite(repo, &package, None, false)? else {
+    let Some(report) = scoring::run_suite(repo, &package, &[], false)? else {
         complaints.push(format!("`cargo test -p {package}` gives no score"));
         return Ok(());
     };
@@ -176,7 +176,7 @@ fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Resu
 
 fn solution_is_green(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), String> {
     let package = lab.solution_package();
-    let Some(report) = scoring::run_suite(repo, &package, None, false)? else {
+    let Some(report) = scoring::run_suite(repo, &package, &[], false)? else {
         complaints.push(format!("`cargo test -p {package}` gives no score"));
         return Ok(());
     };

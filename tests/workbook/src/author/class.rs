@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use crate::progress::Tally;
 use crate::{exercises, repo, source};
 
 /// What `cargo workbook score --json` prints of one lab. Fields that are not needed here are left alone.
@@ -15,6 +16,8 @@ struct Report {
     of: u64,
     #[serde(default)]
     exercises: Vec<Exercise>,
+    /// The scores of an older release have none.
+    questions: Option<Tally>,
     /// The design task.
     #[serde(default)]
     task: Option<Design>,
@@ -31,6 +34,8 @@ struct Exercise {
     of: u64,
     /// `passed`, `failed`, `not-started`.
     state: String,
+    /// None if it has no questions.
+    understood: Option<bool>,
     /// The known wrong answer that it is.
     #[serde(default)]
     mistake: Option<String>,
@@ -143,9 +148,14 @@ fn tables(learners: &[Learner]) -> Vec<String> {
         let of = labs.entry(report.lab).or_default();
         *of = report.of.max(*of);
     }
-    let width = learners.iter().map(|learner| learner.name.chars().count()).max().unwrap_or(0).max(7);
+    let width = learners
+        .iter()
+        .map(|learner| learner.name.chars().count())
+        .max()
+        .unwrap_or(0)
+        .max("understood".len());
     let head: String = labs.keys().map(|lab| format!("{lab:>6}")).collect();
-    let mut lines = vec![String::new(), format!("  {:<width$}{head}   points", "lab")];
+    let mut lines = vec![String::new(), format!("  {:<width$}{head}   points", "written")];
     for learner in learners {
         let cells: String = labs
             .keys()
@@ -163,10 +173,48 @@ fn tables(learners: &[Learner]) -> Vec<String> {
     let of: String = labs.values().map(|of| format!("{of:>6}")).collect();
     lines.push(format!("  {:<width$}{of}{:>9}", "of", labs.values().sum::<u64>()));
     lines.push(format!("  {:<width$}  · not begun   ✗ does not compile", ""));
+    lines.extend(understood(learners, &labs.into_keys().collect::<Vec<_>>(), width));
+    lines.extend(only_written(learners));
     lines.extend(designs(learners));
     lines.extend(stuck(learners));
     lines.push(String::new());
     lines
+}
+
+/// How many questions each learner has understood, in the same columns as the points.
+fn understood(learners: &[Learner], labs: &[u32], width: usize) -> Vec<String> {
+    let tally = |learner: &Learner, lab: &u32| learner.labs.get(lab)?.questions;
+    let row = |name: &str, count: &dyn Fn(&u32) -> Option<usize>| {
+        let cell =
+            |count: Option<usize>| format!("{:>6}", count.map_or("·".into(), |count| count.to_string()));
+        let cells: String = labs.iter().map(count).map(cell).collect();
+        format!(
+            "  {name:<width$}{cells}   {}",
+            cell(labs.iter().filter_map(count).reduce(usize::saturating_add))
+        )
+    };
+    let head: String = labs.iter().map(|lab| format!("{lab:>6}")).collect();
+    let mut lines = vec![format!("\n  {:<width$}{head}  answers", "understood")];
+    for learner in learners {
+        lines.push(row(&learner.name, &|lab| Some(tally(learner, lab)?.understood)));
+    }
+    lines.push(row("of", &|lab| learners.iter().filter_map(|learner| Some(tally(learner, lab)?.of)).max()));
+    lines
+}
+
+/// The exercises that pass while some of their questions are open, with the learners.
+fn only_written(learners: &[Learner]) -> Vec<String> {
+    let mut open: BTreeMap<(u32, u32), String> = BTreeMap::new();
+    for learner in learners {
+        for one in learner.exercises().filter(|one| one.state == "passed" && one.understood == Some(false)) {
+            open.entry(exercises::number(&one.id))
+                .and_modify(|line| line.push_str(", "))
+                .or_insert_with(|| format!("  {:<5} {}: ", one.id, one.title))
+                .push_str(&learner.name);
+        }
+    }
+    let heading = (!open.is_empty()).then(|| "\n  Written, and not yet understood".to_string());
+    heading.into_iter().chain(open.into_values()).collect()
 }
 
 /// The design tasks that somebody has begun, with the stars of each learner.
@@ -221,20 +269,21 @@ fn stuck(learners: &[Learner]) -> Vec<String> {
 
 /// One line for each learner and exercise.
 fn rows(learners: &[Learner]) -> Vec<String> {
-    let mut lines = vec!["learner,lab,exercise,state,points,of,mistake,stars".to_string()];
+    let mut lines = vec!["learner,lab,exercise,state,points,of,mistake,stars,understood".to_string()];
     for learner in learners {
         for (lab, report) in &learner.labs {
             let name = quoted(&learner.name);
             if report.error.is_some() {
-                lines.push(format!("{name},{lab},,does not compile,0,{},,", report.of));
+                lines.push(format!("{name},{lab},,does not compile,0,{},,,", report.of));
             }
             for exercise in &report.exercises {
                 let Exercise { id, points, of, state, mistake, .. } = exercise;
                 let mistake = mistake.as_deref().unwrap_or_default();
-                lines.push(format!("{name},{lab},{id},{state},{points},{of},{mistake},"));
+                let understood = exercise.understood.map_or(String::new(), |is| is.to_string());
+                lines.push(format!("{name},{lab},{id},{state},{points},{of},{mistake},,{understood}"));
             }
             if let Some(design) = &report.task {
-                lines.push(format!("{name},{lab},{},design,,,,{}", design.id, design.stars()));
+                lines.push(format!("{name},{lab},{},design,,,,{},", design.id, design.stars()));
             }
         }
     }
@@ -258,13 +307,14 @@ mod tests {
             .zip(states)
             .map(|(number, (state, mistake))| {
                 serde_json::json!({"id": format!("0.{number}"), "title": format!("Number {number}"), "of": 10,
-                    "points": if state == "passed" { 10 } else { 0 }, "state": state, "rule": null, "mistake": mistake})
+                    "points": if state == "passed" { 10 } else { 0 }, "state": state, "understood": name == "anna", "mistake": mistake})
             })
             .collect();
         let points = states.iter().filter(|(state, _)| *state == "passed").count() * 10;
         let task = serde_json::json!({"id": "0.10", "title": "A design", "safe": points > 0, "live": false, "lean": false});
         let report = serde_json::json!([
-            {"lab": 0, "points": points, "of": 20, "exercises": exercises, "task": task},
+            {"lab": 0, "points": points, "of": 20, "exercises": exercises, "task": task,
+                "questions": {"understood": if name == "anna" { 6 } else { 1 }, "of": 6}},
             {"lab": 1, "points": 0, "of": 30, "exercises": [], "error": "it comes to no score"}]);
         Learner::parse(name, &report.to_string()).expect("a score")
     }
@@ -280,12 +330,21 @@ mod tests {
     #[test]
     fn a_class_is_one_table() {
         let expected = "
-  lab         0     1   points
-  anna       10     ✗       10
-  ben, b     10     ✗       10
-  carl        ·     ✗        0
-  of         20    30       50
-           · not begun   ✗ does not compile
+  written        0     1   points
+  anna          10     ✗       10
+  ben, b        10     ✗       10
+  carl           ·     ✗        0
+  of            20    30       50
+              · not begun   ✗ does not compile
+
+  understood     0     1  answers
+  anna           6     ·        6
+  ben, b         1     ·        1
+  carl           1     ·        1
+  of             6     ·        6
+
+  Written, and not yet understood
+  0.1   Number 1: ben, b
 
   Designs
   0.10  A design: anna ★, ben, b ★
@@ -302,11 +361,11 @@ mod tests {
         assert_eq!(
             lines,
             [
-                "learner,lab,exercise,state,points,of,mistake,stars",
-                "\"ben, b\",0,0.1,passed,10,10,,",
-                "\"ben, b\",0,0.2,failed,0,10,off-by-one,",
-                "\"ben, b\",0,0.10,design,,,,1",
-                "\"ben, b\",1,,does not compile,0,30,,"
+                "learner,lab,exercise,state,points,of,mistake,stars,understood",
+                "\"ben, b\",0,0.1,passed,10,10,,,false",
+                "\"ben, b\",0,0.2,failed,0,10,off-by-one,,false",
+                "\"ben, b\",0,0.10,design,,,,1,",
+                "\"ben, b\",1,,does not compile,0,30,,,"
             ]
         );
     }

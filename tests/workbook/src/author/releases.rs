@@ -173,7 +173,7 @@ fn score(
         if !scored.insert(sources.packed()?) {
             continue;
         }
-        let report = scoring::run_suite(copy, &lab.package(), None, false)?;
+        let report = scoring::run_suite(copy, &lab.package(), &[], false)?;
         let exercises = report.as_ref().and_then(|report| report["exercises"].as_array().cloned());
         let fails = |exercise: &&serde_json::Value| {
             let id = exercise["id"].as_str().unwrap_or_default();

@@ -73,15 +73,17 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
         println!("  Nothing was changed. To update: cargo workbook update\n");
         return Ok(());
     }
-    let progress = renamed(Progress::load(repo)?, &plan);
+    // A progress file that cannot be read stops the update before any file is changed.
+    Progress::load(repo)?;
     let copies = match unfinished {
         Some((copies, _)) => copies,
         None => Copies::make(repo, &plan.keep)?,
     };
     copies.replace(&base, &plan.write, &plan.remove)?;
-    let updated = Repo::open(&repo.root)?;
-    forget_scores(repo);
-    progress.save(&updated)?;
+    Progress::edit(repo, |progress| {
+        renumber(progress, &plan);
+        forget_scores(repo);
+    })?;
     if let (Some(git), Some(commit)) = (&git, &release.commit) {
         git.record(commit, |head| committed(&git.tree(head)?, &files, &base))?;
     }
@@ -152,10 +154,9 @@ fn tell(base: &Base, since: &Releases, plan: &Plan, check: bool) {
     }
 }
 
-/// Progress by the exercises' numbers in the release.
-fn renamed(old: Progress, plan: &Plan) -> Progress {
-    let mut progress = Progress::default();
-    for (id, mut entry) in old.exercises {
+/// Gives the exercises in the progress the numbers that they have in the release.
+fn renumber(progress: &mut Progress, plan: &Plan) {
+    for (id, mut entry) in std::mem::take(&mut progress.exercises) {
         let now = plan.renamed.get(&id).cloned().unwrap_or(Some(id));
         if let Some(now) = now {
             if plan.again.contains(&now) {
@@ -164,7 +165,6 @@ fn renamed(old: Progress, plan: &Plan) -> Progress {
             progress.exercises.insert(now, entry);
         }
     }
-    progress
 }
 
 /// Old results of `cargo test` are in `progress.toml` by now, and speak of old numbers.

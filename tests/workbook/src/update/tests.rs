@@ -32,10 +32,11 @@ impl World {
         let remote = world.path("remote");
         for (path, text) in [
             ("Cargo.toml", ""),
-            (".gitignore", "/progress.toml\n"),
+            (".gitignore", "/target\n/progress.toml\n"),
             ("solutions/wire/Cargo.toml", "[package]\ndescription = \"Chapter 0, the wire: answers\"\n"),
             ("solutions/wire/src/lib.rs", STARTER),
             ("tests/old.rs", ""),
+            ("labs/AGENTS.md", "Coach."),
             (LAB, STARTER),
         ] {
             repo::write(&remote.join(path), text).expect("a file");
@@ -46,6 +47,7 @@ impl World {
         repo::write(&remote.join(LAB), &STARTER.replace("Docs.", "Better docs.")).expect("a file");
         repo::write(&remote.join("tests/new.rs"), "new").expect("a file");
         fs::remove_file(remote.join("tests/old.rs")).expect("it was there");
+        world.git("remote", &["mv", "labs/AGENTS.md", "AGENTS.md"]);
         world.commit("remote");
         world
     }
@@ -184,4 +186,25 @@ fn a_folder_that_cannot_be_written_is_named() {
     let world = World::new();
     fs::write(world.path("mine/progress-backup"), "no folder").expect("a file");
     assert!(world.update().is_err_and(|complaint| complaint.ends_with("Nothing was changed")));
+}
+
+#[test]
+fn the_answers_of_a_quiz_stay_and_the_page_for_assistants_moves() {
+    let world = World::new();
+    let repo = Repo::open(&world.path("mine")).expect("a workbook");
+    let before =
+        Progress::edit(&repo, |progress| progress.questions.entry("first".into()).or_default().streak = 1);
+    world.update().expect("an update");
+    assert_eq!(Progress::load(&repo), Ok(before.expect("it is saved")));
+    assert!(repo.path("AGENTS.md").exists() && !repo.path("labs/AGENTS.md").exists());
+}
+
+#[test]
+fn a_new_workbook_and_its_handout_have_the_questions_and_the_page_for_assistants() {
+    let repo = Repo::find().expect("this workbook");
+    let new = carried::around(&repo).expect("its files");
+    let handout = new::sealed(&new, &Handout::with_key(None)).expect("a handout");
+    for file in ["AGENTS.md", "solutions/failover/questions.toml"].map(Path::new) {
+        assert!(new.0.contains_key(file) && handout.0.contains_key(file), "{}", file.display());
+    }
 }

@@ -1,0 +1,168 @@
+//! Puts the questions into the pages: below each exercise's box, at the end of each chapter, and on the overview
+//! (`{{#understood}}`). The scripts in `book/src/quiz` ask them.
+
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use lessons::promises::{self, Promise};
+use lessons::questions::{self, Question};
+use lessons::review::{INTERVALS, ROUND};
+use serde::Serialize;
+
+use crate::catalog::Catalog;
+use crate::contents::{Contents, Page};
+
+/// The heading below which a chapter has its mixed questions.
+const HEADING: &str = "## Check your understanding";
+
+/// The questions of all chapters, in the order of the book.
+#[derive(Debug, Default)]
+pub(crate) struct Quiz {
+    chapters: Vec<Chapter>,
+    /// The files that they were read from.
+    pub(crate) files: Vec<PathBuf>,
+}
+
+#[derive(Debug, Serialize)]
+struct Chapter {
+    number: u32,
+    name: String,
+    detour: bool,
+    questions: Vec<Entry>,
+    #[serde(skip)]
+    path: String,
+    #[serde(skip)]
+    promises: Vec<Promise>,
+}
+
+/// A question with what the page needs beside it.
+#[derive(Debug, Serialize)]
+struct Entry {
+    #[serde(flatten)]
+    question: Question,
+    answer: usize,
+    /// The title of the section that explains it.
+    heading: String,
+}
+
+/// What a page's scripts get.
+#[derive(Serialize)]
+struct Bank<'a> {
+    intervals: &'a [u64],
+    round: usize,
+    chapters: &'a [Chapter],
+}
+
+impl Quiz {
+    /// Adds the questions of a page, if it is a chapter with a lab. `root` is the repository.
+    pub(crate) fn read(
+        &mut self,
+        root: &Path,
+        page: &Page,
+        contents: &Contents,
+        catalog: &Catalog,
+    ) -> Result<(), String> {
+        let Some(number) = page.number else { return Ok(()) };
+        let Some(room) = lessons::room(root, number) else { return Ok(()) };
+        self.files.extend(["questions.toml", "promises.toml"].map(|name| room.join(name)));
+        let entry = |question: Question| {
+            let section = contents.section(&question.section.replacen(".html", ".md", 1));
+            let (_, section) = section.map_err(|what| format!("question {}: {what}", question.id))?;
+            Ok(Entry { answer: question.answer(), heading: section.title.clone(), question })
+        };
+        let questions: Vec<_> =
+            questions::load(root, number)?.into_iter().map(entry).collect::<Result<_, String>>()?;
+        if !questions.is_empty() {
+            let (name, path, detour) =
+                (page.name.clone(), page.path.clone(), catalog.detours.contains(&number));
+            self.chapters.push(Chapter {
+                number,
+                name,
+                detour,
+                questions,
+                path,
+                promises: promises::load(root, number)?,
+            });
+        }
+        Ok(())
+    }
+
+    /// Inserts the quizzes into the text of the page at `path`.
+    pub(crate) fn insert(&self, path: &Path, text: &mut String) -> Result<(), String> {
+        let Some(index) = self.chapters.iter().position(|chapter| Path::new(&chapter.path) == path) else {
+            return Ok(());
+        };
+        if !text.lines().any(|line| line == HEADING) {
+            return Err(format!("this chapter has questions, so it needs the heading `{HEADING}`"));
+        }
+        let chapter = &self.chapters[index];
+        let mut out = String::new();
+        let mut open_box = None;
+        for line in text.lines().chain([""]) {
+            if let Some(rest) = line.strip_prefix("> **Exercise ") {
+                open_box =
+                    rest.split(' ').next().filter(|id| chapter.has(|question| question.exercise == *id));
+            } else if let Some(id) = open_box.take_if(|_| line.is_empty()) {
+                out += &chapter.element("Check yourself", &format!("data-exercise=\"{id}\""));
+            }
+            let _ = writeln!(out, "{line}");
+            if line == HEADING {
+                out += &chapter.element("Ten questions", "data-mixed");
+            }
+        }
+        *text = out + &scripts(&self.chapters[..=index]);
+        Ok(())
+    }
+
+    /// The overview as Markdown: a table of the chapters, then each chapter's promises with their questions.
+    pub(crate) fn overview(&self) -> String {
+        let mut out = "| Chapter | Promises | Questions |\n|---|---|---|\n".to_string();
+        for Chapter { number, name, .. } in &self.chapters {
+            let count = |what| format!("<ha-understood data-chapter=\"{number}\" {what}></ha-understood>");
+            let _ =
+                writeln!(out, "| [{name}](#chapter-{number}) | {} | {} |", count("data-promises"), count(""));
+        }
+        for chapter @ Chapter { number, name, path, .. } in &self.chapters {
+            let _ = writeln!(out, "\n## {name} {{#chapter-{number}}}\n\n[Read the chapter.]({path})");
+            out += &chapter.element("The whole chapter", "");
+            for Promise { id, name, .. } in &chapter.promises {
+                let _ = writeln!(out, "Promise: **{name}**. [Take it away.]({path}#without-{id})\n");
+                if chapter.has(|question| question.promises.contains(id)) {
+                    out += &chapter.element("Check yourself", &format!("data-promise=\"{id}\""));
+                }
+            }
+        }
+        out + "\n" + &scripts(&self.chapters)
+    }
+}
+
+impl Chapter {
+    fn has(&self, is_wanted: impl Fn(&Question) -> bool) -> bool {
+        self.questions.iter().any(|entry| is_wanted(&entry.question))
+    }
+
+    /// A quiz as a block of HTML. The attribute `filter` chooses its questions.
+    fn element(&self, label: &str, filter: &str) -> String {
+        let number = self.number;
+        format!(
+            "\n<div><ha-quiz data-label=\"{label}\" data-chapter=\"{number}\" {filter}></ha-quiz></div>\n\n"
+        )
+    }
+}
+
+/// The questions of these chapters, and the scripts that ask them.
+///
+/// The questions are part of the page, because a preprocessor cannot add a file and a page on a disk cannot fetch one. In
+/// Base64, nobody reads an answer by accident in the page's source, and no text can end the element.
+fn scripts(chapters: &[Chapter]) -> String {
+    let bank = serde_json::to_vec(&Bank { intervals: &INTERVALS, round: ROUND, chapters });
+    let bank = BASE64_STANDARD.encode(bank.expect("it has only texts and numbers"));
+    let scripts = ["review", "storage", "elements"]
+        .map(|name| format!("<script defer src=\"quiz/{name}.js\"></script>\n"));
+    format!(
+        "<div>\n<link rel=\"stylesheet\" href=\"quiz/quiz.css\">\n\
+         <script class=\"quiz-bank\" type=\"text/plain\">{bank}</script>\n{}</div>\n",
+        scripts.concat()
+    )
+}

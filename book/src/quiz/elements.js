@@ -1,0 +1,143 @@
+// `<ha-quiz>` asks questions, and `<ha-understood>` counts them on the overview. `book/chapters/src/quiz.rs` places both.
+// An answer and its reasons enter the page only after the reader's choice.
+
+if (!customElements.get("ha-quiz")) {
+    const { bank, storage } = haQuiz;
+    const now = () => Math.floor(Date.now() / 1000);
+    const root = new URL("..", document.currentScript.src);
+
+    /** An element with properties and children. Text is never read as HTML, and a child that is false is left out. */
+    const element = (tag, properties, ...children) => {
+        const made = Object.assign(document.createElement(tag), properties);
+        made.append(...children.flat().filter(Boolean));
+        return made;
+    };
+    const prose = text => text.split("`").map((part, index) => (index % 2 ? element("code", {}, part) : part));
+    const button = (label, onclick) => element("button", { type: "button", onclick }, label);
+    const link = (label, page) => element("a", { href: new URL(page, root) }, label);
+    const understood = questions => questions.filter(storage.isUnderstood).length;
+
+    /** The questions of an element: those of its chapter, or only those about its exercise or its promise. */
+    const questionsOf = ({ dataset: { chapter, exercise, promise } }) =>
+        bank.chapters.find(one => one.number === Number(chapter)).questions
+            .filter(question => !exercise || question.exercise === exercise)
+            .filter(question => !promise || question.promises.includes(promise));
+
+    class Quiz extends HTMLElement {
+        connectedCallback() {
+            this.own = questionsOf(this);
+            this.isMixed = "mixed" in this.dataset;
+            this.earlier = bank.chapters.filter(chapter => this.isMixed && chapter.number < Number(this.dataset.chapter));
+            this.body = element("div", { className: "quiz-body" });
+            // mdBook turns the page on these keys, which would end the quiz.
+            this.body.onkeydown = event => {
+                if (["ArrowLeft", "ArrowRight"].includes(event.key)) event.stopPropagation();
+            };
+            const count = element("span", { className: "quiz-count" });
+            const summary = element("summary", {}, this.dataset.label, " ", count);
+            const details = element("details", { open: this.isMixed }, summary, this.body);
+            details.ontoggle = () => this.body.hasChildNodes() || this.start();
+            this.replaceChildren(details);
+            if (this.isMixed) this.body.append(...this.invitation("Start"));
+            storage.watch(() => {
+                const [done, all] = [understood(this.own), this.own.length];
+                count.textContent = `${done === all ? "✓ " : ""}${done} of ${all} understood${this.isMixed ? " in this chapter" : ""}`;
+            });
+        }
+
+        /** The button that starts a round, with the chapters that the round is mixed from. */
+        invitation(label) {
+            const start = button(label, () => this.start());
+            if (this.earlier.length === 0) return [start];
+            const boxes = this.earlier.map(chapter => {
+                const onchange = event => storage.setRead(chapter, event.target.checked);
+                const box = element("input", { type: "checkbox", checked: storage.isRead(chapter), ariaLabel: chapter.name, onchange });
+                return element("label", { title: chapter.name }, box, String(chapter.number));
+            });
+            const legend = element("legend", {}, "From this chapter, and from the earlier ones that you have read:");
+            return [element("fieldset", { className: "quiz-chapters" }, legend, boxes), start];
+        }
+
+        start() {
+            const earlier = this.earlier.filter(storage.isRead).flatMap(chapter => chapter.questions);
+            this.round = haQuiz.round([...this.own, ...earlier], this.own, storage.record, now());
+            this.rightAnswers = 0;
+            this.ask(0);
+        }
+
+        ask(index) {
+            const question = this.round[index];
+            const choices = question.choices.map((choice, value) => {
+                const radio = element("input", { type: "radio", name: "choice", value, required: true });
+                return element("label", {}, radio, element("span", {}, prose(choice.text)));
+            });
+            const place = element("small", {}, `Question ${index + 1} of ${this.round.length} `);
+            const legend = element("legend", {}, place, prose(question.situation));
+            const group = element("fieldset", { role: "radiogroup", tabIndex: -1 }, legend, choices);
+            const feedback = element("div", { role: "status" });
+            // One button answers and then goes on, so the focus stays in place while a screen reader speaks the feedback.
+            const submit = element("button", {}, "Answer");
+            // The second half of a double click would skip the feedback.
+            submit.onclick = event => event.detail < 2;
+            const isLast = index + 1 === this.round.length;
+            const form = element("form", {}, group, feedback, submit);
+            form.onsubmit = event => {
+                event.preventDefault();
+                if (group.disabled) return isLast ? this.finish() : this.ask(index + 1);
+                const chosen = Number(form.elements.choice.value);
+                const isRight = chosen === question.answer;
+                this.rightAnswers += Number(isRight);
+                storage.setRecord(question, haQuiz.answered(storage.record(question), isRight, now()));
+                choices[chosen].className = "quiz-wrong";
+                choices[question.answer].className = "quiz-right";
+                feedback.append(...this.explanation(question, chosen));
+                submit.textContent = isLast ? "Finish" : "Next question";
+                submit.focus();
+                group.disabled = true;
+            };
+            this.body.replaceChildren(form);
+            group.focus();
+        }
+
+        explanation(question, chosen) {
+            const [choice, right] = [question.choices[chosen], question.choices[question.answer]];
+            const paragraph = (lead, text) => element("p", {}, element("strong", {}, lead), " ", prose(text));
+            const section = link(prose(question.heading), question.section);
+            // Another page opens beside this one, so that the round goes on.
+            if (section.pathname !== location.pathname) section.target = "_blank";
+            return [
+                paragraph(choice === right ? "Right." : "Not quite.", choice.why),
+                choice !== right && paragraph("The right answer:", `${right.text} ${right.why}`),
+                element("p", {}, "Read: ", section),
+                !storage.isUnderstood(question) && element("small", {}, "A right answer counts again one hour after a wrong one."),
+                storage.isRefused() && element("small", {}, "Your browser does not store your answers. They last until you leave this page."),
+            ].filter(Boolean);
+        }
+
+        finish() {
+            const score = element("strong", {}, `${this.rightAnswers} of ${this.round.length} right.`);
+            const later = this.rightAnswers < this.round.length && " The questions that you missed will come back later.";
+            const result = element("p", { tabIndex: -1 }, score, later, " See ", link("what you have understood", "understood.html"), ".");
+            this.body.replaceChildren(result, ...this.invitation("Another round"));
+            result.focus();
+        }
+    }
+
+    /** Counts a chapter's understood questions, or with `data-promises` the promises whose questions are all understood. */
+    class Understood extends HTMLElement {
+        connectedCallback() {
+            const questions = questionsOf(this);
+            const promises = [...new Set(questions.flatMap(question => question.promises))];
+            const groups = "promises" in this.dataset
+                ? promises.map(id => questions.filter(question => question.promises.includes(id)))
+                : questions.map(question => [question]);
+            storage.watch(() => {
+                const value = groups.filter(group => group.every(storage.isUnderstood)).length;
+                this.replaceChildren(`${value} of ${groups.length}`, element("progress", { max: groups.length, value, ariaHidden: "true" }));
+            });
+        }
+    }
+
+    customElements.define("ha-quiz", Quiz);
+    customElements.define("ha-understood", Understood);
+}

@@ -1,0 +1,38 @@
+// When a question counts as understood, and which questions a quiz asks. `tests/lessons/src/review.rs` has the same rules for
+// the terminal, and explains them.
+//
+// The quiz consists of classic scripts that share `haQuiz`, because browsers load no modules from a disk. The page to print
+// has the scripts once for each chapter, so each of them must do nothing the second time.
+
+window.haQuiz ??= (() => {
+    const encoded = [...document.querySelectorAll("script.quiz-bank")].at(-1).textContent;
+    const bytes = Uint8Array.from(atob(encoded), letter => letter.charCodeAt(0));
+    const bank = JSON.parse(new TextDecoder().decode(bytes));
+    const [HARD, NEW, DUE, RECENT] = [0, 1, 2, 3];
+
+    function priority({ streak, misses, at }, now) {
+        if (streak === 0 && misses === 0) return NEW;
+        if (Math.abs(now - at) < bank.intervals[Math.min(streak, bank.intervals.length - 1)]) return RECENT;
+        return misses === 0 ? DUE : HARD;
+    }
+
+    function answered(record, isRight, now) {
+        if (!isRight) return { streak: 0, misses: record.misses + 1, at: now };
+        return priority(record, now) === RECENT ? record : { ...record, streak: record.streak + 1, at: now };
+    }
+
+    /** The most urgent of `questions`. Half of the places are reserved for those that are also in `preferred`. */
+    function round(questions, preferred, recordOf, now) {
+        const sorted = questions
+            .map(question => ({ question, rank: priority(recordOf(question), now) + Math.random() }))
+            .sort((one, other) => one.rank - other.rank)
+            .map(({ question }) => question);
+        const own = sorted.filter(question => preferred.includes(question));
+        const others = sorted.filter(question => !preferred.includes(question));
+        const half = bank.round / 2;
+        const chosen = [...own.slice(0, half), ...others, ...own.slice(half)].slice(0, bank.round);
+        return sorted.filter(question => chosen.includes(question));
+    }
+
+    return { bank, priority, answered, round };
+})();

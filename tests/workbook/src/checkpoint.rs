@@ -1,0 +1,98 @@
+//! `checkpoint` and `undo`: break an answer on purpose, and get it back.
+//!
+//! Neither command loses code. Each makes a copy in `progress-backup`, and no copy is ever replaced. `undo` restores only
+//! the regions of one exercise, so other work in the same file stays.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::name::Name;
+use crate::repo::{self, Repo};
+use crate::{answers, exercises, region, source};
+
+/// The file that names the copy with an exercise's checkpoint.
+fn pointer(repo: &Repo, id: &str) -> PathBuf {
+    repo.path(format!("progress-backup/checkpoint-{id}"))
+}
+
+/// Remembers the learner's answer to an exercise.
+pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
+    let (lab, exercise) = exercises::find(repo, &name.to_string())?;
+    let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
+    // Without its markers the answer could not be restored, and the learner should know that before the experiment.
+    answers::regions_of(repo, &path, id)?;
+    let copy = answers::backup(repo, [path.as_path()].into_iter())?.join(&path);
+    if let Ok(earlier) = fs::read_to_string(pointer(repo, id)) {
+        println!("  Your earlier checkpoint of {id} stays in {earlier}");
+    }
+    repo::write(&pointer(repo, id), &repo::slashes(&copy))?;
+    println!("  Your answer to {id} is saved. To get it back after an experiment: cargo workbook undo {id}");
+    Ok(())
+}
+
+/// Restores an answer from its checkpoint. This works once, so that an old checkpoint cannot replace later work.
+pub(crate) fn undo(repo: &Repo, name: Name) -> Result<(), String> {
+    let (lab, exercise) = exercises::find(repo, &name.to_string())?;
+    let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
+    let copy = fs::read_to_string(pointer(repo, id)).map_err(|_| {
+        format!("{id} has no checkpoint, so nothing was changed. Before an experiment, type: cargo workbook checkpoint {id}")
+    })?;
+    let text = restored(repo, &path, Path::new(&copy), id)
+        .map_err(|why| format!("{why}\nNothing was changed. Your checkpoint is {copy}"))?;
+    let is_whole = text.lines().eq(source::read(&repo.path(&copy))?.lines());
+    let experiment = answers::backup(repo, [path.as_path()].into_iter())?;
+    repo::write(&repo.path(&path), &text)?;
+    fs::remove_file(pointer(repo, id))
+        .map_err(|error| format!("cannot end the checkpoint of {id}: {error}"))?;
+    println!("  Your answer to {id} is back. The experiment is in {}", repo::slashes(&experiment));
+    if !is_whole {
+        println!("  Changes outside of {id} were kept. The whole file from before is {copy}");
+    }
+    Ok(())
+}
+
+/// The file at `path`, with the exercise's regions from `copy`.
+fn restored(repo: &Repo, path: &Path, copy: &Path, id: &str) -> Result<String, String> {
+    let mut saved = answers::regions_of(repo, copy, id)?;
+    let text = source::read(&repo.path(path))?;
+    let text = region::replace(&text, &region::parse(path, &text)?, |region| {
+        let index = saved.iter().position(|(name, _)| *name == region.name())?;
+        Some(saved.remove(index).1)
+    });
+    match saved.first() {
+        Some((name, _)) => Err(format!("{} has lost the marker `// <exercise {name}>`", repo::slashes(path))),
+        None => Ok(text),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::small_workbook;
+
+    const FILE: &str = "labs/lab-0-wire/src/lib.rs";
+    const NAME: Name = Name { lab: 0, exercise: Some(1) };
+
+    #[test]
+    fn undo_restores_one_answer_and_keeps_all_other_work() {
+        let (_folder, repo) = small_workbook();
+        checkpoint(&repo, NAME).unwrap();
+        let later = repo::read(&repo.path(FILE)).unwrap() + "// <exercise 0.2>\nlater\n// </exercise>\n";
+        let experiment = later.replace("    2\n", "    3\n");
+        repo::write(&repo.path(FILE), &experiment).unwrap();
+        undo(&repo, NAME).unwrap();
+        assert_eq!(repo::read(&repo.path(FILE)), Ok(later));
+        assert_eq!(repo::read(&repo.path("progress-backup/002").join(FILE)), Ok(experiment));
+        assert!(undo(&repo, NAME).unwrap_err().starts_with("0.1 has no checkpoint"));
+    }
+
+    #[test]
+    fn without_markers_nothing_changes_and_the_copy_is_named() {
+        let (_folder, repo) = small_workbook();
+        checkpoint(&repo, NAME).unwrap();
+        repo::write(&repo.path(FILE), "fn mine() {}\n").unwrap();
+        assert!(checkpoint(&repo, NAME).is_err());
+        assert!(undo(&repo, NAME).unwrap_err().ends_with(&format!("progress-backup/001/{FILE}")));
+        assert_eq!(repo::read(&repo.path(FILE)).unwrap(), "fn mine() {}\n");
+    }
+}

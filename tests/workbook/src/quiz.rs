@@ -1,0 +1,205 @@
+//! `cargo workbook quiz`: the book's questions in the terminal.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufRead, Write};
+use std::time::SystemTime;
+
+use colored::Colorize;
+use lessons::questions::{self, Question};
+use lessons::review::ROUND;
+
+use crate::name::Name;
+use crate::progress::Progress;
+use crate::repo::Repo;
+use crate::{exercises, terminal};
+
+/// Choices have letters, because many of them are numbers themselves.
+const LETTERS: [&str; 4] = ["a", "b", "c", "d"];
+
+/// Asks about an exercise, a lab, or all labs that the learner has begun.
+pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<(), String> {
+    #[expect(clippy::disallowed_methods, reason = "questions come back after hours of real time")]
+    let clock = || SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
+    let print = &mut |text: &str| {
+        print!("{text}");
+        let _ = io::stdout().flush();
+    };
+    Dialogue { input: &mut io::stdin().lock(), print, clock: &clock }.run(repo, name)
+}
+
+/// The questions that `name` stands for.
+fn pool(repo: &Repo, progress: &Progress, name: Option<Name>) -> Result<Vec<Question>, String> {
+    let Some(name) = name else {
+        let mut pool = Vec::new();
+        for lab in &repo.labs {
+            let questions = questions::load(&repo.root, lab.id)?;
+            let is_answered = |question: &Question| progress.questions.contains_key(&question.id);
+            if progress.has_begun(lab) || questions.iter().any(is_answered) {
+                pool.extend(questions);
+            }
+        }
+        return match repo.labs.iter().find(|lab| !lab.detour) {
+            Some(first) if pool.is_empty() => questions::load(&repo.root, first.id),
+            _ => Ok(pool),
+        };
+    };
+    let mut pool = questions::load(&repo.root, repo.lab(name.lab)?.id)?;
+    if name.exercise.is_some() {
+        let (_, exercise) = exercises::find(repo, &name.to_string())?;
+        pool.retain(|question| question.exercise == exercise.id);
+        if pool.is_empty() {
+            return Err(format!(
+                "{name} has no questions. For those of its lab: cargo workbook quiz {}",
+                name.lab
+            ));
+        }
+    }
+    Ok(pool)
+}
+
+/// The most urgent questions. Where several are equally urgent, the labs take turns.
+fn round<'a>(pool: &'a [Question], progress: &Progress, now: u64) -> Vec<&'a Question> {
+    let mut turns = BTreeMap::new();
+    let mut order = BTreeSet::new();
+    for (index, question) in pool.iter().enumerate() {
+        let priority = progress.record(question).priority(now);
+        let turn = turns.entry((priority, exercises::number(&question.exercise).0)).or_insert(0);
+        *turn += 1;
+        order.insert((priority, *turn, index));
+    }
+    order.into_iter().take(ROUND).map(|(.., index)| &pool[index]).collect()
+}
+
+/// The terminal and the clock, which tests replace.
+struct Dialogue<'a> {
+    input: &'a mut dyn BufRead,
+    print: &'a mut dyn FnMut(&str),
+    /// Seconds since 1970.
+    clock: &'a dyn Fn() -> u64,
+}
+
+impl Dialogue<'_> {
+    fn run(&mut self, repo: &Repo, name: Option<Name>) -> Result<(), String> {
+        let mut progress = Progress::load(repo)?;
+        let pool = pool(repo, &progress, name)?;
+        let round = round(&pool, &progress, (self.clock)());
+        for (number, question) in (1..).zip(&round) {
+            let heading = format!("Question {number} of {}", round.len());
+            (self.print)(&format!("\n  {} · exercise {}\n\n", heading.bold(), question.exercise));
+            let Some(chosen) = self.ask(question)? else { break };
+            // The answer is saved before the right one is shown, so Ctrl-C neither loses it nor takes it back.
+            progress = Progress::edit(repo, |progress| {
+                let record = progress.record(question).answered(chosen == question.answer(), (self.clock)());
+                progress.questions.insert(question.id.clone(), record);
+            })?;
+            self.explain(question, chosen, progress.record(question).is_understood());
+        }
+        let tally = progress.understanding(&pool);
+        (self.print)(&format!("\n  {}  {tally} questions\n", "Understood".bold()));
+        if !tally.is_complete() {
+            let name = name.map_or(String::new(), |name| format!(" {name}"));
+            (self.print)(&format!("  The rest    cargo workbook quiz{name}\n"));
+        }
+        (self.print)("\n");
+        Ok(())
+    }
+
+    /// The index of the learner's choice. None: the learner stops, or the input has ended.
+    fn ask(&mut self, question: &Question) -> Result<Option<usize>, String> {
+        self.paragraph("  ", &question.situation);
+        (self.print)("\n");
+        let letters = &LETTERS[..question.choices.len()];
+        for (letter, choice) in letters.iter().zip(&question.choices) {
+            self.paragraph(&format!("    {letter}) "), &choice.text);
+        }
+        loop {
+            (self.print)(&format!("\n  Your answer ({}; q stops): ", letters.join(", ")));
+            let mut line = Vec::new();
+            self.input
+                .read_until(b'\n', &mut line)
+                .map_err(|error| format!("cannot read your answer: {error}"))?;
+            let typed = String::from_utf8_lossy(&line).trim().trim_end_matches(')').to_lowercase();
+            if line.is_empty() || ["q", "quit", "exit"].contains(&typed.as_str()) {
+                return Ok(None);
+            }
+            match letters.iter().position(|letter| *letter == typed) {
+                Some(chosen) => return Ok(Some(chosen)),
+                None => (self.print)("  Type one of the letters, then Enter."),
+            }
+        }
+    }
+
+    fn explain(&mut self, question: &Question, chosen: usize, is_understood: bool) {
+        let (choice, right) = (&question.choices[chosen], &question.choices[question.answer()]);
+        let verdict = if choice.is_right() { "✓ Right.".green() } else { "✗ Not quite.".red() };
+        (self.print)(&format!("\n  {}\n", verdict.bold()));
+        self.paragraph("    ", &choice.why);
+        if !choice.is_right() {
+            self.paragraph("    ", &format!("The right answer: {} {}", right.text, right.why));
+        }
+        if !is_understood {
+            self.paragraph("    ", "A right answer counts again one hour after a wrong one.");
+        }
+        (self.print)(&format!("    Read the book, {}\n", question.section));
+    }
+
+    /// Prints `text` after `label`, with further lines indented as far.
+    fn paragraph(&mut self, label: &str, text: &str) {
+        let lines = terminal::wrapped(text, label.len()).join(&format!("\n{}", " ".repeat(label.len())));
+        (self.print)(&format!("{label}{lines}\n"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::small_workbook;
+
+    /// What a quiz prints when the learner types this.
+    fn play(repo: &Repo, name: &str, mut typed: &[u8], now: u64) -> Result<String, String> {
+        let mut screen = String::new();
+        let print = &mut |text: &str| screen.push_str(text);
+        Dialogue { input: &mut typed, print, clock: &|| now }.run(repo, name.parse().ok())?;
+        Ok(screen)
+    }
+
+    #[test]
+    fn a_wrong_choice_is_explained_and_the_right_one_counts_later() {
+        let (_folder, repo) = small_workbook();
+        let screen = play(&repo, "0.1", b"a\nB)\n", 0).unwrap();
+        for part in
+            ["Writes are lost.", "The right answer: Yes. It is the rule.", "a.html#b", "1 of 2 questions"]
+        {
+            assert!(screen.contains(part), "{part}: {screen}");
+        }
+        assert!(play(&repo, "0", b"b\nb\n", 60).unwrap().contains("1 of 2 questions"));
+        assert!(play(&repo, "", b"b\nq\n", 3600).unwrap().contains("2 of 2 questions"));
+        let file = std::fs::read_to_string(repo.path("progress.toml")).unwrap();
+        assert!(file.contains("\"0.1\" = { written = false, understood = true }"), "{file}");
+    }
+
+    #[test]
+    fn an_interrupted_quiz_goes_on_and_a_typo_is_no_answer() {
+        let (_folder, repo) = small_workbook();
+        play(&repo, "0", b"\n1\nc\nab\n\xff\nb\n", 0).unwrap();
+        let screen = play(&repo, "0", b"", 1).unwrap();
+        assert!(screen.contains("second?") && screen.contains("1 of 2 questions"), "{screen}");
+        assert!(!screen.contains("first?") && !screen.contains("the rule"), "{screen}");
+        assert_eq!(play(&repo, "7", b"", 0).unwrap_err(), "there is no lab 7. The labs so far: 0");
+        assert_eq!(play(&repo, "0.9", b"", 0).unwrap_err(), "lab 0 has no exercise 0.9. It has: 0.1");
+    }
+
+    #[test]
+    fn a_round_mixes_the_labs_that_are_begun_and_starts_with_a_hard_question() {
+        let repo = Repo::find().unwrap();
+        let hard = questions::load(&repo.root, 5).unwrap().pop().unwrap();
+        let mut progress = Progress::default();
+        progress.exercise("2.1").state = "failed".into();
+        progress.questions.insert(hard.id.clone(), progress.record(&hard).answered(false, 0));
+        let pool = pool(&repo, &progress, None).unwrap();
+        let later = round(&pool, &progress, 3600);
+        let labs: Vec<_> = later.iter().map(|question| exercises::number(&question.exercise).0).collect();
+        assert_eq!((&later[0].id, labs), (&hard.id, [5, 2].repeat(5)));
+        assert!(round(&pool, &progress, 60).iter().all(|question| question.id != hard.id));
+    }
+}
