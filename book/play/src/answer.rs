@@ -134,7 +134,7 @@ pub(crate) fn run(stage: &Stage, play: &Play) -> String {
     let events = trace.map_or(&[][..], |trace| &trace.events);
     let events = events.iter().zip(&seen.messages.shown).filter(|(_, show)| **show != Show::Not);
     let events = events.map(|(event, show)| (event.at.since(begin), event, show));
-    let scene = stage.setup.scene;
+    let scene = &stage.setup;
     text(&Run {
         version: VERSION,
         scene: scene.name,

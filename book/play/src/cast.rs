@@ -8,7 +8,7 @@ use sim::nodes::rules;
 use sim::{HostId, World};
 
 use crate::ledger::Kept;
-use crate::scenes::{Kind, Scene};
+use crate::scenes::{Kind, Setup};
 use crate::state::Name;
 
 /// A host of the scene.
@@ -38,7 +38,7 @@ pub(crate) struct Holds {
 pub(crate) struct Cast(pub(crate) Vec<Actor>);
 
 impl Cast {
-    pub(crate) fn of(scene: &Scene, drill: &Drill<'_>) -> Cast {
+    pub(crate) fn of(setup: &Setup, drill: &Drill<'_>) -> Cast {
         let actor = |(name, kind)| {
             let id = drill.id(name);
             let node = rules::node(&drill.world, id);
@@ -47,7 +47,7 @@ impl Cast {
             let (ip, member) = (drill.world.ip(id).to_string(), sentinel.or(member));
             Actor { name, id, kind, ip, member, kept: Kept::Nothing, holds: Holds::default() }
         };
-        Cast(scene.hosts().map(actor).collect())
+        Cast(setup.hosts().map(actor).collect())
     }
 
     pub(crate) fn place(&self, name: &str) -> Option<usize> {

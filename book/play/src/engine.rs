@@ -58,7 +58,7 @@ impl Engine {
     fn set(&mut self, play: &Play) -> Result<Stage, String> {
         // A world holds on to its trace for as long as it lives, and this one lives from one request to the next.
         let paper = self.paper.take().unwrap_or_else(|| Box::leak(Box::default()));
-        *paper = Trace::new(play.setup.scene.title);
+        *paper = Trace::new(play.setup.name);
         Stage::set(&play.setup, paper).map_err(|broken| format!("The scene cannot be set: {broken}"))
     }
 }
@@ -71,10 +71,15 @@ impl Drop for Engine {
     }
 }
 
+/// The message of a panic that was caught, on one line.
+pub fn panic_message(panic: &(dyn Any + Send)) -> String {
+    let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+    text.unwrap_or("without a message").replace('\n', " ")
+}
+
 /// Says in a sentence for the reader why a node has panicked.
 fn explain(panic: &(dyn Any + Send)) -> String {
-    let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-    let text = text.unwrap_or("without a message").replace('\n', " ");
+    let text = panic_message(panic);
     match text.strip_prefix("not yet implemented: lab ") {
         Some(exercise) => format!("This run needs an exercise that is not written yet: {exercise}."),
         None => format!("A node has panicked, and the run ends here ({text}): undo your last action."),

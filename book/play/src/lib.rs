@@ -18,10 +18,14 @@
 //! Times are milliseconds from the moment at which the scene is set. `acts` are in order of time. With `after` only what happened
 //! later is returned; at 0, everything. `{"version": 1, "scenes": true}` returns the list of all scenes, with their hosts and settings.
 //!
+//! In place of a name, `scene` can be an object that describes a scene, as `[scene]` in a `promises.toml` does (see `book/PAGES.md`).
+//! `"mistakes": {"s1": ["5.2/half-is-enough"]}` gives hosts known wrong answers, from time 0 on.
+//!
 //! | `do` | with | what happens |
 //! |---|---|---|
 //! | `kill` `restart` `pause` `resume` | `host` | to the process; what it has synced to its disk stays |
 //! | `fill-disk` `free-disk` | `host` | there is no room on the disk of a node; there is again |
+//! | `slow-disk` | `host`, `ms` | each `fsync` takes so long, until the process ends |
 //! | `cut` `heal` | `from`, `to` | nothing gets through between two lists of hosts; everything does. `"oneWay": true` cuts one direction |
 //! | `slow` `fast` | `from`, `to`, `ms` | a message takes up to so long; as long as usual |
 //! | `heal-all` | | all links are as they were. Processes that are down stay down |
@@ -65,12 +69,14 @@
 //! - `stage` plays a request: it lets time pass and does what the reader does.
 //! - `watch` records what happens: the `state` of each host, each `message`, each write in the `ledger`, and the `moments`.
 //! - `answer` writes down the part of the run that was asked for.
+//! - [`stepper`] plays a run for a program that chooses its next act by what has happened.
 
 mod answer;
 mod cast;
 mod cli;
 mod engine;
 mod experiments;
+mod fields;
 mod ledger;
 mod links;
 mod messages;
@@ -79,12 +85,13 @@ mod request;
 mod scenes;
 mod stage;
 mod state;
+pub mod stepper;
 mod terminal;
 #[cfg(target_arch = "wasm32")]
 mod wasm;
 mod watch;
 
-pub use engine::Engine;
+pub use engine::{Engine, panic_message};
 
 use std::cell::RefCell;
 

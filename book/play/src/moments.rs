@@ -11,8 +11,8 @@ use crate::state::State;
 pub(crate) struct Moment {
     pub(crate) at: u64,
     pub(crate) name: &'static str,
-    host: Option<String>,
-    text: String,
+    pub(crate) host: Option<String>,
+    pub(crate) text: String,
 }
 
 /// All moments so far, and the conditions that still hold, so that none is reported twice.

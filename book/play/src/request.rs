@@ -1,17 +1,19 @@
 //! Reads and checks the page's requests. A request that passes can be played.
 
 use core_types::{ArgsBuf, Millis};
-use serde_json::{Map, Value};
+use serde_json::Value;
 use solution_0::split_inline;
 
 use crate::experiments::{Experiment, WAYS};
-use crate::scenes::{self, Kind, Scene, Setup};
+use crate::fields::{Fields, Wrong, quoted, short};
+use crate::scenes::{self, Setup};
 
 /// The version of requests and runs.
 pub(crate) const VERSION: u64 = 1;
 
 const LONGEST_RUN: u64 = 10 * 60 * 1000;
-const MOST_ACTS: usize = 500;
+pub(crate) const MOST_ACTS: usize = 500;
+const MOST_MISTAKES: usize = 8;
 const LONGEST_COMMAND: usize = 64 * 1024;
 /// Room for many long commands.
 const LONGEST_REQUEST: usize = 4 * 1024 * 1024;
@@ -55,6 +57,8 @@ pub(crate) enum Deed {
     Event(drill::Event),
     /// The host's disk is full (`true`), or has room again (`false`).
     FillDisk(String, bool),
+    /// Each `fsync` of the host's disk takes so long, until the process ends.
+    SlowDisk(String, Millis),
     /// A client writes once.
     Write(String),
     /// A client writes at this interval from now on; `None`: it stops writing.
@@ -62,9 +66,6 @@ pub(crate) enum Deed {
     /// The reader types a command at a host.
     Ask(String, String, ArgsBuf),
 }
-
-/// One sentence that says what is wrong.
-type Wrong = String;
 
 impl Request {
     pub(crate) fn read(text: &str) -> Result<Request, Wrong> {
@@ -93,12 +94,7 @@ impl Request {
         if fields.0.contains_key("experiment") {
             return read_experiment(&fields).map(Request::Experiment);
         }
-        let name = fields.text("scene")?;
-        let scene = scenes::find(name).ok_or_else(|| {
-            let known: Vec<&str> = scenes::all().map(|scene| scene.name).collect();
-            format!("There is no scene {}: choose one of {}.", quoted(name), known.join(", "))
-        })?;
-        let setup = read_setup(scene, &fields)?;
+        let setup = read_setup(&fields)?;
         let until = fields.number("until")?;
         if until > LONGEST_RUN {
             return Err(format!(
@@ -107,8 +103,8 @@ impl Request {
             ));
         }
         Ok(Request::Run(Play {
+            acts: read_acts(&setup, &fields)?,
             setup,
-            acts: read_acts(scene, &fields)?,
             until: Millis(until),
             after: Millis(fields.number_or("after", 0)?),
         }))
@@ -132,20 +128,34 @@ fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Wrong> {
     }
 }
 
-fn read_setup(scene: &'static Scene, fields: &Fields<'_>) -> Result<Setup, Wrong> {
-    let mut setup = Setup::new(scene, fields.number_or("seed", 1)?);
-    let Some(chosen) = fields.0.get("settings").filter(|value| !value.is_null()) else { return Ok(setup) };
-    for (name, value) in Fields::of(chosen, "\"settings\"")?.0 {
-        let value = match value {
-            Value::String(text) => text.clone(),
-            other => other.to_string(),
-        };
-        setup.choose(name, &value)?;
+pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Wrong> {
+    let mut setup = match fields.get("scene")? {
+        Value::Object(scene) => Setup::read(&Fields(scene)).map_err(|wrong| format!("The scene: {wrong}"))?,
+        _ => read_named_scene(fields)?,
+    };
+    setup.seed = fields.number_or("seed", 1)?;
+    if let Some(mistakes) = fields.object("mistakes")? {
+        for host in mistakes.0.keys() {
+            setup.host(host).map_err(|wrong| format!("The wrong answers: {wrong}"))?;
+            let names = mistakes.texts(host, MOST_MISTAKES)?;
+            setup.mistakes.insert(host.clone(), names.into_iter().map(String::from).collect());
+        }
     }
     Ok(setup)
 }
 
-fn read_acts(scene: &Scene, fields: &Fields<'_>) -> Result<Vec<Act>, Wrong> {
+fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Wrong> {
+    let name = fields.text("scene")?;
+    let scene = scenes::find(name).ok_or_else(|| {
+        let known: Vec<&str> = scenes::all().map(|scene| scene.name).collect();
+        format!("There is no scene {}: choose one of {}.", quoted(name), known.join(", "))
+    })?;
+    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), String::from);
+    let chosen = fields.object("settings")?.into_iter().flat_map(|settings| settings.0);
+    scene.with(&chosen.map(|(name, value)| (name.as_str(), text(value))).collect::<Vec<_>>())
+}
+
+fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<Act>, Wrong> {
     let acts = match fields.0.get("acts") {
         None | Some(Value::Null) => return Ok(Vec::new()),
         Some(Value::Array(acts)) => acts,
@@ -168,17 +178,20 @@ fn read_acts(scene: &Scene, fields: &Fields<'_>) -> Result<Vec<Act>, Wrong> {
     Ok(read)
 }
 
-fn read_act(scene: &Scene, value: &Value) -> Result<Act, Wrong> {
+pub(crate) fn read_act(scene: &Setup, value: &Value) -> Result<Act, Wrong> {
     let fields = Fields::of(value, "it")?;
-    let host = || Ok::<String, Wrong>(known(scene, fields.text("host")?)?.to_string());
+    let host = || Ok::<String, Wrong>(scene.host(fields.text("host")?)?.to_string());
     let client = || {
-        let name = known(scene, fields.text("client")?)?;
-        let is_client = scene.hosts().any(|(host, kind)| host == name && kind == Kind::Client);
-        if is_client {
+        let name = scene.host(fields.text("client")?)?;
+        if scene.is_client(name) {
             Ok(name.to_string())
         } else {
             Err(format!("{name} is not a client, so it cannot write."))
         }
+    };
+    let disk = || match host()? {
+        host if scene.is_client(&host) => Err(format!("{host} is a client: it has no disk.")),
+        host => Ok(host),
     };
     let sides = || Ok::<_, Wrong>((fields.hosts(scene, "from")?, fields.hosts(scene, "to")?));
     let deed = match fields.text("do")? {
@@ -186,13 +199,9 @@ fn read_act(scene: &Scene, value: &Value) -> Result<Act, Wrong> {
         "restart" => Deed::Event(drill::Event::Restart(host()?)),
         "pause" => Deed::Event(drill::Event::Pause(host()?)),
         "resume" => Deed::Event(drill::Event::Resume(host()?)),
-        what @ ("fill-disk" | "free-disk") => {
-            let host = host()?;
-            if scene.hosts().any(|(name, kind)| name == host && kind == Kind::Client) {
-                return Err(format!("{host} is a client: it has no disk."));
-            }
-            Deed::FillDisk(host, what == "fill-disk")
-        }
+        "fill-disk" => Deed::FillDisk(disk()?, true),
+        "free-disk" => Deed::FillDisk(disk()?, false),
+        "slow-disk" => Deed::SlowDisk(disk()?, Millis(fields.number_up_to("ms", SLOWEST)?)),
         "cut" => {
             let (from, to) = sides()?;
             let one_way = fields.0.get("oneWay").and_then(Value::as_bool) == Some(true);
@@ -243,61 +252,4 @@ fn read_act(scene: &Scene, value: &Value) -> Result<Act, Wrong> {
         return Err(format!("it comes too late: a run lasts at most {} minutes.", LONGEST_RUN / 60_000));
     }
     Ok(Act { at: Millis(at), deed })
-}
-
-fn known<'a>(scene: &Scene, name: &'a str) -> Result<&'a str, Wrong> {
-    if scene.hosts().any(|(host, _)| host == name) {
-        return Ok(name);
-    }
-    let hosts: Vec<&str> = scene.hosts().map(|(host, _)| host).collect();
-    Err(format!("there is no host {} in this scene, only {}.", quoted(name), hosts.join(", ")))
-}
-
-/// A text from the request in quotes, cut so that it fits into a sentence.
-pub(crate) fn quoted(text: &str) -> String {
-    let begin: String = text.chars().take(40).collect();
-    format!("\"{begin}{}\"", if begin.len() < text.len() { "…" } else { "" })
-}
-
-fn short(value: &Value) -> String {
-    quoted(&value.to_string()).trim_matches('"').to_string()
-}
-
-/// An object's fields.
-struct Fields<'a>(&'a Map<String, Value>);
-
-impl<'a> Fields<'a> {
-    fn of(value: &'a Value, what: &str) -> Result<Fields<'a>, Wrong> {
-        value
-            .as_object()
-            .map(Fields)
-            .ok_or_else(|| format!("{what} must be a JSON object, not {}.", short(value)))
-    }
-
-    fn get(&self, name: &str) -> Result<&'a Value, Wrong> {
-        self.0.get(name).ok_or_else(|| format!("\"{name}\" is missing."))
-    }
-
-    fn text(&self, name: &str) -> Result<&'a str, Wrong> {
-        self.get(name)?.as_str().ok_or_else(|| format!("\"{name}\" must be a text."))
-    }
-
-    fn number(&self, name: &str) -> Result<u64, Wrong> {
-        self.get(name)?.as_u64().ok_or_else(|| format!("\"{name}\" must be a whole number, zero or more."))
-    }
-
-    fn number_or(&self, name: &str, otherwise: u64) -> Result<u64, Wrong> {
-        if self.0.get(name).is_none_or(Value::is_null) { Ok(otherwise) } else { self.number(name) }
-    }
-
-    fn hosts(&self, scene: &Scene, name: &str) -> Result<Vec<String>, Wrong> {
-        let list =
-            self.get(name)?.as_array().filter(|list| !list.is_empty() && list.len() <= scene.hosts().count());
-        let list = list.ok_or_else(|| format!("\"{name}\" must be a list of hosts."))?;
-        let host = |value: &Value| {
-            let name = value.as_str().ok_or_else(|| format!("\"{name}\" must be a list of hosts."))?;
-            known(scene, name).map(str::to_string)
-        };
-        list.iter().map(host).collect()
-    }
 }

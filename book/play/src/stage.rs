@@ -5,25 +5,44 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use core_types::{ArgsBuf, Broken, Millis};
-use sim::Trace;
+use sim::{Trace, World};
 use sim::nodes::NodeHost;
 use sim::nodes::clusters::{ClusterClient, Mover};
 use sim::nodes::drills::{Customer, Drill};
 
 use crate::cast::Cast;
 use crate::request::{Act, Deed, Play};
-use crate::scenes::{Kind, Setup};
+use crate::scenes::Setup;
 use crate::terminal;
 use crate::watch::Watch;
+
+/// Correct nodes handle a few hundred events in a second.
+const MOST_EVENTS_A_SECOND: u32 = 10_000;
+
+/// Ends a run in which a wrong answer floods the network, before the trace fills the page's memory.
+fn flood_limit() -> impl FnMut(&World<'static>) -> Result<(), Broken> {
+    let (mut second, mut events) = (0, 0);
+    move |world| {
+        if world.now().as_secs() != second {
+            (second, events) = (world.now().as_secs(), 0);
+        }
+        events += 1;
+        if events > MOST_EVENTS_A_SECOND {
+            let detail = format!("more than {MOST_EVENTS_A_SECOND} events in one second");
+            return Err(Broken::new("the nodes flood the network", detail));
+        }
+        Ok(())
+    }
+}
 
 /// A scene that is being played.
 pub(crate) struct Stage {
     pub(crate) setup: Setup,
     /// The reader's actions so far.
-    acts: Vec<Act>,
+    pub(crate) acts: Vec<Act>,
     /// How far the run has been played.
     now: Millis,
-    drill: Drill<'static>,
+    pub(crate) drill: Drill<'static>,
     watch: Rc<RefCell<Watch>>,
     /// The clients that write steadily: how often each does, and when next.
     loads: BTreeMap<String, (Millis, Millis)>,
@@ -34,7 +53,7 @@ impl Stage {
     /// Sets the scene. The trace is an empty one; [`Stage::end`] gives it back.
     pub(crate) fn set(setup: &Setup, trace: &'static mut Trace) -> Result<Stage, Broken> {
         let mut drill = setup.set(trace)?;
-        let mut watch = Watch::new(drill.begin(), Cast::of(setup.scene, &drill), &drill.world);
+        let mut watch = Watch::new(drill.begin(), Cast::of(setup, &drill), &drill.world);
         watch.moments.slots_move = setup.moves_slots();
         let watch = Rc::new(RefCell::new(watch));
         let eyes = Rc::clone(&watch);
@@ -42,6 +61,9 @@ impl Stage {
             eyes.borrow_mut().look(world, world.last_stepped());
             Ok(())
         });
+        if !setup.mistakes.is_empty() {
+            drill.world.always(flood_limit());
+        }
         Ok(Stage {
             setup: setup.clone(),
             acts: Vec::new(),
@@ -72,12 +94,24 @@ impl Stage {
     /// Plays on until the end of the wanted run.
     pub(crate) fn play(&mut self, play: &Play) -> Result<(), Broken> {
         while let Some(act) = play.acts.get(self.acts.len()).filter(|act| act.at <= play.until) {
-            self.pass(act.at)?;
-            self.acts.push(act.clone());
-            self.act(self.acts.len() - 1, &act.deed)?;
-            self.watch.borrow_mut().look_at_all(&self.drill.world);
+            self.apply(act)?;
         }
         self.pass(play.until)
+    }
+
+    /// Plays on until an act, and does it.
+    pub(crate) fn apply(&mut self, act: &Act) -> Result<(), Broken> {
+        self.pass(act.at)?;
+        self.acts.push(act.clone());
+        self.act(self.acts.len() - 1, &act.deed)?;
+        self.watch.borrow_mut().look_at_all(&self.drill.world);
+        Ok(())
+    }
+
+    /// When something happens next without the reader.
+    pub(crate) fn next_event(&self) -> Option<Millis> {
+        let in_world = self.drill.world.next_event().map(|at| at.since(self.drill.begin()));
+        self.loads.values().map(|(_, next)| *next).chain(in_world).min()
     }
 
     pub(crate) fn seen(&self) -> Ref<'_, Watch> {
@@ -90,7 +124,7 @@ impl Stage {
     }
 
     /// Lets time pass until then. Clients that write steadily write at their times.
-    fn pass(&mut self, until: Millis) -> Result<(), Broken> {
+    pub(crate) fn pass(&mut self, until: Millis) -> Result<(), Broken> {
         loop {
             let next = self.loads.iter().map(|(client, (_, next))| (*next, client.clone())).min();
             let Some((next, client)) = next.filter(|(next, _)| *next <= until) else { break };
@@ -119,14 +153,10 @@ impl Stage {
                 self.drill.happen(event)
             }
             Deed::FillDisk(host, full) => {
-                let (id, at) = (self.drill.id(host), self.drill.world.now());
-                if let Some(trace) = self.drill.world.trace() {
-                    trace.fault(
-                        at,
-                        format!("the disk of {host} {}", if *full { "is full" } else { "has room again" }),
-                    );
-                }
-                self.drill.world.act(id, |node: &mut NodeHost, _| node.fill_disk(*full)).map(drop)
+                self.change_disk(host, if *full { "is full" } else { "has room again" }, &|node| node.fill_disk(*full))
+            }
+            Deed::SlowDisk(host, each) => {
+                self.change_disk(host, &format!("takes {} ms to sync", each.0), &|node| node.slow_syncs(*each))
             }
             Deed::Write(client) => self.write(client),
             Deed::Load(client, None) => {
@@ -141,6 +171,14 @@ impl Stage {
         }
     }
 
+    fn change_disk(&mut self, host: &str, how: &str, change: &dyn Fn(&mut NodeHost)) -> Result<(), Broken> {
+        let (id, at) = (self.drill.id(host), self.drill.world.now());
+        if let Some(trace) = self.drill.world.trace() {
+            trace.fault(at, format!("the disk of {host} {how}"));
+        }
+        self.drill.world.act(id, |node: &mut NodeHost, _| change(node)).map(drop)
+    }
+
     /// A client writes once; an operator takes its next step.
     fn write(&mut self, client: &str) -> Result<(), Broken> {
         let id = self.drill.id(client);
@@ -148,7 +186,7 @@ impl Stage {
             return self.drill.world.act(id, |mover: &mut Mover, io| mover.step(io)).map(drop);
         }
         self.writes += 1;
-        let (begin, bytes) = self.setup.scene.keys;
+        let (begin, bytes) = (&self.setup.keys, self.setup.value_bytes);
         let (key, number) = (format!("{begin}{}", self.writes), self.writes.to_string());
         let value = if bytes > 0 { "x".repeat(bytes) } else { number.clone() };
         self.say(client, &format!("SET {key} {number}"), ArgsBuf::from_parts(["SET", &key, &value]))?;
@@ -169,7 +207,7 @@ impl Stage {
 
     fn ask(&mut self, place: usize, host: &str, command: &str, words: &ArgsBuf) -> Result<(), Broken> {
         let id = self.drill.id(host);
-        let is_client = self.setup.scene.hosts().any(|(name, kind)| name == host && kind == Kind::Client);
+        let is_client = self.setup.is_client(host);
         if let Some(text) = terminal::objection(command, words, is_client) {
             self.watch.borrow_mut().answer(self.now, place, text.into());
             return Ok(());

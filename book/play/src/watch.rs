@@ -22,8 +22,8 @@ use crate::terminal;
 #[derive(Serialize)]
 pub(crate) struct Answer {
     pub(crate) at: u64,
-    act: usize,
-    text: String,
+    pub(crate) act: usize,
+    pub(crate) text: String,
 }
 
 /// See the [module](self).
@@ -37,7 +37,7 @@ pub(crate) struct Watch {
     pub(crate) answers: Vec<Answer>,
     pub(crate) moments: Moments,
     /// The last state of each host, by its place in the cast.
-    last: Vec<Option<State>>,
+    pub(crate) last: Vec<Option<State>>,
     /// The answers that clients wait for: the client, the place among its commands, and what the answer is about.
     open: Vec<(HostId, usize, Waits)>,
 }

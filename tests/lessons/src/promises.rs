@@ -21,13 +21,25 @@ pub struct Promise {
     /// The known wrong answers that together take it away: `5.2/half-is-enough`. An operator's habit has none.
     #[serde(default)]
     pub mistakes: Vec<String>,
+    /// The experiment that shows what it is for. `book/forks` reads and plays it.
+    #[serde(skip_serializing)]
+    pub experiment: Option<toml::Table>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    #[serde(default)]
+    scene: toml::Table,
+    promise: Vec<Promise>,
+}
+
+/// The scene that a chapter's experiments share, as the engine takes it. It is empty if they need none.
+pub fn scene(root: &Path, chapter: u32) -> Result<toml::Table, String> {
+    crate::read(root, chapter, "promises.toml").map(|file: File| file.scene)
 }
 
 /// The promises of a chapter, in the order of its table. `root` is the repository.
 pub fn load(root: &Path, chapter: u32) -> Result<Vec<Promise>, String> {
-    #[derive(Deserialize)]
-    struct File {
-        promise: Vec<Promise>,
-    }
     crate::read(root, chapter, "promises.toml").map(|file: File| file.promise)
 }

@@ -10,40 +10,25 @@ use sim::nodes::rules;
 use sim::{HostId, Trace};
 use solution_6::key_slot;
 
-use super::{Is, Place, Scene, Setup};
+use super::{Is, Kind, Setup};
 
 impl Setup {
     /// Does a slot move in this scene?
     pub(crate) fn moves_slots(&self) -> bool {
-        self.scene.hosts.iter().any(|(_, is)| matches!(is, Is::Operator))
+        self.count(Is::Operator) > 0
     }
 
     /// Starts all hosts, and returns when they know each other.
     pub(crate) fn set(&self, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
-        let Scene { hosts, nodes, sentinels, settings, .. } = self.scene;
-        let mut quorum = hosts.iter().filter(|(_, is)| matches!(is, Is::Sentinel)).count() / 2 + 1;
+        let quorum = self.quorum.unwrap_or(self.count(Is::Sentinel) / 2 + 1);
         // A reader can type a command that makes a large value, and a page has little memory.
         let mut lines = Settings::new().nodes("save \"\"").nodes("proto-max-bulk-len 1mb");
-        lines = lines.nodes("cluster-preferred-endpoint-type hostname");
-        lines = nodes.iter().fold(lines, |lines, line| lines.nodes(*line));
-        lines = sentinels.iter().fold(lines, |lines, line| lines.sentinels(*line));
-        for setting in *settings {
-            let (name, value) = (setting.name, self.value(setting));
-            lines = match setting.place {
-                Place::Nodes => lines.nodes(format!("{name} {value}")),
-                Place::Of(host) => lines.of(host, format!("{name} {value}")),
-                Place::Sentinels => lines.sentinels(format!("sentinel {name} {} {value}", drills::SHOP)),
-                Place::Quorum => {
-                    quorum = value.parse().unwrap_or(quorum);
-                    lines
-                }
-            };
-        }
-        if hosts.iter().any(|(_, is)| matches!(is, Is::Owner)) {
+        lines = lines.nodes("cluster-preferred-endpoint-type hostname").and(&self.config);
+        if self.count(Is::Owner) > 0 {
             return self.form(lines, trace);
         }
         let mut scene = drills::Scene::new(Millis(5)).given(|_| lines);
-        for (name, is) in *hosts {
+        for (name, is) in &self.hosts {
             let part = match is {
                 Is::Follows(other) => Part::Node { follows: Some((*other).into()) },
                 Is::Sentinel => Part::Sentinel { quorum },
@@ -52,15 +37,35 @@ impl Setup {
             };
             scene = scene.part(name, part);
         }
-        if let Some((host, rate)) = self.scene.line {
-            scene = scene.wire(host, rate);
+        scene = self.rates.iter().fold(scene, |scene, (host, rate)| scene.wire(host, *rate));
+        scene = scene.filled(self.data_bytes);
+        if self.is_star() {
+            return Drill::set(&scene, self.seed, Some(trace));
         }
-        Drill::set(&scene.filled(self.scene.data), self.seed, Some(trace))
+        let mut drill = Drill::set(&scene.from_the_start(), self.seed, Some(trace))?;
+        let pair = |(name, is): &(&str, Is)| match is {
+            Is::Follows(master) => Some((drill.id(master), drill.id(name))),
+            _ => None,
+        };
+        let pairs: Vec<_> = self.hosts.iter().filter_map(pair).collect();
+        drill.world.run_to(Millis::from_secs(60), "Each replica catches up with its master.", |world| {
+            pairs.iter().all(|(master, replica)| rules::is_level(world, *master, *replica))
+        })?;
+        // A master begins its stream after the replica's first acknowledgement.
+        drill.wait(Millis(1500))?;
+        drill.begin_now();
+        Ok(drill)
+    }
+
+    /// True if all nodes but the host `master` follow that host.
+    pub(super) fn is_star(&self) -> bool {
+        let nodes = self.hosts().filter(|(_, kind)| *kind == Kind::Node).count();
+        self.hosts.contains(&("master", Is::Master)) && self.count(Is::Follows("master")) + 1 == nodes
     }
 
     /// Starts a cluster, and returns when it has formed.
     fn form(&self, mut lines: Settings, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
-        let hosts = self.scene.hosts;
+        let hosts = &self.hosts;
         let names = |wanted: &dyn Fn(&Is) -> bool| -> Vec<String> {
             hosts.iter().filter(|(_, is)| wanted(is)).map(|(name, _)| (*name).to_string()).collect()
         };
@@ -90,6 +95,9 @@ impl Setup {
             cluster.drill.join(name, id, Part::Client { of: nodes[0].host.clone() });
         }
         cluster.form()?;
+        for (host, rate) in &self.rates {
+            cluster.drill.world.set_bandwidth(cluster.drill.id(host), Some(*rate));
+        }
         if let Some(operator) = operator {
             let masters = [cluster.host(&nodes[0].host), cluster.host(&nodes[1].host)];
             self.employ(&mut cluster.drill, operator, masters)?;
@@ -101,7 +109,7 @@ impl Setup {
     fn employ(&self, drill: &mut Drill<'_>, operator: HostId, masters: [HostId; 2]) -> Result<(), Broken> {
         let id = |host| rules::node(&drill.world, host).and_then(|node| Some(node.cluster_view()?.me()));
         let [Some(source), Some(target)] = masters.map(id) else { return Ok(()) };
-        let transfer = Transfer::new(key_slot(self.scene.keys.0.as_bytes()), 0, 1, Vec::new());
+        let transfer = Transfer::new(key_slot(self.keys.as_bytes()), 0, 1, Vec::new());
         let (now, ids) = (drill.world.now(), [source, target]);
         drill.world.act(operator, |mover: &mut Mover, _| mover.give(now, transfer, ids)).map(drop)
     }

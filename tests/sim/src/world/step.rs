@@ -33,6 +33,11 @@ impl World<'_> {
         Ok(true)
     }
 
+    /// When the next event is due, if there is one.
+    pub fn next_event(&self) -> Option<Millis> {
+        self.next_tick().map(|(time, _)| time).into_iter().chain(self.net.next_time()).min()
+    }
+
     fn next_tick(&self) -> Option<(Millis, HostId)> {
         let running = self.hosts().filter(|id| !self.is_paused(*id));
         running.filter_map(|id| Some((self.wakes_at(id)?, id))).min()

@@ -1,0 +1,96 @@
+//! For authors: plays experiments from `promises.toml`, which needs no new build after a change.
+
+use std::error::Error;
+use std::io::{self, Write};
+use std::process::ExitCode;
+
+use clap::Parser;
+use forks::{Branch, Catalog, Experiment, RECORDED_SEED, SEEDS};
+use lessons::forks::{Fork, Line};
+
+/// Plays a promise's experiment with the promise and without it, and prints the fork
+#[derive(Parser)]
+struct Cli {
+    /// The chapter's number
+    chapter: u32,
+    /// The promise's id, or its beginning; without it, all promises of the chapter
+    promise: Option<String>,
+    /// The seed of both runs
+    #[arg(long, default_value_t = RECORDED_SEED, conflicts_with_all = ["record", "check"])]
+    seed: u64,
+    /// Also print each log line and message, as the steps' patterns see them
+    #[arg(long, conflicts_with_all = ["record", "check"])]
+    journal: bool,
+    /// Write the fork for the page
+    #[arg(long)]
+    record: bool,
+    /// Play all seeds, and compare with the recorded fork
+    #[arg(long)]
+    check: bool,
+}
+
+fn main() -> ExitCode {
+    match run(&Cli::parse(), &mut io::stdout()) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
+    let here = std::env::current_dir()?;
+    let root = here.ancestors().find(|folder| folder.join("book/book.toml").is_file());
+    let root = root.ok_or("run this inside the workbook's folder")?;
+    let prefix = lessons::forks::name(cli.chapter, cli.promise.as_deref().unwrap_or_default());
+    let catalog = Catalog::load(root, |name| name.starts_with(&prefix))?;
+    if catalog.experiments().next().is_none() {
+        let ids: Vec<_> = lessons::promises::load(root, cli.chapter)?.into_iter().map(|promise| promise.id).collect();
+        return Err(format!("chapter {} has only the promises {}", cli.chapter, ids.join(", ")).into());
+    }
+    let mut problems = Vec::new();
+    if cli.record {
+        catalog.record()?.iter().try_for_each(|line| writeln!(out, "{line}"))?;
+    }
+    if cli.check {
+        problems.extend(catalog.check().into_iter().map(|(_, why)| why));
+        if problems.is_empty() {
+            writeln!(out, "each experiment ends as its page says, with {} seeds", SEEDS.count())?;
+        }
+    } else if !cli.record {
+        for (name, experiment) in catalog.experiments() {
+            writeln!(out, "\n# {name}")?;
+            let shown = experiment.as_ref().map_err(|why| why.as_str().into()).and_then(|one| show(one, cli, out));
+            problems.extend(shown.err().map(|why| format!("{name}: {why}")));
+        }
+    }
+    if problems.is_empty() { Ok(()) } else { Err(problems.join("\nerror: ").into()) }
+}
+
+/// Prints the fork. If there is none, it prints both runs as far as they went.
+fn show(experiment: &Experiment, cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
+    let fork = experiment.fork(cli.seed, &[]);
+    if cli.journal || fork.is_err() {
+        for branch in [Branch::With, Branch::Without] {
+            let run = experiment.play(branch, cli.seed, cli.journal)?;
+            let mut lines: Vec<_> = run.lines.iter().map(|(_, line)| (line.at, format!("say: {}", line.text))).collect();
+            if cli.journal {
+                lines.extend(run.journal.iter().map(|entry| (entry.at, entry.text.clone())));
+                lines.sort_by_key(|(at, _)| *at);
+            }
+            writeln!(out, "## {branch}")?;
+            lines.iter().try_for_each(|(at, text)| writeln!(out, "{at:>7} {text}"))?;
+        }
+    }
+    Ok(print(&fork?, out)?)
+}
+
+fn print(fork: &Fork, out: &mut impl Write) -> io::Result<()> {
+    let list = |lines: &[Line]| lines.iter().map(|line| format!("{:>7} {}\n", line.at, line.text)).collect::<Vec<_>>().concat();
+    writeln!(out, "{}\n{}◆ {}", fork.change, list(&fork.shared), fork.question)?;
+    for (branch, side) in [(Branch::With, &fork.with), (Branch::Without, &fork.without)] {
+        writeln!(out, "{branch}: {}\n{}      ⇨ {}  {}", side.answer, list(&side.lines), side.outcome, side.writes)?;
+    }
+    Ok(())
+}
