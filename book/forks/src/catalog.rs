@@ -31,7 +31,8 @@ impl Catalog {
             let scene = promises::scene(root, chapter)?;
             for promise in promises::load(root, chapter)? {
                 let exists = |exercise: &str| {
-                    let room = exercise.split('.').next().and_then(|lab| lessons::room(root, lab.parse().ok()?));
+                    let room =
+                        exercise.split('.').next().and_then(|lab| lessons::room(root, lab.parse().ok()?));
                     room.is_some_and(|room| room.join(format!("exercises/{exercise}.toml")).is_file())
                 };
                 let experiment = match &promise.exercise {
@@ -39,7 +40,12 @@ impl Catalog {
                     _ => Experiment::new(&promise, &scene),
                 };
                 let name = forks::name(chapter, &promise.id);
-                items.push(Item { wanted: wanted(&name), name, source: room.join("promises.toml"), experiment });
+                items.push(Item {
+                    wanted: wanted(&name),
+                    name,
+                    source: room.join("promises.toml"),
+                    experiment,
+                });
             }
         }
         let folder = forks::folder(root);
@@ -60,7 +66,9 @@ impl Catalog {
     pub fn record(&self) -> Result<Vec<String>, String> {
         let mut done = Vec::new();
         for item in self.wanted() {
-            let Some(text) = self.changed(item).map_err(|why| format!("{}: {why}", item.name))? else { continue };
+            let Some(text) = self.changed(item).map_err(|why| format!("{}: {why}", item.name))? else {
+                continue;
+            };
             let written = fs::create_dir_all(&self.folder).and_then(|()| fs::write(self.file(item), text));
             written.map_err(|error| format!("{}: {error}", self.file(item).display()))?;
             done.push(format!("recorded {}", item.name));
@@ -78,7 +86,8 @@ impl Catalog {
         for item in self.wanted() {
             let found = match (self.changed(item), &item.experiment) {
                 (Ok(changed), Ok(experiment)) => {
-                    let stale = changed.map(|_| "a new run differs from the recorded one: run `cargo book record`".into());
+                    let stale = changed
+                        .map(|_| "a new run differs from the recorded one: run `cargo book record`".into());
                     other_seeds(experiment).into_iter().chain(stale).collect()
                 }
                 (failed, _) => Vec::from_iter(failed.err()),
@@ -114,9 +123,13 @@ impl Catalog {
 fn other_seeds(experiment: &Experiment) -> Option<String> {
     let failures: Vec<(u64, String)> = thread::scope(|scope| {
         let seeds = SEEDS.filter(|seed| *seed != RECORDED_SEED);
-        let threads: Vec<_> = seeds.map(|seed| (seed, scope.spawn(move || experiment.prove(seed).err()))).collect();
+        let threads: Vec<_> =
+            seeds.map(|seed| (seed, scope.spawn(move || experiment.prove(seed).err()))).collect();
         let panicked = |_| Some("the scene panics while it is set".into());
-        threads.into_iter().filter_map(|(seed, thread)| Some((seed, thread.join().unwrap_or_else(panicked)?))).collect()
+        threads
+            .into_iter()
+            .filter_map(|(seed, thread)| Some((seed, thread.join().unwrap_or_else(panicked)?)))
+            .collect()
     });
     let seeds: Vec<u64> = failures.iter().map(|(seed, _)| *seed).collect();
     failures.first().map(|(seed, why)| format!("the seeds {seeds:?} fail. Seed {seed}, {why}"))

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use lessons::forks::{Fork, Line, Side};
 use lessons::promises::Promise;
 use serde_json::{Map, Value, json};
+use switch::Mistakes;
 
 use crate::programs::Setup;
 use crate::run::Run;
@@ -30,13 +31,23 @@ impl Experiment {
     /// Reads a promise's experiment. `scene` is its chapter's.
     pub fn new(promise: &Promise, scene: &toml::Table) -> Result<Experiment, String> {
         let table = promise.experiment.clone().ok_or("the promise has no experiment")?;
-        let script: Script = table.try_into().map_err(|error| error.to_string().trim_end().replace('\n', " "))?;
+        let script: Script =
+            table.try_into().map_err(|error| error.to_string().trim_end().replace('\n', " "))?;
         script.validate()?;
-        let differs = |branch| !script.ending(branch).scene.is_empty() || script.steps().any(|step| step.only == Some(branch));
+        let differs = |branch| {
+            !script.ending(branch).scene.is_empty() || script.steps().any(|step| step.only == Some(branch))
+        };
         if !promise.mistakes.is_empty() && (differs(Branch::With) || differs(Branch::Without)) {
-            return Err("the wrong answers must be the only difference: `only` and a side's `scene` are for habits".into());
+            return Err(
+                "the wrong answers must be the only difference: `only` and a side's `scene` are for habits"
+                    .into(),
+            );
         }
-        let scene = scene.iter().map(|(name, value)| (name.clone(), json!(value))).chain(script.scene.clone()).collect();
+        let scene = scene
+            .iter()
+            .map(|(name, value)| (name.clone(), json!(value)))
+            .chain(script.scene.clone())
+            .collect();
         Ok(Experiment { id: promise.id.clone(), mistakes: promise.mistakes.clone(), script, scene })
     }
 
@@ -47,16 +58,25 @@ impl Experiment {
     }
 
     /// Plays the steps of a branch with the wrong answers of the `missing` promise.
-    fn play_without(&self, missing: Option<&Experiment>, branch: Branch, seed: u64, messages: bool) -> Result<Run<'_>, String> {
+    fn play_without(
+        &self,
+        missing: Option<&Experiment>,
+        branch: Branch,
+        seed: u64,
+        messages: bool,
+    ) -> Result<Run<'_>, String> {
         let mut run = Run::new(&self.script, branch)?;
         if let Some(program) = &self.script.program {
-            let mistakes = missing.map_or(&[][..], |missing| &missing.mistakes);
+            let mistakes = Mistakes::named(missing.iter().flat_map(|missing| &missing.mistakes))?;
             run.play_program(program, &Setup { seed, mistakes, input: &self.script.input })?;
         } else {
             let mut scene = self.scene.clone();
             scene.extend(self.script.ending(branch).scene.clone());
             let mistakes = missing.map(Experiment::mistakes_by_host).unwrap_or_default();
-            run.play_scene(json!({ "version": 1, "scene": scene, "seed": seed, "mistakes": mistakes }), messages)?;
+            run.play_scene(
+                json!({ "version": 1, "scene": scene, "seed": seed, "mistakes": mistakes }),
+                messages,
+            )?;
         }
         Ok(run)
     }
@@ -65,7 +85,11 @@ impl Experiment {
         let all = self.scene.get("hosts").and_then(Value::as_array).into_iter().flatten();
         let all = all.filter_map(|host| Some(host.as_str()?.split_once(':')?.0.to_string()));
         let hosts = self.script.hosts.clone().unwrap_or_else(|| all.collect());
-        hosts.into_iter().filter(|_| !self.mistakes.is_empty()).map(|host| (host, &self.mistakes[..])).collect()
+        hosts
+            .into_iter()
+            .filter(|_| !self.mistakes.is_empty())
+            .map(|host| (host, &self.mistakes[..]))
+            .collect()
     }
 
     /// Requires that a run ends as its branch says, and not as the other branch says.
@@ -73,7 +97,8 @@ impl Experiment {
         let other = if branch == Branch::With { Branch::Without } else { Branch::With };
         let why = if let Some(accident) = &run.accident {
             format!("the run ends early: {accident}")
-        } else if let Some(place) = (0..self.script.shared.len()).find(|place| run.time_of(*place).is_none()) {
+        } else if let Some(place) = (0..self.script.shared.len()).find(|place| run.time_of(*place).is_none())
+        {
             format!("{} does not happen", self.script.describe(place))
         } else if let Some(why) = run.unmet(&self.script.ending(branch).conditions)? {
             why
@@ -87,7 +112,8 @@ impl Experiment {
 
     /// Plays and judges both branches.
     pub fn prove(&self, seed: u64) -> Result<(Run<'_>, Run<'_>), String> {
-        let proven = |branch| self.play(branch, seed, false).and_then(|run| self.judge(&run, branch).map(|()| run));
+        let proven =
+            |branch| self.play(branch, seed, false).and_then(|run| self.judge(&run, branch).map(|()| run));
         Ok((proven(Branch::With)?, proven(Branch::Without)?))
     }
 
@@ -110,13 +136,17 @@ impl Experiment {
             with: self.side(&with, Branch::With, shared.len())?,
             without: self.side(&without, Branch::Without, shared.len())?,
             shared: shared.into_iter().zip(also).map(earlier).collect(),
-            despite: chapter.iter().filter_map(|other| Some((other.id.clone(), self.despite(other, seed)?))).collect(),
+            despite: chapter
+                .iter()
+                .filter_map(|other| Some((other.id.clone(), self.despite(other, seed)?)))
+                .collect(),
         })
     }
 
     fn shared_lines(&self, run: &Run<'_>) -> Result<Vec<Line>, String> {
         let is_shared = |(place, _): &&(usize, Line)| *place < self.script.shared.len();
-        let shared: Vec<Line> = run.lines.iter().take_while(is_shared).map(|(_, line)| line.clone()).collect();
+        let shared: Vec<Line> =
+            run.lines.iter().take_while(is_shared).map(|(_, line)| line.clone()).collect();
         match run.lines[shared.len()..].iter().find(is_shared) {
             Some((place, _)) => Err(format!("{} comes after a line of `then`", self.script.describe(*place))),
             None => Ok(shared),
@@ -125,7 +155,8 @@ impl Experiment {
 
     /// This experiment on nodes that lack another promise, if this promise holds there.
     fn despite(&self, other: &Experiment, seed: u64) -> Option<Side> {
-        let same_scene = self.scene == other.scene && self.script.program.is_none() && other.script.program.is_none();
+        let same_scene =
+            self.scene == other.scene && self.script.program.is_none() && other.script.program.is_none();
         if other.id == self.id || other.mistakes.is_empty() || !same_scene {
             return None;
         }

@@ -46,7 +46,8 @@ fn run(cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
     let prefix = lessons::forks::name(cli.chapter, cli.promise.as_deref().unwrap_or_default());
     let catalog = Catalog::load(root, |name| name.starts_with(&prefix))?;
     if catalog.experiments().next().is_none() {
-        let ids: Vec<_> = lessons::promises::load(root, cli.chapter)?.into_iter().map(|promise| promise.id).collect();
+        let ids: Vec<_> =
+            lessons::promises::load(root, cli.chapter)?.into_iter().map(|promise| promise.id).collect();
         return Err(format!("chapter {} has only the promises {}", cli.chapter, ids.join(", ")).into());
     }
     let mut problems = Vec::new();
@@ -61,7 +62,8 @@ fn run(cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
     } else if !cli.record {
         for (name, experiment) in catalog.experiments() {
             writeln!(out, "\n# {name}")?;
-            let shown = experiment.as_ref().map_err(|why| why.as_str().into()).and_then(|one| show(one, cli, out));
+            let shown =
+                experiment.as_ref().map_err(|why| why.as_str().into()).and_then(|one| show(one, cli, out));
             problems.extend(shown.err().map(|why| format!("{name}: {why}")));
         }
     }
@@ -74,7 +76,8 @@ fn show(experiment: &Experiment, cli: &Cli, out: &mut impl Write) -> Result<(), 
     if cli.journal || fork.is_err() {
         for branch in [Branch::With, Branch::Without] {
             let run = experiment.play(branch, cli.seed, cli.journal)?;
-            let mut lines: Vec<_> = run.lines.iter().map(|(_, line)| (line.at, format!("say: {}", line.text))).collect();
+            let mut lines: Vec<_> =
+                run.lines.iter().map(|(_, line)| (line.at, format!("say: {}", line.text))).collect();
             if cli.journal {
                 lines.extend(run.journal.iter().map(|entry| (entry.at, entry.text.clone())));
                 lines.sort_by_key(|(at, _)| *at);
@@ -87,10 +90,19 @@ fn show(experiment: &Experiment, cli: &Cli, out: &mut impl Write) -> Result<(), 
 }
 
 fn print(fork: &Fork, out: &mut impl Write) -> io::Result<()> {
-    let list = |lines: &[Line]| lines.iter().map(|line| format!("{:>7} {}\n", line.at, line.text)).collect::<Vec<_>>().concat();
+    let list = |lines: &[Line]| {
+        lines.iter().map(|line| format!("{:>7} {}\n", line.at, line.text)).collect::<Vec<_>>().concat()
+    };
     writeln!(out, "{}\n{}◆ {}", fork.change, list(&fork.shared), fork.question)?;
     for (branch, side) in [(Branch::With, &fork.with), (Branch::Without, &fork.without)] {
-        writeln!(out, "{branch}: {}\n{}      ⇨ {}  {}", side.answer, list(&side.lines), side.outcome, side.writes)?;
+        writeln!(
+            out,
+            "{branch}: {}\n{}      ⇨ {}  {}",
+            side.answer,
+            list(&side.lines),
+            side.outcome,
+            side.writes
+        )?;
     }
     Ok(())
 }

@@ -44,7 +44,8 @@ pub(crate) fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Optio
         Piece::Value(name) => {
             let (name, stops) = name.strip_suffix("..").map_or((name, &b" ,\n"[..]), |name| (name, b"\n"));
             let longest = line.bytes().position(|byte| stops.contains(&byte)).unwrap_or(line.len());
-            let (value, mut captures) = (1..=longest).rev().find_map(|end| Some((line.get(..end)?, from(end)?)))?;
+            let (value, mut captures) =
+                (1..=longest).rev().find_map(|end| Some((line.get(..end)?, from(end)?)))?;
             if known.get(name).or(captures.get(name)).is_some_and(|other| other != value) {
                 return None;
             }
@@ -60,7 +61,8 @@ mod tests {
 
     fn captured(pattern: &str, line: &str) -> Option<String> {
         let known = Captures::from([("known".into(), "s1".into())]);
-        find(&parse(pattern).unwrap(), line, &known).map(|found| Vec::from_iter(found.into_values()).join("|"))
+        find(&parse(pattern).unwrap(), line, &known)
+            .map(|found| Vec::from_iter(found.into_values()).join("|"))
     }
 
     #[test]

@@ -4,6 +4,7 @@
 use play::stepper::Entry;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use switch::Mistakes;
 
 type Program = fn(&Setup<'_>, &mut Journal) -> Result<(), String>;
 
@@ -14,7 +15,7 @@ const PROGRAMS: &[(&str, Program)] = &[];
 pub(crate) struct Setup<'a> {
     pub(crate) seed: u64,
     /// The wrong answers of this run. They are switched on for the program's thread.
-    pub(crate) mistakes: &'a [String],
+    pub(crate) mistakes: Mistakes,
     pub(crate) input: &'a Value,
 }
 
@@ -43,5 +44,5 @@ impl Journal {
 pub(crate) fn run(name: &str, setup: &Setup<'_>, journal: &mut Journal) -> Result<(), String> {
     let found = PROGRAMS.iter().find(|(known, _)| *known == name);
     let (_, program) = found.ok_or_else(|| format!("there is no program `{name}`"))?;
-    program(setup, journal)
+    setup.mistakes.during(|| program(setup, journal))
 }

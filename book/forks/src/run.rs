@@ -60,7 +60,8 @@ enum State {
 impl<'a> Run<'a> {
     pub(crate) fn new(script: &'a Script, branch: Branch) -> Result<Run<'a>, String> {
         let progress = |step: &'a Step| {
-            let state = if step.only.is_none_or(|only| only == branch) { State::Blocked } else { State::Excluded };
+            let state =
+                if step.only.is_none_or(|only| only == branch) { State::Blocked } else { State::Excluded };
             let on = step.on.as_deref().map(pattern::parse).transpose()?;
             Ok(Progress { step, state, on, matches: 0, acts: Vec::new() })
         };

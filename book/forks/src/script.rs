@@ -96,7 +96,9 @@ impl Script {
 
     /// The place of the step with this id.
     pub(crate) fn place(&self, id: &str) -> Result<usize, String> {
-        self.steps().position(|step| step.id.as_deref() == Some(id)).ok_or_else(|| format!("no step has the id `{id}`"))
+        self.steps()
+            .position(|step| step.id.as_deref() == Some(id))
+            .ok_or_else(|| format!("no step has the id `{id}`"))
     }
 
     /// Names a step in a message for the author.

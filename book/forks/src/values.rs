@@ -20,7 +20,9 @@ pub(crate) trait Values {
         }
         let [right, operator, left] = expression.rsplitn(3, ' ').collect::<Vec<_>>()[..] else {
             let literal = expression.parse::<i64>().ok().map(|number| number.to_string());
-            return literal.or_else(|| self.value(expression)).ok_or_else(|| format!("`{expression}` has no value"));
+            return literal
+                .or_else(|| self.value(expression))
+                .ok_or_else(|| format!("`{expression}` has no value"));
         };
         let (left, right) = (self.number(left)?, self.number(right)?);
         let result = match operator {
@@ -64,9 +66,11 @@ pub(crate) trait Values {
     /// Says which of the conditions is the first that does not hold. A comparison without a value does not hold.
     fn unmet(&self, conditions: &[String]) -> Result<Option<String>, String> {
         for condition in conditions {
-            let comparison = COMPARISONS.iter().find_map(|(sign, test)| Some((condition.split_once(sign)?, test)));
+            let comparison =
+                COMPARISONS.iter().find_map(|(sign, test)| Some((condition.split_once(sign)?, test)));
             let Some(((left, right), test)) = comparison else {
-                let (id, wanted) = condition.strip_prefix("not ").map_or((&**condition, true), |id| (id, false));
+                let (id, wanted) =
+                    condition.strip_prefix("not ").map_or((&**condition, true), |id| (id, false));
                 if self.happened(id)? == wanted {
                     continue;
                 }

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use serde::Serialize;
-use solution_0::{CommandDecoder, Limits};
-use solution_6::compare::{self, Keys, Scheme};
+use switch::sharding::compare::{self, Keys, Scheme};
+use switch::wire::{CommandDecoder, Limits};
 
 use crate::request::VERSION;
 

@@ -2,7 +2,8 @@
 
 use core_types::{ArgsBuf, Millis};
 use serde_json::Value;
-use solution_0::split_inline;
+use switch::Mistakes;
+use switch::wire::split_inline;
 
 use crate::experiments::{Experiment, WAYS};
 use crate::fields::{Fields, Wrong, quoted, short};
@@ -136,12 +137,18 @@ pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Wrong> {
     setup.seed = fields.number_or("seed", 1)?;
     if let Some(mistakes) = fields.object("mistakes")? {
         for host in mistakes.0.keys() {
-            setup.host(host).map_err(|wrong| format!("The wrong answers: {wrong}"))?;
-            let names = mistakes.texts(host, MOST_MISTAKES)?;
-            setup.mistakes.insert(host.clone(), names.into_iter().map(String::from).collect());
+            let host = setup.host(host).map_err(|wrong| format!("The wrong answers: {wrong}"))?;
+            setup.mistakes.push((host, read_mistakes(&mistakes.texts(host, MOST_MISTAKES)?)?));
         }
     }
     Ok(setup)
+}
+
+fn read_mistakes(names: &[&str]) -> Result<Mistakes, Wrong> {
+    if let Some(name) = names.iter().find(|name| !switch::names().any(|known| known == **name)) {
+        return Err(format!("This engine does not have the wrong answer {}.", quoted(name)));
+    }
+    Mistakes::named(names).map_err(|wrong| format!("The wrong answers: {wrong}."))
 }
 
 fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Wrong> {

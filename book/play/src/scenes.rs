@@ -7,11 +7,10 @@ mod inline;
 mod list;
 mod set;
 
-use std::collections::BTreeMap;
-
 use core_types::Millis;
 use drill::Settings;
 use sim::nodes::drills::SHOP;
+use switch::Mistakes;
 
 use crate::fields::quoted;
 
@@ -112,7 +111,7 @@ pub(crate) struct Setup {
     /// How many bytes a second a host can send, where that is little.
     rates: Vec<(&'static str, u64)>,
     /// The known wrong answers of each host that has any.
-    pub(crate) mistakes: BTreeMap<String, Vec<String>>,
+    pub(crate) mistakes: Vec<(&'static str, Mistakes)>,
 }
 
 /// All scenes, in the order of the chapters.
@@ -166,7 +165,7 @@ impl Scene {
             value_bytes: self.keys.1,
             data_bytes: self.data,
             rates: self.line.into_iter().collect(),
-            mistakes: BTreeMap::new(),
+            mistakes: Vec::new(),
         })
     }
 

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use core_types::{ArgsBuf, Broken, Millis};
-use sim::{Trace, World};
 use sim::nodes::NodeHost;
 use sim::nodes::clusters::{ClusterClient, Mover};
 use sim::nodes::drills::{Customer, Drill};
+use sim::{Trace, World};
 
 use crate::cast::Cast;
 use crate::request::{Act, Deed, Play};
@@ -61,6 +61,9 @@ impl Stage {
             eyes.borrow_mut().look(world, world.last_stepped());
             Ok(())
         });
+        for (host, mistakes) in &setup.mistakes {
+            drill.world.set_mistakes(drill.id(host), *mistakes);
+        }
         if !setup.mistakes.is_empty() {
             drill.world.always(flood_limit());
         }
@@ -153,10 +156,14 @@ impl Stage {
                 self.drill.happen(event)
             }
             Deed::FillDisk(host, full) => {
-                self.change_disk(host, if *full { "is full" } else { "has room again" }, &|node| node.fill_disk(*full))
+                self.change_disk(host, if *full { "is full" } else { "has room again" }, &|node| {
+                    node.fill_disk(*full)
+                })
             }
             Deed::SlowDisk(host, each) => {
-                self.change_disk(host, &format!("takes {} ms to sync", each.0), &|node| node.slow_syncs(*each))
+                self.change_disk(host, &format!("takes {} ms to sync", each.0), &|node| {
+                    node.slow_syncs(*each)
+                })
             }
             Deed::Write(client) => self.write(client),
             Deed::Load(client, None) => {

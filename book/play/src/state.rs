@@ -11,7 +11,7 @@ use serde::{Serialize, Serializer};
 use sim::World;
 use sim::nodes::drills::SHOP;
 use sim::nodes::rules;
-use solution_6::ranges;
+use switch::sharding::ranges;
 
 use crate::cast::{Actor, Cast};
 use crate::scenes::Kind;

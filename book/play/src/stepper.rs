@@ -137,7 +137,9 @@ impl Stepper {
             ["lost"] => writes(&['l']),
             ["refused"] => writes(&['r']),
             ["unanswered"] => writes(&['u']),
-            ["masters"] => self.stage.seen().last.iter().flatten().filter(|state| state.takes_writes()).count(),
+            ["masters"] => {
+                self.stage.seen().last.iter().flatten().filter(|state| state.takes_writes()).count()
+            }
             ["id", host] => return Some(node(host)?.cluster_view()?.me().to_string()),
             ["keys", host] => node(host)?.keyspace().len(0),
             ["differ", one, other] => {

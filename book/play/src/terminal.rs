@@ -2,7 +2,7 @@
 
 use bytes::BytesMut;
 use core_types::{ArgsBuf, Frame};
-use solution_0::FrameDecoder;
+use switch::wire::FrameDecoder;
 
 use crate::cli;
 

@@ -8,7 +8,7 @@ use sim::nodes::clusters::ClusterClient;
 use sim::nodes::drills::{Customer, Said};
 use sim::trace::Kind as Happened;
 use sim::{HostId, World};
-use solution_0::split_inline;
+use switch::wire::split_inline;
 
 use crate::cast::Cast;
 use crate::ledger::{Kept, Ledger};

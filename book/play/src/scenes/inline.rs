@@ -1,7 +1,6 @@
 //! Reads a scene that a request describes. Its limits keep a run within the memory of a page.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 
 use drill::Settings;
 
@@ -34,7 +33,7 @@ impl Setup {
             value_bytes: scene.number_up_to("value-bytes", LARGEST_VALUE)? as usize,
             data_bytes: scene.number_up_to("data-bytes", MOST_DATA)?,
             rates: Vec::new(),
-            mistakes: BTreeMap::new(),
+            mistakes: Vec::new(),
         };
         setup.check_hosts()?;
         if let Some(config) = scene.object("config")? {
@@ -81,10 +80,14 @@ impl Setup {
             let why = match is {
                 _ if earlier().any(|(other, _)| other == name) => "is there twice",
                 _ if of_cluster != (shards > 0) => "does not fit: all hosts belong to a cluster, or none",
-                Is::Follows(node) | Is::ClientOf(node) if !earlier().any(|host| host == (node, Kind::Node)) => {
+                Is::Follows(node) | Is::ClientOf(node)
+                    if !earlier().any(|host| host == (node, Kind::Node)) =>
+                {
                     "must name a node that is earlier in the list"
                 }
-                Is::CopyOf(master) if !self.hosts.contains(&(master, Is::Owner)) => "must name a cluster master",
+                Is::CopyOf(master) if !self.hosts.contains(&(master, Is::Owner)) => {
+                    "must name a cluster master"
+                }
                 Is::Sentinel if !self.is_star() => "needs a host \"master\" that all other nodes follow",
                 Is::Operator if shards < 2 => "needs two cluster masters",
                 _ => continue,
@@ -126,11 +129,16 @@ fn intern(name: &str) -> Result<&'static str, Wrong> {
     }
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
     if !is_plain || !(1..=LONGEST_NAME).contains(&name.len()) {
-        return Err(format!("a host's name has 1 to {LONGEST_NAME} letters, digits or hyphens, unlike {}.", quoted(name)));
+        return Err(format!(
+            "a host's name has 1 to {LONGEST_NAME} letters, digits or hyphens, unlike {}.",
+            quoted(name)
+        ));
     }
     NAMES.with_borrow_mut(|names| match names.iter().find(|known| **known == name) {
         Some(known) => Ok(*known),
-        None if names.len() == MOST_NAMES => Err("this engine has seen too many hosts: reload the page.".into()),
+        None if names.len() == MOST_NAMES => {
+            Err("this engine has seen too many hosts: reload the page.".into())
+        }
         None => {
             let name = &*String::from(name).leak();
             names.push(name);

@@ -8,7 +8,7 @@ use sim::nodes::drills::cluster::{Cluster, PORT, Plan};
 use sim::nodes::drills::{self, Drill, Part};
 use sim::nodes::rules;
 use sim::{HostId, Trace};
-use solution_6::key_slot;
+use switch::sharding::key_slot;
 
 use super::{Is, Kind, Setup};
 
