@@ -5,6 +5,7 @@ pub mod forks;
 pub mod promises;
 pub mod questions;
 pub mod review;
+pub mod terminal;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -45,6 +45,13 @@ pub(crate) struct Exercise {
     pub(crate) starter: Option<String>,
 }
 
+impl Exercise {
+    /// The address at which this exercise's chapter takes a promise away.
+    pub(crate) fn without(&self, promise: &str) -> String {
+        format!("{}#without-{promise}", self.chapter.split('#').next().unwrap_or_default())
+    }
+}
+
 /// "`+vote-for-leader` … , voted by your code (5.1)".
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]

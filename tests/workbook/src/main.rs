@@ -5,6 +5,7 @@
 mod answers;
 mod author;
 mod checkpoint;
+mod copies;
 mod exercises;
 #[cfg(test)]
 mod fixture;
@@ -153,6 +154,8 @@ enum Task {
         #[arg(long, value_parser = nodes::first_port)]
         port: Option<u16>,
     },
+    /// Start real nodes that break one promise of a chapter, and find out which
+    Riddle(nodes::riddle::Options),
     /// Build everything that a class will run: the book, the nodes, the drills and the tests of these labs
     ///
     /// Afterwards builds take seconds, and nothing needs the network.
@@ -174,9 +177,9 @@ enum Task {
 }
 
 fn main() -> ExitCode {
-    if let Some(copies) = std::env::var_os(nodes::mine::COPIES) {
+    if let Some(copies) = std::env::var_os(copies::COPIES) {
         let args: Vec<String> = std::env::args().skip(1).collect();
-        return nodes::mine::compile(copies.as_ref(), &args);
+        return copies::compile(copies.as_ref(), &args);
     }
     quiet_when_nobody_reads();
     terminal::heed_a_dumb_one();
@@ -236,6 +239,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
         Some(Task::New { folder }) => update::new(&folder).map(done),
         Some(Task::Start(wish)) => nodes::start::start(repo, &wish).map(done),
         Some(Task::Drill { lab, keep, port }) => nodes::drill::drill(repo, lab, keep, port).map(done),
+        Some(Task::Riddle(options)) => nodes::riddle::run(repo, &options),
         Some(Task::Cluster(task)) => nodes::cluster::run(repo, &task).map(done),
         Some(Task::Prepare { labs }) => nodes::prepare::prepare(repo, &labs).map(done),
         Some(Task::Tend { words }) => nodes::start::tend(&words),

@@ -168,7 +168,11 @@ impl Generator {
         }
         let mut arms = String::new();
         for (number, choice) in (1..).zip(&choices) {
-            let _ = write!(arms, "{number} => {}, ", self.include("choices", &choice.name, &choice.body)?);
+            let _ = write!(
+                arms,
+                "#[allow(warnings)] {number} => {}, ",
+                self.include("choices", &choice.name, &choice.body)?
+            );
         }
         let number = self.names.len();
         *open = format!("{indent}match crate::chosen::body({number}) {{ {arms}_ => {{ {}", open.trim());

@@ -6,7 +6,8 @@
 //!   [`crate::handout`]). The unit tests in it are left out, because they give answers away.
 //! - Of a solution's other tests only the score stays, because others may contain whole answers, as those of
 //!   chapter 10 do.
-//! - Known wrong answers keep their names and reasons, but not their code, which is nearly right.
+//! - Known wrong answers keep their names and reasons, but not their code, which is nearly right. Those that take
+//!   a promise away keep it, sealed.
 //! - Every lab is at its start, whatever has been written in it here.
 //! - What only authors need is left out.
 
@@ -18,6 +19,7 @@ use std::process::Command;
 use crate::author::{check, generate, leaks, releases};
 use crate::exercises;
 use crate::handout::{self, Handout};
+use crate::nodes::without;
 use crate::region;
 use crate::repo::{self, Lab, Repo};
 
@@ -142,10 +144,12 @@ fn solution(
         };
         changes.insert(path.clone(), change);
     }
+    let promised = without::mistakes(repo)?;
     for mut exercise in exercises::load(repo, lab)? {
         for mistake in &mut exercise.mistakes {
-            mistake.body = None;
-            count.removed += 1;
+            let stays = promised.contains(&format!("{}/{}", exercise.id, mistake.name));
+            mistake.body = mistake.body.take().filter(|_| stays).map(|body| handout::sealed(&body, " "));
+            *(if stays { &mut count.sealed } else { &mut count.removed }) += 1;
         }
         let text = toml::to_string_pretty(&exercise)
             .map_err(|error| format!("cannot write {}: {error}", exercise.id))?;

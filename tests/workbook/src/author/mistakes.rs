@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::author::catalog;
-use crate::author::choices::{self, Choice, Runner, Source};
-use crate::exercises::{self, Exercise, Mistake};
-use crate::region::Region;
+use crate::author::choices::{self, Runner};
+use crate::copies::Purpose;
+use crate::exercises;
 use crate::repo::{self, Lab, Repo};
 
 /// A mistake that loops is waited for this long, each time. There is none at present, and whole nodes are slow
@@ -25,7 +25,7 @@ const TIMEOUT_MS: &str = "60000";
 pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, String> {
     let exercises = exercises::load(repo, lab)?;
     println!("\n  Lab {} · {}", lab.id, lab.title);
-    let runner = build(repo, lab, &exercises)?;
+    let runner = build(repo, lab)?;
     let (clean, reached) = runner.run_as_it_is(&exercises)?;
     let mut good = true;
     for exercise in clean["exercises"].as_array().into_iter().flatten() {
@@ -126,91 +126,18 @@ fn unnamed(expected: &str, print: &str) -> String {
     )
 }
 
-fn build(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<Runner, String> {
-    let mut used = Vec::new();
-    let crate_dir = choices::write_crate(repo, lab, "mistakes", exercises, |source, region, exercise| {
-        let found = mistakes_of(source, region, exercise);
-        used.extend(found.iter().map(|choice| choice.name.clone()));
-        found
-    })?;
-    for exercise in exercises {
-        for mistake in &exercise.mistakes {
-            let name = format!("{}/{}", exercise.id, mistake.name);
-            if !used.contains(&name) {
-                return Err(format!(
-                    "{name}: no region of {} takes it; give `region` if the exercise has several",
-                    exercise.file
-                ));
-            }
-        }
-    }
-    let program = choices::build(repo, &crate_dir)?.map_err(|faults| {
-        let texts: String = faults.into_iter().map(|fault| fault.text).collect();
-        format!("{texts}the mistakes do not compile; their code is in {}", crate_dir.display())
-    })?;
-    let snapshots = repo.path(lab.suite()).join("snapshots");
-    Ok(Runner { program, crate_dir, snapshots, timeout_ms: TIMEOUT_MS })
-}
-
-/// The known mistakes of an exercise that belong into this region.
-fn mistakes_of(source: &Source, region: &Region, exercise: &Exercise) -> Vec<Choice> {
-    let alone = source.regions.iter().filter(|other| other.id == region.id).count() == 1;
-    let is_here = |mistake: &&Mistake| match &mistake.region {
-        Some(label) => region.label.as_ref() == Some(label),
-        None => alone && source.path.ends_with(&exercise.file),
-    };
-    let choice = |mistake: &Mistake| Choice {
-        name: format!("{}/{}", exercise.id, mistake.name),
-        body: mistake.body.clone().unwrap_or_default(),
-    };
-    exercise.mistakes.iter().filter(is_here).map(choice).collect()
+fn build(repo: &Repo, lab: &Lab) -> Result<Runner, String> {
+    let solution = repo.path(&lab.solution);
+    let sources = regions::copy::reference(&solution)?;
+    let mistakes = regions::mistakes::choices(&solution, &sources)?;
+    choices::build(repo, lab, Purpose::Mistakes, &sources, &mistakes, TIMEOUT_MS)?.map_err(|errors| {
+        errors.into_iter().map(|error| error.text).collect::<String>() + "the mistakes do not compile"
+    })
 }
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
-    use crate::region;
-
-    #[test]
-    fn a_mistake_belongs_to_one_region() {
-        let exercise: Exercise = toml::from_str(
-            r#"
-            id = "0.1"
-            title = "t"
-            points = 1
-            file = "src/a.rs"
-            chapter = "c"
-            rule = "r"
-            hints = []
-            [[mistakes]]
-            name = "zero"
-            why = "w"
-            body = "0"
-            [[mistakes]]
-            name = "one"
-            why = "w"
-            region = "g"
-            body = "1"
-            "#,
-        )
-        .unwrap();
-        let names = |text: &str| -> Vec<Vec<String>> {
-            let path = Path::new("s/src/a.rs");
-            let regions = region::parse(path, text).unwrap();
-            let source = Source { path: path.into(), text: text.into(), regions };
-            let names = |region| mistakes_of(&source, region, &exercise);
-            source
-                .regions
-                .iter()
-                .map(|region| names(region).into_iter().map(|choice| choice.name).collect())
-                .collect()
-        };
-        assert_eq!(names("// <exercise 0.1>\n// </exercise>\n"), [["0.1/zero"]]);
-        let two = "// <exercise 0.1 f>\n// </exercise>\n// <exercise 0.1 g>\n// </exercise>\n";
-        assert_eq!(names(two), [vec![], vec!["0.1/one"]]);
-    }
 
     #[test]
     fn exactly_the_exercise_of_the_mistake_may_fail() {

@@ -4,13 +4,13 @@
 //! is always the same. Those inside the marked regions are what a learner might write, so the lab's suite should notice
 //! each. All of them are built into one crate, as the [choices](crate::author::choices) of their regions.
 
-use std::collections::BTreeSet;
-
+use regions::copy::{self, Choice, Source};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::author::choices::{self, Choice, Runner, Source};
-use crate::exercises::{self, Exercise};
+use crate::author::choices::{self, Runner};
+use crate::copies::Purpose;
+use crate::exercises;
 use crate::region::Region;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::cargo;
@@ -48,7 +48,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<(), 
     println!("\n  Lab {} · {}", lab.id, lab.title);
     let all = list(repo, lab)?;
     let exercises = exercises::load(repo, lab)?;
-    let (runner, built) = build(repo, lab, &exercises, &all, only)?;
+    let (runner, built) = build(repo, lab, &all, only)?;
     let ids: Vec<&str> = exercises.iter().map(|exercise| exercise.id.as_str()).collect();
     let (clean, reached) = runner.run_as_it_is(&exercises)?;
     if fails(&clean) {
@@ -108,49 +108,46 @@ type Built<'a> = Vec<(String, &'a Mutant)>;
 fn build<'a>(
     repo: &Repo,
     lab: &Lab,
-    exercises: &[Exercise],
     all: &'a [Mutant],
     only: Option<&str>,
 ) -> Result<(Runner, Built<'a>), String> {
-    let mut dropped = BTreeSet::new();
-    loop {
-        let mut built = Vec::new();
-        let crate_dir = choices::write_crate(repo, lab, "mutants", exercises, |source, region, _| {
-            let is_wanted = only.is_none_or(|id| id == region.id);
-            let numbered =
-                all.iter().enumerate().filter(|(_, mutant)| is_wanted && is_in(mutant, source, region));
-            let named = numbered.map(|(number, mutant)| (format!("{}/{number}", region.id), mutant));
-            let here: Built = named.filter(|(name, _)| !dropped.contains(name)).collect();
-            let choice = |(name, mutant): &(String, &Mutant)| Choice {
-                name: name.clone(),
-                body: mutated(&source.text, region, mutant),
-            };
-            let choices = here.iter().map(choice).collect();
-            built.extend(here);
-            choices
-        })?;
-        let faults = match choices::build(repo, &crate_dir)? {
-            Ok(program) => {
-                let snapshots = repo.path(lab.suite()).join("snapshots");
-                return Ok((Runner { program, crate_dir, snapshots, timeout_ms: TIMEOUT_MS }, built));
+    let sources = copy::reference(&repo.path(&lab.solution))?;
+    let (mut built, mut bodies) = (Built::new(), Vec::new());
+    for source in &sources {
+        for region in source.regions.iter().filter(|region| only.is_none_or(|id| id == region.id)) {
+            for mutant in all.iter().filter(|mutant| is_in(mutant, source, region)) {
+                let name = format!("{}/{}", region.id, built.len());
+                built.push((name.clone(), mutant));
+                bodies.push(Choice {
+                    name,
+                    region: region.name(),
+                    body: mutated(&source.text, region, mutant),
+                });
             }
-            Err(faults) => faults,
+        }
+    }
+    loop {
+        let errors = match choices::build(repo, lab, Purpose::Mutants, &sources, &bodies, TIMEOUT_MS)? {
+            Ok(runner) => return Ok((runner, built)),
+            Err(errors) => errors,
         };
-        let before = dropped.len();
-        for (file, line) in faults.iter().filter_map(|fault| fault.place.as_ref()) {
-            dropped.extend(choice_at(&repo::read(&crate_dir.join(file))?, *line));
+        let dropped: Vec<&String> = errors.iter().filter_map(|error| error.choice.as_ref()).collect();
+        if dropped.is_empty() {
+            return Err(
+                errors.into_iter().map(|error| error.text).collect::<String>() + "the mutants do not compile"
+            );
         }
-        if dropped.len() == before {
-            let texts: String = faults.into_iter().map(|fault| fault.text).collect();
-            return Err(format!("{texts}the crate does not compile; its code is in {}", crate_dir.display()));
-        }
+        built.retain(|(name, _)| !dropped.contains(&name));
+        bodies.retain(|body| !dropped.contains(&&body.name));
     }
 }
 
 fn is_in(mutant: &Mutant, source: &Source, region: &Region) -> bool {
     // Lines of a region count from 0.
     let (first, last) = (mutant.span.start.line - 1, mutant.span.end.line - 1);
-    mutant.file == repo::slashes(&source.path) && region.open < first && last < region.close
+    mutant.file.ends_with(&format!("/src/{}", repo::slashes(&source.file)))
+        && region.open < first
+        && last < region.close
 }
 
 /// The region's body with the change made.
@@ -164,13 +161,6 @@ fn mutated(text: &str, region: &Region, mutant: &Mutant) -> String {
     format!("{}{}{}", &body[..at(mutant.span.start)], mutant.replacement, &body[at(mutant.span.end)..])
 }
 
-/// The choice that a line (from 1) of a written file belongs to.
-fn choice_at(text: &str, line: usize) -> Option<String> {
-    let above: Vec<&str> = text.lines().take(line).collect();
-    let name = |line: &&str| line.trim().strip_prefix('"')?.strip_suffix("\" => {").map(str::to_string);
-    above.iter().rev().find_map(name)
-}
-
 #[cfg(test)]
 mod tests {
     use std::path::Path;
@@ -182,7 +172,7 @@ mod tests {
     fn a_mutant_changes_its_region_alone() {
         let text = "fn f(x: u8) -> bool {\n    // <exercise 0.1>\n    let é = x;\n    é < 1\n    // </exercise>\n}\n";
         let regions = region::parse(Path::new("s/src/a.rs"), text).unwrap();
-        let source = Source { path: "s/src/a.rs".into(), text: text.into(), regions };
+        let source = Source { file: "a.rs".into(), text: text.into(), regions };
         let mutant = |line, column| Mutant {
             name: String::new(),
             file: "s/src/a.rs".into(),
@@ -193,13 +183,5 @@ mod tests {
         assert!(is_in(&mutant(4, 7), &source, region));
         assert!(!is_in(&mutant(1, 7), &source, region));
         assert_eq!(mutated(text, region, &mutant(4, 7)), "    let é = x;\n    é <= 1");
-    }
-
-    #[test]
-    fn a_line_belongs_to_the_choice_above_it() {
-        let text = "match it {\n    \"0.1/3\" => {\n        one\n    }\n    \"0.1/4\" => {\n        two\n";
-        assert_eq!(choice_at(text, 1), None);
-        assert_eq!(choice_at(text, 3).as_deref(), Some("0.1/3"));
-        assert_eq!(choice_at(text, 6).as_deref(), Some("0.1/4"));
     }
 }

@@ -7,9 +7,10 @@ use std::process::Stdio;
 use clap::{Args, Subcommand};
 
 use super::programs::{self, Programs};
-use super::shape::{Node, Plan, Wish};
+use super::shape::{Node, Plan, Shape, Wish};
 use super::talk::Who;
 use super::watch::{self, Facts, Picture};
+use super::without::Without;
 use super::{
     command, credit, drawing, log_path, members, partition, pause, ports, process, room, sentinels, status,
     talk, wait_until_ready,
@@ -36,6 +37,9 @@ pub(crate) enum Task {
     ///
     /// `--mine 7,9` runs your code of labs 7 and 9 in all nodes that are not real Redis, and `--mine 7,9 --nodes 1,3`
     /// only in these two. The reference stands in for what you have not written. The logs say which decisions were yours.
+    ///
+    /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known wrong answer that
+    /// breaks it. A name that does not exist gets you a list.
     #[command(verbatim_doc_comment)]
     Up(Wish),
     /// Stop the nodes that `up` has started
@@ -157,21 +161,35 @@ pub(super) fn plan(repo: &Repo) -> Plan {
 }
 
 pub(super) fn up(repo: &Repo, wish: &Wish) -> Result<(), String> {
+    let wish = &wish.resolved(repo)?;
     let remembered = Plan::load(repo);
     let runs = |plan: &Plan| plan.nodes().iter().any(|node| running(repo, node).is_some());
-    let plan = match remembered {
+    let plan = match remembered.clone() {
         Some(plan) if runs(&plan) => Plan::beside(wish, plan)?,
         // All its nodes have crashed: they can be started again, or others instead.
         Some(plan) => Plan::beside(wish, plan).or_else(|_| Plan::of(wish))?,
-        None => {
-            let new = Plan::of(wish)?;
-            forget_logs(repo, &new.nodes());
-            new
-        }
+        None => Plan::of(wish)?,
     };
     programs::require_layers(repo, &plan.mine)?;
+    let is_new = remembered.as_ref() != Some(&plan);
+    if is_new {
+        forget_logs(repo, &plan.nodes());
+    }
     start_missing(repo, &plan)?;
     show(repo, &plan);
+    if is_new { suggest(repo, &plan) } else { Ok(()) }
+}
+
+/// Says how to see that a promise is away.
+fn suggest(repo: &Repo, plan: &Plan) -> Result<(), String> {
+    let Some(without @ Without::Promise { .. }) = &plan.without else { return Ok(()) };
+    let missing = without.load(repo)?;
+    let is_usual = plan.shape == Shape::of_chapter(missing.chapter) && plan.mine_in == missing.nodes();
+    if missing.experiment.is_some() && is_usual && !plan.with_redis {
+        println!("  Try this:\n");
+        missing.print_experiment(plan.port);
+    }
+    println!("  See what this leads to: the book, {}\n", missing.address(repo)?);
     Ok(())
 }
 
@@ -323,6 +341,9 @@ pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     for more in [substitutes(&nodes, &picture.facts), credit::look(&nodes)] {
         picture.lines.extend(more.lines);
         picture.facts.extend(more.facts);
+    }
+    if plan.without.is_some() {
+        picture.lines.extend([String::new(), format!("This is {}.", plan.describe())]);
     }
     if !plan.partition.is_empty() {
         picture.lines.push(String::new());

@@ -16,7 +16,6 @@ const QUIET: Duration = Duration::from_secs(6);
 
 /// What happens in the drill of a lab.
 struct Drill {
-    shape: Shape,
     /// Told before it happens.
     story: &'static str,
     fault: Fault,
@@ -32,40 +31,34 @@ enum Fault {
 }
 
 fn of(lab: u32) -> Option<Drill> {
-    let (shape, story, fault) = match lab {
+    let (story, fault) = match lab {
         0 => (
-            Shape::Pair,
             "The replica crashes and starts again. All bytes between the two nodes pass through your code.",
             Fault::Restart("replica"),
         ),
         1 => (
-            Shape::Pair,
             "The replica crashes and starts again. It has to do the handshake, load a snapshot, and follow the stream.",
             Fault::Restart("replica"),
         ),
         2 => (
-            Shape::Pair,
             "The connection between master and replica breaks. Can the replica continue where it was?",
             Fault::Disconnect,
         ),
         3 => (
-            Shape::Tree,
             "The replica in the middle of the tree crashes and starts again. Two others depend on it.",
             Fault::Restart("replica-1"),
         ),
         4 | 5 => (
-            Shape::Sentinel,
             "The master crashes. Three sentinels have to notice, agree, and promote a replica.",
             Fault::Crash("master"),
         ),
         6..=9 => (
-            Shape::Cluster,
             "A master of the cluster crashes. The others have to notice, and its replica has to win an election.",
             Fault::Crash("node-0"),
         ),
         _ => return None,
     };
-    Some(Drill { shape, story, fault })
+    Some(Drill { story, fault })
 }
 
 /// Starts nodes with what is written in the lab, breaks something, and tells what follows.
@@ -75,7 +68,7 @@ pub(crate) fn drill(repo: &Repo, lab: u32, keep: bool, port: Option<u16>) -> Res
         format!("lab {lab} has no code that a node runs: {about}")
     })?;
     let before = credits(repo);
-    cluster::up(repo, &Wish::for_drill(drill.shape, lab, port))?;
+    cluster::up(repo, &Wish::for_drill(lab, port))?;
     let result = play(repo, &drill, &before);
     if !keep {
         cluster::down(repo);
@@ -107,7 +100,7 @@ fn play(repo: &Repo, drill: &Drill, before: &BTreeSet<Credit>) -> Result<(), Str
     }
     println!("\n  How it ends:\n");
     cluster::state(repo, &plan).lines.iter().for_each(|line| println!("  {line}"));
-    if drill.shape == Shape::Cluster {
+    if plan.shape == Shape::Cluster {
         // Where a key belongs is decided only when a client asks for one.
         for (node, key) in nodes.iter().zip(["lamp", "table", "chair", "{shop}:stock", "bed", "shelf"]) {
             let _ = talk::ask(node.port, &format!("GET {key}"));

@@ -3,120 +3,72 @@
 //! In the copy, the reference stands in for each body that is not written yet, and each of the learner's bodies
 //! counts its runs (`core_types::learner`). No line moves, so the compiler's messages fit the learner's own file.
 //!
-//! The layers of all other labs are copies, too, of the reference alone. So all such nodes have the same features, and cargo keeps
-//! one build of them, whichever labs are the learner's.
-//!
-//! Cargo builds the labs and everything that depends on them as usual, and shares the rest with other builds. But it
-//! calls this program in place of the compiler, and [`compile`] calls the compiler with the sources of the copies.
+//! The layers of all other labs are copies, too, of the reference with its known wrong answers. So cargo keeps one build of
+//! such nodes, whichever labs are the learner's and whichever promise is [away](super::without).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
 
+use regions::copy::{self, Generator, Source, Usual};
+use regions::mistakes;
+
+use crate::copies::Purpose;
 use crate::exercises::{self, Exercise};
-use crate::handout;
 use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
 use crate::{code, source};
 
-/// In the compiler's environment: the folder of the copies.
-pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
-
-/// Where they are, each named as its crate: `lab_5`.
-pub(super) fn room(repo: &Repo) -> PathBuf {
-    repo.path("target").join("mine")
-}
-
-fn crate_name(lab: &Lab) -> String {
-    lab.package().replace('-', "_")
-}
-
-/// Writes the copy of a lab, and tells who has written what in it.
-pub(super) fn copy(repo: &Repo, lab: &Lab) -> Result<Vec<String>, String> {
+/// Writes the copy of a lab, and tells who has written what in it. Only the `wanted` wrong answers are built in: others
+/// might need a `use` line that the learner has removed.
+pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<String>, String> {
     let exercises = exercises::load(repo, lab)?;
-    let mut reference = reference(repo, lab)?;
-    // A design runs in its storm alone.
-    if let Some(task) = exercises::task(repo, lab)? {
-        reference.remove(&task.id);
+    let solution = repo.path(&lab.solution);
+    let (sources, reference) = (learners(repo, lab)?, copy::reference(&solution)?);
+    let mut choices = mistakes::choices(&solution, &reference)?;
+    choices.retain(|choice| wanted.contains(&choice.name));
+    let (own, reference) = (bodies(&sources), bodies(&reference));
+    if let Some(lost) = choices.iter().find(|choice| !own.contains_key(&choice.region)) {
+        return Err(format!(
+            "the promise cannot be taken away: your lab lacks the marker `// <exercise {}>`",
+            lost.region
+        ));
     }
-    let room = room(repo).join(crate_name(lab));
     let mut shares = Shares::default();
-    let mut files = BTreeMap::new();
-    for file in repo::rust_files(&repo.path(lab.lab.join("src")))? {
-        let path = lab.lab.join("src").join(&file);
-        let text = source::read(&repo.path(&path))?;
-        let regions = region::parse(&path, &text)?;
-        let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
-        for region in &regions {
-            let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
-            let (Some(exercise), Some(body)) = (exercise, reference.get(&region.name())) else { continue };
-            let is_mine = !is_unwritten(&region.body(&text).join("\n"), &region.id);
-            shares.add(region, is_mine);
-            if is_mine {
-                lines[region.open] = format!("{}{}", region.indent, note(exercise));
-                continue;
-            }
-            let stand_in = room.join("reference").join(format!("{}.rs", region.name().replace(' ', "-")));
-            write(&stand_in, &format!("{{\n{body}\n}}\n"))?;
-            // In one line, whatever its length: those behind it keep their numbers.
-            lines[region.open + 1..region.close].fill(String::new());
-            lines[region.open] = format!("{}include!({stand_in:?})", region.indent);
-        }
-        files.insert(file, format!("{}\n", lines.join("\n")));
-    }
-    write_sources(&room, &files)?;
-    Ok(shares.told(lab, reference.keys()))
+    Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |region| {
+        let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
+        let (Some(exercise), Some(body)) = (exercise, reference.get(&region.name())) else {
+            return Usual::Own;
+        };
+        let is_mine = !is_unwritten(&own[&region.name()], &region.id);
+        shares.add(region, is_mine);
+        if is_mine { Usual::After(note(exercise)) } else { Usual::StandIn(body.clone()) }
+    })?;
+    let mut lines = shares.told(lab, reference.keys());
+    lines.extend(choices.iter().map(|choice| format!("A wrong answer runs in place of {}", choice.region)));
+    Ok(lines)
 }
 
 /// Writes the reference in the place of a lab's copy: whatever the learner has in that lab, it is not wanted now.
 pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<(), String> {
-    let bodies = reference(repo, lab)?;
-    let source = lab.solution.join("src");
-    let mut files = BTreeMap::new();
-    for file in repo::rust_files(&repo.path(&source))? {
-        let path = source.join(&file);
-        let text = repo::read(&repo.path(&path))?;
-        let regions = region::parse(&path, &text)?;
-        files.insert(file, region::replace(&text, &regions, |region| bodies.get(&region.name()).cloned()));
-    }
-    write_sources(&room(repo).join(crate_name(lab)), &files)
+    let solution = repo.path(&lab.solution);
+    let sources = copy::reference(&solution)?;
+    let choices = mistakes::choices(&solution, &sources)?;
+    Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |_| Usual::Own)
 }
 
-/// Writes the files of a copy, and removes those that it no longer has.
-fn write_sources(room: &Path, files: &BTreeMap<PathBuf, String>) -> Result<(), String> {
-    let folder = room.join("src");
-    for (file, text) in files {
-        write(&folder.join(file), text)?;
-    }
-    for file in repo::rust_files(&folder)?.iter().filter(|file| !files.contains_key(*file)) {
-        let _ = fs::remove_file(folder.join(file));
-    }
-    Ok(())
+fn learners(repo: &Repo, lab: &Lab) -> Result<Vec<Source>, String> {
+    let folder = lab.lab.join("src");
+    let read = |file| {
+        let path = folder.join(&file);
+        let text = source::read(&repo.path(&path))?;
+        Ok(Source { regions: region::parse(&path, &text)?, file, text })
+    };
+    repo::rust_files(&repo.path(&folder))?.into_iter().map(read).collect()
 }
 
-/// The reference's bodies by the names of their regions. Those of a handout are opened: a lab does not know their
-/// macro.
-fn reference(repo: &Repo, lab: &Lab) -> Result<BTreeMap<String, String>, String> {
-    let mut bodies = BTreeMap::new();
-    let source = lab.solution.join("src");
-    for file in repo::rust_files(&repo.path(&source))? {
-        let path = source.join(file);
-        let text = repo::read(&repo.path(&path))?;
-        let regions = region::parse(&path, &text)?;
-        for region in &regions {
-            bodies.insert(region.name(), handout::unsealed(&region.body(&text).join("\n"))?);
-        }
-    }
-    Ok(bodies)
-}
-
-/// Leaves a file alone that holds the text already: what cargo has built of it is still good.
-fn write(path: &Path, text: &str) -> Result<(), String> {
-    match fs::read_to_string(path) {
-        Ok(old) if old == text => Ok(()),
-        _ => repo::write(path, text),
-    }
+/// The bodies by the names of their regions.
+fn bodies(sources: &[Source]) -> BTreeMap<String, String> {
+    let all = sources.iter().flat_map(|source| source.regions.iter().map(move |region| (source, region)));
+    all.map(|(source, region)| (region.name(), region.body(&source.text).join("\n"))).collect()
 }
 
 /// The statement by which a body says that it runs.
@@ -195,54 +147,23 @@ pub(super) fn listed(ids: &[(u32, u32)]) -> String {
     runs.map(text).collect::<Vec<_>>().join(", ")
 }
 
-/// What cargo is told to build nodes with the copies of these labs.
-///
-/// The setting of a lab itself does not matter. It keeps what is built from a copy apart from what is built from the lab. The node
-/// is not optimised: it is built anew with every change of a lab, and a reader waits for that.
+/// What cargo is told to build nodes with the copies of these labs. The node is not optimised: it is built anew with
+/// every change of a lab, and a reader waits for that.
 pub(super) fn options<'a>(labs: impl Iterator<Item = &'a Lab>) -> Vec<String> {
-    let of = |lab: &Lab| {
-        let package = lab.package();
-        let apart = format!("profile.dev.package.{package}.codegen-units=64");
-        ["--features".to_string(), format!("mine,{package}"), "--config".to_string(), apart]
-    };
-    let plain = ["--config".to_string(), "profile.dev.package.node.opt-level=0".to_string()];
-    labs.flat_map(of).chain(plain).collect()
+    let of = |lab: &Lab| [format!("--features=mine,{}", lab.package()), Purpose::Nodes.option(lab)];
+    labs.flat_map(of).chain(["--config=profile.dev.package.node.opt-level=0".to_string()]).collect()
 }
-
-/// Calls the compiler as cargo would (`args` begin with its path), but with the copy of a lab's sources, if it has one.
-pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
-    let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
-    let mut command = Command::new(compiler);
-    command.env_remove(COPIES).args(in_place(copies, args));
-    match command.status() {
-        Ok(status) if status.success() => ExitCode::SUCCESS,
-        Ok(status) => ExitCode::from(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1)),
-        Err(error) => {
-            eprintln!("cannot run {compiler}: {error}");
-            ExitCode::FAILURE
-        }
-    }
-}
-
-fn in_place(copies: &Path, args: &[String]) -> Vec<String> {
-    let mut args = args.to_vec();
-    let name = args.iter().position(|arg| arg == "--crate-name").and_then(|at| args.get(at + 1));
-    let Some(copy) = name.map(|name| copies.join(name)).filter(|copy| copy.is_dir()) else { return args };
-    let Some(root) = args.iter_mut().find(|arg| arg.ends_with("lib.rs")) else { return args };
-    let own = Path::new(&*root).parent().unwrap_or(Path::new("")).display().to_string();
-    *root = copy.join("src").join("lib.rs").display().to_string();
-    for (part, shown) in [("src", &*own), ("reference", STAND_INS)] {
-        args.extend(["--remap-path-prefix".to_string(), format!("{}={shown}", copy.join(part).display())]);
-    }
-    args
-}
-
-/// Where the compiler finds faults in them: a learner may have tidied up what only they need.
-const STAND_INS: &str = "reference answers (they need the `use` lines and functions that the starter had)";
 
 #[cfg(test)]
 mod tests {
+    use std::path::{Path, PathBuf};
+
     use super::*;
+    use crate::handout;
+
+    fn room(repo: &Repo) -> PathBuf {
+        Purpose::Nodes.folder(repo, &repo.labs[0])
+    }
 
     const SOLUTION: &str = "\
 //! Docs.
@@ -299,11 +220,11 @@ pub fn three() -> u8 {
         }
 
         fn copy(&self) -> Result<Vec<String>, String> {
-            copy(&self.repo, &self.repo.labs[0])
+            copy(&self.repo, &self.repo.labs[0], &[])
         }
 
         fn copied(&self) -> Vec<String> {
-            let text = repo::read(&room(&self.repo).join("lab_5/src/lib.rs")).expect("a copy");
+            let text = repo::read(&room(&self.repo).join("src/lib.rs")).expect("a copy");
             text.lines().map(str::to_owned).collect()
         }
     }
@@ -329,7 +250,7 @@ pub fn three() -> u8 {
         for line in ["    9", "    33", "pub fn three() -> u8 {"] {
             assert_eq!(copied[place(line)], line);
         }
-        let stand_in = room(&sandbox.repo).join("lab_5/reference/5.2-first.rs");
+        let stand_in = room(&sandbox.repo).join("reference/5.2-first.rs");
         assert_eq!(copied[place("    // <exercise 5.2 first>")], format!("    include!({stand_in:?})"));
         assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    2\n}\n"));
         assert!(!copied.iter().any(|line| line.contains("lab 5.2")));
@@ -359,7 +280,7 @@ pub fn three() -> u8 {
         });
         repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &shut).expect("a file");
         sandbox.copy().expect("a copy");
-        let stand_in = room(&sandbox.repo).join("lab_5/reference/5.1.rs");
+        let stand_in = room(&sandbox.repo).join("reference/5.1.rs");
         assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    let one = 1;\n    one\n}\n"));
     }
 
@@ -367,7 +288,7 @@ pub fn three() -> u8 {
     fn of_a_lab_that_is_not_asked_for_the_reference_is_built_whatever_the_learner_has() {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         repo::write(&sandbox.lab(), "does not compile").expect("a file");
-        repo::write(&room(&sandbox.repo).join("lab_5/src/removed.rs"), "").expect("a file");
+        repo::write(&room(&sandbox.repo).join("src/removed.rs"), "").expect("a file");
         let regions = region::parse(Path::new(""), SOLUTION).expect("good regions");
         let shut = region::replace(SOLUTION, &regions, |region| {
             Some(handout::sealed(&region.body(SOLUTION).join("\n"), &region.indent))
@@ -377,7 +298,7 @@ pub fn three() -> u8 {
             copy_reference(&sandbox.repo, &sandbox.repo.labs[0]).expect("a copy");
             assert_eq!(sandbox.copied(), SOLUTION.lines().collect::<Vec<_>>());
         }
-        assert!(!room(&sandbox.repo).join("lab_5/src/removed.rs").exists());
+        assert!(!room(&sandbox.repo).join("src/removed.rs").exists());
     }
 
     #[test]
@@ -429,24 +350,5 @@ pub fn three() -> u8 {
                 assert!(sources.contains(&format!("\"{}", head.trim_end())), "{}: {head:?}", exercise.id);
             }
         }
-    }
-
-    #[test]
-    fn the_compiler_gets_the_copy_of_a_lab_and_nothing_else_changes() {
-        let sandbox = Sandbox::new(["1", "2", "3"]);
-        sandbox.copy().expect("a copy");
-        let copies = room(&sandbox.repo);
-        let lab = sandbox.lab().display().to_string();
-        let call = |name: &str| {
-            ["--crate-name", name, "--edition=2024", &lab, "--crate-type", "lib"].map(str::to_owned)
-        };
-        assert_eq!(in_place(&copies, &call("lab_7")), call("lab_7"));
-        let args = in_place(&copies, &call("lab_5"));
-        let source = copies.join("lab_5").join("src");
-        assert_eq!(args[3], source.join("lib.rs").display().to_string());
-        assert_eq!(
-            args[7],
-            format!("{}={}", source.display(), sandbox.lab().parent().expect("a folder").display())
-        );
     }
 }

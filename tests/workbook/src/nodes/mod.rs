@@ -6,20 +6,23 @@ mod credit;
 mod drawing;
 pub(crate) mod drill;
 mod members;
-pub(crate) mod mine;
+mod mine;
 mod partition;
 mod ports;
 pub(crate) mod prepare;
 mod process;
 mod programs;
+pub(crate) mod riddle;
 mod sentinels;
 mod shape;
 pub(crate) mod start;
 mod status;
 mod talk;
 mod watch;
+pub(crate) mod without;
 
 use std::fs::{self, File};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::Duration;
@@ -33,9 +36,10 @@ use crate::repo::Repo;
 const READY_TRIES: u32 = 150;
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Logs, process ids and the nodes' own files.
+/// Logs, process ids and the nodes' own files. Tests name a folder of their own in `WORKBOOK_NODES`.
 fn room(repo: &Repo) -> PathBuf {
-    repo.path("target").join("cluster")
+    std::env::var_os("WORKBOOK_NODES")
+        .map_or_else(|| repo.path("target").join("cluster"), |room| repo.path(room))
 }
 
 fn log_path(repo: &Repo, node: &Node) -> PathBuf {
@@ -50,7 +54,10 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
     // Appended: what a node said before it crashed is worth reading.
     let log = File::options().create(true).append(true).open(log_path(repo, node)).map_err(complain)?;
     let mut command = Command::new(program);
-    command.current_dir(&directory);
+    command.current_dir(&directory).env(regions::copy::CHOSEN, node.mistakes(repo)?.join(","));
+    if let Some(without) = &node.without {
+        writeln!(&log, "This node runs {}.", without.describe()).map_err(complain)?;
+    }
     if let Some(master) = node.watches {
         let file = sentinels::prepare(&directory, node, master).map_err(complain)?;
         command.arg(file).arg("--sentinel");

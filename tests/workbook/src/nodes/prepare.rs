@@ -17,8 +17,8 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
     follow(run(&["fetch", "--locked"]), ["Fetching", "Fetched"], "the crates", &[])?;
     start::press(repo)?;
     programs::build_reference(repo)?;
-    // All drills share this one, whichever lab they are about.
-    programs::build_mine(repo, &[])?;
+    // Drills, riddles and `--without` share this one, whichever lab they are about.
+    programs::build_mine(repo, &[], &[])?;
     for lab in &labs {
         // Each alone, as learners run them: cargo may build crates in another way for several together.
         let tests = run(&["test", "--package", &lab.package(), "--no-run"]);
@@ -26,7 +26,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
     }
     let labs: Vec<String> = labs.iter().map(|lab| lab.id.to_string()).collect();
     println!(
-        "\n  Ready, also without a network: the book, the nodes, all drills, and the tests of lab {}.\n",
+        "\n  Ready, also without a network: the book, the nodes, all drills and riddles, and the tests of lab {}.\n",
         labs.join(", ")
     );
     Ok(())

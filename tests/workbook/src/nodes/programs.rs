@@ -1,11 +1,12 @@
 //! The programs that nodes run: `ha-server` as the reference or with the learner's layers, and real `redis-server`.
 
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
 use super::building::{Wanted, build, ways_to_end};
 use super::shape::Node;
 use super::{mine, room};
+use crate::copies::Purpose;
 use crate::repo::Repo;
 
 /// Where each of them is, as far as it is needed.
@@ -13,7 +14,7 @@ use crate::repo::Repo;
 pub(super) struct Programs {
     redis: Option<PathBuf>,
     reference: Option<PathBuf>,
-    /// With the learner's layers.
+    /// With the learner's layers, and the known wrong answers.
     mine: Option<PathBuf>,
     /// `ha-cli`, where any of our nodes is among them.
     client: Option<PathBuf>,
@@ -26,16 +27,16 @@ impl Programs {
         if nodes.iter().any(|node| node.is_redis) {
             programs.redis = Some(find_redis()?);
         }
-        if nodes.iter().any(|node| !node.is_redis && node.mine.is_empty()) {
+        if nodes.iter().any(|node| !node.is_redis && node.is_plain()) {
             let (server, client) = build_reference(repo)?;
             (programs.reference, programs.client) = (Some(server), Some(client));
         }
-        if let Some(node) = nodes.iter().find(|node| !node.mine.is_empty()) {
+        if let Some(node) = nodes.iter().find(|node| !node.is_plain()) {
             // Cargo puts both in the same place.
             if let Some(reference) = &mut programs.reference {
                 *reference = keep_aside(repo, reference)?;
             }
-            let (server, client) = build_mine(repo, &node.mine)?;
+            let (server, client) = build_mine(repo, &node.mine, &node.mistakes(repo)?)?;
             (programs.mine, programs.client) = (Some(server), Some(client));
         }
         // The book says `target/debug`, where cargo puts them unless it is told otherwise.
@@ -53,7 +54,7 @@ impl Programs {
 
     /// The program of a node that was among those named to [`Programs::make`].
     pub(super) fn of(&self, node: &Node) -> Result<&Path, String> {
-        let program = match (node.is_redis, node.mine.is_empty()) {
+        let program = match (node.is_redis, node.is_plain()) {
             (true, _) => &self.redis,
             (false, true) => &self.reference,
             (false, false) => &self.mine,
@@ -87,19 +88,23 @@ pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf), String>
     build_server(repo, &Wanted { what: "the nodes", ..SERVER })
 }
 
-/// Builds both with the learner's layers of these labs.
-pub(super) fn build_mine(repo: &Repo, mine: &[u32]) -> Result<(PathBuf, PathBuf), String> {
+/// Builds both with the learner's layers of these labs, and at least these wrong answers.
+pub(super) fn build_mine(
+    repo: &Repo,
+    mine: &[u32],
+    mistakes: &[String],
+) -> Result<(PathBuf, PathBuf), String> {
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
         match mine.contains(&lab.id) {
-            true => mine::copy(repo, lab)?.iter().for_each(|line| println!("  {line}.")),
+            true => mine::copy(repo, lab, mistakes)?.iter().for_each(|line| println!("  {line}.")),
             false => mine::copy_reference(repo, lab)?,
         }
     }
     let options = mine::options(repo.labs.iter().filter(|lab| lab.layer));
     let options: Vec<&str> = options.iter().map(String::as_str).collect();
-    let (copies, compiler) = (mine::room(repo), env::current_exe().unwrap_or_default());
-    let environment = [(mine::COPIES, &*copies), ("RUSTC_WRAPPER", &*compiler)];
-    let what = "the nodes with your layers";
+    let environment = Purpose::Nodes.environment(repo);
+    let environment = environment.each_ref().map(|(name, path)| (*name, path.as_path()));
+    let what = if mine.is_empty() { "the nodes for experiments" } else { "the nodes with your layers" };
     build_server(repo, &Wanted { what, options: &options, environment: &environment, ..SERVER })
 }
 

@@ -3,10 +3,12 @@
 use std::fs;
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{ArgGroup, Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 
+use super::riddle::Riddle;
 use super::room;
+use super::without::{self, Without};
 use crate::repo::{self, Repo};
 
 /// A node and how it is started.
@@ -26,9 +28,28 @@ pub(crate) struct Node {
     pub(crate) is_redis: bool,
     /// The labs whose layers in it are the learner's.
     pub(crate) mine: Vec<u32>,
+    /// The promise that it breaks. In a riddle all nodes have this, so that none stands out.
+    pub(crate) without: Option<Without>,
 }
 
 impl Node {
+    /// It runs neither the learner's code nor a wrong answer.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.mine.is_empty() && self.without.is_none()
+    }
+
+    /// The names of the wrong answers that it gives.
+    pub(crate) fn mistakes(&self, repo: &Repo) -> Result<Vec<String>, String> {
+        let Some(without) = &self.without else { return Ok(Vec::new()) };
+        let missing = without.load(repo)?;
+        let only = if matches!(without, Without::Riddle(_)) { missing.nodes() } else { Vec::new() };
+        Ok(if only.is_empty() || only.contains(&self.number) {
+            missing.mistakes().to_vec()
+        } else {
+            Vec::new()
+        })
+    }
+
     /// What it runs: `redis-server`, `ha-server`, or `ha-server, your 7,9`.
     pub(crate) fn program(&self) -> String {
         match (self.is_redis, &self.mine[..]) {
@@ -82,6 +103,16 @@ pub(crate) enum Shape {
 }
 
 impl Shape {
+    /// The nodes that a chapter is about.
+    pub(crate) fn of_chapter(chapter: u32) -> Shape {
+        match chapter {
+            0..=2 => Shape::Pair,
+            3 => Shape::Tree,
+            4 | 5 => Shape::Sentinel,
+            _ => Shape::Cluster,
+        }
+    }
+
     /// For each replica, the number of the node that it follows. The master is number 0.
     fn masters(self) -> &'static [u16] {
         match self {
@@ -119,6 +150,7 @@ impl Shape {
 
 /// What can be said to `up`.
 #[derive(Args, Clone, Default, Debug)]
+#[command(group(ArgGroup::new("changes").args(["mine", "promise"]).multiple(true)))]
 pub(crate) struct Wish {
     /// Which nodes there are, and which of them follow which
     #[arg(long, value_enum)]
@@ -129,8 +161,14 @@ pub(crate) struct Wish {
     /// Run what you have written in these labs, for example 1,2; the reference stands in for the rest
     #[arg(long, value_delimiter = ',', value_name = "LABS", value_parser = crate::name::lab)]
     mine: Vec<u32>,
-    /// Run your code only in these nodes, for example 1,3; the reference runs in the others
-    #[arg(long, value_delimiter = ',', value_name = "NODES", requires = "mine")]
+    /// Take a promise of the book away, for example "a majority of all"
+    #[arg(long = "without")]
+    promise: Option<String>,
+    /// What `promise` means, once it is looked up.
+    #[arg(skip)]
+    without: Option<Without>,
+    /// Apply --mine and --without only to these nodes, for example 1,3; the reference runs in the others
+    #[arg(long, value_delimiter = ',', value_name = "NODES", requires = "changes")]
     nodes: Vec<String>,
     /// The port of the first node (7000 if you don't say); the others listen on the ports after it
     #[arg(long, value_parser = first_port)]
@@ -138,9 +176,27 @@ pub(crate) struct Wish {
 }
 
 impl Wish {
-    /// These nodes, with the learner's code of one lab.
-    pub(crate) fn for_drill(shape: Shape, lab: u32, port: Option<u16>) -> Wish {
-        Wish { shape: Some(shape), mine: vec![lab], port, ..Wish::default() }
+    /// A chapter's nodes, with the learner's code of its lab.
+    pub(crate) fn for_drill(lab: u32, port: Option<u16>) -> Wish {
+        Wish { shape: Some(Shape::of_chapter(lab)), mine: vec![lab], port, ..Wish::default() }
+    }
+
+    /// The nodes of a riddle.
+    pub(crate) fn for_riddle(riddle: Riddle, port: Option<u16>) -> Wish {
+        let shape = Some(Shape::of_chapter(riddle.chapter));
+        Wish { shape, without: Some(Without::Riddle(riddle)), port, ..Wish::default() }
+    }
+
+    /// The same with its promise looked up, which also says what the user has left open: the shape and the nodes.
+    pub(crate) fn resolved(&self, repo: &Repo) -> Result<Wish, String> {
+        let Some(name) = &self.promise else { return Ok(self.clone()) };
+        let missing = without::find(repo, name, self.shape, &self.mine)?;
+        let mut wish = self.clone().or_shape(Shape::of_chapter(missing.chapter));
+        wish.without = Some(Without::Promise { chapter: missing.chapter, name: missing.name() });
+        if wish.nodes.is_empty() {
+            wish.nodes = missing.nodes().iter().map(u16::to_string).collect();
+        }
+        Ok(wish)
     }
 
     /// The same, with another shape if none was wished for.
@@ -156,7 +212,9 @@ pub(crate) struct Plan {
     pub(crate) with_redis: bool,
     /// Labs whose layers are the learner's.
     pub(crate) mine: Vec<u32>,
-    /// The numbers of the nodes in which they are. None: in all of ours.
+    /// The promise that is away.
+    pub(crate) without: Option<Without>,
+    /// The numbers of the nodes to which `mine` and `without` apply. None: all of ours.
     #[serde(default)]
     pub(crate) mine_in: Vec<u16>,
     /// The sides of a partition, as the numbers of the nodes on each. None: nobody is cut off.
@@ -177,6 +235,7 @@ impl Default for Plan {
             shape: Shape::default(),
             with_redis: false,
             mine: Vec::new(),
+            without: None,
             mine_in: Vec::new(),
             partition: Vec::new(),
             port: FIRST_PORT,
@@ -194,6 +253,7 @@ impl Plan {
             shape: wish.shape.unwrap_or_default(),
             with_redis: wish.with_redis,
             mine,
+            without: wish.without.clone(),
             port: wish.port.unwrap_or(FIRST_PORT),
             ..Plan::default()
         };
@@ -201,7 +261,7 @@ impl Plan {
         for name in &wish.nodes {
             let node = plan.find(name)?;
             if node.is_redis {
-                return Err(format!("{} is a real redis-server: your layers cannot run in it", node.name));
+                return Err(format!("{} is a real redis-server: its code cannot be changed", node.name));
             }
             chosen.push(node.number);
         }
@@ -238,6 +298,9 @@ impl Plan {
         }
         if !self.mine.is_empty() {
             text += &format!(" with your layers from lab {}", listed(&self.mine, ", "));
+        }
+        if let Some(without) = &self.without {
+            text += &format!(" {}", without.describe());
         }
         if !self.mine_in.is_empty() {
             text += &format!(" in node {}", listed(&self.mine_in, ", "));
@@ -278,6 +341,7 @@ impl Plan {
                 in_cluster: self.shape == Shape::Cluster,
                 is_redis,
                 mine: if is_mine { self.mine.clone() } else { Vec::new() },
+                without: self.without.clone().filter(|_| is_mine),
             }
         };
         if self.shape == Shape::Cluster {

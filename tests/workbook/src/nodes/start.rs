@@ -69,7 +69,7 @@ pub(crate) struct Wishes {
 
 /// Serves the book and runs the nodes: a cluster of six if nothing else is wished for.
 pub(crate) fn start(repo: &Repo, wish: &Wishes) -> Result<(), String> {
-    let plan = Plan::of(&wish.nodes.clone().or_shape(Shape::Cluster))?;
+    let plan = Plan::of(&wish.nodes.resolved(repo)?.or_shape(Shape::Cluster))?;
     programs::require_layers(repo, &plan.mine)?;
     ports::require_free(&plan.nodes().iter().collect::<Vec<_>>(), false)?;
     let book_port = ports::for_book(wish.book_port)?;

@@ -1,0 +1,96 @@
+//! Builds in which a [copy](regions::copy) stands in for a lab: nodes with the learner's code or without a promise,
+//! and suites with wrong answers.
+//!
+//! Cargo builds the labs and everything that depends on them as usual, and shares the rest with other builds. But it
+//! calls this program in place of the compiler, and [`compile`] calls the compiler with the sources of the copies.
+
+use std::env;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
+
+use crate::repo::{Lab, Repo};
+
+/// In the compiler's environment: the folder of the copies.
+pub(crate) const COPIES: &str = "WORKBOOK_COPIES";
+
+/// Where the compiler finds errors in bodies that are not the learner's, who may have tidied up what only they need.
+const STAND_INS: &str = "reference answers (they need the `use` lines and functions that the starter had)";
+
+/// What copies are made for. Cargo keeps a build for each.
+#[derive(Clone, Copy)]
+pub(crate) enum Purpose {
+    Nodes,
+    Mistakes,
+    Mutants,
+}
+
+impl Purpose {
+    fn room(self, repo: &Repo) -> PathBuf {
+        repo.path("target").join(match self {
+            Purpose::Nodes => "mine",
+            Purpose::Mistakes => "mistakes",
+            Purpose::Mutants => "mutants",
+        })
+    }
+
+    /// The folder of a lab's copy.
+    pub(crate) fn folder(self, repo: &Repo, lab: &Lab) -> PathBuf {
+        self.room(repo).join(lab.package())
+    }
+
+    /// Cargo's option for each lab that has a copy. The setting itself does not matter: it keeps what is built from
+    /// this copy apart from what is built from the lab.
+    pub(crate) fn option(self, lab: &Lab) -> String {
+        format!("--config=profile.dev.package.{}.codegen-units={}", lab.package(), 65 + self as u8)
+    }
+
+    /// Cargo's environment.
+    pub(crate) fn environment(self, repo: &Repo) -> [(&'static str, PathBuf); 2] {
+        [(COPIES, self.room(repo)), ("RUSTC_WRAPPER", env::current_exe().unwrap_or_default())]
+    }
+}
+
+/// Calls the compiler as cargo would (`args` begin with its path), but with the copy of a lab's sources, if it has one.
+pub(crate) fn compile(copies: &Path, args: &[String]) -> ExitCode {
+    let Some((compiler, args)) = args.split_first() else { return ExitCode::FAILURE };
+    let copy = copies.join(env::var_os("CARGO_PKG_NAME").unwrap_or_default());
+    match Command::new(compiler).env_remove(COPIES).args(in_place(&copy, args)).status() {
+        Ok(status) => ExitCode::from(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1)),
+        Err(error) => {
+            eprintln!("cannot run {compiler}: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn in_place(copy: &Path, args: &[String]) -> Vec<String> {
+    let mut args = args.to_vec();
+    for (folder, file) in [("src", "lib.rs"), ("tests", "score.rs")] {
+        let root = Path::new(folder).join(file);
+        let found = args.iter_mut().find(|arg| Path::new(arg).ends_with(&root));
+        let Some(arg) = found.filter(|_| copy.join(&root).is_file()) else { continue };
+        let own = Path::new(arg).parent().unwrap_or(Path::new("")).display().to_string();
+        *arg = copy.join(root).display().to_string();
+        for (part, shown) in [(folder, &*own), ("reference", STAND_INS)] {
+            args.push(format!("--remap-path-prefix={}={shown}", copy.join(part).display()));
+        }
+    }
+    args
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_compiler_gets_the_copy_of_a_lab_and_nothing_else_changes() {
+        let copy = tempfile::tempdir().expect("a temporary folder");
+        let call = ["--edition=2024", "labs/x/src/lib.rs"].map(str::to_owned);
+        assert_eq!(in_place(copy.path(), &call), call);
+        let source = copy.path().join("src");
+        crate::repo::write(&source.join("lib.rs"), "").expect("a file");
+        let args = in_place(copy.path(), &call);
+        assert_eq!(args[1], source.join("lib.rs").display().to_string());
+        assert_eq!(args[2], format!("--remap-path-prefix={}=labs/x/src", source.display()));
+    }
+}

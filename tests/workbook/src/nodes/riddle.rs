@@ -1,0 +1,205 @@
+//! `cargo workbook riddle N`: real nodes that break one promise of a chapter. The user finds out which.
+
+use std::fs;
+use std::hash::{BuildHasher, RandomState};
+use std::path::PathBuf;
+
+use clap::Args;
+use colored::Colorize;
+use core_types::Rng;
+use serde::{Deserialize, Serialize};
+
+use super::shape::{Plan, Shape, Wish};
+use super::without::{self, Missing, Without};
+use super::{cluster, first_port, room};
+use crate::repo::{self, Repo};
+
+/// What can be said to `riddle`.
+#[derive(Args)]
+pub(crate) struct Options {
+    /// The chapter, 1 to 9
+    #[arg(value_parser = crate::name::lab)]
+    chapter: u32,
+    /// Start this riddle, with new nodes. A number is the same riddle on every machine
+    #[arg(long, conflicts_with = "answer")]
+    number: Option<u32>,
+    /// Name the missing promise, or give its letter
+    #[arg(long, value_name = "PROMISE", group = "answer")]
+    guess: Option<String>,
+    /// Show the answer, and how to find it
+    #[arg(long, group = "answer")]
+    give_up: bool,
+    /// The port of the first node (7000 if you don't say); the others listen on the ports after it
+    #[arg(long, value_parser = first_port, conflicts_with = "answer")]
+    port: Option<u16>,
+}
+
+/// One riddle. Its answer follows from the two numbers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct Riddle {
+    pub(super) chapter: u32,
+    pub(super) number: u32,
+}
+
+impl Riddle {
+    pub(super) fn answer(self, repo: &Repo) -> Result<Missing, String> {
+        let mut candidates = candidates(repo, self.chapter)?;
+        Ok(candidates.swap_remove(self.place(candidates.len())))
+    }
+
+    /// The answer's place among so many candidates.
+    fn place(self, candidates: usize) -> usize {
+        Rng::new(u64::from(self.chapter) << 32 | u64::from(self.number)).below(candidates as u64) as usize
+    }
+
+    /// The first riddle from this one on whose answer is not that of `last`.
+    fn unlike(self, last: Option<Riddle>, candidates: usize) -> Riddle {
+        let taken = last.map(|last| last.place(candidates));
+        let mut riddles = (self.number..).take(100).map(|number| Riddle { number, ..self });
+        riddles.find(|riddle| Some(riddle.place(candidates)) != taken).unwrap_or(self)
+    }
+
+    /// The chapter's latest riddle. It can still be answered after its nodes were stopped.
+    fn latest(repo: &Repo, chapter: u32) -> Option<Riddle> {
+        let number = fs::read_to_string(latest_path(repo, chapter)).ok()?.trim().parse().ok()?;
+        Some(Riddle { chapter, number })
+    }
+
+    fn command(self) -> String {
+        format!("cargo workbook riddle {} --number {}", self.chapter, self.number)
+    }
+}
+
+fn latest_path(repo: &Repo, chapter: u32) -> PathBuf {
+    room(repo).join(format!("riddle-{chapter}"))
+}
+
+/// The promises of a chapter that commands in a terminal can test.
+fn candidates(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, String> {
+    let mut all = if repo.lab(chapter).is_ok() { without::of_chapter(repo, chapter)? } else { Vec::new() };
+    all.retain(|missing| missing.experiment.is_some());
+    if all.is_empty() {
+        return Err(format!(
+            "chapter {chapter} has no riddle. Chapters 1 to 9 have one: cargo workbook riddle 5"
+        ));
+    }
+    Ok(all)
+}
+
+/// Starts a riddle, or answers a guess. False: the guess is wrong.
+pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
+    let chapter = options.chapter;
+    let candidates = candidates(repo, chapter)?;
+    let latest = Riddle::latest(repo, chapter);
+    if options.guess.is_none() && !options.give_up {
+        let random = Riddle { chapter, number: 100 + (RandomState::new().hash_one(0) % 800) as u32 };
+        let riddle = match options.number {
+            Some(number) => Riddle { chapter, number },
+            None => random.unlike(latest, candidates.len()),
+        };
+        start(repo, riddle, options.port)?;
+        introduce(riddle, &candidates);
+        return Ok(true);
+    }
+    let riddle = latest.ok_or_else(|| format!("start a riddle first: cargo workbook riddle {chapter}"))?;
+    let answer = &candidates[riddle.place(candidates.len())];
+    let named = options.guess.as_ref().map_or(Ok(answer), |guess| guessed(guess, &candidates))?;
+    let is_right = named.promise.id == answer.promise.id;
+    let name = named.name().bold();
+    match (is_right, options.give_up) {
+        (true, true) => println!("\n  The missing promise is \"{name}\"."),
+        (true, false) => println!("\n  {} The missing promise is \"{name}\".", "Right.".green()),
+        (false, _) => println!("\n  {} These nodes keep the promise \"{name}\".", "Not quite.".yellow()),
+    }
+    println!("  This experiment shows it, on new nodes:\n\n      {}", riddle.command());
+    named.print_experiment(cluster::plan(repo).port);
+    if is_right {
+        println!("  See what this leads to:  the book, {}", answer.address(repo)?);
+        println!("  Another riddle:          cargo workbook riddle {chapter}");
+        println!("  Stop the nodes:          cargo workbook cluster down\n");
+    } else {
+        println!("  Guess again, or see the answer: cargo workbook riddle {chapter} --give-up\n");
+    }
+    Ok(is_right)
+}
+
+/// Starts the nodes. They replace those of an earlier riddle, but no others.
+fn start(repo: &Repo, riddle: Riddle, port: Option<u16>) -> Result<(), String> {
+    let earlier = Plan::load(repo).filter(|plan| matches!(plan.without, Some(Without::Riddle(_))));
+    if earlier.is_some() {
+        cluster::down(repo);
+    }
+    cluster::up(repo, &Wish::for_riddle(riddle, port.or(earlier.map(|plan| plan.port))))?;
+    repo::write(&latest_path(repo, riddle.chapter), &format!("{}\n", riddle.number))
+}
+
+fn introduce(riddle: Riddle, candidates: &[Missing]) {
+    let Riddle { chapter, number } = riddle;
+    println!(
+        "  {} These nodes break one of these promises. Which one?\n",
+        format!("Riddle {number}.").bold()
+    );
+    for (letter, missing) in ('a'..).zip(candidates) {
+        println!("    {letter}  {}\n       {}", missing.name().bold(), plain(&missing.promise.says));
+    }
+    let node = if Shape::of_chapter(chapter) == Shape::Cluster { "node-0" } else { "master" };
+    println!(
+        "\n  Think of a situation in which a promise matters, and bring it about. Send commands, and read the logs.\n"
+    );
+    for (what, command) in [
+        ("Crash a node", format!("cargo workbook cluster kill {node}")),
+        ("Start it again", "cargo workbook cluster up".to_string()),
+        ("Cut it off", format!("cargo workbook cluster partition {node}")),
+        ("Repair the network", "cargo workbook cluster heal".to_string()),
+        ("Watch", "cargo workbook cluster status --watch".to_string()),
+        ("Begin again", riddle.command()),
+        ("Answer", format!("cargo workbook riddle {chapter} --guess LETTER")),
+    ] {
+        println!("    {what:<20}{command}");
+    }
+    println!();
+}
+
+/// The candidate with this letter or name.
+fn guessed<'a>(guess: &str, candidates: &'a [Missing]) -> Result<&'a Missing, String> {
+    let lettered = || ('a'..).zip(candidates);
+    let found = lettered()
+        .find(|(letter, one)| guess.eq_ignore_ascii_case(&letter.to_string()) || one.is_called(guess));
+    found.map(|(_, missing)| missing).ok_or_else(|| {
+        let lines: String =
+            lettered().map(|(letter, one)| format!("\n       {letter}  {}", one.name())).collect();
+        format!("{guess:?} is not among the promises of this riddle. Give one of these letters:\n{lines}")
+    })
+}
+
+/// A sentence of Markdown without emphasis and without the targets of links.
+fn plain(markdown: &str) -> String {
+    let mut parts = markdown.split("](");
+    let first = parts.next().unwrap_or_default();
+    let rest: String = parts.map(|part| part.split_once(')').map_or(part, |(_, text)| text)).collect();
+    format!("{first}{rest}").replace(['*', '`', '['], "")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn every_candidate_is_an_answer_and_none_twice_in_a_row() {
+        let repo = Repo::find().expect("the repository");
+        for chapter in 1..=9 {
+            let count = candidates(&repo, chapter).expect("a riddle").len();
+            assert_eq!(lessons::terminal::load(&repo.root, chapter).map(|all| all.len()), Ok(count));
+            let riddles = || (100..150).map(|number| Riddle { chapter, number });
+            assert_eq!(riddles().map(|riddle| riddle.place(count)).collect::<BTreeSet<_>>().len(), count);
+            assert!(riddles().all(|last| last.unlike(Some(last), count).place(count) != last.place(count)));
+        }
+    }
+
+    #[test]
+    fn markdown_becomes_plain_text() {
+        assert_eq!(plain("A **relay** [stops](#life) (`PING`)."), "A relay stops (PING).");
+    }
+}

@@ -1,0 +1,210 @@
+//! `--without`: nodes that break a promise. They are the nodes of [`super::mine`], started with the names of the wrong
+//! answers that take it away.
+
+use lessons::promises::{self, Promise};
+use lessons::terminal::{self, Experiment};
+use serde::{Deserialize, Serialize};
+
+use super::riddle::Riddle;
+use super::shape::Shape;
+use crate::exercises;
+use crate::repo::Repo;
+
+/// The exercises whose code does not run in a node, and where it runs instead.
+const OUTSIDE: [(&[&str], &str); 3] = [
+    (&["6.1", "6.2", "6.3", "6.7", "6.8", "6.9"], "clients and proxies"),
+    (&["8.6"], "clients"),
+    (&["8.7", "8.8", "8.9", "8.10"], "the tool that moves slots"),
+];
+
+/// Which promise is away, as it is stored while the nodes run.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Without {
+    Promise {
+        chapter: u32,
+        name: String,
+    },
+    /// The stored file lies beside the logs, so it must not name the answer.
+    Riddle(Riddle),
+}
+
+impl Without {
+    pub(super) fn load(&self, repo: &Repo) -> Result<Missing, String> {
+        match self {
+            Without::Riddle(riddle) => riddle.answer(repo),
+            Without::Promise { chapter, name } => {
+                let found = of_chapter(repo, *chapter)?.into_iter().find(|missing| missing.is_called(name));
+                found.ok_or_else(|| {
+                    format!(
+                        "the promise {name:?} no longer exists. Stop its nodes: cargo workbook cluster down"
+                    )
+                })
+            }
+        }
+    }
+
+    /// `without the promise "a majority of all" (chapter 5)`
+    pub(super) fn describe(&self) -> String {
+        match self {
+            Without::Promise { chapter, name } => {
+                format!("without the promise \"{name}\" (chapter {chapter})")
+            }
+            Without::Riddle(Riddle { chapter, number }) => format!("in riddle {number} of chapter {chapter}"),
+        }
+    }
+}
+
+/// A promise, with all that is needed to take it away from real processes.
+pub(super) struct Missing {
+    pub(super) chapter: u32,
+    pub(super) promise: Promise,
+    pub(super) experiment: Option<Experiment>,
+}
+
+impl Missing {
+    /// The wrong answers that take it away.
+    pub(super) fn mistakes(&self) -> &[String] {
+        let own = self.experiment.as_ref().and_then(|experiment| experiment.mistakes.as_ref());
+        own.unwrap_or(&self.promise.mistakes)
+    }
+
+    /// The numbers of the nodes that break it unless the user names others. Empty: all of them.
+    pub(super) fn nodes(&self) -> Vec<u16> {
+        self.experiment.as_ref().and_then(|experiment| experiment.nodes.clone()).unwrap_or_default()
+    }
+
+    /// Whether this is its name or its id. Case and punctuation do not count.
+    pub(super) fn is_called(&self, name: &str) -> bool {
+        let letters = |text: &str| text.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "");
+        [&self.promise.name, &self.promise.id].iter().any(|own| letters(own) == letters(name))
+    }
+
+    /// Its name, without the marks that a shell would read inside double quotes.
+    pub(super) fn name(&self) -> String {
+        self.promise.name.replace(['`', '"'], "")
+    }
+
+    /// Where the book takes it away.
+    pub(super) fn address(&self, repo: &Repo) -> Result<String, String> {
+        let (_, first) = exercises::find(repo, &format!("{}.1", self.chapter))?;
+        Ok(first.without(&self.promise.id))
+    }
+
+    /// Who keeps it, if the nodes do not.
+    fn keeper(&self) -> Option<&'static str> {
+        let keeper = |mistake: &String| {
+            let (exercise, _) = mistake.split_once('/')?;
+            OUTSIDE.iter().find(|(exercises, _)| exercises.contains(&exercise)).map(|(_, keeper)| *keeper)
+        };
+        match self.mistakes() {
+            [] => Some("the operator, as a habit"),
+            mistakes => mistakes.iter().find_map(keeper),
+        }
+    }
+
+    /// Sentinels and clusters run the code of chapters 0 to 3, too, but not that of each other.
+    fn fits(&self, shape: Shape) -> bool {
+        self.chapter <= 3 || shape == Shape::of_chapter(self.chapter)
+    }
+
+    /// Prints the commands that show whether new nodes keep it.
+    pub(super) fn print_experiment(&self, port: u16) {
+        let Some(experiment) = &self.experiment else { return };
+        experiment.commands(port).iter().for_each(|command| println!("      {command}"));
+        println!("\n  With the promise:  {}", experiment.with.says);
+        println!("  Without it:        {}\n", experiment.without.says);
+    }
+}
+
+/// All promises of a chapter, in the order of its table.
+pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, String> {
+    let experiments = terminal::load(&repo.root, chapter)?;
+    let complete = |promise: Promise| {
+        let experiment = experiments.iter().find(|experiment| experiment.promise == promise.id).cloned();
+        Missing { chapter, promise, experiment }
+    };
+    Ok(promises::load(&repo.root, chapter)?.into_iter().map(complete).collect())
+}
+
+fn all(repo: &Repo) -> Result<Vec<Missing>, String> {
+    let chapters = repo.labs.iter().map(|lab| of_chapter(repo, lab.id));
+    Ok(chapters.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+}
+
+/// The names of all wrong answers that take a promise away, in a page or in a terminal.
+pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>, String> {
+    Ok(all(repo)?
+        .iter()
+        .flat_map(|missing| [missing.mistakes(), &missing.promise.mistakes].concat())
+        .collect())
+}
+
+/// The promise of this name. If two chapters have one, the shape decides, then the labs in `mine`, then the book's order.
+pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing, String> {
+    let (named, others): (Vec<_>, Vec<_>) =
+        all(repo)?.into_iter().partition(|missing| missing.is_called(name));
+    let fits = |missing: &Missing| shape.is_none_or(|shape| missing.fits(shape));
+    let is_open = named.len() > 1 && shape.is_none();
+    let best = named.into_iter().min_by_key(|missing| (!fits(missing), !mine.contains(&missing.chapter)));
+    let missing = best.ok_or_else(|| unknown(name, others.iter().filter(|other| fits(other))))?;
+    let (name, chapter) = (missing.name(), missing.chapter);
+    if let Some(keeper) = missing.keeper() {
+        return Err(format!(
+            "\"{name}\" is kept by {keeper}, so the nodes cannot break it.\n       \
+             See what happens without it: the book, {}",
+            missing.address(repo)?
+        ));
+    }
+    if !fits(&missing) {
+        let needed = Shape::of_chapter(chapter).word();
+        return Err(format!("\"{name}\" (chapter {chapter}) needs a {needed}. Leave out --shape to get one"));
+    }
+    if is_open {
+        println!(
+            "  Two chapters make this promise. This is chapter {chapter}; choose with --shape sentinel or --shape cluster."
+        );
+    }
+    Ok(missing)
+}
+
+/// Lists the promises whose names contain what was typed, or else all that nodes can break.
+fn unknown<'a>(typed: &str, all: impl Iterator<Item = &'a Missing>) -> String {
+    let (like, rest): (Vec<_>, Vec<_>) = all
+        .filter(|missing| missing.keeper().is_none())
+        .partition(|missing| missing.name().to_lowercase().contains(&typed.to_lowercase()));
+    let line = |missing: &Missing| {
+        format!("\n       chapter {}   --without \"{}\"", missing.chapter, missing.name())
+    };
+    let lines: String = if like.is_empty() { rest } else { like }.into_iter().map(line).collect();
+    format!("there is no promise {typed:?}. Choose one of these:\n{lines}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn chapter(name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<u32, String> {
+        find(&Repo::find()?, name, shape, mine).map(|missing| missing.chapter)
+    }
+
+    #[test]
+    fn the_shape_or_the_learners_lab_tells_promises_of_one_name_apart() {
+        assert_eq!(chapter("A majority of all", None, &[]), Ok(5));
+        assert_eq!(chapter("a-majority-of-all", Some(Shape::Cluster), &[5]), Ok(9));
+        assert_eq!(chapter("a majority of all", None, &[9]), Ok(9));
+    }
+
+    #[test]
+    fn a_refusal_says_what_is_possible() {
+        for (name, shape, expected) in [
+            ("a majority of all", Some(Shape::Pair), "needs a sentinel group"),
+            ("majority", None, "chapter 9   --without \"a majority of all\""),
+            ("predict-first", None, "ch10-running-it.html#without-predict-first"),
+            ("moved-is-remembered-ask-is-not", None, "kept by clients"),
+        ] {
+            let refusal = chapter(name, shape, &[]).expect_err(name);
+            assert!(refusal.contains(expected), "{refusal}");
+        }
+    }
+}
