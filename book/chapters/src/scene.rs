@@ -49,6 +49,22 @@ pub struct Scene {
     /// Settings that differ from the scene's own.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
+    /// A second run, which the answer offers.
+    pub again: Option<Again>,
+}
+
+/// The same steps with another value for one setting.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Again {
+    /// Redis's name for the setting.
+    pub setting: String,
+    /// Its value in the second run.
+    pub value: String,
+    /// The moment at which the second run has its result.
+    pub settled: String,
+    /// The results of the first run and of the second one, in a sentence each.
+    results: [String; 2],
 }
 
 fn once() -> usize {

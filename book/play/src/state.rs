@@ -33,6 +33,7 @@ pub(crate) struct State {
     pub(crate) offset: Option<u64>,
     pub(crate) epoch: Option<u64>,
     pub(crate) slots: Option<Slots>,
+    moving: Option<Moving>,
     /// Whether a node of a cluster serves clients.
     pub(crate) serves: Option<bool>,
     /// The hosts that it considers down, each with `pfail`, `fail`, `sdown` or `odown`.
@@ -40,6 +41,14 @@ pub(crate) struct State {
     /// For a node of a cluster that does not serve: how many masters with slots it reaches, and how many there are.
     #[serde(skip)]
     pub(crate) hears: (usize, usize),
+}
+
+/// A slot that a node imports or migrates, and how many of its keys the node has.
+#[derive(Clone, PartialEq, Serialize)]
+struct Moving {
+    slot: String,
+    importing: bool,
+    keys: usize,
 }
 
 /// The slots of a master, and how they are written. There are many states and few of these.
@@ -72,6 +81,7 @@ impl State {
             offset: None,
             epoch: None,
             slots: None,
+            moving: None,
             serves: None,
             sees: BTreeMap::new(),
             hears: (0, 0),
@@ -97,13 +107,14 @@ impl State {
             link,
             epoch,
             slots,
+            moving,
             serves,
             sees,
             hears: _,
         } = self;
         (host, up, paused, role, of) == (&other.host, &other.up, &other.paused, &other.role, &other.of)
-            && (link, epoch, slots, serves, sees)
-                == (&other.link, &other.epoch, &other.slots, &other.serves, &other.sees)
+            && (link, epoch, slots, moving, serves, sees)
+                == (&other.link, &other.epoch, &other.slots, &other.moving, &other.serves, &other.sees)
     }
 
     /// True if it would accept a write, by its own view of the cluster.
@@ -142,6 +153,11 @@ impl State {
         self.epoch = Some(myself.config_epoch().0);
         self.serves = Some(view.serves());
         self.slots = slots(myself.slots(), last.and_then(|last| last.slots.as_ref()));
+        self.moving = view.marks().next().map(|(slot, importing)| Moving {
+            slot: slot.to_string(),
+            importing,
+            keys: node.keyspace().db(0).count_in_slot(slot),
+        });
         if !view.serves() {
             let is_down = |member: &MemberView<'_>| member.may_have_failed() || member.has_failed();
             let masters = || view.members().filter(MemberView::votes);

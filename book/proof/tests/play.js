@@ -34,7 +34,7 @@
         },
         /** Everything that an experiment shows, with each of its controls at each end. */
         tried: async () => {
-            const picture = () => part(".play-question + div + div").textContent;
+            const picture = () => part(".play > div + div + div").textContent;
             const seen = [picture()];
             for (const control of [...play.querySelectorAll(".play-row :is(input, select)")].reverse()) {
                 const before = picture();
@@ -45,7 +45,32 @@
             }
             return seen;
         },
-        first: () => part("button"),
+        first: () => part(".play-first"),
+        player: () => play.player,
+        /** What stands below the question. */
+        answer: () => part(".play-answer").innerText,
+        /** Takes each step when it is offered, and goes to the next thing that happens, until `wanted` holds. */
+        stepUntil: async wanted => {
+            while (!wanted()) {
+                if (first().checkVisibility()) first().click();
+                else if (play.player.at >= play.player.length) throw new Error(`the run has ended: ${play.innerText}`);
+                await play.player.next();
+            }
+        },
+        /** True if the element is in the window, and nothing covers or cuts its first line or its last. */
+        isWhole: element => {
+            const { x, width, top, bottom } = element.getBoundingClientRect();
+            return [top + 3, bottom - 3].every(y => element.contains(document.elementFromPoint(x + width / 2, y)));
+        },
+        /** How many lines of the picture pass behind a host. */
+        hiddenLines: () => {
+            const boxes = [...play.querySelectorAll(".play-host rect:not(.ring)")].map(box => box.getBBox());
+            const isHidden = ({ x, y }) => boxes.some(box => x > box.x && x < box.x + box.width && y > box.y + 1 && y < box.y + box.height - 1);
+            const points = line => Array.from({ length: 30 }, (_, index) => line.getPointAtLength(line.getTotalLength() * index / 30));
+            return [...play.querySelectorAll(".play-picture .play-link")].filter(line => points(line).some(isHidden)).length;
+        },
+        /** The words of the highlighted messages. */
+        highlighted: () => [...play.querySelectorAll(".play-message")].map(message => message.textContent).join(),
         /** Puts the keyboard's focus before an element. */
         before: element => {
             const focusable = [...document.querySelectorAll("a[href], button, input, select, summary, textarea, [tabindex]")];
@@ -57,8 +82,9 @@
             const { x, y, width, height } = element.getBoundingClientRect();
             return [x + width / 2, y + height / 2];
         },
+        labelled: label => until(() => buttons().find(button => button.textContent.includes(label))),
         press: async label => {
-            const button = await until(() => buttons().find(button => button.textContent.includes(label)));
+            const button = await labelled(label);
             const shown = `${now()} ${lines().length}`;
             button.click();
             await until(() => `${now()} ${lines().length}` !== shown);
@@ -119,7 +145,7 @@
                     one.value = ["INFO replication", "ROLE", "SHUTDOWN", "DEBUG SLEEP 5", "SET a \"b", "<img src=x onerror=alert(1)>", "x".repeat(1e6)][random(7)];
                     one.form.requestSubmit();
                 } else {
-                    one.dispatchEvent(new MouseEvent("click", { bubbles: true }));
+                    one.dispatchEvent(new MouseEvent(one.matches(".play-host") ? "pointerup" : "click", { bubbles: true }));
                 }
                 await new Promise(done => setTimeout(done, random(120)));
             }

@@ -19,7 +19,8 @@ export const FIELDS = {
     ask: { host: "text", command: "text" },
 };
 
-const list = hosts => hosts.length < 2 ? hosts.join("") : `${hosts.slice(0, -1).join(", ")} and ${hosts.at(-1)}`;
+/** Names as in a sentence: `A, B and C`. */
+export const list = hosts => hosts.length < 2 ? hosts.join("") : `${hosts.slice(0, -1).join(", ")} and ${hosts.at(-1)}`;
 
 /** The act as the engine takes it. In the page, an empty `to` means all other hosts; the engine wants their names. */
 export function complete(act, hosts) {
@@ -37,6 +38,7 @@ export function words(act) {
         case "resume": return `You let ${act.host} go on.`;
         case "fill-disk": return `You fill the disk of ${act.host}.`;
         case "free-disk": return `You free the disk of ${act.host}.`;
+        case "slow-disk": return `You let each sync of the disk of ${act.host} take ${act.ms} ms.`;
         case "cut": return act.oneWay
             ? `You cut one direction: nothing gets from ${list(act.from)} to ${others()}.`
             : `You cut ${list(act.from)} off from ${others()}.`;

@@ -26,3 +26,18 @@ function filled(element, attributes, children) {
 export function withCode(text) {
     return text.split("`").map((part, index) => index % 2 ? make("code", {}, part) : part);
 }
+
+export function button(label, onclick, name = null) {
+    return make("button", { type: "button", class: name, onclick }, label);
+}
+
+/** Sets a text only if it differs: a screen reader would read it out again. */
+export function put(element, text) {
+    if (element.textContent !== text) element.textContent = text;
+}
+
+/** Scrolls `part` into view, unless the reader has left `whole` to read something else. */
+export function reveal(part, whole) {
+    const { top, bottom } = whole.getBoundingClientRect();
+    if (top < innerHeight * 0.75 && bottom > innerHeight * 0.25) part.scrollIntoView({ block: "nearest" });
+}

@@ -6,37 +6,47 @@ import { lean } from "./messages.js";
 const native = () => document.documentElement.dataset.playEngine;
 const recorded = () => document.documentElement.dataset.playRun;
 
+/** A request that takes longer than this has met an endless loop. */
+const PATIENCE = 20_000;
+
 let worker = null;
-let lastId = 0;
-const waiting = new Map();
+/** The worker gets one request at a time, so that a request that never ends takes no other one with it. */
+let queue = Promise.resolve();
 
 function inWorker(request) {
-    if (!worker) {
-        worker = new Worker(new URL("worker.js", import.meta.url), { type: "module" });
-        worker.onmessage = ({ data: { id, run, failed } }) => {
-            const { done, fail } = waiting.get(id);
-            waiting.delete(id);
-            if (failed) fail(new Error(failed));
+    const answer = queue.then(() => post(request));
+    queue = answer.catch(() => {
+        // After an error the engine's memory can no longer be trusted: the next request starts a new engine.
+        worker?.terminate();
+        worker = null;
+    });
+    return answer;
+}
+
+function post(request) {
+    let timer;
+    return new Promise((done, fail) => {
+        worker ??= new Worker(new URL("worker.js", import.meta.url), { type: "module" });
+        worker.onmessage = ({ data: { begun, run, failed } }) => {
+            // The time to download the engine does not count.
+            if (begun) timer = setTimeout(() => fail(new DOMException("it has computed for too long", "TimeoutError")), PATIENCE);
+            else if (failed) fail(new DOMException(failed.message, failed.name));
             else done(run);
         };
         worker.onerror = event => {
             event.preventDefault();
-            for (const { fail } of waiting.values()) fail(new Error(event.message || "the engine does not start"));
-            waiting.clear();
-            worker = null;
+            fail(new Error(event.message || "the engine does not start"));
         };
-    }
-    return new Promise((done, fail) => {
-        waiting.set(++lastId, { done, fail });
-        worker.postMessage({ id: lastId, request });
-    });
+        worker.postMessage(request);
+    }).finally(() => clearTimeout(timer));
 }
 
 /** The answer to a request: a run, the list of scenes, or `{error}` with a sentence for the reader. */
 export async function ask(request) {
     if (recorded()) return (await import("./recorded.js")).ask(recorded(), request);
     const text = JSON.stringify({ version: 1, ...request });
-    if (!native()) return inWorker(text);
+    // Wrong answers always run in the worker, which can be stopped.
+    if (!native() || request.mistakes) return inWorker(text);
     const told = await fetch(native(), { method: "POST", body: text, headers: { "Content-Type": "application/json" } });
     const answer = await told.json();
     return Array.isArray(answer) ? answer : lean(answer);

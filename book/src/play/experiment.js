@@ -1,8 +1,8 @@
 // An experiment: a question, a button, and then a picture with a control or two. The engine answers with the chapters' own code.
 
-import { make, withCode } from "./dom.js";
+import { make } from "./dom.js";
 import { ask } from "./engine.js";
-import { question, verdict } from "./question.js";
+import { Question } from "./question.js";
 import { Reads } from "./reads.js";
 import { Servers } from "./servers.js";
 import { styles } from "./styles.js";
@@ -13,7 +13,7 @@ const KINDS = { reads: Reads, servers: Servers };
 export async function open(element) {
     const block = JSON.parse(element.dataset.block);
     const kind = new KINDS[block.name](show);
-    let guess = null;
+    const question = new Question(element, block, block.name);
     let isOpen = false;
     let last = 0;
 
@@ -33,15 +33,14 @@ export async function open(element) {
     async function start() {
         isOpen = true;
         await show();
-        status.replaceChildren(...withCode(verdict(block, guess)));
         button.hidden = true;
         controls.hidden = false;
         controls.querySelector("input, select").focus({ preventScroll: true });
+        question.answer();
     }
 
     await styles();
     await show();
-    const head = question(block, `guess-${block.name}`, null, chosen => { guess = chosen; });
-    element.append(make("section", { class: "play started", "aria-label": block.question }, head, make("div", {}, button), kind.picture, status, controls));
+    element.append(make("section", { class: "play started", "aria-label": block.question }, question.root, make("div", {}, button), kind.picture, status, controls));
     element.setAttribute("ready", "");
 }

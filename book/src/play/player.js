@@ -5,8 +5,10 @@ import { complete } from "./acts.js";
 import { fromAddress, toAddress } from "./address.js";
 import { ask, scenes } from "./engine.js";
 import { Run } from "./run.js";
-import { story } from "./story.js";
+import { pendingStep } from "./steps.js";
+import { settlement, story } from "./story.js";
 import { styles } from "./styles.js";
+import { isStill } from "./traffic.js";
 import { View } from "./view.js";
 
 /** The engine computes the run so far ahead of the moment that is shown, and goes on when half of that is left. */
@@ -25,15 +27,17 @@ const PAST = 200;
 const READABLE = 100;
 /** With reduced motion the picture changes at this pace, in steps. */
 const STEP = 1000;
-
-const isStill = matchMedia("(prefers-reduced-motion: reduce)");
+/** Time stands still for so long while a highlighted message travels, unless the reader has chosen more than the usual speed. */
+const HOLD = 1800;
+const SPEED = 2;
+/** A repetition begins so long before the reader's first action. */
+const LEAD_IN = 500;
 
 export class Player {
     constructor(element) {
         this.element = element;
         this.block = JSON.parse(element.dataset.block || "{}");
-        this.speed = 2;
-        this.guess = null;
+        this.speed = SPEED;
     }
 
     /** Shows the scene, from its beginning or as the address has it. */
@@ -41,13 +45,18 @@ export class Player {
         [this.scenes] = await Promise.all([scenes(), styles()]);
         this.reset(this.block.scene ?? this.scenes[0].name);
         if (this.element.wanted()) this.takeAddress();
+        await this.mount();
+        addEventListener("hashchange", () => this.reopen());
+    }
+
+    /** Puts the view into the page. */
+    async mount() {
         // Only until the moment that is shown: the reader's first action changes everything after it.
         await this.compute(this.at);
         this.view = new View(this);
-        this.element.append(this.view.root);
+        this.element.prepend(this.view.root);
         this.element.setAttribute("ready", "");
         this.view.watch();
-        addEventListener("hashchange", () => this.reopen());
     }
 
     /** The scene from its beginning. */
@@ -56,24 +65,19 @@ export class Player {
         if (!this.scene) throw new Error(`there is no scene "${name}"`);
         // The scene's client writes from the very first moment.
         const writes = this.hosts.includes(CLIENT) ? [{ at: 0, do: "load", client: CLIENT, every: PACE }] : [];
-        this.plan = { scene: name, seed: 1, settings: { ...this.block.settings }, acts: writes };
-        const at = this.scene.isRecorded ? 0 : BEGIN;
-        Object.assign(this, { at, seen: at, started: false, playing: false, past: [], problem: "" });
+        this.begin({ scene: name, seed: 1, settings: { ...this.block.settings }, acts: writes }, this.scene.isRecorded ? 0 : BEGIN);
+    }
+
+    begin(plan, at) {
+        Object.assign(this, { plan, at, seen: at, started: false, playing: false, past: [], problem: "" });
     }
 
     /** The same scene or another one, from its beginning. */
     async restart(name) {
         this.reset(name);
-        this.guess = null;
         this.remember();
         await this.compute(this.at);
         this.view.build();
-    }
-
-    /** The reader's answer to the scene's question, counted from 1. */
-    guesses(guess) {
-        this.guess = guess;
-        this.lines = story(this.run, this.run.plan.acts, this.block, guess);
     }
 
     takeAddress() {
@@ -124,10 +128,9 @@ export class Player {
     }
 
     async ask() {
-        while (!this.isTold || this.run.end < this.wanted) {
+        while (!this.isTold || this.run.end < Math.min(this.wanted, this.length)) {
             const { plan, wanted } = this;
-            const acts = plan.acts.map(act => complete(act, this.hosts));
-            const answer = await ask({ ...plan, acts, until: wanted }).catch(error => ({ error: `The engine has stopped: ${error.message}` }));
+            const answer = await this.request(plan, wanted);
             // The reader has done something meanwhile, so another run is wanted now.
             if (plan !== this.plan) continue;
             if (answer.error) {
@@ -135,9 +138,16 @@ export class Player {
                 continue;
             }
             this.run = new Run(answer, plan);
-            this.lines = story(this.run, plan.acts, this.block, this.guess);
+            this.lines = story(this.run, this.block);
+            this.settled = settlement(this.run, this.block);
             this.view?.show();
         }
+    }
+
+    /** The engine's answer for a plan: a run, or `{error}`. */
+    request(plan, until) {
+        const acts = plan.acts.map(act => complete(act, this.hosts));
+        return ask({ ...plan, acts, until }).catch(cause => ({ error: `The engine has stopped: ${cause.message}`, cause }));
     }
 
     /** Returns to the plan before, because the engine refuses this one. */
@@ -150,23 +160,23 @@ export class Player {
         this.problem = why;
     }
 
-    /** The reader does something at the moment that is shown. Acts that come later in the run are removed. */
+    /** The reader does something at the moment that is shown, and time starts. Later acts are removed, unless the reader only asks. */
     act(...acts) {
         // One millisecond later than all that is shown. (Acts at time 0 belong to the scene.)
         const at = this.at = Math.floor(this.at) + 1;
         this.seen = Math.max(this.seen, at);
         const kept = this.plan.acts.filter(act => act.at < at);
-        const dropped = this.plan.acts.length - kept.length;
-        this.change({ ...this.plan, acts: [...kept, ...acts.map(act => ({ at, ...act }))] });
-        this.problem = dropped ? "This removed your later actions. Undo brings them back." : "";
-        this.started = true;
-        this.view.show();
+        const later = acts.every(act => act.do === "ask") ? this.plan.acts.slice(kept.length) : [];
+        const dropped = this.plan.acts.length - kept.length - later.length;
+        this.change({ ...this.plan, acts: [...kept, ...acts.map(act => ({ at, ...act })), ...later] });
+        this.problem = dropped ? "This removed the later actions. Undo brings them back." : "";
+        this.play();
     }
 
-    /** Plays the same acts from the beginning with another setting. */
-    set(name, value) {
-        this.change({ ...this.plan, settings: { ...this.plan.settings, [name]: value } });
-        this.jump(0);
+    /** Plays acts from the beginning with other settings. */
+    replay(settings, acts = this.plan.acts) {
+        this.change({ ...this.plan, settings, acts });
+        this.jump((acts.find(act => act.at > 0)?.at ?? 0) - LEAD_IN);
         this.play();
     }
 
@@ -187,36 +197,39 @@ export class Player {
     }
 
     play() {
-        if (this.playing) return;
         if (this.at >= this.length) this.at = 0;
         this.started = this.playing = true;
-        let last = performance.now();
+        this.heldUntil = 0;
+        // Only the times of frames are compared: a frame's time can be earlier than the clock was at the click.
+        let last = null;
         const frame = now => {
             if (!this.playing) return;
-            if (!isStill.matches || now - last >= STEP) {
-                // A window that was in the background does not catch up.
-                this.advance(Math.min(now - last, isStill.matches ? STEP : 100) * this.speed, now);
-                last = now;
-            }
-            requestAnimationFrame(frame);
+            last ??= now;
+            this.frame = requestAnimationFrame(frame);
+            if (isStill.matches && now - last < STEP) return;
+            // A window that was in the background does not catch up.
+            this.advance(Math.min(now - last, isStill.matches ? STEP : 100) * this.speed, now);
+            last = now;
         };
-        requestAnimationFrame(frame);
+        cancelAnimationFrame(this.frame);
+        this.frame = requestAnimationFrame(frame);
         this.view.show();
     }
 
     advance(by, now) {
         // Time stands still until the engine has computed what the reader's last action leads to.
-        if (!this.isTold) return;
-        const before = this.at;
-        this.at = Math.min(before + by, this.run.end);
+        if (!this.isTold || now < this.heldUntil) return;
+        const { at: before, run, settled } = this;
+        const highlight = this.speed <= SPEED ? run.highlights.find(({ at }) => at > before)?.at : undefined;
         // The answer to the scene's question stops the time, so that the reader can read it.
-        const answer = this.lines.find(line => line.kind === "answer" && line.at > before && line.at <= this.at);
-        if (answer) this.at = answer.at;
+        const answer = settled?.at > before ? settled.at : undefined;
+        this.at = Math.max(before, Math.min(before + by, run.end, highlight ?? Infinity, answer ?? Infinity));
         this.seen = Math.max(this.seen, this.at);
-        if (this.run.end < this.length && this.run.end - this.at < AHEAD / 2) this.compute();
-        if (!isStill.matches) this.view.fly(this.run.between(before, this.at), now);
-        if (answer || this.at >= this.length) this.pause();
-        else if (now - this.shown >= READABLE) this.view.show();
+        if (run.end < this.length && run.end - this.at < AHEAD / 2) this.compute();
+        if (this.at === highlight) this.heldUntil = now + HOLD;
+        else this.view.picture.traffic?.fly(run.between(before, this.at));
+        if (this.at === answer || this.at >= this.length) this.pause();
+        else if (this.at === highlight || now - this.shown >= READABLE) this.view.show();
     }
 
     pause() {
@@ -229,10 +242,16 @@ export class Player {
     async jump(at) {
         this.at = Math.max(0, Math.min(at, this.length));
         this.seen = Math.max(this.seen, this.at);
-        this.view.land();
+        this.view.picture.traffic?.land();
         this.remember();
         this.view.show();
         await this.compute();
+    }
+
+    /** The times at which Back and Next stop: when something happens, and when a step that has to wait is offered. */
+    get stops() {
+        const times = [...this.lines.map(line => line.at), this.settled?.at, pendingStep(this)?.due];
+        return times.filter(at => at <= this.run.end).sort((one, other) => one - other);
     }
 
     /** To the next thing that happens, or to the end. */
@@ -242,9 +261,9 @@ export class Player {
         for (let until = at + AHEAD; ; until += AHEAD) {
             await this.compute(until);
             if (plan !== this.plan || at !== this.at) return;
-            const line = this.lines.find(line => line.at > at);
-            if (line || this.run.end >= this.length) {
-                await this.jump(line?.at ?? this.length);
+            const stop = this.stops.find(stop => stop > at);
+            if (stop || this.run.end >= this.length) {
+                await this.jump(stop ?? this.length);
                 return;
             }
         }
@@ -253,7 +272,7 @@ export class Player {
     /** To what happened before. */
     async back() {
         this.pause();
-        await this.jump(this.lines.findLast(line => line.at < this.at)?.at ?? 0);
+        await this.jump(this.stops.findLast(stop => stop < this.at) ?? 0);
     }
 
     /** This run as a part of the page's address. */

@@ -1,19 +1,46 @@
-// A question that a reader answers before anything happens, and the reply to the reader's guess.
+// A question that a reader answers before anything happens, and the reply below it.
 
-import { make, withCode } from "./dom.js";
+import { make, reveal, withCode } from "./dom.js";
 
-/** The question with its choices. `guess` is the reader's choice, counted from 1. */
-export function question({ question, guesses = [] }, name, guess, onguess) {
-    const choices = guesses.map((text, index) => {
-        const value = index + 1;
-        const choice = make("input", { type: "radio", name, value, checked: guess === value, onchange: () => onguess(value) });
-        return make("label", {}, choice, make("span", {}, withCode(text)));
-    });
-    return make("fieldset", { class: "play-question" }, make("legend", {}, withCode(question)), choices);
+export class Question {
+    /** `element` is the scene or experiment in the page; `name` tells its question from all others in the book. */
+    constructor(element, block, name) {
+        Object.assign(this, { element, block, key: `workbook-guess-${name}` });
+        // The guess is stored as its text: another edition may have the choices in another order.
+        const stored = withStorage(storage => storage.getItem(this.key));
+        const choices = block.guesses.map(text => {
+            const onchange = () => withStorage(storage => storage.setItem(this.key, text));
+            const choice = make("input", { type: "radio", name: this.key, value: text, checked: text === stored, onchange });
+            return make("label", {}, choice, make("span", {}, withCode(text)));
+        });
+        this.choices = make("fieldset", { class: "play-question" }, make("legend", {}, withCode(block.question)), choices);
+        this.reply = make("div", { class: "play-answer", "aria-live": "polite" });
+        this.root = make("div", {}, this.choices, this.reply);
+    }
+
+    /** Says whether the guess was right and why, with `more` below. The guess is final now. */
+    answer(...more) {
+        const { guesses, answer, because } = this.block;
+        const [guess, right] = [this.choices.querySelector(":checked")?.value, guesses[answer - 1]];
+        const verdict = guess === right ? "You guessed right." : `${guess ? "Not quite. " : ""}The answer: ${right}`;
+        this.reply.replaceChildren(make("p", { class: "play-verdict" }, withCode(verdict)), make("p", {}, withCode(because)), ...more);
+        this.choices.disabled = true;
+        // The chapter's text that would have given the answer away.
+        const below = this.element.parentElement.nextElementSibling;
+        if (below?.matches("details.outcome")) below.open = true;
+        reveal(this.reply, this.element);
+    }
+
+    forget() {
+        withStorage(storage => storage.removeItem(this.key));
+    }
 }
 
-/** The reply to the reader's guess, shown when the run has answered the question. */
-export function verdict({ guesses, answer, because }, guess) {
-    if (guess === answer) return `You guessed right. ${because}`;
-    return `${guess === null ? "" : "Not quite. "}${guesses[answer - 1]} ${because}`;
+/** A browser may refuse its storage. Then a guess lasts as long as the page. */
+function withStorage(use) {
+    try {
+        return use(localStorage);
+    } catch {
+        return null;
+    }
 }

@@ -1,5 +1,7 @@
 // A run as the engine computed it, and its state at any moment.
 
+import { TOGETHER, highlights } from "./highlights.js";
+
 /** How many of `items` happened until `at`. They stand in order of time. */
 function until(items, at) {
     let [low, high] = [0, items.length];
@@ -20,6 +22,7 @@ export class Run {
         this.plan = plan;
         const { until: end, hosts, messages, states, links, writes, answers, moments } = answer;
         Object.assign(this, { end, hosts, messages, links, writes, answers, moments });
+        this.highlights = highlights(answer);
         this.names = hosts.map(host => host.name);
         /** The states of each host, each with all its fields. */
         this.states = new Map(this.names.map(name => [name, []]));
@@ -59,6 +62,12 @@ export class Run {
             if (write.lost !== null && write.lost <= at) count.lost++;
         }
         return count;
+    }
+
+    /** The highlighted messages that are on their way at a moment, or have just arrived. */
+    highlight(at) {
+        const last = this.highlights[until(this.highlights, at) - 1];
+        return last && at - last.at <= TOGETHER ? last : undefined;
     }
 
     /** The last write of a client that has begun. */

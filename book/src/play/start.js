@@ -44,7 +44,7 @@ class Scene extends Near {
 
     async load() {
         // All modules are requested at once. Otherwise the browser finds each one only in the module that imports it.
-        const [{ Player }] = await Promise.all([import("./player.js"), import("./engine.js"), import("./view.js"), import("./picture.js"), import("./hands.js")]);
+        const [{ Player }] = await Promise.all([import("./player.js"), import("./engine.js"), import("./view.js"), import("./picture.js"), import("./answer.js"), import("./run.js")]);
         this.player = new Player(this);
         await this.player.open();
     }

@@ -1,7 +1,6 @@
-// The log below the picture: what the reader did, what happened then, and whether the reader's guess was right. One line for each.
+// The log below the picture: what the reader did, and what happened then. One line for each.
 
 import { words } from "./acts.js";
-import { verdict } from "./question.js";
 
 const AT_ONCE = 300;
 
@@ -11,11 +10,18 @@ export function is({ name, host }, wanted) {
     return name === wantedName && host === wantedHost;
 }
 
-/** The lines of a run: `{at, kind, text}`. `kind` is `act`, `moment`, or `answer` for the answer to the scene's question. */
-export function story(run, acts, block, guess) {
+/** When a run answers the scene's question or gives the result of its second run: `{at, isSecond}`, or `null` if it does not. */
+export function settlement(run, block) {
+    const isSecond = Boolean(block.again) && run.plan.settings[block.again.setting] === block.again.value;
+    const { settled, times = 1 } = isSecond ? block.again : block;
+    const moment = settled && run.moments.filter(moment => is(moment, settled))[times - 1];
+    return moment ? { at: moment.at, isSecond } : null;
+}
+
+/** The lines of a run: `{at, kind, text}`. `kind` is `act`, `moment` or `message`. */
+export function story(run, block) {
     // Acts at time 0 belong to the scene, not to the reader.
-    const lines = acts.filter(act => act.at > 0).map(act => ({ at: act.at, kind: "act", text: words(act) }));
-    let missing = block.times ?? 1;
+    const lines = run.plan.acts.filter(act => act.at > 0).map(act => ({ at: act.at, kind: "act", text: words(act) }));
     const last = new Map();
     for (const moment of run.moments) {
         const { at, name, text } = moment;
@@ -24,12 +30,10 @@ export function story(run, acts, block, guess) {
             lines.push({ at, kind: "moment", moment, text: block.words?.[name] ?? text });
         }
         last.set(name, at);
-        if (block.settled && is(moment, block.settled) && --missing === 0) {
-            lines.push({ at, kind: "answer", text: verdict(block, guess) });
-        }
     }
+    lines.push(...run.highlights.map(({ at, text }) => ({ at, kind: "message", text })));
     // In the same millisecond, the reader's action comes before its effects.
-    const order = { act: 0, moment: 1, answer: 1 };
+    const order = { act: 0, moment: 1, message: 2 };
     return lines.sort((one, other) => one.at - other.at || order[one.kind] - order[other.kind]);
 }
 

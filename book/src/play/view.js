@@ -2,25 +2,24 @@
 // in words. The other controls come with the first act.
 
 import { schedule } from "./acts.js";
-import { make, withCode } from "./dom.js";
+import { Answer } from "./answer.js";
+import { button, make, put, reveal, withCode } from "./dom.js";
 import { Hands } from "./hands.js";
 import { Picture } from "./picture.js";
-import { question } from "./question.js";
 import { SpaceTime } from "./spacetime.js";
-import { clock, is } from "./story.js";
+import { nextStep } from "./steps.js";
+import { clock } from "./story.js";
 
 const SPEEDS = [["slow motion", 0.1], ["real time", 1], ["2 × faster", 2], ["10 × faster", 10]];
 
 /** The engine refuses longer commands. */
 const LONGEST_COMMAND = 64 * 1024;
 
-/** Before the reader does anything the scene has one button. */
-const START = [{ label: "Start", acts: [] }];
-
 export class View {
     constructor(player) {
         this.player = player;
-        this.root = make("section", { class: "play" });
+        // A click anywhere in the scene gives it the keyboard's focus.
+        this.root = make("section", { class: "play", tabindex: -1, onkeydown: event => this.key(event) });
         this.build();
     }
 
@@ -28,7 +27,8 @@ export class View {
     build() {
         const { player } = this;
         const { block, scene } = player;
-        this.built = scene.name;
+        this.built = player.plan.scene;
+        const hadFocus = this.root.contains(document.activeElement);
         this.told = [];
         this.root.setAttribute("aria-label", scene.title);
         this.status = make("p", { class: "play-status", role: "status" });
@@ -41,22 +41,37 @@ export class View {
         // A recorded run can be watched, but not changed.
         this.messages = new SpaceTime(() => this.show());
         this.later = make("div", { class: "play-later" }, this.time(), scene.isRecorded ? [] : others.shift(), this.messages.root, scene.isRecorded ? [] : others);
-        const head = scene.isRecorded ? make("div", { class: "play-question" }, scene.about) : block.question ? question(block, `guess-${scene.name}`, player.guess, guess => player.guesses(guess)) : block.scene ? null : this.chooser();
-        this.stage = make("div", { class: "play-stage" }, head, this.step, this.picture.svg, this.tally, this.log);
-        this.root.replaceChildren(this.stage, this.status, this.later);
+        this.reply = block.question ? new Answer(player) : null;
+        const head = this.reply?.root ?? (scene.isRecorded || block.scene ? make("p", { class: "play-question" }, withCode(scene.about)) : this.chooser());
+        this.steps = make("div", { class: "play-steps" }, this.step);
+        const stage = make("div", { class: "play-stage" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.tally, this.log));
+        this.root.replaceChildren(stage, this.status, this.later);
         this.width = 0;
         this.resize();
+        if (hadFocus) (head.querySelector("select") ?? this.step).focus();
+    }
+
+    /** Inside a scene the arrow keys are Back and Next. Elsewhere mdBook turns the page with them. */
+    key(event) {
+        if (!["ArrowLeft", "ArrowRight"].includes(event.key) || event.altKey || event.ctrlKey || event.metaKey) return;
+        event.stopPropagation();
+        if (event.shiftKey || event.target.matches("input, select, textarea, .play-spacetime")) return;
+        event.preventDefault();
+        if (event.key === "ArrowLeft") this.player.back();
+        else if (this.player.started) this.player.next();
+        else this.doStep();
     }
 
     /** Follows the width of the page. */
     watch() {
-        new ResizeObserver(() => this.resize()).observe(this.root);
+        // In the next frame, because the new picture changes the height that is being observed.
+        new ResizeObserver(() => requestAnimationFrame(() => this.resize())).observe(this.root);
         this.resize();
     }
 
     resize() {
         const width = Math.floor(this.picture.svg.getBoundingClientRect().width);
-        if (width === this.width) return;
+        if (!width || width === this.width) return;
         this.width = width;
         this.picture.place(this.player.run, width);
         this.show();
@@ -73,6 +88,8 @@ export class View {
     time() {
         const { player } = this;
         this.toggle = button("", () => player.playing ? player.pause() : player.play(), "play-toggle");
+        this.back = button("◂ Back", () => player.back());
+        this.next = button("Next ▸", () => player.next());
         this.line = make("input", { type: "range", min: 0, step: 100, "aria-label": "Time", oninput: () => { player.pause(); player.jump(Number(this.line.value)); } });
         this.marks = make("div", { class: "play-marks", "aria-hidden": "true" });
         this.now = make("span", { class: "play-now" });
@@ -82,15 +99,15 @@ export class View {
             "div",
             { class: "play-time" },
             make("div", { class: "play-line" }, this.marks, this.line),
-            make("div", { class: "play-row" }, button("◂ Back", () => player.back()), this.toggle, button("Next ▸", () => player.next()), speed, this.now),
+            make("div", { class: "play-row" }, this.back, this.toggle, this.next, speed, this.now),
         );
     }
 
     /** Commands to the chosen host, and what it answers. */
     terminal() {
-        this.prompt = make("label", { for: `ask-${this.built}` });
+        this.prompt = make("span");
         this.screen = make("pre", { class: "play-screen", tabindex: 0, "aria-label": "Answers" });
-        const command = make("input", { id: `ask-${this.built}`, autocomplete: "off", autocapitalize: "off", spellcheck: "false", placeholder: "INFO replication" });
+        const command = make("input", { autocomplete: "off", autocapitalize: "off", spellcheck: "false", placeholder: "INFO replication" });
         const onsubmit = event => {
             event.preventDefault();
             const text = command.value.trim() || command.placeholder;
@@ -101,14 +118,14 @@ export class View {
             this.player.act({ do: "ask", host: this.hands.host, command: text });
             command.value = "";
         };
-        return make("details", { class: "play-terminal" }, make("summary", {}, "Ask a node"), this.screen, make("form", { class: "play-row", onsubmit }, this.prompt, command, make("button", {}, "Ask")));
+        return make("details", { class: "play-terminal" }, make("summary", {}, "Ask a node"), this.screen, make("form", { class: "play-row", onsubmit }, make("label", { class: "play-row" }, this.prompt, command), make("button", {}, "Ask")));
     }
 
     /** Faults that few need, and the scene's settings. */
     more() {
         const { player } = this;
         this.chosen = (player.scene.settings ?? []).map(({ name, value, values }) => {
-            const choose = make("select", { onchange: () => player.set(name, choose.value) }, values.map(value => make("option", {}, value)));
+            const choose = make("select", { onchange: () => player.replay({ ...player.plan.settings, [name]: choose.value }) }, values.map(value => make("option", {}, value)));
             return { name, value, choose };
         });
         const fields = this.chosen.map(({ name, choose }, index) => make("label", {}, make("code", {}, name), " ", choose, ` ${player.scene.settings[index].label}`));
@@ -121,13 +138,22 @@ export class View {
         const link = () => new URL(player.address, location.href).href;
         const text = () => schedule(player.plan.acts, player.run.writes);
         this.copied = make("textarea", { class: "play-copied", readonly: true, hidden: true, "aria-label": "Copied text" });
+        const restart = () => {
+            this.reply?.question.forget();
+            player.restart();
+        };
+        const recorded = player.element.querySelector(".recorded figure");
+        const unfold = ({ target }) => {
+            target.setAttribute("aria-expanded", player.element.toggleAttribute("unfolded"));
+            recorded.scrollIntoView({ block: "nearest" });
+        };
         return make(
             "div",
             { class: "play-row play-share" },
-            button("From the beginning", () => player.restart()),
-            button("Copy link to this run", () => this.copy(link())),
+            button("From the beginning", restart),
+            player.address && button("Copy link to this run", () => this.copy(link())),
             button("Copy as a schedule", () => this.copy(text())),
-            player.block.scene ? button("Recorded run", () => player.element.toggleAttribute("unfolded")) : null,
+            recorded && button("Recorded run", unfold),
             this.copied,
         );
     }
@@ -149,54 +175,32 @@ export class View {
 
     choose(host) {
         this.hands.who.value = host;
+        this.player.started = true;
         this.show();
-    }
-
-    /** The author's next step that the reader has not done yet, and whether its time has come. */
-    nextStep() {
-        const { player } = this;
-        const steps = player.block.steps?.length ? player.block.steps : START;
-        if (!player.started) return steps[0];
-        const acts = player.plan.acts.filter(act => act.at <= player.at);
-        const same = (act, wanted) => Object.entries(wanted).every(([name, value]) => JSON.stringify(act[name]) === JSON.stringify(value));
-        const next = steps.find(step => {
-            const found = step.acts.map(wanted => acts.findIndex(act => same(act, wanted)));
-            if (found.includes(-1)) return true;
-            acts.splice(0, Math.max(-1, ...found) + 1);
-            return false;
-        });
-        const last = player.plan.acts.findLast(act => act.at <= player.at)?.at ?? 0;
-        const isDue = next && last + (next.after ?? 0) <= player.at && (!next.when || player.run.moments.some(moment => is(moment, next.when) && moment.at <= player.at));
-        return isDue ? next : null;
     }
 
     doStep() {
         const { player } = this;
-        const step = this.nextStep();
+        const step = nextStep(player);
         if (!step) return;
-        const isFirst = !player.started;
         if (step.acts.length) player.act(...step.acts);
-        player.play();
-        // The picture and the words that belong to it are to be seen together.
-        if (isFirst && this.log.getBoundingClientRect().bottom > innerHeight) this.picture.svg.scrollIntoView();
-        // If this button is hidden now, the keyboard's focus moves to "Pause".
-        if (this.step.hidden) this.toggle.focus({ preventScroll: true });
+        else player.play();
+        this.follow();
     }
 
-    fly(messages, now) {
-        this.picture.fly(messages, now);
-        if (this.flying) return;
-        const frame = now => {
-            this.flying = this.picture.move(now);
-            if (this.flying) requestAnimationFrame(frame);
-        };
-        this.flying = true;
-        requestAnimationFrame(frame);
+    /** Time has started: the picture and its words are to be seen together, and the keyboard's focus moves to "Pause". */
+    follow() {
+        for (const part of [this.log, this.picture.svg, this.steps]) part.scrollIntoView({ block: "nearest" });
+        this.toggle.focus({ preventScroll: true });
     }
 
-    /** Removes the moving messages, after the reader has jumped to another moment. */
-    land() {
-        this.picture.land();
+    /** Shows the button of the step that is due, or none. */
+    offer(step) {
+        const isNew = step && this.step.hidden;
+        if (!step && document.activeElement === this.step) this.toggle.focus({ preventScroll: true });
+        this.step.hidden = !step;
+        if (step) put(this.step, step.label);
+        if (isNew && this.player.playing) reveal(this.step, this.root);
     }
 
     /** Shows the present moment. */
@@ -212,9 +216,7 @@ export class View {
         }
         put(this.status, player.problem);
         this.root.classList.toggle("started", started);
-        const step = this.nextStep();
-        this.step.hidden = !step;
-        if (step) put(this.step, step.label);
+        this.offer(nextStep(player));
         this.picture.show(run, at, started && !player.scene.isRecorded ? this.hands.host : null);
         this.tell();
         if (!started) return;
@@ -223,6 +225,9 @@ export class View {
         this.tally.hidden = player.scene.isRecorded || !run.hosts.some(host => host.kind === "client");
         this.tally.classList.toggle("lost", lost > 0);
         put(this.toggle, player.playing ? "Pause" : "Play");
+        // Not `disabled`, which would take the keyboard's focus out of the scene.
+        this.back.setAttribute("aria-disabled", at <= 0);
+        this.next.setAttribute("aria-disabled", at >= player.length);
         put(this.now, clock(at));
         this.line.max = player.length;
         this.line.value = at;
@@ -232,6 +237,7 @@ export class View {
         this.hands.show();
         put(this.prompt, `${this.hands.host}>`);
         this.answer();
+        this.reply?.show();
     }
 
     /** Shows the log until now. Lines that are there already stay, so that a screen reader reads out only the new ones. */
@@ -261,13 +267,4 @@ export class View {
         put(this.screen, text);
         this.screen.scrollTop = this.screen.scrollHeight;
     }
-}
-
-function button(label, onclick, name = null) {
-    return make("button", { type: "button", class: name, onclick }, label);
-}
-
-/** Sets a text only if it differs: a screen reader would read it out again. */
-function put(element, text) {
-    if (element.textContent !== text) element.textContent = text;
 }

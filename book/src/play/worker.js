@@ -26,14 +26,13 @@ function run({ alloc, free, run, memory }, request) {
     return answer;
 }
 
-self.onmessage = async ({ data: { id, request } }) => {
+self.onmessage = async ({ data: request }) => {
     try {
-        engine ??= load();
-        const answer = JSON.parse(run(await engine, request));
-        self.postMessage({ id, run: Array.isArray(answer) ? answer : lean(answer) });
-    } catch (error) {
-        // After an error the engine's memory can no longer be trusted: the next request starts a new engine.
-        engine = null;
-        self.postMessage({ id, failed: String(error) });
+        engine ??= await load();
+        self.postMessage({ begun: true });
+        const answer = JSON.parse(run(engine, request));
+        self.postMessage({ run: Array.isArray(answer) ? answer : lean(answer) });
+    } catch ({ name, message }) {
+        self.postMessage({ failed: { name, message } });
     }
 };

@@ -3,7 +3,7 @@
 //! The run stands in for the scene on paper and in browsers without scripts. So it holds what the page would say, and of the
 //! messages only the first word between a client and its node after each turn.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use core_types::Millis;
@@ -26,6 +26,13 @@ const MOMENT: u64 = 1000;
 const LONGEST: u64 = 60_000;
 /// A longer sentence gets a second line.
 const LINE: usize = 84;
+/// Moments that are also marked on the line of their host, so that the figure has the hosts that decide.
+const STATES: [(&str, &str); 4] = [
+    ("election-started", "candidate"),
+    ("no-majority", "not elected"),
+    ("promoted", "master"),
+    ("caught-up", "online"),
+];
 
 /// The run of each scene in the book.
 pub(super) fn all(only: &Only) -> Vec<(&'static str, Recording)> {
@@ -39,8 +46,12 @@ pub(super) fn all(only: &Only) -> Vec<(&'static str, Recording)> {
 
 /// What the engine answers.
 fn ask(scene: &Scene, acts: &[Value], until: u64) -> Value {
+    ask_with(scene, &scene.settings, acts, until)
+}
+
+fn ask_with(scene: &Scene, settings: &BTreeMap<String, String>, acts: &[Value], until: u64) -> Value {
     let request = json!({
-        "version": 1, "scene": scene.scene, "seed": 1, "settings": scene.settings, "acts": acts, "until": until,
+        "version": 1, "scene": scene.scene, "seed": 1, "settings": settings, "acts": acts, "until": until,
     });
     let run: Value =
         serde_json::from_str(&play::run(&request.to_string())).expect("the engine answers in JSON");
@@ -79,7 +90,20 @@ fn played(scene: &Scene) -> Trace {
         settled => moment(&run, settled, BEGIN, scene.times)
             .unwrap_or_else(|| panic!("`{settled}` never comes in the scene {:?}", scene.scene)),
     };
+    check_second_run(scene, &acts, end);
     told(scene, &run, &acts, end.max(now) + 1)
+}
+
+/// The second run repeats the acts before the answer. It must come to its own result, and not to that of the first run.
+fn check_second_run(scene: &Scene, acts: &[Value], answered: u64) {
+    let Some(again) = &scene.again else { return };
+    let mut settings = scene.settings.clone();
+    settings.insert(again.setting.clone(), again.value.clone());
+    let before = acts.partition_point(|act| act["at"].as_u64() <= Some(answered));
+    let run = ask_with(scene, &settings, &acts[..before], LONGEST);
+    let name = format!("the scene {:?} with `{}`", scene.scene, again.value);
+    assert!(moment(&run, &again.settled, BEGIN, 1).is_some(), "`{}` never comes in {name}", again.settled);
+    assert!(moment(&run, &scene.settled, BEGIN, scene.times).is_none(), "{name} ends like the first run");
 }
 
 /// The run as a trace: what is done, what comes of it, and the first word of the client after each.
@@ -101,7 +125,12 @@ fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
         let text = |field: &str| what[field].as_str().unwrap_or_default();
         match (order, text("kind")) {
             (0, _) => trace.fault(at, format!("{}> {}", text("host"), text("command"))),
-            (1, _) => lines(text("text")).into_iter().for_each(|line| trace.note(at, None, line)),
+            (1, _) => {
+                if let Some((_, label)) = STATES.iter().find(|(name, _)| *name == text("name")) {
+                    trace.push(at, Kind::State { host: text("host").into(), label: (*label).into() });
+                }
+                lines(text("text")).into_iter().for_each(|line| trace.note(at, None, line));
+            }
             (_, "fault") => trace.fault(at, text("label")),
             (_, "down") => trace.down(at, text("host")),
             (_, "up") => trace.up(at, text("host")),
@@ -135,7 +164,9 @@ fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
     let is_there = |host: &String| {
         trace.events.iter().any(|event| match &event.kind {
             Kind::Send { from, to, .. } => [from, to].contains(&host),
-            Kind::Down { host: other } | Kind::Up { host: other } => other == host,
+            Kind::Down { host: other } | Kind::Up { host: other } | Kind::State { host: other, .. } => {
+                other == host
+            }
             _ => false,
         })
     };

@@ -1,6 +1,8 @@
 //! Every scene of the book, played in Chromium as a reader does it: by mouse, by keyboard, on a telephone, and at random.
 //! Without Chromium these tests say so and pass, unless it is demanded.
 
+mod answers;
+
 use std::path::Path;
 use std::thread;
 
@@ -11,7 +13,7 @@ use proof::look::chromium::{self, Chromium};
 use serde_json::{Value, json};
 
 /// What the tests do in a page.
-const HELPERS: &str = include_str!("play.js");
+const HELPERS: &str = include_str!("../play.js");
 
 /// So many requests are answered at the same time.
 const WORKERS: usize = 4;
@@ -69,6 +71,17 @@ impl Book {
 
     fn value(&mut self, script: &str) -> Value {
         self.browser.value(script).unwrap_or_else(|error| panic!("{script}: {error:#}"))
+    }
+
+    /// Asserts that a condition holds in the page.
+    #[track_caller]
+    fn holds(&mut self, condition: &str) {
+        let holds = self.value(condition);
+        assert_eq!(holds, json!(true), "{condition} in {}", self.value("location.href"));
+    }
+
+    fn emulate(&mut self, media: &Value) {
+        self.browser.call("Emulation.setEmulatedMedia", media).expect("other media");
     }
 
     /// Presses and releases a key, as a hand does.
@@ -175,7 +188,7 @@ fn every_experiment_answers_its_question_and_follows_its_controls() {
         book.open_page(page, width, "");
         book.value("experiment()");
         book.click("first()");
-        let status = book.value("until(() => part('[role=status]').textContent)");
+        let status = book.value("until(answer)");
         assert!(status.as_str().is_some_and(|status| status.len() > 50), "{page}: {status}");
         let seen = book.value("tried()");
         assert!(seen.as_array().is_some_and(|seen| seen.len() == 3), "{page}: {seen}");
