@@ -61,6 +61,9 @@ if (!customElements.get("ha-quiz")) {
         start() {
             const earlier = this.earlier.filter(storage.isRead).flatMap(chapter => chapter.questions);
             this.round = haQuiz.round([...this.own, ...earlier], this.own, storage.record, now());
+            // A quiz that was interrupted goes on with the questions that are left. The mixed one always has ten.
+            const left = this.round.filter(question => haQuiz.priority(storage.record(question), now()) !== haQuiz.RECENT);
+            if (!this.isMixed && left.length > 0) this.round = left;
             this.rightAnswers = 0;
             this.ask(0);
         }
@@ -77,8 +80,6 @@ if (!customElements.get("ha-quiz")) {
             const feedback = element("div", { role: "status" });
             // One button answers and then goes on, so the focus stays in place while a screen reader speaks the feedback.
             const submit = element("button", {}, "Answer");
-            // The second half of a double click would skip the feedback.
-            submit.onclick = event => event.detail < 2;
             const isLast = index + 1 === this.round.length;
             const form = element("form", {}, group, feedback, submit);
             form.onsubmit = event => {

@@ -34,5 +34,5 @@ window.haQuiz ??= (() => {
         return sorted.filter(question => chosen.includes(question));
     }
 
-    return { bank, priority, answered, round };
+    return { bank, RECENT, priority, answered, round };
 })();

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use colored::Colorize;
 use lessons::questions::{self, Question};
-use lessons::review::ROUND;
+use lessons::review::{Priority, ROUND};
 
 use crate::name::Name;
 use crate::progress::Progress;
@@ -67,6 +67,10 @@ fn round<'a>(pool: &'a [Question], progress: &Progress, now: u64) -> Vec<&'a Que
         *turn += 1;
         order.insert((priority, *turn, index));
     }
+    // A quiz that was interrupted goes on with the questions that are left.
+    if order.iter().any(|(priority, ..)| *priority != Priority::Recent) {
+        order.retain(|(priority, ..)| *priority != Priority::Recent);
+    }
     order.into_iter().take(ROUND).map(|(.., index)| &pool[index]).collect()
 }
 
@@ -98,7 +102,9 @@ impl Dialogue<'_> {
         (self.print)(&format!("\n  {}  {tally} questions\n", "Understood".bold()));
         if !tally.is_complete() {
             let name = name.map_or(String::new(), |name| format!(" {name}"));
-            (self.print)(&format!("  The rest    cargo workbook quiz{name}\n"));
+            let is_open = |question| progress.record(question).priority((self.clock)()) <= Priority::New;
+            let when = if pool.iter().any(is_open) { "The rest" } else { "In an hour" };
+            (self.print)(&format!("  {when:<10}  cargo workbook quiz{name}\n"));
         }
         (self.print)("\n");
         Ok(())
@@ -167,9 +173,13 @@ mod tests {
     fn a_wrong_choice_is_explained_and_the_right_one_counts_later() {
         let (_folder, repo) = small_workbook();
         let screen = play(&repo, "0.1", b"a\nB)\n", 0).unwrap();
-        for part in
-            ["Writes are lost.", "The right answer: Yes. It is the rule.", "a.html#b", "1 of 2 questions"]
-        {
+        for part in [
+            "Writes are lost.",
+            "The right answer: Yes. It is the rule.",
+            "a.html#b",
+            "In an hour",
+            "1 of 2 questions",
+        ] {
             assert!(screen.contains(part), "{part}: {screen}");
         }
         assert!(play(&repo, "0", b"b\nb\n", 60).unwrap().contains("1 of 2 questions"));
@@ -183,7 +193,7 @@ mod tests {
         let (_folder, repo) = small_workbook();
         play(&repo, "0", b"\n1\nc\nab\n\xff\nb\n", 0).unwrap();
         let screen = play(&repo, "0", b"", 1).unwrap();
-        assert!(screen.contains("second?") && screen.contains("1 of 2 questions"), "{screen}");
+        assert!(screen.contains("Question 1 of 1") && screen.contains("1 of 2 questions"), "{screen}");
         assert!(!screen.contains("first?") && !screen.contains("the rule"), "{screen}");
         assert_eq!(play(&repo, "7", b"", 0).unwrap_err(), "there is no lab 7. The labs so far: 0");
         assert_eq!(play(&repo, "0.9", b"", 0).unwrap_err(), "lab 0 has no exercise 0.9. It has: 0.1");
