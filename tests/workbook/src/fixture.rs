@@ -19,10 +19,10 @@ hints = ["h"]
 
 const QUESTION: &str = r#"
 [[question]]
-id = "NAME"
+id = "ID"
 exercise = "0.1"
 section = "a.html#b"
-situation = "Is this the NAME?"
+situation = "Is this the ID?"
 case = []
 choice = [
     { text = "Yes.", why = "It is the rule.", result = "1" },
@@ -43,7 +43,7 @@ pub(crate) fn small_workbook() -> (TempDir, Repo) {
         ("solutions/wire/exercises/0.1.toml", EXERCISE),
         (
             "solutions/wire/questions.toml",
-            &["first", "second"].map(|id| QUESTION.replace("NAME", id)).concat(),
+            &["first", "second"].map(|id| QUESTION.replace("ID", id)).concat(),
         ),
         ("labs/lab-0-wire/src/lib.rs", &SOLUTION.replace("    1\n", "    2\n")),
         ("tests/lab-0/suite.rs", ""),
