@@ -1,6 +1,8 @@
 //! Experiments that need other actors than a scene has. A program only writes a journal; the words for the reader and the
 //! conditions are in `promises.toml`, as for a scene.
 
+mod pool;
+
 use play::stepper::Entry;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -9,7 +11,7 @@ use switch::Mistakes;
 type Program = fn(&Setup<'_>, &mut Journal) -> Result<(), String>;
 
 /// The programs, by their names in `promises.toml`.
-const PROGRAMS: &[(&str, Program)] = &[];
+const PROGRAMS: &[(&str, Program)] = &[("pool", pool::run)];
 
 /// What a program is given.
 pub(crate) struct Setup<'a> {
