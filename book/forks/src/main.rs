@@ -11,8 +11,8 @@ use lessons::forks::{Fork, Line};
 /// Plays a promise's experiment with the promise and without it, and prints the fork
 #[derive(Parser)]
 struct Cli {
-    /// The chapter's number
-    chapter: u32,
+    /// The chapter's number; without it, all chapters
+    chapter: Option<u32>,
     /// The promise's id, or its beginning; without it, all promises of the chapter
     promise: Option<String>,
     /// The seed of both runs
@@ -43,12 +43,13 @@ fn run(cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
     let here = std::env::current_dir()?;
     let root = here.ancestors().find(|folder| folder.join("book/book.toml").is_file());
     let root = root.ok_or("run this inside the workbook's folder")?;
-    let prefix = lessons::forks::name(cli.chapter, cli.promise.as_deref().unwrap_or_default());
+    let promise = cli.promise.as_deref().unwrap_or_default();
+    let prefix = cli.chapter.map(|chapter| lessons::forks::name(chapter, promise)).unwrap_or_default();
     let catalog = Catalog::load(root, |name| name.starts_with(&prefix))?;
-    if catalog.experiments().next().is_none() {
+    if let (Some(chapter), None) = (cli.chapter, catalog.experiments().next()) {
         let ids: Vec<_> =
-            lessons::promises::load(root, cli.chapter)?.into_iter().map(|promise| promise.id).collect();
-        return Err(format!("chapter {} has only the promises {}", cli.chapter, ids.join(", ")).into());
+            lessons::promises::load(root, chapter)?.into_iter().map(|promise| promise.id).collect();
+        return Err(format!("chapter {chapter} has only the promises {}", ids.join(", ")).into());
     }
     let mut problems = Vec::new();
     if cli.record {

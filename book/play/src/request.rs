@@ -24,6 +24,20 @@ const QUICKEST_LOAD: u64 = 100;
 /// The drawing has room for so many servers side by side.
 const MOST_SERVERS: u64 = 12;
 
+/// For each lab, whether its layer is the learner's code, which has no wrong answers to switch on.
+const LEARNERS_LABS: [bool; 10] = [
+    cfg!(feature = "lab-0"),
+    cfg!(feature = "lab-1"),
+    cfg!(feature = "lab-2"),
+    cfg!(feature = "lab-3"),
+    cfg!(feature = "lab-4"),
+    cfg!(feature = "lab-5"),
+    cfg!(feature = "lab-6"),
+    cfg!(feature = "lab-7"),
+    cfg!(feature = "lab-8"),
+    cfg!(feature = "lab-9"),
+];
+
 /// A request of the page.
 pub(crate) enum Request {
     /// The list of all scenes.
@@ -147,6 +161,12 @@ pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Wrong> {
 fn read_mistakes(names: &[&str]) -> Result<Mistakes, Wrong> {
     if let Some(name) = names.iter().find(|name| !switch::names().any(|known| known == **name)) {
         return Err(format!("This engine does not have the wrong answer {}.", quoted(name)));
+    }
+    let is_learners = |name: &&&str| LEARNERS_LABS[usize::from(name.as_bytes()[0] - b'0')];
+    if let Some(name) = names.iter().find(is_learners) {
+        return Err(format!(
+            "Your own code runs in place of the wrong answer {name}: serve the book without --mine."
+        ));
     }
     Mistakes::named(names).map_err(|wrong| format!("The wrong answers: {wrong}."))
 }

@@ -45,6 +45,8 @@ pub enum Part {
     Words,
     /// The recorded runs are what a run of today gives.
     Traces,
+    /// Every promise has an experiment that ends as its page says, with the promise and without it, over 20 seeds.
+    Promises,
     /// The preprocessor of plain mdBook runs, and makes the same pages.
     Plain,
     /// The terminal sessions print what the pages say.
@@ -110,6 +112,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
                 found.extend(crate::defaults::check(workspace));
                 found
             }
+            Part::Promises => check_promises(workspace, &options.only),
             Part::Plain => config::check_preprocessors(workspace),
             Part::Sessions => sessions::check(workspace, options),
         });
@@ -122,6 +125,13 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
         }
     }
     shown
+}
+
+fn check_promises(workspace: &Workspace, only: &Only) -> Vec<Problem> {
+    match forks::Catalog::load(&workspace.root, |name| only.takes(name)) {
+        Ok(catalog) => catalog.check().into_iter().map(|(file, what)| Problem::new(file, 0, what)).collect(),
+        Err(what) => vec![Problem::new(workspace.root.join("solutions"), 0, what)],
+    }
 }
 
 /// The book, built into a folder of its own, so that a server beside us keeps its pages.

@@ -92,6 +92,8 @@ fn run(task: Task) -> Result<ExitCode> {
             let mut done =
                 check::record(&workspace, recordings::all, &only).context("cannot write the recordings")?;
             done.extend(defaults::record(&workspace).context("cannot write the defaults")?);
+            let forks = forks::Catalog::load(&workspace.root, |name| only.takes(name));
+            done.extend(forks.and_then(|forks| forks.record()).map_err(anyhow::Error::msg)?);
             let nothing = done.is_empty().then(|| "every recording is up to date".to_string());
             done.iter().chain(&nothing).for_each(|line| println!("{line}"));
             Ok(ExitCode::SUCCESS)
