@@ -16,23 +16,21 @@ use crate::scenes::Setup;
 use crate::terminal;
 use crate::watch::Watch;
 
-/// Correct nodes handle a few hundred events in a second.
-const MOST_EVENTS_A_SECOND: u32 = 10_000;
+/// How many events a run may have at once, and how many more for each second. Correct nodes stay far below that.
+const BURST_OF_EVENTS: u64 = 20_000;
+const EVENTS_A_SECOND: u64 = 4000;
 
 /// Ends a run in which a wrong answer floods the network, before the trace fills the page's memory.
-fn flood_limit() -> impl FnMut(&World<'static>) -> Result<(), Broken> {
-    let (mut second, mut events) = (0, 0);
-    move |world| {
-        if world.now().as_secs() != second {
-            (second, events) = (world.now().as_secs(), 0);
-        }
-        events += 1;
-        if events > MOST_EVENTS_A_SECOND {
-            let detail = format!("more than {MOST_EVENTS_A_SECOND} events in one second");
-            return Err(Broken::new("the nodes flood the network", detail));
-        }
-        Ok(())
+fn limit_events(world: &World<'static>) -> Result<(), Broken> {
+    // One step can send many messages, so what is recorded counts, too.
+    let events = world.steps() + world.recorded().map_or(0, |trace| trace.events.len() as u64);
+    if events > BURST_OF_EVENTS + EVENTS_A_SECOND * world.now().as_secs() {
+        return Err(Broken::new(
+            "the nodes flood the network",
+            format!("more than {EVENTS_A_SECOND} events a second"),
+        ));
     }
+    Ok(())
 }
 
 /// A scene that is being played.
@@ -65,7 +63,7 @@ impl Stage {
             drill.world.set_mistakes(drill.id(host), *mistakes);
         }
         if !setup.mistakes.is_empty() {
-            drill.world.always(flood_limit());
+            drill.world.always(limit_events);
         }
         Ok(Stage {
             setup: setup.clone(),
