@@ -9,6 +9,7 @@ use mdbook_preprocessor::book::Book;
 
 use crate::include::Include;
 use crate::mistakes::MARK;
+use crate::{expand, promises};
 
 /// All pages of a book, in its order.
 #[derive(Debug, Default)]
@@ -39,7 +40,8 @@ pub struct Page {
 }
 
 /// The sections that a reader may skip.
-const EXTRAS: [&str; 3] = ["Extras", "Check your understanding", "Further reading"];
+const EXTRAS: [&str; 4] =
+    ["Extras", "Which promise is missing?", "Check your understanding", "Further reading"];
 
 /// A heading and what its link is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -96,6 +98,9 @@ impl Contents {
             let number = chapter.name.split('.').next().and_then(|number| number.parse().ok());
             let mut page = Page { path, name: chapter.name.clone(), number, ..Page::default() };
             page.read(&chapter.content, &folder);
+            if let Some(number) = number.filter(|_| chapter.content.contains("{{#promises}}")) {
+                page.way.words += promises::words(&expand::root(src), number);
+            }
             Some(page)
         });
         Contents { pages: pages.collect() }

@@ -18,6 +18,7 @@ use crate::experiment::Experiment;
 use crate::include::Include;
 use crate::mistakes::{Mistakes, Proofs};
 use crate::problem::Problem;
+use crate::promises::Promises;
 use crate::quiz::Quiz;
 use crate::scene::Scene;
 use crate::times::Times;
@@ -94,7 +95,7 @@ impl Whole {
 }
 
 /// The folder of the repository: the chapters are in `book/src` below it.
-fn root(src: &Path) -> PathBuf {
+pub(crate) fn root(src: &Path) -> PathBuf {
     normalized(&src.join("../.."))
 }
 
@@ -242,7 +243,7 @@ impl Page<'_> {
                 include.read(&folder)
             }
             "transcript" | "figure" | "plot" | "table" | "mistakes" | "syllabus" | "differences"
-            | "times" | "understood"
+            | "times" | "understood" | "promises" | "riddle"
                 if !alone || self.fence.is_some() =>
             {
                 Err(format!("`{{{{#{name}}}}}` stands on a line of its own, outside code blocks"))
@@ -269,11 +270,16 @@ impl Page<'_> {
                 self.done.sources.insert(root.join(argument));
                 differences::of(&root, argument)
             }
-            "times" => {
-                let path = self.file.strip_prefix(self.src).unwrap_or(&self.file).to_string_lossy();
-                let page = self.whole.contents.page(&path.replace('\\', "/"));
-                let page = page.ok_or("this page is not in the book")?;
-                Ok(self.times()?.head(page, &self.whole.catalog, argument))
+            "times" => Ok(self.times()?.head(self.contents()?, &self.whole.catalog, argument)),
+            "promises" | "riddle" => {
+                let (root, chapter) =
+                    (root(self.src), self.contents()?.number.ok_or("only a chapter has promises")?);
+                self.done
+                    .sources
+                    .extend(lessons::room(&root, chapter).map(|room| room.join("promises.toml")));
+                let promises = Promises::load(&root, chapter, &self.whole.catalog)?;
+                let page = Path::new(&self.contents()?.path);
+                Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })
             }
             "way" | "extras" => {
                 self.times()?.answer(name, argument, &self.whole.contents, &self.whole.catalog)
@@ -330,6 +336,12 @@ impl Page<'_> {
         };
         let page = self.file.strip_prefix(self.src).unwrap_or(&self.file);
         Ok(scene.to_html(page, &recorded))
+    }
+
+    /// What the book's contents say of this page.
+    fn contents(&self) -> Result<&crate::contents::Page, &'static str> {
+        let path = self.file.strip_prefix(self.src).unwrap_or(&self.file).to_string_lossy();
+        self.whole.contents.page(&path.replace('\\', "/")).ok_or("this page is not in the book")
     }
 
     fn times(&self) -> Result<&Times, String> {

@@ -8,6 +8,7 @@
 //!   how long a chapter takes. [`catalog`] are the exercises.
 //! - [`figure`], [`plot`] and [`mod@table`] draw what was recorded as [`data`].
 //! - [`scene`] puts what the reader can play into a chapter; the player itself is in `book/src/play`.
+//! - `promises` makes the table of a chapter's promises, and its riddle.
 //! - `quiz` puts the questions into the chapters, and makes their overview.
 //! - [`session`] reads the terminal sessions; `proof` runs them.
 
@@ -25,6 +26,7 @@ mod playable;
 pub mod plot;
 mod preprocess;
 pub mod problem;
+mod promises;
 mod quiz;
 pub mod scene;
 pub mod session;

@@ -72,7 +72,7 @@ impl Experiment {
         } else {
             let mut scene = self.scene.clone();
             scene.extend(self.script.ending(branch).scene.clone());
-            let mistakes = missing.map(Experiment::mistakes_by_host).unwrap_or_default();
+            let mistakes = missing.map(|missing| self.mistakes_by_host(missing)).unwrap_or_default();
             run.play_scene(
                 json!({ "version": 1, "scene": scene, "seed": seed, "mistakes": mistakes }),
                 messages,
@@ -81,14 +81,16 @@ impl Experiment {
         Ok(run)
     }
 
-    fn mistakes_by_host(&self) -> BTreeMap<String, &[String]> {
+    /// The hosts that the `missing` promise names get its wrong answers. In a scene with other hosts than its own, all do.
+    fn mistakes_by_host<'a>(&self, missing: &'a Experiment) -> BTreeMap<String, &'a [String]> {
         let all = self.scene.get("hosts").and_then(Value::as_array).into_iter().flatten();
         let all = all.filter_map(|host| Some(host.as_str()?.split_once(':')?.0.to_string()));
-        let hosts = self.script.hosts.clone().unwrap_or_else(|| all.collect());
+        let same_hosts = self.scene.get("hosts") == missing.scene.get("hosts");
+        let hosts = missing.script.hosts.clone().filter(|_| same_hosts).unwrap_or_else(|| all.collect());
         hosts
             .into_iter()
-            .filter(|_| !self.mistakes.is_empty())
-            .map(|host| (host, &self.mistakes[..]))
+            .filter(|_| !missing.mistakes.is_empty())
+            .map(|host| (host, &missing.mistakes[..]))
             .collect()
     }
 
@@ -155,9 +157,7 @@ impl Experiment {
 
     /// This experiment on nodes that lack another promise, if this promise holds there.
     fn despite(&self, other: &Experiment, seed: u64) -> Option<Side> {
-        let same_scene =
-            self.scene == other.scene && self.script.program.is_none() && other.script.program.is_none();
-        if other.id == self.id || other.mistakes.is_empty() || !same_scene {
+        if other.id == self.id || other.mistakes.is_empty() || self.mistakes.is_empty() {
             return None;
         }
         let run = self.play_without(Some(other), Branch::With, seed, false).ok()?;

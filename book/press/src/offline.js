@@ -1,5 +1,5 @@
 // The player, for pages that are opened from a disk. `cargo book build` has made this file from the modules beside it.
-(({ modules, engine }) => {
+(({ modules, engine, forks }) => {
     const base = new URL(".", document.currentScript.src);
     const made = new Map();
 
@@ -24,5 +24,6 @@
     modules["worker.js"] += `
         const bytes = Uint8Array.from(${JSON.stringify(engine)}, byte => byte.charCodeAt(0));
         self.fetch = async () => new Response(bytes, { headers: { "Content-Type": "application/wasm" } });`;
+    modules["files.js"] = `const forks = ${JSON.stringify(forks)}; export const loadFork = async name => JSON.parse(forks[name + ".json"]);`;
     import(address("start.js"));
 })(

@@ -14,7 +14,7 @@ const put = value => encodeURIComponent(value).replace(/[.~!*'()]/g, mark => `%$
 const take = decodeURIComponent;
 
 /** Four letters that depend on every character (FNV-1a). */
-function check(text) {
+export function check(text) {
     let sum = 0x811c9dc5;
     for (let at = 0; at < text.length; at++) sum = Math.imul(sum ^ text.charCodeAt(at), 0x01000193) >>> 0;
     return sum.toString(36).padStart(7, "0").slice(-4);

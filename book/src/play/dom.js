@@ -41,3 +41,8 @@ export function reveal(part, whole) {
     const { top, bottom } = whole.getBoundingClientRect();
     if (top < innerHeight * 0.75 && bottom > innerHeight * 0.25) part.scrollIntoView({ block: "nearest" });
 }
+
+/** Changes the end of the page's address, without scrolling and without a new entry in the history. */
+export function setAddress(hash) {
+    history.replaceState(history.state, "", hash || location.pathname + location.search);
+}

@@ -3,6 +3,7 @@
 
 import { complete } from "./acts.js";
 import { fromAddress, toAddress } from "./address.js";
+import { setAddress } from "./dom.js";
 import { ask, scenes } from "./engine.js";
 import { Run } from "./run.js";
 import { pendingStep } from "./steps.js";
@@ -203,7 +204,7 @@ export class Player {
         // Only the times of frames are compared: a frame's time can be earlier than the clock was at the click.
         let last = null;
         const frame = now => {
-            if (!this.playing) return;
+            if (!this.playing || !this.element.isConnected) return;
             last ??= now;
             this.frame = requestAnimationFrame(frame);
             if (isStill.matches && now - last < STEP) return;
@@ -285,7 +286,7 @@ export class Player {
         clearTimeout(this.remembering);
         this.remembering = setTimeout(() => {
             const isTaken = location.hash.startsWith("#play=");
-            if (this.started || isTaken) history.replaceState(history.state, "", this.started ? this.address : location.pathname + location.search);
+            if (this.started || isTaken) setAddress(this.started ? this.address : "");
         }, 300);
     }
 }

@@ -1,6 +1,7 @@
 // A question that a reader answers before anything happens, and the reply below it.
 
 import { make, reveal, withCode } from "./dom.js";
+import { withStorage } from "./storage.js";
 
 export class Question {
     /** `element` is the scene or experiment in the page; `name` tells its question from all others in the book. */
@@ -33,14 +34,5 @@ export class Question {
 
     forget() {
         withStorage(storage => storage.removeItem(this.key));
-    }
-}
-
-/** A browser may refuse its storage. Then a guess lasts as long as the page. */
-function withStorage(use) {
-    try {
-        return use(localStorage);
-    } catch {
-        return null;
     }
 }

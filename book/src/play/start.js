@@ -1,5 +1,6 @@
-// The elements <ha-play>, a scene that a reader can break, and <ha-experiment>, an experiment without a cluster. A page with one of
-// them loads this file, and the rest only when the element comes near the visible part of the page.
+// The elements <ha-play>, a scene that a reader can break, <ha-experiment>, an experiment without a cluster, <ha-promises>, a table
+// of promises that can be taken away, and <ha-riddle>. A page with one of them loads this file, and the rest only when the element comes
+// near the visible part of the page.
 //
 // A scene contains a recorded figure. Where the scene cannot be played (no scripts, no WebAssembly, paper), the reader sees that
 // figure. An experiment is then empty.
@@ -10,18 +11,17 @@ const NEAR = "300px";
 class Near extends HTMLElement {
     connectedCallback() {
         if (this.watch) return;
-        this.watch = new IntersectionObserver(async entries => {
-            if (!entries.some(entry => entry.isIntersecting)) return;
-            this.watch.disconnect();
-            try {
-                await this.load();
-            } catch (error) {
-                this.setAttribute("recorded", "");
-                // The browser's message is in the tooltip, for a reader who reports the problem.
-                this.title = String(error);
-            }
-        }, { rootMargin: NEAR });
+        this.watch = new IntersectionObserver(entries => entries.some(entry => entry.isIntersecting) && this.begin(), { rootMargin: NEAR });
         this.watch.observe(this);
+    }
+
+    begin() {
+        this.watch.disconnect();
+        this.loading ??= this.load().catch(error => {
+            this.setAttribute("recorded", "");
+            // The browser's message is in the tooltip, for a reader who reports the problem.
+            this.title = String(error);
+        });
     }
 }
 
@@ -50,12 +50,26 @@ class Scene extends Near {
     }
 }
 
-class Experiment extends Near {
-    async load() {
-        const { open } = await import("./experiment.js");
-        await open(this);
-    }
+/** An element that the `open` of a module fills. An address that begins with `start` leads to it. */
+function filledBy(module, start = null) {
+    return class extends Near {
+        connectedCallback() {
+            super.connectedCallback();
+            const follow = () => start && location.hash.startsWith(start) && this.begin();
+            addEventListener("hashchange", follow);
+            follow();
+        }
+
+        async load() {
+            await (await module()).open(this);
+        }
+    };
 }
 
+// This file can arrive before the end of the page, and an element needs its children.
+if (document.readyState === "loading") await new Promise(done => addEventListener("DOMContentLoaded", done));
+
 customElements.define("ha-play", Scene);
-customElements.define("ha-experiment", Experiment);
+customElements.define("ha-experiment", filledBy(() => import("./experiment.js")));
+customElements.define("ha-promises", filledBy(() => import("./promises.js"), "#without-"));
+customElements.define("ha-riddle", filledBy(() => import("./riddle.js"), "#riddle="));

@@ -3,6 +3,8 @@
 import { words } from "./acts.js";
 
 const AT_ONCE = 300;
+/** In a second run things go well. The reader sees them go well for so long before the time stops. */
+const AFTERWARDS = 3000;
 
 /** Is it this moment? Authors write `cluster-down`, or `cluster-down A` if it must be A's. */
 export function is({ name, host }, wanted) {
@@ -15,7 +17,7 @@ export function settlement(run, block) {
     const isSecond = Boolean(block.again) && run.plan.settings[block.again.setting] === block.again.value;
     const { settled, times = 1 } = isSecond ? block.again : block;
     const moment = settled && run.moments.filter(moment => is(moment, settled))[times - 1];
-    return moment ? { at: moment.at, isSecond } : null;
+    return moment ? { at: moment.at + (isSecond ? AFTERWARDS : 0), isSecond } : null;
 }
 
 /** The lines of a run: `{at, kind, text}`. `kind` is `act`, `moment` or `message`. */

@@ -1,14 +1,14 @@
-// The style sheet of scenes and experiments.
+// The style sheets of scenes, experiments, forks and riddles.
 
 import { make } from "./dom.js";
 
-let sheet = null;
+let sheets = null;
 
-/** Loads it, once for a page. */
+/** Loads them, once for a page. */
 export function styles() {
-    sheet ??= new Promise(done => {
-        const href = new URL("play.css", import.meta.url);
-        document.head.append(make("link", { rel: "stylesheet", href, onload: done, onerror: done }));
+    const load = file => new Promise(done => {
+        document.head.append(make("link", { rel: "stylesheet", href: new URL(file, import.meta.url), onload: done, onerror: done }));
     });
-    return sheet;
+    sheets ??= Promise.all(["play.css", "fork.css"].map(load));
+    return sheets;
 }

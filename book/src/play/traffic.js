@@ -49,7 +49,7 @@ export class Traffic {
             const route = this.layout.route(from, to);
             if (!route) continue;
             const text = lost ? `${word} (lost)` : word;
-            const wide = 26 + 6.4 * text.length;
+            const wide = 32 + 6 * text.length;
             const boxes = RESTS.map(rest => ({ ...along(route, rest), rest, wide, high: LABEL_HIGH }));
             const covered = box => taken.reduce((sum, other) => sum + overlap(box, other), 0);
             const box = boxes.reduce((best, box) => covered(box) < covered(best) ? box : best);
@@ -59,7 +59,7 @@ export class Traffic {
                 { class: "play-message" },
                 draw("rect", { x: -wide / 2, y: -LABEL_HIGH / 2, width: wide, height: LABEL_HIGH, rx: LABEL_HIGH / 2 }),
                 draw("circle", { cx: 9 - wide / 2, r: 4.5, class: "play-dot" }),
-                draw("text", { x: 5, y: 4 }, text),
+                draw("text", { x: 6, y: 4 }, text),
             );
             this.ways.append(draw("path", { d: path(route) + (lost ? "" : arrowhead(route)), class: lost ? "play-arrow lost" : "play-arrow" }));
             move(this.labels.appendChild(label), route, box.rest, isStill.matches ? 0 : SLOW_FLIGHT);

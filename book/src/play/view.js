@@ -43,7 +43,7 @@ export class View {
         this.later = make("div", { class: "play-later" }, this.time(), scene.isRecorded ? [] : others.shift(), this.messages.root, scene.isRecorded ? [] : others);
         this.reply = block.question ? new Answer(player) : null;
         const head = this.reply?.root ?? (scene.isRecorded || block.scene ? make("p", { class: "play-question" }, withCode(scene.about)) : this.chooser());
-        this.steps = make("div", { class: "play-steps" }, this.step);
+        this.steps = make("div", { class: block.steps?.length > 1 ? "play-steps" : null }, this.step);
         const stage = make("div", { class: "play-stage" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.tally, this.log));
         this.root.replaceChildren(stage, this.status, this.later);
         this.width = 0;
@@ -221,7 +221,7 @@ export class View {
         this.tell();
         if (!started) return;
         const { acknowledged, refused, unanswered, lost } = run.tally(at);
-        put(this.tally, `Writes: ${acknowledged} acknowledged, ${refused} refused${unanswered ? `, ${unanswered} without an answer` : ""}, ${lost} lost`);
+        put(this.tally, `Writes: ${acknowledged} acknowledged, ${refused} refused${unanswered ? `, ${unanswered} unanswered` : ""}, ${lost} lost`);
         this.tally.hidden = player.scene.isRecorded || !run.hosts.some(host => host.kind === "client");
         this.tally.classList.toggle("lost", lost > 0);
         put(this.toggle, player.playing ? "Pause" : "Play");

@@ -1,0 +1,82 @@
+// "Take it away": the buttons in a chapter's table of promises, and below a promise that is away the fork of its experiment.
+
+import { button, make, setAddress, withCode } from "./dom.js";
+import { loadFork } from "./files.js";
+import { drawFork, playButton } from "./fork.js";
+import { styles } from "./styles.js";
+
+const START = "#without-";
+
+/** Adds the buttons to the element's table, and opens the promise that the address names. */
+export async function open(element) {
+    await styles();
+    const cells = element.querySelectorAll("tbody tr");
+    const rows = JSON.parse(element.dataset.block).map((promise, place) => new Row(promise, cells[place]));
+    const status = make("p", { class: "play-status", role: "status" });
+    element.prepend(make("p", {}, "Take a promise away, and compare the same run with it and without it."), status);
+
+    const follow = async () => {
+        if (!location.hash.startsWith(START)) return;
+        const row = rows.find(row => row.address === location.hash);
+        status.textContent = row ? "" : "The promise in this address is not in this chapter any more. Here are the chapter's promises.";
+        await row?.takeAway();
+        (row?.row ?? status).scrollIntoView();
+        row?.toggle.focus({ preventScroll: true });
+    };
+    addEventListener("hashchange", follow);
+    await follow();
+    element.setAttribute("ready", "");
+}
+
+class Row {
+    constructor(promise, row) {
+        Object.assign(this, { promise, row, address: START + promise.id });
+        this.toggle = button("", () => this.below ? this.giveBack() : this.takeAway(), "promise-toggle");
+        this.toggle.setAttribute("aria-describedby", row.querySelector("span").id);
+        row.lastElementChild.append(" ", this.toggle);
+        this.mark(false);
+    }
+
+    mark(isAway) {
+        this.row.classList.toggle("away", isAway);
+        this.toggle.textContent = isAway ? "Give it back" : "Take it away";
+        this.toggle.setAttribute("aria-expanded", isAway);
+    }
+
+    async takeAway() {
+        if (this.below) return;
+        const content = make("div", { class: "play" });
+        this.below = make("tr", { class: "promise-fork" }, make("td", { colspan: 2 }, content));
+        this.row.after(this.below);
+        this.mark(true);
+        setAddress(this.address);
+        try {
+            content.append(...proof(this.promise, await loadFork(this.promise.fork)));
+        } catch (error) {
+            content.append(make("p", { role: "alert" }, `The runs could not be loaded (${error.message}). Give the promise back, and try again.`));
+        }
+        for (const part of [content, this.row]) part.scrollIntoView({ block: "nearest" });
+    }
+
+    giveBack() {
+        this.below.remove();
+        this.below = null;
+        this.mark(false);
+        if (location.hash === this.address) setAddress("");
+    }
+}
+
+function proof({ name, exercise, link, habit }, fork) {
+    const task = habit ? "You will practise this: " : "You will write this decision: ";
+    const about = `“${name}” is still away. The run repeats the experiment: step in whenever you like.`;
+    return [
+        make("p", { class: "fork-change" }, withCode(`${fork.change} Nothing else has changed.`)),
+        drawFork(fork),
+        make(
+            "div",
+            { class: "play-row fork-after" },
+            link && make("span", {}, task, make("a", { href: link }, `exercise ${exercise}`), "."),
+            playButton("Play it yourself", fork.without.request, about),
+        ),
+    ];
+}
