@@ -1,6 +1,7 @@
 //! Experiments that need other actors than a scene has. A program only writes a journal; the words for the reader and the
 //! conditions are in `promises.toml`, as for a scene.
 
+mod connections;
 mod pool;
 
 use play::stepper::Entry;
@@ -11,7 +12,11 @@ use switch::Mistakes;
 type Program = fn(&Setup<'_>, &mut Journal) -> Result<(), String>;
 
 /// The programs, by their names in `promises.toml`.
-const PROGRAMS: &[(&str, Program)] = &[("pool", pool::run)];
+const PROGRAMS: &[(&str, Program)] = &[
+    ("connections", connections::exchange),
+    ("decoder-memory", connections::decoder_memory),
+    ("pool", pool::run),
+];
 
 /// What a program is given.
 pub(crate) struct Setup<'a> {
