@@ -155,12 +155,12 @@ impl Stage {
             }
             Deed::FillDisk(host, full) => {
                 self.change_disk(host, if *full { "is full" } else { "has room again" }, &|node| {
-                    node.fill_disk(*full)
+                    node.fill_disk(*full);
                 })
             }
             Deed::SlowDisk(host, each) => {
                 self.change_disk(host, &format!("takes {} ms to sync", each.0), &|node| {
-                    node.slow_syncs(*each)
+                    node.slow_syncs(*each);
                 })
             }
             Deed::Write(client) => self.write(client),
