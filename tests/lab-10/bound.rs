@@ -7,7 +7,8 @@ const OPEN: &str =
 fn bounded(trace: &mut Trace) -> Result<(), Broken> {
     // The hiccup takes most of the bound: a lag of half of it would not do.
     let shop = lab::bound::Shop { replicas: 4, beside: 1, hiccup: Millis(8000), bound: Millis(13_000) };
-    judge_bound(&shop, &lab::bound::bounded_loss(&shop), 0, trace)?;
+    // With this seed the cable breaks at a moment at which a lag as long as the bound is too long.
+    judge_bound(&shop, &lab::bound::bounded_loss(&shop), 1, trace)?;
     judged(
         trace,
         &[
@@ -118,6 +119,9 @@ pub(crate) fn judge_bound(
     let late = lost.iter().any(|write| write.acknowledged.is_some_and(|at| at > breaks + shop.bound));
     match (late, any_refused) {
         (false, _) => Ok(()),
+        (true, false) if settings.lines_of("master").next().is_none() => {
+            Err(Broken::new(BOUNDED, "the old master has none of the settings, so it never refused a write"))
+        }
         (true, false) => Err(Broken::new(
             BOUNDED,
             "the old master took writes as long as the cable was broken, and all of them are lost",
