@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+pub use lessons::section::Section;
 use mdbook_preprocessor::book::Book;
 
 use crate::include::Include;
@@ -42,28 +43,6 @@ pub struct Page {
 /// The sections that a reader may skip.
 const EXTRAS: [&str; 4] =
     ["Extras", "Which promise is missing?", "Check your understanding", "Further reading"];
-
-/// A heading and what its link is.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Section {
-    /// The text of the heading, as Markdown.
-    pub title: String,
-    /// The id that mdBook gives it.
-    pub fragment: String,
-}
-
-impl Section {
-    /// A heading without its `#`. Its id is made from its words, unless `{#id}` at its end gives another.
-    pub fn of(heading: &str) -> Section {
-        let heading = heading.trim();
-        let given = heading.strip_suffix('}').and_then(|rest| rest.rsplit_once(" {#"));
-        let (title, fragment) = match given {
-            Some((title, id)) => (title.trim_end(), id.to_string()),
-            None => (heading, fragment(heading)),
-        };
-        Section { title: title.to_string(), fragment }
-    }
-}
 
 /// Something that a page shows, under its last heading.
 #[derive(Debug, PartialEq, Eq)]
@@ -233,12 +212,6 @@ impl Page {
 /// `#wait …` and the like are not shown.
 fn is_directive(line: &str) -> bool {
     line.strip_prefix('#').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase()))
-}
-
-/// The id that mdBook gives a heading. Should it ever differ, `cargo book check` finds a link that leads nowhere.
-fn fragment(heading: &str) -> String {
-    let kept = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
-    kept.flat_map(char::to_lowercase).map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ pub mod forks;
 pub mod promises;
 pub mod questions;
 pub mod review;
+pub mod section;
 pub mod terminal;
 
 use std::fs;

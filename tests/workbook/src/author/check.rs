@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::author::{book, generate};
+use crate::author::{book, generate, questions};
 use crate::exercises::{self, Exercise};
 use crate::handout::Handout;
 use crate::repo::{self, Lab, Repo};
@@ -27,6 +27,7 @@ pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
             book::told(repo, &exercise, &minutes, &mut complaints);
         }
     }
+    questions::check(repo, &mut complaints)?;
     if complaints.is_empty() && !only_files {
         for lab in &repo.labs {
             let before = complaints.len();

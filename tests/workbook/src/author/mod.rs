@@ -10,6 +10,7 @@ pub(crate) mod handout;
 mod leaks;
 mod mistakes;
 mod mutants;
+mod questions;
 mod releases;
 
 use std::path::PathBuf;

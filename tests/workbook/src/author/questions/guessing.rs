@@ -1,0 +1,72 @@
+//! Readers who only guess. Authors tend to make the right choice the longest, and to ask questions whose answer is "no".
+//! Over the whole book, no such rule may do much better or much worse than chance.
+
+use lessons::questions::Question;
+
+use crate::author::check::Complaints;
+
+/// How far a rule may be from chance, in standard deviations.
+const TOLERANCE: f64 = 2.0;
+
+/// True if a guesser would take this text, which is one of all the texts of a question.
+type Rule = fn(&str, &[&str]) -> bool;
+
+const RULES: [(&str, Rule); 6] = [
+    ("the first choice", |text, all| all.first() == Some(&text)),
+    ("the last choice", |text, all| all.last() == Some(&text)),
+    ("the longest choice", |text, all| all.iter().all(|other| other.len() <= text.len())),
+    ("the shortest choice", |text, all| all.iter().all(|other| other.len() >= text.len())),
+    ("\"yes\"", |text, _| begins_with(text, &["Yes"])),
+    ("\"no\"", |text, _| begins_with(text, &["No", "Not", "None", "Nothing", "Nobody", "Never", "Neither"])),
+];
+
+fn begins_with(text: &str, words: &[&str]) -> bool {
+    text.split(|letter: char| !letter.is_alphabetic()).next().is_some_and(|word| words.contains(&word))
+}
+
+/// The rules that tell a guesser something.
+pub(super) fn clues(questions: &[Question]) -> Complaints {
+    let clue = |(name, takes): &(&str, Rule)| {
+        let (mut right, mut expected, mut variance) = (0.0, 0.0, 0.0);
+        for question in questions {
+            let texts: Vec<&str> = question.choices.iter().map(|choice| choice.text.as_str()).collect();
+            let chance = texts.iter().filter(|text| takes(text, &texts)).count() as f64 / texts.len() as f64;
+            right += f64::from(takes(texts[question.answer()], &texts));
+            expected += chance;
+            variance += chance * (1.0 - chance);
+        }
+        (f64::abs(right - expected) > TOLERANCE * f64::sqrt(variance)).then(|| {
+            format!(
+                "{name} is right in {right} questions, and by chance in {expected:.0}: reword some choices"
+            )
+        })
+    };
+    RULES.iter().filter_map(clue).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::author::questions::tests::question;
+
+    /// Ten questions with these choices, in both orders.
+    fn ten(wrong: &str, right: &str) -> Vec<Question> {
+        let mut question = question();
+        (question.choices[0].text, question.choices[1].text) = (wrong.into(), right.into());
+        let mut questions = vec![question; 10];
+        questions.iter_mut().step_by(2).for_each(|question| question.choices.reverse());
+        questions
+    }
+
+    #[test]
+    fn place_length_and_no_must_not_tell_the_answer() {
+        for (questions, clue) in [
+            (vec![question(); 10], "the last choice is right in 10 questions, and by chance in 5"),
+            (ten("Two.", "Three, a majority."), "the longest choice is right in 10"),
+            (ten("Yes", "No."), "\"no\" is right in 10"),
+        ] {
+            assert!(clues(&questions).iter().any(|found| found.starts_with(clue)), "{clue}");
+        }
+        assert!(clues(&[ten("Yes.", "No."), ten("No.", "Yes.")].concat()).is_empty());
+    }
+}

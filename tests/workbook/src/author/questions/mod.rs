@@ -1,0 +1,184 @@
+//! What `author check --files` requires of the questions: there are enough of them, all that they refer to exists, and
+//! guessing does not pay. `author mistakes` adds the [`Proof`] of their wrong choices.
+
+mod guessing;
+mod proof;
+
+use std::collections::BTreeSet;
+
+use lessons::questions::Question;
+use lessons::section::Section;
+
+pub(super) use self::proof::Proof;
+use crate::author::check::Complaints;
+use crate::exercises::{self, Exercise};
+use crate::repo::{self, Repo};
+
+/// The fewest questions that a core exercise may have.
+const PER_CORE_EXERCISE: usize = 3;
+
+/// Checks the questions of all chapters.
+pub(super) fn check(repo: &Repo, complaints: &mut Complaints) -> Result<(), String> {
+    let mut all: Vec<Question> = Vec::new();
+    for lab in &repo.labs {
+        let file = repo::slashes(&lab.solution.join("questions.toml"));
+        let questions = lessons::questions::load(&repo.root, lab.id)?;
+        let promises = lessons::promises::load(&repo.root, lab.id)?;
+        let chapter = Chapter {
+            exercises: exercises::load(repo, lab)?,
+            promises: promises.into_iter().map(|promise| promise.id).collect(),
+        };
+        complaints.extend(chapter.gaps(&questions).iter().map(|gap| format!("{file}: {gap}")));
+        for question in questions {
+            let mut found = chapter.unknown_names(&question);
+            if found.is_empty() {
+                found.extend(proof::right_choice(repo, lab, &question).err());
+            }
+            found.extend(unclear_choices(&question).map(String::from));
+            if !section_exists(repo, &question.section) {
+                found.push(format!("the book has no section {}", question.section));
+            }
+            if all.iter().any(|other| other.id == question.id) {
+                found.push("another question has the same id".into());
+            }
+            complaints.extend(found.iter().map(|what| format!("{file}: question {}: {what}", question.id)));
+            all.push(question);
+        }
+    }
+    complaints.extend(guessing::clues(&all));
+    Ok(())
+}
+
+/// What the questions of one chapter refer to.
+struct Chapter {
+    exercises: Vec<Exercise>,
+    promises: Vec<String>,
+}
+
+impl Chapter {
+    /// Core exercises and promises that have too few questions.
+    fn gaps(&self, questions: &[Question]) -> Complaints {
+        let mut gaps = Complaints::new();
+        for Exercise { id, .. } in self.exercises.iter().filter(|exercise| exercise.core) {
+            let count = questions.iter().filter(|question| question.exercise == *id).count();
+            if count < PER_CORE_EXERCISE {
+                gaps.push(format!("core exercise {id} needs {PER_CORE_EXERCISE} questions, and has {count}"));
+            }
+        }
+        for promise in &self.promises {
+            if !questions.iter().any(|question| question.promises.contains(promise)) {
+                gaps.push(format!("promise {promise} needs a question"));
+            }
+        }
+        gaps
+    }
+
+    /// The exercise, mistakes and promises that a question names and the chapter does not have.
+    fn unknown_names(&self, question: &Question) -> Complaints {
+        let Some(exercise) = self.exercises.iter().find(|exercise| exercise.id == question.exercise) else {
+            return vec![format!("the chapter has no exercise {}", question.exercise)];
+        };
+        let mistakes = (question.choices.iter().filter_map(|choice| choice.mistake.as_ref()))
+            .filter(|name| !exercise.mistakes.iter().any(|mistake| mistake.name == **name))
+            .map(|name| format!("exercise {} has no mistake {name}", exercise.id));
+        let promises = (question.promises.iter().filter(|id| !self.promises.contains(id)))
+            .map(|id| format!("the chapter has no promise {id}"));
+        mistakes.chain(promises).collect()
+    }
+}
+
+fn unclear_choices(question: &Question) -> Option<&'static str> {
+    let choices = &question.choices;
+    let mut texts =
+        choices.iter().flat_map(|choice| [&choice.text, &choice.why]).chain([&question.situation]);
+    if texts.any(|text| text.trim().is_empty()) {
+        return Some("it needs a situation, and each choice a text and a why");
+    }
+    let texts: BTreeSet<_> = choices.iter().map(|choice| &choice.text).collect();
+    let mistakes: BTreeSet<_> = choices.iter().map(|choice| &choice.mistake).collect();
+    (texts.len().min(mistakes.len()) < choices.len()).then_some("two choices have the same text or mistake")
+}
+
+fn section_exists(repo: &Repo, address: &str) -> bool {
+    let Some((page, fragment)) = address.split_once(".html#") else { return false };
+    let text = repo::read(&repo.path(format!("book/src/{page}.md"))).unwrap_or_default();
+    let mut headings = text.lines().filter(|line| line.starts_with("##"));
+    headings.any(|line| Section::of(line.trim_start_matches('#')).fragment == fragment)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    pub(super) fn question() -> Question {
+        let text = r#"
+            id = "votes"
+            exercise = "5.2"
+            promises = ["majority"]
+            section = "ch05-failing-over.html#who-leads"
+            situation = "How many of four votes does a leader need?"
+            case = ["quorum 1", "of 4 ⇒"]
+            choice = [
+                { text = "2", why = "Two could lead.", result = "2", mistake = "half" },
+                { text = "3", why = "More than half.", result = "3" },
+            ]"#;
+        toml::from_str(text).unwrap()
+    }
+
+    fn chapter() -> Chapter {
+        let text = r#"
+            id = "5.2"
+            core = true
+            title = ""
+            file = ""
+            chapter = ""
+            rule = ""
+            hints = []
+            mistakes = [{ name = "half", why = "" }]"#;
+        Chapter { exercises: vec![toml::from_str(text).unwrap()], promises: vec!["majority".into()] }
+    }
+
+    #[test]
+    fn each_core_exercise_and_each_promise_needs_questions() {
+        assert!(chapter().gaps(&vec![question(); 3]).is_empty());
+        assert_eq!(
+            chapter().gaps(&vec![Question { promises: Vec::new(), ..question() }; 2]),
+            ["core exercise 5.2 needs 3 questions, and has 2", "promise majority needs a question"]
+        );
+    }
+
+    #[test]
+    fn a_question_names_only_what_its_chapter_has() {
+        let mut question = question();
+        assert!(chapter().unknown_names(&question).is_empty());
+        question.choices[0].mistake = Some("third".into());
+        question.promises.push("patience".into());
+        assert_eq!(
+            chapter().unknown_names(&question),
+            ["exercise 5.2 has no mistake third", "the chapter has no promise patience"]
+        );
+        question.exercise = "6.2".into();
+        assert_eq!(chapter().unknown_names(&question), ["the chapter has no exercise 6.2"]);
+    }
+
+    #[test]
+    fn choices_differ_and_give_their_reason() {
+        let (mut same, mut empty) = (question(), question());
+        same.choices[0].text = "3".into();
+        empty.choices[1].why.clear();
+        let unclear = [question(), same, empty].map(|question| unclear_choices(&question).is_some());
+        assert_eq!(unclear, [false, true, true]);
+    }
+
+    #[test]
+    fn a_section_is_found_by_its_words_or_by_its_own_id() {
+        let folder = tempfile::tempdir().unwrap();
+        let repo = Repo { root: folder.path().into(), labs: Vec::new() };
+        repo::write(&repo.path("book/src/a.md"), "## Who leads?\n### The sum {#total}\n").unwrap();
+        let addresses = ["a.html#who-leads", "a.html#total", "a.html#the-sum", "b.html#total", "a.html"];
+        assert_eq!(
+            addresses.map(|address| section_exists(&repo, address)),
+            [true, true, false, false, false]
+        );
+    }
+}

@@ -1,0 +1,152 @@
+//! The proof of a question: in its case, the reference gives the right choice, and each named mistake its wrong one.
+//!
+//! The proof needs no runs of its own. The reference's transcript is the exercise's snapshot, which every score compares
+//! with a real run. A mistake's transcript comes from the run in which `author mistakes` takes its fingerprint.
+
+use std::fs;
+use std::path::Path;
+
+use lessons::questions::{Choice, Question};
+use serde::Deserialize;
+
+use crate::author::check::Complaints;
+use crate::repo::{self, Lab, Repo};
+
+/// Proves the wrong choices of a lab's questions.
+pub(crate) struct Proof {
+    questions: Vec<Question>,
+}
+
+/// What the score harness writes to `SCORE_RUNS` when an exercise fails.
+#[derive(Deserialize)]
+struct FailedRun {
+    /// None in the fixed scenario.
+    seed: Option<u64>,
+    yours: Vec<String>,
+    details: Vec<String>,
+}
+
+impl Proof {
+    pub(crate) fn load(repo: &Repo, lab: &Lab) -> Result<Proof, String> {
+        lessons::questions::load(&repo.root, lab.id).map(|questions| Proof { questions })
+    }
+
+    /// Compares each choice that names this mistake with the mistake's run, which is in the file `run`.
+    pub(crate) fn check(&self, exercise: &str, mistake: &str, run: &Path) -> Complaints {
+        let complaint = |question: &Question| {
+            let choice = question.choices.iter().find(|choice| choice.mistake.as_deref() == Some(mistake))?;
+            let proved = Transcript::of_mistake(run).and_then(|run| run.gives(question, choice));
+            proved.err().map(|why| format!("question {}: {why}", question.id))
+        };
+        self.questions.iter().filter(|question| question.exercise == exercise).filter_map(complaint).collect()
+    }
+}
+
+/// Compares the right choice with the reference's run.
+pub(super) fn right_choice(repo: &Repo, lab: &Lab, question: &Question) -> Result<(), String> {
+    let snapshot = repo::read(&repo.path(lab.suite()).join(format!("snapshots/{}.snap", question.exercise)))?;
+    Transcript::new(snapshot.lines(), "passed").gives(question, &question.choices[question.answer()])
+}
+
+/// The lines of a fixed scenario without their alignment, and a last line `verdict ⇒ …`. Each line has a line break
+/// before and after it.
+struct Transcript(String);
+
+impl Transcript {
+    fn new<'a>(lines: impl Iterator<Item = &'a str>, verdict: &str) -> Transcript {
+        let plain = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+        let lines: Vec<String> = lines.map(plain).collect();
+        Transcript(format!("\n{}\nverdict ⇒ {}\n", lines.join("\n"), plain(verdict)))
+    }
+
+    fn of_mistake(path: &Path) -> Result<Transcript, String> {
+        let text = fs::read_to_string(path).map_err(|error| format!("the mistake left no run: {error}"))?;
+        let run: FailedRun =
+            serde_json::from_str(&text).map_err(|error| format!("{}: {error}", path.display()))?;
+        if run.seed.is_some() {
+            return Err("the mistake passes the fixed scenario; add the case to it".into());
+        }
+        let verdict = format!("failed: {}", run.details.join(" "));
+        Ok(Transcript::new(run.yours.iter().map(String::as_str), &verdict))
+    }
+
+    /// Checks that the question's case is followed by the result of this choice, and of no other.
+    fn gives(&self, question: &Question, choice: &Choice) -> Result<(), String> {
+        let mut rest = self.0.as_str();
+        for piece in &question.case {
+            let found = rest.split_once(&format!("\n{piece}"));
+            (_, rest) = found.ok_or_else(|| format!("the run does not come to its case: {piece}"))?;
+        }
+        let rest = rest.trim_start();
+        let follows = |choice: &Choice| rest.starts_with(&format!("{}\n", choice.result));
+        if !follows(choice) {
+            let now: Vec<&str> = rest.lines().take(choice.result.lines().count().max(1)).collect();
+            return Err(format!(
+                "the result behind \"{}\" has changed; correct the question\n      was {}\n      is  {}",
+                choice.text,
+                choice.result,
+                now.join("\n")
+            ));
+        }
+        if question.choices.iter().filter(|other| follows(other)).count() > 1 {
+            return Err(format!("\"{}\" has the same result as another choice", choice.text));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::author::questions::tests::question;
+
+    /// What the proof says if the mistake `half` leaves this run.
+    fn complaints(question: Question, lines: &[&str], seed: Option<u64>) -> String {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, json!({ "seed": seed, "yours": lines, "details": ["two lead"] }).to_string())
+            .unwrap();
+        Proof { questions: vec![question] }.check("5.2", "half", file.path()).concat()
+    }
+
+    #[test]
+    fn the_result_follows_all_pieces_of_the_case() {
+        let lines = ["of 4 ⇒ 4", "quorum 1", "half of 4 ⇒ 1", "of 4    ⇒ 2"];
+        assert_eq!(complaints(question(), &lines, None), "");
+    }
+
+    #[test]
+    fn a_changed_result_or_case_turns_the_question_red() {
+        for (lines, seed, expected) in [
+            (["quorum 1", "of 4 ⇒ 3"], None, "was 2\n      is  3"),
+            (["quorum 1", "of 4 ⇒ 22"], None, "was 2\n      is  22"),
+            (["quorum 2", "of 4 ⇒ 2"], None, "does not come to its case: quorum 1"),
+            (["quorum 1", "of 4 ⇒ 2"], Some(7), "passes the fixed scenario"),
+        ] {
+            let found = complaints(question(), &lines, seed);
+            assert!(found.starts_with("question votes: ") && found.contains(expected), "{found}");
+        }
+    }
+
+    #[test]
+    fn a_mistake_that_gives_the_right_result_proves_no_wrong_choice() {
+        let mut question = question();
+        question.choices[0].result = "3".into();
+        assert!(complaints(question, &["quorum 1", "of 4 ⇒ 3"], None).contains("the same result"));
+    }
+
+    #[test]
+    fn the_verdict_is_a_case_too() {
+        let mut question = Question { case: vec!["verdict ⇒".into()], ..question() };
+        question.choices[0].result = "failed: two lead".into();
+        assert_eq!(complaints(question, &[], None), "");
+    }
+
+    #[test]
+    fn a_mistake_that_left_no_run_proves_nothing() {
+        let proof = Proof { questions: vec![question()] };
+        assert_eq!(proof.check("5.2", "half", Path::new("missing.json")).len(), 1);
+        assert!(proof.check("5.2", "not-asked-about", Path::new("missing.json")).is_empty());
+    }
+}
