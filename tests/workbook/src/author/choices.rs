@@ -51,10 +51,17 @@ impl Runner {
     ) -> Result<Value, String> {
         let mut command = self.command();
         command.env(CHOSEN, choice);
+        let _ = fs::remove_file(self.failed_run());
+        command.env("SCORE_RUNS", self.failed_run());
         without.for_each(|id| {
             command.args(["--skip", id]);
         });
         self.run(&mut command)
+    }
+
+    /// The file with the run in which the last choice failed.
+    pub(crate) fn failed_run(&self) -> PathBuf {
+        self.report().with_file_name("failed-run.json")
     }
 
     fn command(&self) -> Command {

@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use crate::author::catalog;
 use crate::author::choices::{self, Runner};
+use crate::author::questions::Proof;
 use crate::copies::Purpose;
 use crate::exercises;
 use crate::repo::{self, Lab, Repo};
@@ -21,7 +22,7 @@ use crate::repo::{self, Lab, Repo};
 /// beside other work: what is only slow must not look like a loop.
 const TIMEOUT_MS: &str = "60000";
 
-/// True if every mistake is caught and named.
+/// True if every mistake is caught and named, and does what the questions say.
 pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, String> {
     let exercises = exercises::load(repo, lab)?;
     println!("\n  Lab {} · {}", lab.id, lab.title);
@@ -49,6 +50,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
             good = false;
         }
     }
+    let questions = Proof::load(repo, lab)?;
     let mut found: BTreeMap<(String, String), String> = BTreeMap::new();
     for exercise in &exercises {
         for mistake in &exercise.mistakes {
@@ -63,12 +65,14 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
                 Ok(print) => twin(&found, &exercise.id, print)
                     .or_else(|| (!record && print != expected).then(|| unnamed(expected, print))),
             };
-            match complaint {
-                Some(complaint) => {
-                    println!("  ✗ {name}: {complaint}");
-                    good = false;
-                }
-                None => println!("  ✓ {name}"),
+            let mut complaints = Vec::from_iter(complaint);
+            complaints.extend(questions.check(&exercise.id, &mistake.name, &runner.failed_run()));
+            if complaints.is_empty() {
+                println!("  ✓ {name}");
+            }
+            for complaint in complaints {
+                println!("  ✗ {name}: {complaint}");
+                good = false;
             }
             if let Ok(print) = outcome {
                 found.insert((exercise.id.clone(), mistake.name.clone()), print);
