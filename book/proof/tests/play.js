@@ -1,4 +1,4 @@
-// What the tests of the player do in a page: each function looks at the scene that `scene` has chosen.
+// What the tests of the player do in a page: each function looks at the element that `element` has chosen.
 {
     let play = null;
     const patience = 20_000;
@@ -21,17 +21,15 @@
 
     Object.assign(window, {
         until, part, lines, now,
-        scene: async place => {
-            play = document.querySelectorAll("ha-play")[place];
-            play.scrollIntoView();
+        /** Chooses an element of the page, as a reader finds it. */
+        element: async (name, place = 0) => {
+            play = document.querySelectorAll(name)[place];
+            // An address leads there by itself.
+            if (!location.hash) play.scrollIntoView();
             await until(() => play.hasAttribute("ready"));
         },
-        /** The page's experiment, as a reader finds it. */
-        experiment: async () => {
-            play = document.querySelector("ha-experiment");
-            play.scrollIntoView();
-            await until(() => play.hasAttribute("ready"));
-        },
+        scene: place => element("ha-play", place),
+        experiment: () => element("ha-experiment"),
         /** Everything that an experiment shows, with each of its controls at each end. */
         tried: async () => {
             const picture = () => part(".play > div + div + div").textContent;

@@ -36,10 +36,17 @@ export function put(element, text) {
     if (element.textContent !== text) element.textContent = text;
 }
 
+/** Scrolls as little as possible to show these parts. If not all of them fit, the last one wins. */
+export function bringIntoView(...parts) {
+    for (const part of parts) part.scrollIntoView({ block: "nearest" });
+    // After a jump upwards, mdBook's menu bar covers the text until it gets a second event.
+    document.dispatchEvent(new Event("scroll"));
+}
+
 /** Scrolls `part` into view, unless the reader has left `whole` to read something else. */
 export function reveal(part, whole) {
     const { top, bottom } = whole.getBoundingClientRect();
-    if (top < innerHeight * 0.75 && bottom > innerHeight * 0.25) part.scrollIntoView({ block: "nearest" });
+    if (top < innerHeight * 0.75 && bottom > innerHeight * 0.25) bringIntoView(part);
 }
 
 /** Changes the end of the page's address, without scrolling and without a new entry in the history. */

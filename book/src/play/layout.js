@@ -2,9 +2,9 @@
 
 export const HIGH = 58;
 const BETWEEN = 50;
-const NARROWEST = 96;
+const NARROWEST = 82;
 const WIDEST = 170;
-const GAP = 16;
+const GAP = 12;
 /** A line between two hosts of one row hangs below the row, at most so deep. */
 const SAG = 26;
 

@@ -84,7 +84,7 @@ export class Picture {
 
     box({ name, classes, lines }, chosen) {
         const { x, y, wide } = this.layout.places.get(name);
-        const line = (text, row, extra) => draw("text", { x, y: y - 12 + row * 16, class: extra }, shortened(text, wide - 2));
+        const line = (text, row, extra) => fitted(text, wide - 8, { x, y: y - 12 + row * 16, class: extra });
         return draw(
             "g",
             { class: `play-host ${classes}${chosen ? " chosen" : ""}`, "data-host": name },
@@ -114,8 +114,9 @@ export class Picture {
     }
 }
 
-/** The text, cut to fit into a box of this width. */
-function shortened(text, width) {
-    const room = Math.floor(width / 6.7);
-    return text.length <= room ? text : `${text.slice(0, room - 1)}…`;
+/** A text that fits into this width: with narrower letters if that is enough, and cut otherwise. */
+function fitted(text, width, attributes) {
+    const room = Math.floor(width / 4.8);
+    const narrower = text.length * 6.3 > width ? { textLength: width, lengthAdjust: "spacingAndGlyphs" } : {};
+    return draw("text", { ...attributes, ...narrower }, text.length <= room ? text : `${text.slice(0, room - 1)}…`);
 }

@@ -1,6 +1,6 @@
 // "Take it away": the buttons in a chapter's table of promises, and below a promise that is away the fork of its experiment.
 
-import { button, make, setAddress, withCode } from "./dom.js";
+import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, playButton } from "./fork.js";
 import { styles } from "./styles.js";
@@ -55,7 +55,7 @@ class Row {
         } catch (error) {
             content.append(make("p", { role: "alert" }, `The runs could not be loaded (${error.message}). Give the promise back, and try again.`));
         }
-        for (const part of [content, this.row]) part.scrollIntoView({ block: "nearest" });
+        bringIntoView(content, this.row);
     }
 
     giveBack() {

@@ -1,6 +1,6 @@
 // "Which promise is missing?": nodes that break one of the chapter's promises. The reader tries them out, and names the promise.
 
-import { button, make, setAddress, withCode } from "./dom.js";
+import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, drawRun, playButton } from "./fork.js";
 import { START, fromAddress, riddles, shuffled, toAddress } from "./riddles.js";
@@ -48,7 +48,7 @@ export async function open(element) {
         } else {
             invite("The riddle in this address is not in this chapter any more, or the address was cut off.");
         }
-        root.scrollIntoView();
+        bringIntoView(root, root.firstChild);
         root.focus({ preventScroll: true });
     }
 
@@ -60,16 +60,17 @@ export async function open(element) {
 }
 
 /** The ways to try the nodes out: by hand, and with experiments whose timing no hand could meet. */
-function trials({ choices }, address) {
+function trials({ missing, choices }, address) {
     const experiments = shuffled(choices, address).map(({ promise, run }, place) => {
         const title = make("summary", {}, make("b", {}, `Experiment ${place + 1}. `), withCode(beginning(promise.recorded)));
         return make("details", { class: "riddle-experiment" }, title, playable(run));
     });
-    const request = choices.find(({ run }) => run.request)?.run.request;
+    // In the scene of its own experiment, the missing promise is sure to matter.
+    const request = missing.recorded.without.request ?? choices.find(({ run }) => run.request)?.run.request;
     const about = "Choose a node, and kill it, cut it off or ask it. Go back in time to try something else.";
     return [
         make("div", {}, playButton("Kill, cut and ask them yourself", request && undisturbed(request), about)),
-        make("p", {}, "Some faults need exact timing, so these experiments are prepared. Open one to see how this code behaves in it."),
+        make("p", {}, "Some mistakes show only with exact timing. Open a prepared experiment to see what this code does."),
         make("div", {}, experiments),
     ];
 }
@@ -102,7 +103,7 @@ function guess({ missing, choices }) {
         currentTarget.className = isRight ? "right" : "wrong";
         verdict.replaceChildren(make("span", {}, withCode(text)));
         proof.replaceChildren(...isRight ? [drawFork(recorded)] : playable(run));
-        for (const part of [proof, verdict]) part.scrollIntoView({ block: "nearest" });
+        bringIntoView(proof, verdict);
     }));
     const question = make("fieldset", { class: "play-question" }, make("legend", {}, "Name the missing promise"), make("div", { class: "play-row riddle-choices" }, buttons));
     return make("div", {}, question, verdict, proof);

@@ -4,7 +4,7 @@ import { words } from "./acts.js";
 
 const AT_ONCE = 300;
 /** In a second run things go well. The reader sees them go well for so long before the time stops. */
-const AFTERWARDS = 3000;
+const AFTERWARDS = 3400;
 
 /** Is it this moment? Authors write `cluster-down`, or `cluster-down A` if it must be A's. */
 export function is({ name, host }, wanted) {

@@ -3,7 +3,7 @@
 
 import { schedule } from "./acts.js";
 import { Answer } from "./answer.js";
-import { button, make, put, reveal, withCode } from "./dom.js";
+import { bringIntoView, button, make, put, reveal, withCode } from "./dom.js";
 import { Hands } from "./hands.js";
 import { Picture } from "./picture.js";
 import { SpaceTime } from "./spacetime.js";
@@ -44,7 +44,7 @@ export class View {
         this.reply = block.question ? new Answer(player) : null;
         const head = this.reply?.root ?? (scene.isRecorded || block.scene ? make("p", { class: "play-question" }, withCode(scene.about)) : this.chooser());
         this.steps = make("div", { class: block.steps?.length > 1 ? "play-steps" : null }, this.step);
-        const stage = make("div", { class: "play-stage" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.tally, this.log));
+        const stage = make("div", { class: this.reply ? "play-stage" : "play-stage free" }, make("div", {}, head, this.steps), make("div", {}, this.picture.svg, this.tally, this.log));
         this.root.replaceChildren(stage, this.status, this.later);
         this.width = 0;
         this.resize();
@@ -145,7 +145,7 @@ export class View {
         const recorded = player.element.querySelector(".recorded figure");
         const unfold = ({ target }) => {
             target.setAttribute("aria-expanded", player.element.toggleAttribute("unfolded"));
-            recorded.scrollIntoView({ block: "nearest" });
+            bringIntoView(recorded);
         };
         return make(
             "div",
@@ -190,7 +190,7 @@ export class View {
 
     /** Time has started: the picture and its words are to be seen together, and the keyboard's focus moves to "Pause". */
     follow() {
-        for (const part of [this.log, this.picture.svg, this.steps]) part.scrollIntoView({ block: "nearest" });
+        bringIntoView(this.log, this.picture.svg, this.steps);
         this.toggle.focus({ preventScroll: true });
     }
 

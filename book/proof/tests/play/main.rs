@@ -2,8 +2,9 @@
 //! Without Chromium these tests say so and pass, unless it is demanded.
 
 mod answers;
+mod promises;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::thread;
 
 use chapters::workspace::Workspace;
@@ -54,6 +55,11 @@ impl Book {
         let browser = Chromium::start().expect("a browser");
         let experiments = pages_with(&output, "<ha-experiment").into_iter().map(|(page, _)| page).collect();
         Some(Book { scenes: scenes(&output), experiments, folder, site, url, browser })
+    }
+
+    /// The folder with the built pages.
+    fn output(&self) -> PathBuf {
+        self.folder.path().join("some/where")
     }
 
     /// Opens a page at a scene, and waits until that can be played.
@@ -199,7 +205,7 @@ fn every_experiment_answers_its_question_and_follows_its_controls() {
 #[test]
 fn a_book_that_is_opened_from_a_disk_can_be_played() {
     let Some(mut book) = Book::open() else { return };
-    book.url = format!("file://{}/some/where/", book.folder.path().display());
+    book.url = format!("file://{}/", book.output().display());
     let scene = book.scenes[0].clone();
     book.visit(&scene, 1280, "");
     book.click("first()");

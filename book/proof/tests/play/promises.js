@@ -1,0 +1,90 @@
+// What the tests of promises and riddles do in a page, with the helpers of `play.js`. A check that fails throws.
+{
+    const require = (holds, what) => {
+        if (!holds) throw new Error(`${location.pathname}${location.hash}: expected ${what}`);
+    };
+    const all = selector => [...document.querySelectorAll(selector)];
+    const shows = (element, text) => element.textContent.includes(text.replaceAll("`", ""));
+    const showsRun = (element, { lines, outcome }) => [outcome, ...lines.map(line => line.text)].every(text => shows(element, text));
+
+    // The page's wait for an endless loop is cut short, and no other wait.
+    let isLooping = false;
+    const [post, wait] = [Worker.prototype.postMessage, setTimeout];
+    Worker.prototype.postMessage = function (request) {
+        const { acts = [], until } = JSON.parse(request);
+        isLooping = acts.some(act => act.command === "LOOP" && act.at <= until);
+        post.call(this, request);
+    };
+    window.setTimeout = (call, time) => wait(call, isLooping && time > 10_000 ? 0 : time);
+
+    Object.assign(window, {
+        promises: () => JSON.parse(all("ha-promises")[0].dataset.block),
+        toggle: place => all(".promise-toggle")[place],
+        /** Opens the first nodes that can be played, and returns their player. */
+        playIt: async () => {
+            if (!part(".fork-play").hidden) part(".fork-play").click();
+            return (await until(() => part(".fork-player[ready]"))).player;
+        },
+        /** The page shows the recorded fork, and its engine loses as many writes as the recording says. */
+        checkFork: async place => {
+            const { id, fork: name, exercise } = promises()[place];
+            const fork = await (await fetch(`forks/${name}.json`)).json();
+            await until(() => part(".fork"));
+            require(location.hash === `#without-${id}`, "the promise's address");
+            require(getComputedStyle(part(".away td")).textDecorationLine === "line-through", "a promise that is struck through");
+            require(shows(part(".fork-question"), fork.question), "the question");
+            require(showsRun(part(".with"), fork.with) && showsRun(part(".without"), fork.without), "both runs");
+            require(!exercise || part(".fork-after a"), "a link to the exercise");
+            require(part(".table-wrapper").scrollWidth <= part(".table-wrapper").clientWidth + 1, "a table that fits");
+            const { request } = fork.without;
+            if (!request) return;
+            const player = await playIt();
+            player.pause();
+            await player.jump(request.until);
+            const [played, drawn] = [player.run.tally(request.until).lost, all(".without i.lost").length];
+            require(player.started && !player.problem, `a run, not "${player.problem}"`);
+            require(played === drawn || !fork.without.writes, `${drawn} lost writes, not ${played}`);
+        },
+        checkEnd: async (command, sentence) => {
+            const player = await playIt();
+            await player.jump(1000);
+            player.act({ do: "ask", host: "master", command });
+            await until(() => !player.playing && lines().at(-1).includes(sentence));
+            (await labelled("Undo")).click();
+            await player.jump(3000);
+            require(player.run.end >= 3000 && !lines().join().includes(sentence), "a run that goes on after Undo");
+        },
+        /** Names each promise, and returns the only one that is right. */
+        tryAll: () => {
+            all(".riddle-choices button").forEach(button => button.click());
+            require(all(".riddle-choices .right").length === 1, "one right choice");
+            return part(".right").textContent;
+        },
+        /** Opens each riddle by its address. Returns how many choices each has. */
+        checkRiddles: async () => {
+            const { toAddress } = await import(new URL("play/riddles.js", location));
+            const { riddles } = all("ha-riddle")[0];
+            require(riddles.length >= 3, "three riddles or more");
+            for (const riddle of riddles) {
+                const { missing, choices } = riddle;
+                location.hash = toAddress(riddle, "salt");
+                await until(() => part(`a[href="${location.hash}"]`));
+                require(choices.length < 10, "at most ten actions: all experiments, and one guess");
+                const { with: kept, without } = missing.recorded;
+                require(kept.outcome !== without.outcome, `an experiment that shows the lack of ${missing.id}`);
+                choices.forEach(({ promise, run }, place) => {
+                    require(all(".riddle-experiment").some(shown => showsRun(shown, run)), `the experiment of ${promise.id}`);
+                    if (promise === missing) return;
+                    require(run.outcome !== promise.recorded.without.outcome, `another outcome than without ${promise.id}`);
+                    const mistakes = ({ request }) => String(Object.values(request.mistakes)[0]);
+                    require(!run.request || !without.request || mistakes(run) === mistakes(without), "the riddle's own wrong answers");
+                    all(".riddle-choices button")[place].click();
+                    require(showsRun(part(".riddle-proof"), run), `a run in which ${promise.id} holds`);
+                });
+                require(tryAll() === missing.name.replaceAll("`", ""), `${missing.id} to be right`);
+            }
+            return riddles.map(({ choices }) => choices.length);
+        },
+    });
+}
+null;
