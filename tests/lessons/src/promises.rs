@@ -21,6 +21,9 @@ pub struct Promise {
     /// The known wrong answers that together take it away: `5.2/half-is-enough`. An operator's habit has none.
     #[serde(default)]
     pub mistakes: Vec<String>,
+    /// Other known wrong answers that break it. A test report that recognises one of them names this promise.
+    #[serde(default, rename = "also-broken-by", skip_serializing)]
+    pub also_broken_by: Vec<String>,
     /// The experiment that shows what it is for. `book/forks` reads and plays it.
     #[serde(skip_serializing)]
     pub experiment: Option<toml::Table>,

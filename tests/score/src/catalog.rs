@@ -38,6 +38,8 @@ pub(crate) struct Exercise {
 pub(crate) struct Mistake {
     pub(crate) name: String,
     pub(crate) why: String,
+    /// The name of the promise that it breaks, and the address at which the book takes that promise away.
+    pub(crate) breaks: Option<(String, String)>,
     pub(crate) fingerprint: String,
 }
 
@@ -62,6 +64,9 @@ impl Catalog {
                 .map(|mistake| Mistake {
                     name: string(mistake, "name"),
                     why: string(mistake, "why"),
+                    breaks: mistake
+                        .get("breaks")
+                        .map(|promise| (string(promise, "name"), string(promise, "address"))),
                     fingerprint: string(mistake, "fingerprint"),
                 })
                 .collect(),

@@ -120,6 +120,11 @@ impl Screen<'_> {
         if let Some(mistake) = exercise.mistake(&verdict.fingerprint) {
             let known = format!("{}: {}.", mistake.name, mistake.why.trim().trim_end_matches('.'));
             self.paragraph(out, "Mistake", &known.yellow().to_string(), &known);
+            if let Some((name, address)) = &mistake.breaks {
+                let broken = format!("This breaks \"{name}\". See what this leads to:");
+                self.paragraph(out, "Promise", &broken, &broken);
+                field(out, "", &format!("the book, {address}"));
+            }
         }
         let helps = !verdict.blames_workbook();
         if helps && !exercise.chapter.is_empty() {

@@ -24,7 +24,8 @@ const CATALOG: &str = r#"{
             "rule": "Twice a number is the number added to itself.", "chapter": "ch09.html#twice",
             "needs": [], "core": true,
             "mistakes": [
-                {"name": "squares", "why": "multiplies the number by itself", "fingerprint": "parts | twice 1 ⇒ 1 | twice 1 ⇒ 2"}
+                {"name": "squares", "why": "multiplies the number by itself", "fingerprint": "parts | twice 1 ⇒ 1 | twice 1 ⇒ 2",
+                 "breaks": {"name": "even", "address": "ch09.html#without-even"}}
             ]
         },
         {

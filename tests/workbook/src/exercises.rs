@@ -45,13 +45,6 @@ pub(crate) struct Exercise {
     pub(crate) starter: Option<String>,
 }
 
-impl Exercise {
-    /// The address at which this exercise's chapter takes a promise away.
-    pub(crate) fn without(&self, promise: &str) -> String {
-        format!("{}#without-{promise}", self.chapter.split('#').next().unwrap_or_default())
-    }
-}
-
 /// "`+vote-for-leader` … , voted by your code (5.1)".
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -86,8 +79,7 @@ pub(crate) fn load_all(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>, String> 
         if path.extension().is_none_or(|extension| extension != "toml") {
             continue;
         }
-        let mut exercise: Exercise =
-            toml::from_str(&repo::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))?;
+        let mut exercise = read(&path)?;
         let expected = format!("{}.toml", exercise.id);
         if repo::file_name(&path) != expected {
             return Err(format!(
@@ -124,6 +116,16 @@ pub(crate) fn find(repo: &Repo, id: &str) -> Result<(Lab, Exercise), String> {
         false => format!("{id} is a whole lab; name an exercise of it: {known}"),
     })?;
     Ok((lab.clone(), found))
+}
+
+/// The address at which a lab's chapter takes a promise away. The lab's first exercise knows the page.
+pub(crate) fn address_without(repo: &Repo, lab: &Lab, promise: &str) -> Result<String, String> {
+    let first = read(&repo.path(&lab.solution).join(format!("exercises/{}.1.toml", lab.id)))?;
+    Ok(format!("{}#without-{promise}", first.chapter.split('#').next().unwrap_or_default()))
+}
+
+fn read(path: &Path) -> Result<Exercise, String> {
+    toml::from_str(&repo::read(path)?).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 /// `1.10` comes after `1.9`.

@@ -1,5 +1,7 @@
 //! `tests/lab-N/catalog.json`: what the score harness knows about the exercises.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::exercises::{self, Exercise};
@@ -60,8 +62,45 @@ pub(crate) struct Known {
     /// As in the exercise's toml.
     pub(crate) name: String,
     why: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    breaks: Option<Promise>,
     /// Recorded by `author mistakes --record`; empty until then.
     pub(crate) fingerprint: String,
+}
+
+/// The promise that a wrong answer breaks.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Promise {
+    name: String,
+    /// Where the book takes it away.
+    address: String,
+}
+
+/// The promises that the wrong answers of a lab break, by the names of these. A promise may be another chapter's.
+fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<String, Promise>, String> {
+    let mut broken = BTreeMap::new();
+    for chapter in repo.labs.iter().filter(|lab| repo.path(&lab.solution).join("promises.toml").is_file()) {
+        for promise in lessons::promises::load(&repo.root, chapter.id)? {
+            let names = promise.mistakes.iter().chain(&promise.also_broken_by);
+            for name in names.filter(|name| name.starts_with(&format!("{}.", lab.id))) {
+                let has_it = |exercise: &Exercise| {
+                    exercise
+                        .mistakes
+                        .iter()
+                        .any(|mistake| *name == format!("{}/{}", exercise.id, mistake.name))
+                };
+                if !exercises.iter().any(has_it) {
+                    return Err(format!(
+                        "the promise {} names {name}, which is no known mistake",
+                        promise.id
+                    ));
+                }
+                let address = exercises::address_without(repo, chapter, &promise.id)?;
+                broken.insert(name.clone(), Promise { name: promise.name.replace('`', ""), address });
+            }
+        }
+    }
+    Ok(broken)
 }
 
 impl Catalog {
@@ -94,17 +133,18 @@ pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog, String> {
 /// What the file should hold: everything from the exercises, and what is recorded.
 pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String, String> {
     let old = read(repo, lab)?;
-    let exercises = exercises::load_all(repo, lab)?;
-    Ok(text_with(lab, &exercises, |id| old.needs(id), |id, mistake| old.fingerprint(id, mistake).to_string()))
+    text_with(repo, lab, |id| old.needs(id), |id, mistake| old.fingerprint(id, mistake).to_string())
 }
 
-/// The same with records from elsewhere. `exercises`: the design task is among them.
+/// The same with records from elsewhere.
 pub(crate) fn text_with(
+    repo: &Repo,
     lab: &Lab,
-    exercises: &[Exercise],
     needs: impl Fn(&str) -> Option<Vec<String>>,
     fingerprint: impl Fn(&str, &str) -> String,
-) -> String {
+) -> Result<String, String> {
+    let exercises = exercises::load_all(repo, lab)?;
+    let promises = promises(repo, lab, &exercises)?;
     let file = |exercise: &Exercise| format!("{}/{}", repo::slashes(&lab.lab), exercise.file);
     let (tasks, exercises): (Vec<&Exercise>, Vec<&Exercise>) =
         exercises.iter().partition(|exercise| exercise.world.is_some());
@@ -129,6 +169,7 @@ pub(crate) fn text_with(
             .map(|mistake| Known {
                 name: mistake.name.clone(),
                 why: mistake.why.clone(),
+                breaks: promises.get(&format!("{}/{}", exercise.id, mistake.name)).cloned(),
                 fingerprint: fingerprint(&exercise.id, &mistake.name),
             })
             .collect(),
@@ -143,5 +184,5 @@ pub(crate) fn text_with(
         task,
     };
     let text = serde_json::to_string_pretty(&catalog).expect("strings and numbers always become JSON");
-    format!("{text}\n")
+    Ok(format!("{text}\n"))
 }

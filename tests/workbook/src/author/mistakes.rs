@@ -84,10 +84,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
             found.get(&(id.to_string(), name.to_string())).cloned().unwrap_or_default()
         };
         let path = lab.suite().join("catalog.json");
-        repo::write(
-            &repo.path(&path),
-            &catalog::text_with(lab, &exercises::load_all(repo, lab)?, needs, print),
-        )?;
+        repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, print)?)?;
         println!("  Recorded {} fingerprints in {}.", found.len(), repo::slashes(&path));
     }
     Ok(good)

@@ -87,8 +87,7 @@ impl Missing {
 
     /// Where the book takes it away.
     pub(super) fn address(&self, repo: &Repo) -> Result<String, String> {
-        let (_, first) = exercises::find(repo, &format!("{}.1", self.chapter))?;
-        Ok(first.without(&self.promise.id))
+        exercises::address_without(repo, repo.lab(self.chapter)?, &self.promise.id)
     }
 
     /// Who keeps it, if the nodes do not.
