@@ -9,7 +9,7 @@ const FILE: &str = "terminal.toml";
 
 /// Commands for nodes that have just been started, and how their last output tells the two cases apart.
 #[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Experiment {
     /// The id of the promise.
     pub promise: String,
@@ -17,6 +17,9 @@ pub struct Experiment {
     pub mistakes: Option<Vec<String>>,
     /// The numbers of the nodes that break the promise, if the others must keep it.
     pub nodes: Option<Vec<u16>>,
+    /// The ids of other promises without which this experiment goes wrong, too.
+    #[serde(default)]
+    pub spoiled_by: Vec<String>,
     /// Lines for a shell. `{0}` is the port of the first node, `{1}` that of the next.
     commands: String,
     /// What nodes do that keep the promise.
@@ -31,7 +34,7 @@ pub struct Experiment {
 pub struct Outcome {
     /// A sentence for the user.
     pub says: String,
-    /// A regular expression for the last command's output, by which the sentence is tested.
+    /// A part of the last command's output, by which the sentence is tested.
     pub prints: String,
 }
 

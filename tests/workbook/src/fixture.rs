@@ -41,10 +41,7 @@ pub(crate) fn small_workbook() -> (TempDir, Repo) {
         ),
         ("solutions/wire/src/lib.rs", SOLUTION),
         ("solutions/wire/exercises/0.1.toml", EXERCISE),
-        (
-            "solutions/wire/questions.toml",
-            &["first", "second"].map(|id| QUESTION.replace("ID", id)).concat(),
-        ),
+        ("solutions/wire/questions.toml", &["first", "second"].map(|id| QUESTION.replace("ID", id)).concat()),
         ("labs/lab-0-wire/src/lib.rs", &SOLUTION.replace("    1\n", "    2\n")),
         ("tests/lab-0/suite.rs", ""),
     ] {

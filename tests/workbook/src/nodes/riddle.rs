@@ -111,8 +111,13 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
         (true, false) => println!("\n  {} The missing promise is \"{name}\".", "Right.".green()),
         (false, _) => println!("\n  {} These nodes keep the promise \"{name}\".", "Not quite.".yellow()),
     }
-    println!("  This experiment shows it, on new nodes:\n\n      {}", riddle.command());
-    named.print_experiment(cluster::plan(repo).port);
+    if named.experiment.as_ref().is_some_and(|experiment| experiment.spoiled_by.contains(&answer.promise.id))
+    {
+        println!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
+    } else {
+        println!("  This experiment shows it, on new nodes:\n\n      {}", riddle.command());
+        named.print_experiment(cluster::plan(repo).port);
+    }
     if is_right {
         println!("  See what this leads to:  the book, {}", answer.address(repo)?);
         println!("  Another riddle:          cargo workbook riddle {chapter}");

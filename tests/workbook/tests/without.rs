@@ -1,0 +1,138 @@
+//! `cluster up --without` and `riddle` with real processes, as a user types them. These tests build nodes, so they run
+//! only when asked: `cargo test -p workbook --test without -- --ignored NAME`.
+#![cfg(unix)]
+
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::atomic::{AtomicU16, Ordering};
+use std::{env, fs, thread};
+
+use lessons::terminal::{self, Experiment};
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
+/// A terminal whose nodes have their own ports and folder, and end with it.
+struct Terminal {
+    folder: tempfile::TempDir,
+    port: u16,
+}
+
+impl Terminal {
+    fn new() -> Terminal {
+        static NEXT: AtomicU16 = AtomicU16::new(13_000);
+        let is_free = |first: &u16| {
+            let mut ports = (*first..first + 6).flat_map(|port| [port, port + 10_000]);
+            ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+        };
+        let port = (0..100).map(|_| NEXT.fetch_add(6, Ordering::Relaxed)).find(is_free).expect("free ports");
+        Terminal { folder: tempfile::tempdir().expect("a temporary folder"), port }
+    }
+
+    /// Runs a line, and returns all that it has printed.
+    fn run(&self, line: &str) -> String {
+        let line = line
+            .replace("cargo workbook", "\"$WORKBOOK\"")
+            .replace("ha-cli", "\"${CARGO_TARGET_DIR:-target}/debug/ha-cli\"")
+            .replace("target/cluster", "\"$WORKBOOK_NODES\"");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &line]).current_dir(root());
+        shell.env("WORKBOOK", env!("CARGO_BIN_EXE_workbook")).env("WORKBOOK_NODES", self.folder.path());
+        let output = shell.output().expect("a shell");
+        String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
+    }
+
+    #[track_caller]
+    fn expect(&self, line: &str, expected: &str) {
+        let said = self.run(line);
+        assert!(said.contains(expected), "{line}: no {expected:?} in\n{said}");
+    }
+}
+
+impl Drop for Terminal {
+    fn drop(&mut self) {
+        self.run("cargo workbook cluster down");
+    }
+}
+
+#[test]
+#[ignore = "builds nodes"]
+fn quick_a_promise_stays_away_after_a_restart_and_only_where_it_was_taken() {
+    for (node, answer) in [("replica", "OK"), ("master", "READONLY")] {
+        let terminal = Terminal::new();
+        let port = terminal.port;
+        let up = format!("cargo workbook cluster up --without 'One direction' --nodes {node} --port {port}");
+        terminal.expect(&up, "#without-one-direction");
+        terminal
+            .expect(&format!("head -n 1 target/cluster/{node}.log"), "without the promise \"one direction\"");
+        terminal.expect("cargo workbook cluster kill replica", "has crashed");
+        terminal.expect("cargo workbook cluster up", "link up");
+        terminal.expect(&format!("ha-cli -p {} SET color red", port + 1), answer);
+    }
+}
+
+#[test]
+#[ignore = "builds nodes"]
+fn quick_a_guess_is_right_if_the_nodes_break_that_promise_and_no_file_tells() {
+    let terminal = Terminal::new();
+    terminal.expect("cargo workbook riddle 1 --guess a", "start a riddle first");
+    let mut seen = [false; 2];
+    for number in 1..=20 {
+        terminal.expect(
+            &format!("cargo workbook riddle 1 --number {number} --port {}", terminal.port),
+            "Which one?",
+        );
+        let files = ["shape.toml", "replica.log"]
+            .map(|file| fs::read_to_string(terminal.folder.path().join(file)).expect(file));
+        assert!(!(files.concat() + &terminal.run("cargo workbook cluster status")).contains("direction"));
+        let takes_writes =
+            terminal.run(&format!("ha-cli -p {} SET color red", terminal.port + 1)).contains("OK");
+        terminal.expect(
+            "cargo workbook riddle 1 --guess 'one direction'",
+            if takes_writes { "Right." } else { "Not quite." },
+        );
+        seen[usize::from(takes_writes)] = true;
+        if seen == [true; 2] {
+            return;
+        }
+    }
+    panic!("twenty riddles gave one result");
+}
+
+/// Types each experiment of a chapter into each of its riddles. `CHAPTERS=4,5` chooses chapters.
+#[test]
+#[ignore = "a tool for authors: the experiments wait for real timeouts, for minutes in all"]
+fn each_experiment_shows_its_own_promise_and_no_other() {
+    let chapters = env::var("CHAPTERS").unwrap_or_else(|_| "1,2,3,4,5,6,7,8,9".into());
+    let mut good = true;
+    for chapter in chapters.split(',').map(|chapter| chapter.parse().expect("a chapter")) {
+        let all = terminal::load(&root(), chapter).expect("experiments");
+        for experiment in &all {
+            thread::scope(|scope| {
+                let others = all.iter().filter(|other| !experiment.spoiled_by.contains(&other.promise));
+                let runs: Vec<_> = others
+                    .map(|other| scope.spawn(move || play(chapter, experiment, &other.promise)))
+                    .collect();
+                runs.into_iter().for_each(|run| good &= run.join().is_ok());
+            });
+        }
+    }
+    assert!(good, "see above");
+}
+
+fn play(chapter: u32, experiment: &Experiment, missing: &str) {
+    let terminal = Terminal::new();
+    let shape = if chapter > 5 { "--shape cluster" } else { "" };
+    terminal.expect(
+        &format!("cargo workbook cluster up --without {missing} {shape} --port {}", terminal.port),
+        "Try this",
+    );
+    let said: Vec<String> =
+        experiment.commands(terminal.port).iter().map(|line| terminal.run(line)).collect();
+    let last = said.last().expect("a command");
+    let shown = [&experiment.with, &experiment.without].map(|outcome| last.contains(&outcome.prints));
+    let is_away = missing == experiment.promise;
+    assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {said:?}", experiment.promise);
+}
