@@ -14,7 +14,6 @@ use sim::nodes::NodeHost;
 use sim::nodes::tamper::{Passing, Way};
 use sim::{Trace, family};
 
-use crate::flaws::each_packet;
 use crate::play;
 
 const SEEDS: u64 = 3;
@@ -52,6 +51,17 @@ pub(crate) fn liar(host: NodeHost, seed: u64) -> NodeHost {
             passing.bytes.truncate(cut);
         }
     })
+}
+
+/// Each whole packet in what a node says at once. On a connection of clients there is none.
+pub(crate) fn each_packet(bytes: &mut [u8], mut change: impl FnMut(&mut [u8])) {
+    let mut rest = bytes;
+    while rest.len() >= HEADER_LEN && rest.starts_with(b"RCmb") {
+        let length = u32::from_be_bytes(rest[4..8].try_into().expect("four bytes")) as usize;
+        let (packet, behind) = rest.split_at_mut(length.clamp(HEADER_LEN, rest.len()));
+        change(packet);
+        rest = behind;
+    }
 }
 
 fn epoch(rng: &mut Rng) -> [u8; 8] {

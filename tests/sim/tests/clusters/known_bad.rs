@@ -1,96 +1,113 @@
-//! Nodes with a flaw, each of which the family must catch.
+//! Nodes with a known wrong answer, each of which the family must catch: `cargo test -p sim --features switch`.
+//!
+//! A defect outside of all exercises has no wrong answer. For such a node, a file or the bytes on the wire are changed.
 
-use std::collections::BTreeMap;
+#[path = "../common/caught.rs"]
+mod caught;
 
-use core_types::Broken;
+use caught::caught;
+use core_types::{Broken, Rng};
+use sim::nodes::NodeHost;
 use sim::nodes::clusters::{
     BEST, FAIL_BY_MAJORITY, HEIR, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER, ONE_VOTE, ONE_WINNER, RIGHT_TO_VOTE,
 };
-use sim::{Trace, family};
+use sim::nodes::tamper::{Passing, Way};
+use sim::{Boot, Trace};
 
-use crate::flaws::Flaw;
-use crate::play::play;
-use crate::survey::span;
+use crate::hostile::each_packet;
+use crate::play::{Spoil, play, play_changed};
+use crate::setting::{Day, FILE, Setting};
 
-/// Searches for a seed with which the nodes break one of `rules`, and plays that seed once more.
-fn caught(title: &str, flaw: Flaw, seeds: u64, rules: &[&str]) {
-    let run = |seed: u64, trace: Option<&mut Trace>| -> Result<u64, Broken> {
-        play(seed, trace, flaw).map(|outcome| outcome.steps)
-    };
-    let failure = family::search(title, 0, seeds, run).expect_err("such a node must be caught");
-    assert!(rules.contains(&failure.broken.rule.as_str()), "{failure}");
-    assert_eq!(run(failure.seed, None), Err(failure.broken.clone()), "the seed plays the same run again");
-    let text = failure.to_string();
-    assert!(text.starts_with(&format!("seed {} breaks a rule", failure.seed)), "{text}");
-    println!("{title}: seed {}, {}", failure.seed, failure.broken);
+fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
+    play(seed, trace).map(|outcome| outcome.steps)
+}
+
+/// Runs in which a master dies and nothing else happens. Only then is it certain which replica must be promoted.
+fn one_death(spoil: Spoil) -> impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> {
+    let calm = |setting: &mut Setting| (setting.day, setting.cut_off) = (Day::Death, None);
+    move |seed, trace| play_changed(seed, trace, calm, spoil).map(|outcome| outcome.steps)
 }
 
 #[test]
 fn a_vote_that_is_not_in_the_file_is_caught() {
-    caught("vote not saved", Flaw::VoteNotSaved, 400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER]);
+    caught(&[], 400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], |seed, trace| {
+        play_changed(seed, trace, |_| (), forgets_its_vote).map(|outcome| outcome.steps)
+    });
 }
 
 #[test]
-fn a_vote_that_is_told_before_it_is_in_the_file_is_caught() {
-    caught(
-        "vote told before it is saved",
-        Flaw::VoteToldBeforeSaved,
-        400,
-        &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER],
-    );
+fn a_vote_that_is_sent_before_it_is_in_the_file_is_caught() {
+    caught(&["9.4/sends-first"], 400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], any_run);
 }
 
 #[test]
 fn a_vote_for_a_replica_of_a_living_master_is_caught() {
-    caught("vote for anybody", Flaw::VotesForAnybody, 2000, &[RIGHT_TO_VOTE]);
+    caught(&["9.3/living-master"], 2000, &[RIGHT_TO_VOTE], any_run);
 }
 
 #[test]
 fn replicas_that_do_not_wait_for_better_ones_are_caught() {
-    caught("no rank", Flaw::NoRank, 400, &[BEST]);
+    caught(&[], 400, &[BEST], one_death(hides_its_offset));
 }
 
 #[test]
 fn a_failure_that_is_counted_among_all_nodes_is_caught() {
-    caught("everybody counted", Flaw::CountsEverybody, 400, &[FAIL_BY_MAJORITY]);
+    caught(&["7.5/everybody-reports", "7.7/everybody-votes"], 400, &[FAIL_BY_MAJORITY], any_run);
 }
 
 #[test]
 fn a_master_that_goes_on_with_the_old_epoch_is_caught() {
-    caught("no new epoch", Flaw::NoNewEpoch, 100, &[NEW_EPOCH, ONE_OWNER]);
+    caught(&["9.6/old-epoch"], 100, &[NEW_EPOCH, ONE_OWNER], any_run);
 }
 
-/// That the replicas of other masters differ from these would be seen, too, but later.
 #[test]
 fn an_heir_without_what_it_had_received_is_caught() {
-    caught("loses writes", Flaw::LosesWrites, 20, &[HEIR]);
+    caught(&[], 20, &[HEIR], one_death(loses_writes));
 }
 
-/// In how many seeds each is caught, and by which rule: `SURVEY=0..150 cargo test --release -p sim --test clusters how_often --
-/// --ignored --nocapture`.
-#[test]
-#[ignore = "a tool: it lists how often known-bad nodes are caught"]
-fn how_often_each_is_caught() {
-    let (first, end) = span();
-    for flaw in [
-        Flaw::None,
-        Flaw::VoteNotSaved,
-        Flaw::VoteToldBeforeSaved,
-        Flaw::VotesForAnybody,
-        Flaw::NoRank,
-        Flaw::CountsEverybody,
-        Flaw::NoNewEpoch,
-        Flaw::LosesWrites,
-    ] {
-        let mut rules: BTreeMap<String, u64> = BTreeMap::new();
-        for seed in first..end {
-            let rule = match std::panic::catch_unwind(|| play(seed, None, flaw)) {
-                Ok(Ok(_)) => continue,
-                Ok(Err(broken)) => broken.rule,
-                Err(_) => "nothing panics".into(),
-            };
-            *rules.entry(rule).or_default() += 1;
+/// A node whose file does not say in which epoch it has voted.
+fn forgets_its_vote(host: NodeHost, boot: &Boot) -> NodeHost {
+    let file = String::from_utf8_lossy(boot.disk.read(FILE).unwrap_or_default());
+    match file.split_once("lastVoteEpoch") {
+        Some((before, _)) => host.with_file(FILE, &format!("{before}lastVoteEpoch 0\n")),
+        None => host,
+    }
+}
+
+/// A replica whose packets say that it has no data, so that no sibling waits for it. `WIRE.md` has the positions.
+fn hides_its_offset(host: NodeHost, _: &Boot) -> NodeHost {
+    host.with_tampering(|passing: Passing<'_>| {
+        if passing.way == Way::Out {
+            each_packet(passing.bytes, |packet| {
+                if u16::from_be_bytes([packet[2250], packet[2251]]) & bus::node_flag::REPLICA != 0 {
+                    packet[32..40].fill(0);
+                }
+            });
         }
-        println!("{flaw:?}: {} of {} seeds, {rules:#?}", rules.values().sum::<u64>(), end - first);
+    })
+}
+
+/// A replica that puts some writes under another key, and counts them all.
+fn loses_writes(host: NodeHost, boot: &Boot) -> NodeHost {
+    let mut rng = Rng::new(boot.seed);
+    host.with_tampering(move |passing: Passing<'_>| {
+        if passing.way == Way::In && passing.to_master {
+            misplace(passing.bytes, || rng.chance(20));
+        }
+    })
+}
+
+/// A write in the stream of a master: what follows is the length of the key, the end of that line, and the key.
+const WRITE: &[u8] = b"\r\nSET\r\n$";
+
+/// The first letter of some keys is another one. Writes that arrive in two pieces are left as they are.
+fn misplace(bytes: &mut [u8], mut chosen: impl FnMut() -> bool) {
+    let mut from = 0;
+    while let Some(found) = bytes[from..].windows(WRITE.len()).position(|window| window == WRITE) {
+        from += found + WRITE.len();
+        let Some(end) = bytes[from..].windows(2).position(|window| window == b"\r\n") else { return };
+        if let Some(letter) = bytes.get_mut(from + end + 2).filter(|_| chosen()) {
+            *letter = b'?';
+        }
     }
 }

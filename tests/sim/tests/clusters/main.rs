@@ -15,9 +15,9 @@
 
 mod chaos;
 mod days;
-mod flaws;
 mod hands;
 mod hostile;
+#[cfg(feature = "switch")]
 mod known_bad;
 mod play;
 mod report;
@@ -29,7 +29,6 @@ use std::sync::Mutex;
 
 use sim::family;
 
-use flaws::Flaw;
 use report::Report;
 
 const SEEDS: u64 = 24;
@@ -38,7 +37,7 @@ const SEEDS: u64 = 24;
 fn clusters_agree_once_faults_are_over() {
     let report = Mutex::new(Report::default());
     family::check_share("clusters", SEEDS, (10, "SIM_CLUSTER_SEEDS"), |seed, trace| {
-        let outcome = play::play(seed, trace, Flaw::None)?;
+        let outcome = play::play(seed, trace)?;
         report.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&outcome);
         Ok(outcome.steps)
     });

@@ -6,10 +6,9 @@ use std::rc::Rc;
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use sim::nodes::clusters::{self, Audit, COLLISIONS_END, Cast, ClusterClient, Shard};
 use sim::nodes::{NodeHost, rules};
-use sim::{HostId, Trace, World};
+use sim::{Boot, HostId, Trace, World};
 
 use crate::chaos;
-use crate::flaws::{self, Flaw};
 use crate::hands::Hands;
 use crate::hostile;
 use crate::report::Outcome;
@@ -23,16 +22,26 @@ const WRITABLE: &str = "after all is repaired, clients can write";
 const ANSWERS: &str = "whatever a member says, all others go on answering";
 const EQUAL: &str = "after all is repaired, all replicas hold their master's data";
 
-/// Plays the run of a seed, with nodes that have this flaw.
-pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, flaw: Flaw) -> Result<Outcome, Broken> {
+/// Changes a process as it starts.
+pub(crate) type Spoil = fn(NodeHost, &Boot) -> NodeHost;
+
+/// Plays the run of a seed.
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Outcome, Broken> {
+    play_changed(seed, trace, |_| (), |host, _| host)
+}
+
+/// Plays the run of a seed with another setting, or with spoiled nodes.
+pub(crate) fn play_changed(
+    seed: u64,
+    trace: Option<&mut Trace>,
+    change: fn(&mut Setting),
+    spoil: Spoil,
+) -> Result<Outcome, Broken> {
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
-    if matches!(flaw, Flaw::NoRank | Flaw::LosesWrites) {
-        // Only where nothing else happens it is certain who must be first; and there is always an heir.
-        (setting.day, setting.cut_off) = (Day::Death, None);
-    }
+    change(&mut setting);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let mut run = Run::stage(&mut world, setting, rng, flaw);
+    let mut run = Run::stage(&mut world, setting, rng, spoil);
     world.start_all()?;
     let shards = run.form(&mut world)?;
     run.audit.borrow_mut().set_free_hand(run.setting.day == Day::Worst);
@@ -53,7 +62,7 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Milli
     let setting = Rc::new(setting);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
     let liar = rng.below(setting.members as u64) as usize;
-    let cast = stage(&mut world, &setting, Flaw::None, Some(liar));
+    let cast = stage(&mut world, &setting, |host, _| host, Some(liar));
     let audit = Audit::watch(&mut world, cast.clone(), true);
     let joined = cast.nodes[..setting.members].to_vec();
     let hands = Hands::new(&mut world, &cast.nodes);
@@ -86,9 +95,9 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Milli
 
 impl Run {
     /// Puts everybody into the world, under the eyes of an audit.
-    pub(crate) fn stage(world: &mut World<'_>, setting: Setting, rng: Rng, flaw: Flaw) -> Run {
+    pub(crate) fn stage(world: &mut World<'_>, setting: Setting, rng: Rng, spoil: Spoil) -> Run {
         let setting = Rc::new(setting);
-        let cast = stage(world, &setting, flaw, None);
+        let cast = stage(world, &setting, spoil, None);
         // An operator who forms a cluster by hand gives all masters the same epoch.
         let audit = Audit::watch(world, cast.clone(), !setting.from_files);
         let joined = cast.nodes[..setting.members].to_vec();
@@ -97,7 +106,7 @@ impl Run {
     }
 }
 
-fn stage(world: &mut World<'_>, setting: &Rc<Setting>, flaw: Flaw, liar: Option<usize>) -> Cast {
+fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Option<usize>) -> Cast {
     let nodes: Vec<HostId> = (0..setting.nodes.len())
         .map(|place| {
             let setting = Rc::clone(setting);
@@ -107,9 +116,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, flaw: Flaw, liar: Option<
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Notice)
                     .with_wiretap();
-                let kept = boot.disk.read(FILE).map(|kept| String::from_utf8_lossy(kept).into_owned());
-                let host = match kept {
-                    Some(kept) if flaw == Flaw::VoteNotSaved => host.with_file(FILE, &flaws::file(&kept)),
+                let host = match boot.disk.read(FILE) {
                     None if setting.from_files && place < setting.members => {
                         host.with_file(FILE, &setting.file(place))
                     }
@@ -120,7 +127,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, flaw: Flaw, liar: Option<
                     Some(liar) if liar == place && (boot.restarts > 0 || setting.from_files) => {
                         hostile::liar(host, boot.seed)
                     }
-                    _ => flaws::node(flaw, host, boot.seed),
+                    _ => spoil(host, boot),
                 }
             })
         })

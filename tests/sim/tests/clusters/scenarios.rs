@@ -4,7 +4,6 @@ use core_types::{Broken, Endpoint, Epoch, Frame, Millis, Rng};
 use sim::nodes::{Client, rules};
 use sim::{Fault, HostId, World};
 
-use crate::flaws::Flaw;
 use crate::play::{Run, order};
 use crate::setting::{PORT, Setting};
 
@@ -15,7 +14,7 @@ fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken>
     let mut rng = Rng::new(seed);
     let setting = Setting::plain(&mut rng, replicas);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), None);
-    let mut run = Run::stage(&mut world, setting, rng, Flaw::None);
+    let mut run = Run::stage(&mut world, setting, rng, |host, _| host);
     world.start_all()?;
     run.form(&mut world)?;
     Ok((world, run))

@@ -1,16 +1,16 @@
 //! All failing seeds at once, by the rule that they break: `SURVEY=0..2000 cargo test --release -p sim --test clusters survey
-//! -- --ignored --nocapture`. For whoever changes a rule, or the nodes.
+//! -- --ignored --nocapture`. For whoever changes a rule, or the nodes. With `--features switch` and
+//! `HA_MISTAKES=9.3/votes-twice`, it shows how often that wrong answer is caught.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::flaws::Flaw;
 use crate::play::play;
 use crate::report::Report;
 
 /// The seeds that `SURVEY` names.
-pub(crate) fn span() -> (u64, u64) {
+fn span() -> (u64, u64) {
     let span = std::env::var("SURVEY").unwrap_or_else(|_| "0..100".into());
     let (first, end) = span.split_once("..").expect("from..to");
     (first.parse().expect("a seed"), end.parse().expect("a seed"))
@@ -31,7 +31,7 @@ fn survey() {
                     if seed >= end {
                         return;
                     }
-                    let (rule, detail) = match std::panic::catch_unwind(|| play(seed, None, Flaw::None)) {
+                    let (rule, detail) = match std::panic::catch_unwind(|| play(seed, None)) {
                         Ok(Ok(outcome)) => {
                             report.lock().expect("nobody panics").add(&outcome);
                             continue;

@@ -17,7 +17,7 @@
 //! `SIM_SEEDS=20000` runs more seeds, `SIM_SEED=17` replays one. With `--nocapture` it tells how long failovers took.
 
 mod chaos;
-mod flaws;
+#[cfg(feature = "switch")]
 mod known_bad;
 mod nervous;
 mod play;
@@ -29,7 +29,6 @@ use std::sync::Mutex;
 
 use sim::family;
 
-use flaws::Flaw;
 use report::Report;
 
 const SEEDS: u64 = 40;
@@ -38,7 +37,7 @@ const SEEDS: u64 = 40;
 fn sentinels_agree_on_one_master_once_faults_are_over() {
     let report = Mutex::new(Report::default());
     family::check("sentinels", SEEDS, |seed, trace| {
-        let outcome = play::play(seed, trace, Flaw::None)?;
+        let outcome = play::play(seed, trace, |host, _| host)?;
         report.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&outcome);
         Ok(outcome.steps)
     });

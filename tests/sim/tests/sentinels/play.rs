@@ -6,10 +6,9 @@ use std::rc::Rc;
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use sim::nodes::sentinels::{self, Cast, NAME, Scrutiny};
 use sim::nodes::{NodeHost, SentinelClient, digest, rules};
-use sim::{Boot, Fault, HostId, Io, Trace, World};
+use sim::{Boot, Fault, HostId, Trace, World};
 
 use crate::chaos;
-use crate::flaws::{self, Flaw};
 use crate::report::Outcome;
 use crate::setting::{PORT, Setting, WATCH_PORT};
 
@@ -21,14 +20,17 @@ const STAYS: &str = "once all agree, it stays so";
 const WRITABLE: &str = "after all is repaired, the client can write to the master";
 const EQUAL: &str = "after all is repaired, all nodes hold the master's data";
 
-/// Plays the run of a seed, with sentinels that have this flaw.
-pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, flaw: Flaw) -> Result<Outcome, Broken> {
+/// Changes a sentinel as it starts. It gets a seed of its own.
+type Spoil = fn(NodeHost, u64) -> NodeHost;
+
+/// Plays the run of a seed.
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, spoil: Spoil) -> Result<Outcome, Broken> {
     let mut rng = Rng::new(seed);
     let setting = Rc::new(Setting::draw(&mut rng));
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let cast = stage(&mut world, &setting, flaw);
+    let cast = stage(&mut world, &setting, spoil);
     let scrutiny = Scrutiny::watch(&mut world, cast.clone());
-    let mut run = Run { setting, cast, scrutiny, flaw, rng, struck_down: 0 };
+    let mut run = Run { setting, cast, scrutiny, rng, struck_down: 0 };
     world.start_all()?;
     run.get_acquainted(&mut world)?;
     if run.setting.calm {
@@ -53,7 +55,7 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, flaw: Flaw) -> Result<O
 }
 
 /// Puts everybody into the world.
-fn stage(world: &mut World<'_>, setting: &Rc<Setting>, flaw: Flaw) -> Cast {
+fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
     let nodes: Vec<HostId> = (0..setting.nodes.len())
         .map(|place| {
             let setting = Rc::clone(setting);
@@ -62,7 +64,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, flaw: Flaw) -> Cast {
                 let file = setting.node_file(place);
                 let fresh = Boot { disk: sim::Disk::default(), ..boot.clone() };
                 let boot = if setting.nodes[place].forgets { &fresh } else { boot };
-                flaws::node(flaw, NodeHost::configured(boot, CONF, &file, false))
+                NodeHost::configured(boot, CONF, &file, false)
             })
         })
         .collect();
@@ -71,16 +73,11 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, flaw: Flaw) -> Cast {
             let setting = Rc::clone(setting);
             let name = setting.sentinels[place].name.clone();
             world.add(&name, &[WATCH_PORT], move |boot| {
-                let mut boot = boot.clone();
-                if let Some(kept) = boot.disk.read(CONF) {
-                    let kept = flaws::file(flaw, &String::from_utf8_lossy(kept));
-                    boot.disk.write(CONF, kept.as_bytes());
-                }
-                let host = NodeHost::configured(&boot, CONF, &setting.sentinel_file(place), true)
+                let host = NodeHost::configured(boot, CONF, &setting.sentinel_file(place), true)
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Warning)
                     .with_order(&setting.rhythm_order());
-                flaws::sentinel(flaw, host, boot.seed)
+                spoil(host, boot.seed)
             })
         })
         .collect();
@@ -104,7 +101,6 @@ struct Run {
     setting: Rc<Setting>,
     cast: Cast,
     scrutiny: Rc<RefCell<Scrutiny>>,
-    flaw: Flaw,
     rng: Rng,
     struck_down: u64,
 }
@@ -168,22 +164,12 @@ impl Run {
         let strike = self.rng.chance(45);
         while world.now() < end {
             let scrutiny = Rc::clone(&self.scrutiny);
-            let forgets = self.flaw == Flaw::CountsSurvivors;
-            let cast = self.cast.clone();
-            let rarely = Rarely::default();
-            let silent = |world: &World<'_>| {
-                forgets && rarely.is_time(world) && who_misses_some(world, &cast).is_some()
-            };
-            let event = |world: &World<'_>| {
-                world.now() >= end || (strike && scrutiny.borrow().has_new_voter()) || silent(world)
-            };
+            let event =
+                |world: &World<'_>| world.now() >= end || (strike && scrutiny.borrow().has_new_voter());
             world.run_to(Millis::from_secs(60), "time passes", event)?;
             let voter = self.scrutiny.borrow_mut().take_newest_voter();
             if let Some(voter) = voter.filter(|_| strike && world.now() < end && self.rng.chance(30)) {
                 self.strike_down(world, voter)?;
-            }
-            if forgets && let Some(sentinel) = who_misses_some(world, &self.cast) {
-                self.forget_the_silent(world, sentinel)?;
             }
         }
         Ok(())
@@ -196,22 +182,6 @@ impl Run {
         let back = world.now() + Millis(self.rng.between(1, 400));
         world.plan(&sim::FaultPlan::none().at(back, Fault::Restart(voter)));
         Ok(())
-    }
-
-    /// The flaw of [`Flaw::CountsSurvivors`]: whoever is down is taken off the list, and the list is counted.
-    fn forget_the_silent(&mut self, world: &mut World<'_>, sentinel: HostId) -> Result<(), Broken> {
-        let Some(watched) = rules::node(world, sentinel).and_then(|node| node.watched(NAME)) else {
-            return Ok(());
-        };
-        let silent: Vec<String> = watched.silent_sentinels().map(|at| at.host.clone()).collect();
-        world.act(sentinel, |_: &mut NodeHost, io: &mut Io<'_, '_>| {
-            let text = io.disk().read(CONF).map(|text| String::from_utf8_lossy(text).into_owned());
-            let shorter = flaws::file_without(&text.unwrap_or_default(), &silent);
-            io.disk().write(CONF, shorter.as_bytes());
-            io.disk().sync(CONF);
-        })?;
-        world.inflict(Fault::Crash(sentinel))?;
-        world.inflict(Fault::Restart(sentinel))
     }
 
     /// Safety first, then liveness. Returns how many writes were acknowledged, and how many of them are lost.
@@ -249,15 +219,6 @@ impl Run {
         }
         Ok(count_writes(world, client, master))
     }
-}
-
-/// A sentinel for which another one is down.
-fn who_misses_some(world: &World<'_>, cast: &Cast) -> Option<HostId> {
-    let misses = |id: &&HostId| {
-        let watched = rules::node(world, **id).and_then(|node| node.watched(NAME));
-        !world.is_paused(**id) && watched.is_some_and(|watched| watched.silent_sentinels().next().is_some())
-    };
-    cast.sentinels.iter().find(misses).copied()
 }
 
 fn count_writes(world: &World<'_>, client: HostId, master: HostId) -> (u64, u64) {

@@ -6,6 +6,7 @@
 //! repaired, the clients fall silent, and liveness is required: under one root, all nodes become equal to it.
 //! `SIM_SEEDS=10000` runs more seeds, `SIM_SEED=17` replays one.
 
+#[cfg(feature = "switch")]
 mod known_bad;
 mod play;
 mod setting;
