@@ -70,7 +70,7 @@ fn own(trace: &mut Trace, points: &[(u32, usize)], hash: u32) {
 fn owners(trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "owners");
     let circle = [(100, 0), (200, 1), (300, 2), (400, 1)];
-    for hash in [180, 220, 200, 201, 350, 99, 100, 0] {
+    for hash in [182, 220, 200, 201, 350, 99, 100, 0] {
         own(trace, &circle, hash);
     }
     for hash in [400, 401, u32::MAX] {

@@ -85,6 +85,8 @@ fn serving(trace: &mut Trace) -> Result<(), Broken> {
         look(trace, &mut back, last, timeout, seen);
         look(trace, &mut back, first, timeout, seen);
     }
+    trace.note(Millis::ZERO, None, "four masters; A is cut off at 5000; all is well at 8000");
+    split(trace, &Split { masters: 4, minority: 1, cut: 5000, dies: 8000, heals: 8000, timeout: 1000 })?;
     trace.note(
         Millis::ZERO,
         None,

@@ -105,6 +105,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
         GOOD,
         Case { has_voice: false, ..GOOD },
         Case { asked: 7, ..GOOD },
+        Case { voted: 8, asker: voted(10), ..GOOD },
         Case { voted: 8, ..GOOD },
         Case { asker: up, ..GOOD },
         Case { asker: up, forced: true, ..GOOD },
