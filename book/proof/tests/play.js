@@ -75,10 +75,17 @@
             const reachable = focusable.filter(one => one.checkVisibility() && one.tabIndex >= 0 && !one.disabled);
             reachable[reachable.indexOf(element) - 1].focus();
         },
-        middle: async element => {
-            element.scrollIntoView({ block: "center", behavior: "instant" });
-            const { x, y, width, height } = element.getBoundingClientRect();
-            return [x + width / 2, y + height / 2];
+        /** Where to click an element, once it has stopped moving and the book's menu bar does not cover it. */
+        middle: element => {
+            let before = null;
+            return until(() => {
+                element.scrollIntoView({ block: "center", behavior: "instant" });
+                document.dispatchEvent(new Event("scroll"));
+                const { x, y, width, height } = element.getBoundingClientRect();
+                const [point, last] = [[x + width / 2, y + height / 2], before];
+                before = `${point} ${scrollY}`;
+                return before === last && element.contains(document.elementFromPoint(...point)) && point;
+            });
         },
         labelled: label => until(() => buttons().find(button => button.textContent.includes(label))),
         press: async label => {

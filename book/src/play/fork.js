@@ -34,6 +34,11 @@ export function drawFork({ shared, question, with: kept, without }) {
     );
 }
 
+/** The run without the promise, from its beginning. */
+export function wholeRun({ shared, without }) {
+    return { ...without, lines: [...shared, ...without.lines] };
+}
+
 /** One run, with no sign of whether it is a good one. */
 export function drawRun(run) {
     const lines = run.lines.map(one => line(one, hasTimes(run.lines)));
@@ -61,8 +66,8 @@ function legend(writes) {
     return writes && make("p", { class: "fork-legend" }, "Each square is a write:", samples);
 }
 
-/** A button that opens the nodes of a request below itself. Only then are the player and the engine loaded. */
-export function playButton(label, request, about) {
+/** A button that opens the nodes of a recorded run below itself. Only then are the player and the engine loaded. */
+export function playButton(label, { request, lines = [] }, about) {
     if (!request) return [];
     const holder = make("div", { class: "fork-player" });
     const open = button(label, async () => {
@@ -71,7 +76,7 @@ export function playButton(label, request, about) {
         holder.replaceChildren(status);
         try {
             const { RequestPlayer } = await import("./request.js");
-            holder.player = new RequestPlayer(holder, request, about);
+            holder.player = new RequestPlayer(holder, request, lines, about);
             await holder.player.open();
             status.remove();
         } catch (error) {

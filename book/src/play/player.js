@@ -139,10 +139,15 @@ export class Player {
                 continue;
             }
             this.run = new Run(answer, plan);
-            this.lines = story(this.run, this.block);
+            this.lines = this.story();
             this.settled = settlement(this.run, this.block);
             this.view?.show();
         }
+    }
+
+    /** The lines of the log. */
+    story() {
+        return story(this.run, this.block);
     }
 
     /** The engine's answer for a plan: a run, or `{error}`. */

@@ -2,7 +2,7 @@
 
 import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
-import { drawFork, playButton } from "./fork.js";
+import { drawFork, playButton, wholeRun } from "./fork.js";
 import { styles } from "./styles.js";
 
 const START = "#without-";
@@ -76,7 +76,7 @@ function proof({ name, exercise, link, habit }, fork) {
             "div",
             { class: "play-row fork-after" },
             link && make("span", {}, task, make("a", { href: link }, `exercise ${exercise}`), "."),
-            playButton("Play it yourself", fork.without.request, about),
+            playButton("Play it yourself", wholeRun(fork), about),
         ),
     ];
 }

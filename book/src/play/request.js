@@ -4,13 +4,14 @@
 import { Player } from "./player.js";
 
 /** The last moment before a node has stopped the engine is found to within so many milliseconds. */
-const PRECISION = 250;
+const PRECISION = 100;
 
 export class RequestPlayer extends Player {
-    constructor(element, { until, ...plan }, about) {
+    constructor(element, { until, ...plan }, lines, about) {
         super(element);
         this.block = { scene: plan.scene };
         this.first = { ...plan, settings: {} };
+        this.observations = lines.filter(line => !line.action).map(({ at, text }) => ({ at, kind: "moment", text }));
         this.scene = { title: "Nodes to play with", about, hosts: [], length: until };
     }
 
@@ -32,6 +33,12 @@ export class RequestPlayer extends Player {
     }
 
     remember() {}
+
+    /** The log also has the recording's sentences, until the reader steps in: from then on they may be wrong. */
+    story() {
+        const own = this.plan.acts.find(act => !this.first.acts.includes(act))?.at ?? Infinity;
+        return [...super.story(), ...this.observations.filter(({ at }) => at < own)].sort((one, other) => one.at - other.at);
+    }
 
     get length() {
         return this.stopped?.plan === this.plan ? this.stopped.at : super.length;

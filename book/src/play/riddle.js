@@ -69,7 +69,7 @@ function trials({ missing, choices }, address) {
     const request = missing.recorded.without.request ?? choices.find(({ run }) => run.request)?.run.request;
     const about = "Choose a node, and kill it, cut it off or ask it. Go back in time to try something else.";
     return [
-        make("div", {}, playButton("Kill, cut and ask them yourself", request && undisturbed(request), about)),
+        make("div", {}, playButton("Kill, cut and ask them yourself", { request: request && undisturbed(request) }, about)),
         make("p", {}, "Some mistakes show only with exact timing. Open a prepared experiment to see what this code does."),
         make("div", {}, experiments),
     ];
@@ -88,7 +88,7 @@ function undisturbed(request) {
 }
 
 function playable(run) {
-    const play = playButton("Play it yourself", run.request, "The run repeats the experiment: step in whenever you like.");
+    const play = playButton("Play it yourself", run, "The run repeats the experiment: step in whenever you like.");
     return [drawRun(run), make("div", { class: "play-row fork-after" }, play)];
 }
 

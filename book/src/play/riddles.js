@@ -5,6 +5,7 @@
 // The check depends on the salt and on the missing promise. So the address names no promise, and one riddle has many addresses.
 
 import { check } from "./address.js";
+import { wholeRun } from "./fork.js";
 
 export const START = "#riddle=";
 /** With fewer choices, guessing is faster than thinking. */
@@ -18,10 +19,7 @@ const FEWEST_CHOICES = 3;
 export function riddles(promises) {
     const inCode = promises.filter(promise => !promise.habit);
     const all = inCode.map(missing => {
-        const choices = inCode.map(promise => {
-            const { shared, without, despite } = promise.recorded;
-            return { promise, run: promise === missing ? { ...without, lines: [...shared, ...without.lines] } : despite[missing.id] };
-        });
+        const choices = inCode.map(promise => ({ promise, run: promise === missing ? wholeRun(missing.recorded) : promise.recorded.despite[missing.id] }));
         return { missing, choices: choices.filter(({ run }) => run) };
     });
     return all.filter(({ choices }) => choices.length >= FEWEST_CHOICES);

@@ -43,6 +43,7 @@
             await player.jump(request.until);
             const [played, drawn] = [player.run.tally(request.until).lost, all(".without i.lost").length];
             require(player.started && !player.problem, `a run, not "${player.problem}"`);
+            require(id !== "limited-trust" || lines().some(line => line.includes("a node panics")), "a real panic that ends the run");
             require(played === drawn || !fork.without.writes, `${drawn} lost writes, not ${played}`);
         },
         checkEnd: async (command, sentence) => {
