@@ -5,7 +5,6 @@
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::{env, fs, thread};
 
 use lessons::terminal::{self, Experiment};
@@ -18,17 +17,20 @@ fn root() -> PathBuf {
 struct Terminal {
     folder: tempfile::TempDir,
     port: u16,
+    /// Listens on the port after those of the nodes, so that other tests leave these alone.
+    _reservation: TcpListener,
 }
 
 impl Terminal {
     fn new() -> Terminal {
-        static NEXT: AtomicU16 = AtomicU16::new(13_000);
-        let is_free = |first: &u16| {
-            let mut ports = (*first..first + 6).flat_map(|port| [port, port + 10_000]);
-            ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
+        let bind = |port: u16| TcpListener::bind(("127.0.0.1", port)).ok();
+        let reserve = |first: u16| {
+            let reservation = bind(first + 6)?;
+            let mut ports = (first..first + 6).flat_map(|port| [port, port + 10_000]);
+            ports.all(|port| bind(port).is_some()).then_some((first, reservation))
         };
-        let port = (0..100).map(|_| NEXT.fetch_add(6, Ordering::Relaxed)).find(is_free).expect("free ports");
-        Terminal { folder: tempfile::tempdir().expect("a temporary folder"), port }
+        let (port, _reservation) = (14_000..15_000).step_by(7).find_map(reserve).expect("free ports");
+        Terminal { folder: tempfile::tempdir().expect("a temporary folder"), port, _reservation }
     }
 
     /// Runs a line, and returns all that it has printed.

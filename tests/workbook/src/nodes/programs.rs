@@ -27,11 +27,11 @@ impl Programs {
         if nodes.iter().any(|node| node.is_redis) {
             programs.redis = Some(find_redis()?);
         }
-        if nodes.iter().any(|node| !node.is_redis && node.is_plain()) {
+        if nodes.iter().any(|node| !node.is_redis && node.is_plain) {
             let (server, client) = build_reference(repo)?;
             (programs.reference, programs.client) = (Some(server), Some(client));
         }
-        if let Some(node) = nodes.iter().find(|node| !node.is_plain()) {
+        if let Some(node) = nodes.iter().find(|node| !node.is_plain) {
             // Cargo puts both in the same place.
             if let Some(reference) = &mut programs.reference {
                 *reference = keep_aside(repo, reference)?;
@@ -54,7 +54,7 @@ impl Programs {
 
     /// The program of a node that was among those named to [`Programs::make`].
     pub(super) fn of(&self, node: &Node) -> Result<&Path, String> {
-        let program = match (node.is_redis, node.is_plain()) {
+        let program = match (node.is_redis, node.is_plain) {
             (true, _) => &self.redis,
             (false, true) => &self.reference,
             (false, false) => &self.mine,

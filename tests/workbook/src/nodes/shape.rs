@@ -30,14 +30,11 @@ pub(crate) struct Node {
     pub(crate) mine: Vec<u32>,
     /// The promise that it breaks. In a riddle all nodes have this, so that none stands out.
     pub(crate) without: Option<Without>,
+    /// It runs the ordinary build, which has neither the learner's code nor wrong answers.
+    pub(crate) is_plain: bool,
 }
 
 impl Node {
-    /// It runs neither the learner's code nor a wrong answer.
-    pub(crate) fn is_plain(&self) -> bool {
-        self.mine.is_empty() && self.without.is_none()
-    }
-
     /// The names of the wrong answers that it gives.
     pub(crate) fn mistakes(&self, repo: &Repo) -> Result<Vec<String>, String> {
         let Some(without) = &self.without else { return Ok(Vec::new()) };
@@ -342,6 +339,8 @@ impl Plan {
                 is_redis,
                 mine: if is_mine { self.mine.clone() } else { Vec::new() },
                 without: self.without.clone().filter(|_| is_mine),
+                // Nodes that keep the promise share the build of those that break it, unless that has the learner's code.
+                is_plain: if self.mine.is_empty() { is_redis || self.without.is_none() } else { !is_mine },
             }
         };
         if self.shape == Shape::Cluster {
