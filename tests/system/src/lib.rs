@@ -34,6 +34,7 @@ pub mod grammar;
 pub mod load;
 mod member;
 pub mod peer;
+mod ports;
 mod programs;
 mod proxy;
 mod raw_replica;
@@ -49,11 +50,12 @@ pub use cluster::Cluster;
 #[cfg(target_os = "linux")]
 pub use fenced::Fenced;
 pub use peer::FakePeer;
+pub use ports::free_port;
 pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip};
 pub use proxy::{Proxy, ProxyKind};
 pub use raw_replica::{raw_replica, skip_snapshot};
 pub use sentinel::{Refusal, Sentinel, WATCHED, pair_value, watching};
-pub use server::{Kind, Server, free_port};
+pub use server::{Kind, Server};
 
 /// Starts a real `redis-server` with these flags, or says that the test that calls this is skipped.
 ///

@@ -1,14 +1,11 @@
 use std::fs::OpenOptions;
-use std::net::TcpListener;
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 
 use core_types::Frame;
 use tempfile::TempDir;
 
-use crate::{Client, programs, wait};
+use crate::{Client, free_port, programs, wait};
 
 /// Whose server it is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -227,21 +224,3 @@ fn answer_or_end(child: &mut Child, port: u16) -> Option<bool> {
         _ => Some(true),
     }
 }
-
-/// A port of this machine that nobody listens on right now. It is none of those that the system hands out to
-/// clients, so that no connection takes it a moment later.
-pub fn free_port() -> u16 {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    let start = std::process::id().wrapping_mul(97);
-    for _ in PORTS {
-        let nth = start.wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
-        let port = PORTS.start + (nth % u32::from(PORTS.end - PORTS.start)) as u16;
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
-            return port;
-        }
-    }
-    panic!("all of the ports {PORTS:?} are taken");
-}
-
-/// Where servers listen.
-const PORTS: Range<u16> = 12_000..32_000;

@@ -9,6 +9,9 @@ use chapters::session::{self, Block};
 use chapters::workspace::Workspace;
 use press::pages;
 
+/// How many chapters run side by side: their sessions mostly wait for timers.
+const LANES: usize = 3;
+
 pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     // A book that cannot be loaded is reported with the chapters.
     let (Ok(book), _) = press::logs::collect(|| pages::load(workspace, None)) else { return Vec::new() };
@@ -37,7 +40,14 @@ pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
         },
     };
     let runner = Runner { programs, limit: options.limit };
-    chapters.iter().flat_map(|(file, blocks)| run_chapter(&runner, file, blocks, options.bless)).collect()
+    let run_lane = |lane: usize| -> Vec<Problem> {
+        let share = chapters.iter().skip(lane).step_by(LANES);
+        share.flat_map(|(file, blocks)| run_chapter(&runner, file, blocks, options.bless)).collect()
+    };
+    std::thread::scope(|scope| {
+        let lanes: Vec<_> = (0..LANES).map(|lane| scope.spawn(move || run_lane(lane))).collect();
+        lanes.into_iter().flat_map(|lane| lane.join().expect("a session reports its problems")).collect()
+    })
 }
 
 fn run_chapter(runner: &Runner, file: &Path, blocks: &[Block], bless: bool) -> Vec<Problem> {

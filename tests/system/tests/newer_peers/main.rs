@@ -33,3 +33,4 @@ mod following;
 mod members;
 mod refusals;
 mod slots;
+mod tools;

@@ -74,11 +74,10 @@ fn follower(master: &Server) -> Server {
 #[test]
 fn the_tools_of_newer_ones_look_after_clusters_of_ours() {
     each_newer("the_tools_of_newer_ones_look_after_clusters_of_ours", |newer| {
-        let name = if newer == Valkey { "valkey-cli" } else { "redis-cli" };
-        let tool = newer.program().with_file_name(name);
+        let tool = crate::tools::cli_of(newer);
         let manage = |args: &[&str]| {
             let (text, well) = run(&tool, &[&["--cluster"], args, &["--cluster-yes"]].concat());
-            assert!(well, "`{name} --cluster {}` fails:\n{text}", args.join(" "));
+            assert!(well, "`{} --cluster {}` fails:\n{text}", tool.display(), args.join(" "));
             text
         };
         let start = |kind| {
