@@ -35,6 +35,11 @@ impl<'a> ClusterView<'a> {
         self.cluster.member(&id).map(|member| MemberView { member })
     }
 
+    /// Whether the node holds back writes for a replica that has asked for a manual failover.
+    pub fn is_handing_over(&self) -> bool {
+        self.cluster.election.pause.is_some()
+    }
+
     /// Who owns this slot.
     pub fn owner(&self, slot: Slot) -> Option<NodeId> {
         self.cluster.owner(slot)

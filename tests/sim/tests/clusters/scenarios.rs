@@ -1,7 +1,7 @@
 //! Runs that seeds have found, each played on purpose: what happens, and how it ends.
 
 use core_types::{Broken, Endpoint, Epoch, Frame, Millis, Rng};
-use sim::nodes::{Client, rules};
+use sim::nodes::{Client, clusters, rules};
 use sim::{Fault, HostId, World};
 
 use crate::play::{Run, order};
@@ -104,4 +104,21 @@ fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> 
         );
     }
     Ok(())
+}
+
+/// A replica asks for a manual failover, and gets no votes. All nodes still agree, but its master sends no `PING` during the pause,
+/// as in Redis's `replicationCron`. With a short `repl-timeout` the replica's link may yet break.
+#[test]
+fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Broken> {
+    let (mut world, mut run) = formed(1, &[0, 1, 2])?;
+    let replica = run.joined[3];
+    for voter in &run.joined[1..3] {
+        world.inflict(Fault::Partition(replica, *voter))?;
+    }
+    order(&mut world, replica, "CLUSTER FAILOVER")?;
+    world.run_for(Millis(200))?;
+    let objection = clusters::settled(&world, &run.joined).err();
+    assert_eq!(objection.as_deref(), Some("n0 still waits for a manual failover"));
+    world.run_for(Millis::from_secs(6))?;
+    run.settle(&mut world).map(drop)
 }

@@ -63,6 +63,9 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
                 return Err(format!("{who} and {} disagree about the {what} of {whom}", world.name(*first)));
             }
         }
+        if view.is_handing_over() {
+            return Err(format!("{who} still waits for a manual failover"));
+        }
         if !view.serves() {
             return Err(format!("the cluster does not serve in the eyes of {who}"));
         }
