@@ -40,7 +40,13 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
         };
         let is_mine = !is_unwritten(&own[&region.name()], &region.id);
         shares.add(region, is_mine);
-        if is_mine { Usual::After(note(exercise)) } else { Usual::StandIn(body.clone()) }
+        // The log must not call a wrong answer's decision the learner's.
+        let is_replaced = wanted.iter().any(|name| name.starts_with(&format!("{}/", region.id)));
+        match (is_mine, is_replaced) {
+            (true, false) => Usual::After(note(exercise)),
+            (true, true) => Usual::Own,
+            (false, _) => Usual::StandIn(body.clone()),
+        }
     })?;
     let mut lines = shares.told(lab, reference.keys());
     lines.extend(choices.iter().map(|choice| format!("A wrong answer runs in place of {}", choice.region)));
