@@ -10,17 +10,20 @@
 //!
 //! # Differences from newer versions
 //!
-//! | | Redis 7.0 | Redis 7.2 | Redis 7.4 | Redis 8.8 | Valkey 9.1 |
-//! |---|---|---|---|---|---|
-//! | is the master of an `ha-server` replica | yes | yes | yes | yes | yes |
-//! | is the replica of an `ha-server` master | yes | yes | yes | yes | yes |
-//! | has sentinels that work together with ours, over masters of both kinds | yes | yes | yes | yes | yes |
-//! | is in one cluster with `ha-server`, with failovers in both directions | yes | yes | yes | yes | yes |
-//! | gives slots with their keys to `ha-server`, and takes them | yes | yes | yes | yes | yes |
-//! | writes files that `ha-server` starts with | yes | yes | yes | yes | yes |
+//! | | Redis 7.0 | Redis 7.2 | Redis 7.4 | Redis 8.8 | Valkey 8.0 | Valkey 9.1 |
+//! |---|---|---|---|---|---|---|
+//! | is the master of an `ha-server` replica | yes | yes | yes | yes | yes | yes |
+//! | is the replica of an `ha-server` master | yes | yes | yes | yes | yes | yes |
+//! | has sentinels that work together with ours, over masters of both kinds | yes | yes | yes | yes | yes | yes |
+//! | is in one cluster with `ha-server`, with failovers in both directions | yes | yes | yes | yes | see below | yes |
+//! | gives slots with their keys to `ha-server`, and takes them | yes | yes | yes | yes | yes | yes |
+//! | writes files that `ha-server` starts with | yes | yes | yes | yes | yes | yes |
 //!
 //! There are limits:
 //!
+//! - **Valkey 8.0.1 in a mixed cluster** may refuse to restart: "corrupted cluster config file". Remove each `,shard-id=…` from its
+//!   `nodes.conf`, and it starts. It also lists too many shards, and a replica may copy all data after a failover. All three happen beside
+//!   Redis 7.0, too, and three of our tests fail with that version. Prefer Valkey 9.
 //! - **Newer types.** `ha-server` stops before a value of a [type that it does not have](#what-is-absent), and names the key. Among
 //!   these are hashes with fields that expire and the arrays of Redis 8.8.
 //! - **Newer commands.** `ha-server` knows the commands of Redis 7.0. `CLUSTER MIGRATION` (Redis 8.4) and `CLUSTER MIGRATESLOTS` (Valkey 9)
