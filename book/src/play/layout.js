@@ -8,7 +8,7 @@ const GAP = 12;
 /** A line between two hosts of one row hangs below the row, at most so deep. */
 const SAG = 26;
 
-/** Rows of names: clients above, then masters, their replicas below them, and sentinels at the bottom. */
+/** Rows of names: clients above, then masters, their replicas, the replicas of those, and sentinels at the bottom. */
 function rows(run, most) {
     const kind = name => run.hosts.find(host => host.name === name).kind;
     const state = name => run.host(name, 0) ?? {};
@@ -16,9 +16,10 @@ function rows(run, most) {
     const masters = nodes.filter(name => state(name).role !== "replica");
     const place = name => masters.indexOf(state(name).of);
     const replicas = nodes.filter(name => !masters.includes(name)).sort((one, other) => place(one) - place(other));
+    const isLeaf = name => replicas.includes(state(name).of);
     const of = wanted => run.names.filter(name => kind(name) === wanted);
     const found = [];
-    for (const row of [of("client"), masters, replicas, of("sentinel")]) {
+    for (const row of [of("client"), masters, replicas.filter(name => !isLeaf(name)), replicas.filter(isLeaf), of("sentinel")]) {
         const lines = Math.ceil(row.length / most);
         const each = Math.ceil(row.length / lines);
         for (let line = 0; line < lines; line++) found.push(row.slice(line * each, (line + 1) * each));

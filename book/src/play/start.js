@@ -3,7 +3,7 @@
 // near the visible part of the page.
 //
 // A scene contains a recorded figure. Where the scene cannot be played (no scripts, no WebAssembly, paper), the reader sees that
-// figure. An experiment is then empty.
+// figure. An experiment is then empty, and the promises are a plain table.
 
 const NEAR = "300px";
 

@@ -188,9 +188,9 @@ export class View {
         this.follow();
     }
 
-    /** Time has started: the picture and its words are to be seen together, and the keyboard's focus moves to "Pause". */
+    /** Time has started: the picture, its words and the controls are to be seen together, and the keyboard's focus moves to "Pause". */
     follow() {
-        bringIntoView(this.log, this.picture.svg, this.steps);
+        bringIntoView(this.hands.root, this.log, this.picture.svg, this.steps);
         this.toggle.focus({ preventScroll: true });
     }
 
@@ -222,7 +222,7 @@ export class View {
         if (!started) return;
         const { acknowledged, refused, unanswered, lost } = run.tally(at);
         put(this.tally, `Writes: ${acknowledged} acknowledged, ${refused} refused${unanswered ? `, ${unanswered} unanswered` : ""}, ${lost} lost`);
-        this.tally.hidden = player.scene.isRecorded || !run.hosts.some(host => host.kind === "client");
+        this.tally.hidden = player.scene.isRecorded || !run.writes.length;
         this.tally.classList.toggle("lost", lost > 0);
         put(this.toggle, player.playing ? "Pause" : "Play");
         // Not `disabled`, which would take the keyboard's focus out of the scene.
@@ -254,7 +254,7 @@ export class View {
         }
         this.told = lines.map(key);
         this.log.scrollTop = this.log.scrollHeight;
-        const seen = player.lines.filter(line => line.at <= player.seen);
+        const seen = player.lines.filter(line => line.at <= Math.min(player.seen, player.length));
         this.marks.replaceChildren(...seen.map(line => make("i", { class: line.kind, style: `inset-inline-start:${100 * line.at / player.length}%` })));
     }
 

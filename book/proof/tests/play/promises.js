@@ -40,10 +40,10 @@
             if (!request) return;
             const player = await playIt();
             player.pause();
-            await player.jump(request.until);
+            await player.compute(request.until);
             const [played, drawn] = [player.run.tally(request.until).lost, all(".without i.lost").length];
             require(player.started && !player.problem, `a run, not "${player.problem}"`);
-            require(id !== "limited-trust" || lines().some(line => line.includes("a node panics")), "a real panic that ends the run");
+            require(id !== "limited-trust" || player.lines.some(line => line.text.includes("a node panics")), "a real panic that ends the run");
             require(played === drawn || !fork.without.writes, `${drawn} lost writes, not ${played}`);
         },
         checkEnd: async (command, sentence) => {
