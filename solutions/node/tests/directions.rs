@@ -26,7 +26,9 @@ fn dependencies(room: &str) -> Vec<String> {
 
 #[test]
 fn crates_depend_on_those_further_down() {
-    let decisions = |name: &str| name.starts_with("solution-") || name.starts_with("lab-");
+    // `switch` is a copy of the solutions, with their known wrong answers.
+    let decisions =
+        |name: &str| name.starts_with("solution-") || name.starts_with("lab-") || name == "switch";
     let shared = ["core-types"];
     // What a lab is built with, and so its solution.
     let given = ["core-types", "design", "drill"];
