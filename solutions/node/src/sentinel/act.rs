@@ -60,12 +60,26 @@ impl Sentinel {
             return;
         };
         let facts = self.facts(name, &failover);
+        if facts.choice.is_none() && self.awaits_info(name, &failover) {
+            return;
+        }
         let act = failover.step(self.now, &facts, &self.timing(name));
         let stage = failover.stage;
         self.master_mut(name).failover = Some(failover);
         if let Some(act) = act {
             self.carry_out(name, act, stage);
         }
+    }
+
+    /// A sentinel without others asks for fresh `INFO` only one tick before it chooses, and the question leaves once its vote is on
+    /// disk. Redis stands still during that write. Our ticks go on, so a slow disk must not end the attempt.
+    fn awaits_info(&self, name: &str, failover: &Failover) -> bool {
+        const LONGEST: Millis = Millis::from_secs(2);
+        let master = &self.masters[name];
+        failover.stage == Stage::ChooseReplica
+            && master.sentinels.is_empty()
+            && self.now.since(failover.since) < LONGEST
+            && master.replicas.iter().any(|key| self.instance(*key).commands.asked.contains(&Asked::Info))
     }
 
     fn facts(&mut self, name: &str, failover: &Failover) -> Facts {

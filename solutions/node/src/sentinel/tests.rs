@@ -185,6 +185,27 @@ fn a_sentinel_without_others_fails_over_at_once_however_old_its_news_is() {
     }
 }
 
+#[test]
+fn a_sentinel_without_others_does_not_give_up_while_its_vote_is_written() {
+    let mut bench = Bench::new(1);
+    bench.sentinel.add_replica(NAME, Endpoint::new("localhost", REPLICA)).expect("it is new");
+    bench.run(Millis::from_secs(26));
+    bench.kill();
+    while bench.sentinel.masters[NAME].failover.is_none() {
+        bench.serve();
+        bench.now += Millis(100);
+        bench.sentinel.tick(bench.now);
+    }
+    assert!(bench.sentinel.choose_replica(NAME).is_none(), "the replica's INFO is too old");
+    // The disk takes three ticks, in which nothing leaves the sentinel.
+    for _ in 0..3 {
+        bench.now += Millis(100);
+        bench.sentinel.tick(bench.now);
+    }
+    bench.run(Millis(500));
+    assert!(bench.first("+selected-slave").is_some(), "{:?}", bench.events);
+}
+
 /// How long a failover goes on behind the promotion if one of three replicas does not follow, and what is said of that one.
 fn failover_with_a_stubborn_replica(parallel: usize) -> (Millis, Vec<&'static str>) {
     let mut bench = Bench::new(1);
