@@ -21,6 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: SIM_DAY=today bash .ci/run
+      - run: rustup target add x86_64-pc-windows-msvc aarch64-apple-darwin && bash .ci/elsewhere --workspace --all-targets
 
   checks:
     if: github.event_name == 'push' || github.event_name == 'pull_request'

@@ -22,6 +22,7 @@ fn a_good_book_has_no_problems() {
     );
     book.write("code/a.rs", "// ANCHOR: x\nfn a() {}\n// ANCHOR_END: x\n");
     book.write("solutions/wire/exercises/0.1.toml", "id = \"0.1\"\nchapter = \"a.html#second-part\"\n");
+    book.write("solutions/wire/promises.toml", "promise = []\n");
     assert_eq!(
         book.check_with(Options { recordings: |_| Vec::new(), ..Options::default() }),
         Vec::<String>::new()

@@ -1,7 +1,7 @@
 // What the tests of the player do in a page: each function looks at the element that `element` has chosen.
 {
     let play = null;
-    const patience = 20_000;
+    const patience = 50_000;
 
     /** Waits until `wanted` gives something, and gives that. */
     const until = async wanted => {

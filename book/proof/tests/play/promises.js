@@ -48,6 +48,7 @@
         },
         checkEnd: async (command, sentence) => {
             const player = await playIt();
+            player.pause();
             await player.jump(1000);
             player.act({ do: "ask", host: "master", command });
             await until(() => !player.playing && lines().at(-1).includes(sentence));

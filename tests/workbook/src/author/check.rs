@@ -40,6 +40,9 @@ pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
     for complaint in &complaints {
         println!("  ✗ {complaint}");
     }
+    if complaints.is_empty() && only_files {
+        println!("  Exercises, questions and the book agree.");
+    }
     Ok(complaints.is_empty())
 }
 

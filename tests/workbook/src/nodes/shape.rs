@@ -311,7 +311,9 @@ impl Plan {
     /// The node of this name or number, or an explanation that names those there are.
     pub(crate) fn find(&self, name: &str) -> Result<Node, String> {
         let nodes = self.nodes();
-        let is_it = |node: &&Node| node.name == name || name.parse() == Ok(node.number);
+        // In a cluster no node is called so, but the first one begins as a master, too.
+        let number = if name == "master" { Some(0) } else { name.parse().ok() };
+        let is_it = |node: &&Node| node.name == name || number == Some(node.number);
         nodes.iter().find(is_it).cloned().ok_or_else(|| {
             let names: Vec<_> = nodes.iter().map(|node| node.name.as_str()).collect();
             format!("there is no node \"{name}\". The nodes are: {}", names.join(", "))
@@ -463,6 +465,8 @@ mod tests {
         assert!(nodes[1..3].iter().all(|node| node.replica_of == Some(7100)));
         assert!(nodes[3..].iter().all(|node| node.watches == Some(7100)));
         assert_eq!(plan.find("1").map(|node| node.port), Ok(7101));
+        let cluster = Plan { shape: Shape::Cluster, ..plan.clone() };
+        assert_eq!(cluster.find("master").map(|node| node.name).as_deref(), Ok("node-0"));
         // Remembered, and not said again.
         assert_eq!(Plan::beside(&at(None), plan.clone()), Ok(plan.clone()));
         assert!(Plan::beside(&at(Some(7200)), plan).is_err_and(|refusal| refusal.contains("on port 7100")));
