@@ -6,6 +6,7 @@
 
 use core_types::{ArgsBuf, Broken, Endpoint, Millis, Rng};
 use node::config::Config;
+use node::{Node, Peer};
 use sim::nodes::{Client, Load, NodeHost, rules};
 use sim::{Boot, Fault, FaultMix, FaultPlan, HostId, Io, Profile, Trace, World, family};
 
@@ -313,4 +314,28 @@ fn a_replica_that_misses_a_piece_of_the_stream_is_caught() {
         })
     };
     family::search("a missed piece", 0, 20, tampered).expect_err("a node that is half deaf cannot keep up");
+}
+
+/// The master drops a replica whose snapshot has not left yet, and the closing connection then takes the last bytes.
+#[test]
+fn a_dropped_replica_does_not_count_when_its_snapshot_leaves() -> Result<(), Broken> {
+    let mut now = Millis::from_secs(1000);
+    let mut master = Node::new(Config::default(), 1, now);
+    let [replica, client] = [1, 2].map(|port| {
+        let addr = format!("127.0.0.1:{port}");
+        master.accept(now, Peer { addr, local_addr: format!("127.0.0.1:{PORT}"), loopback: true })
+    });
+    master.receive(now, replica, b"PSYNC ? -1\r\n");
+    for _ in 0..70 {
+        now += Millis(100);
+        master.tick(now);
+    }
+    master.receive(now, client, b"CONFIG SET min-replicas-to-write 1\r\nCLIENT KILL TYPE replica\r\n");
+    let unsent = master.pending(replica);
+    assert!(unsent.windows(5).any(|bytes| bytes == b"REDIS"), "the snapshot still waits");
+    master.sent(now, replica, unsent.len());
+    master.receive(now, client, b"SET key value\r\n");
+    let replies = String::from_utf8_lossy(master.pending(client));
+    assert!(replies.contains("-NOREPLICAS"), "{replies}");
+    master.check_invariants()
 }

@@ -176,6 +176,10 @@ impl Node {
 
     /// The last byte of a snapshot has left for this replica.
     pub(super) fn snapshot_sent(&mut self, id: ConnId) {
+        // A connection that is closing may still send its last bytes. Its replica must not count for `min-replicas-to-write`.
+        if !self.replication.replicas.contains(&id) {
+            return;
+        }
         let Some(name) = self.conns.get(id).map(replica_name) else { return };
         if self.replica(id).is_some_and(|replica| replica.rdb_only) {
             let text =
