@@ -320,7 +320,12 @@ fn a_replica_that_misses_a_piece_of_the_stream_is_caught() {
 #[test]
 fn a_dropped_replica_does_not_count_when_its_snapshot_leaves() -> Result<(), Broken> {
     let mut now = Millis::from_secs(1000);
-    let mut master = Node::new(Config::default(), 1, now);
+    let config = Config {
+        repl_timeout: Millis::from_secs(2),
+        repl_diskless_sync_delay: Millis::ZERO,
+        ..Config::default()
+    };
+    let mut master = Node::new(config, 1, now);
     let [replica, client] = [1, 2].map(|port| {
         let addr = format!("127.0.0.1:{port}");
         master.accept(now, Peer { addr, local_addr: format!("127.0.0.1:{PORT}"), loopback: true })
@@ -330,7 +335,7 @@ fn a_dropped_replica_does_not_count_when_its_snapshot_leaves() -> Result<(), Bro
         now += Millis(100);
         master.tick(now);
     }
-    master.receive(now, client, b"CONFIG SET min-replicas-to-write 1\r\nCLIENT KILL TYPE replica\r\n");
+    master.receive(now, client, b"CONFIG SET min-replicas-to-write 1\r\n");
     let unsent = master.pending(replica);
     assert!(unsent.windows(5).any(|bytes| bytes == b"REDIS"), "the snapshot still waits");
     master.sent(now, replica, unsent.len());
