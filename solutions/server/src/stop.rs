@@ -6,7 +6,7 @@
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, getpid, getppid, getsid, kill_process, test_kill_process};
+use rustix::process::{Pid, Signal, getpid, getppid, kill_process, test_kill_process};
 
 /// Real Redis and Valkey can take part in a session, too.
 const SERVERS: [&str; 6] =
@@ -84,9 +84,20 @@ impl Server {
         // In a container the shell may be process 1, which adopts all whose parent has ended. Those are in the process
         // group of that parent, and a job of the shell is in its own.
         let adopted = parent == Some(Pid::INIT) && self.group != Some(self.pid);
-        let same_session = || getsid(Some(self.pid)).is_ok_and(|session| getsid(None) == Ok(session));
-        parent.is_some() && self.parent == parent && !adopted && same_session()
+        parent.is_some() && self.parent == parent && !adopted && session(self.pid) == session(getpid())
     }
+}
+
+/// None for a session whose leader is outside of this container. Linux gives it the number 0, on which rustix's `getsid` panics.
+#[cfg(target_os = "linux")]
+fn session(pid: Pid) -> Option<Pid> {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    Pid::from_raw(stat.rsplit_once(") ")?.1.split(' ').nth(3)?.parse().ok()?)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn session(pid: Pid) -> Option<Pid> {
+    rustix::process::getsid(Some(pid)).ok()
 }
 
 /// All servers of this machine, but not this process.
