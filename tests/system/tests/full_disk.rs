@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use core_types::Frame;
-use system::{Fenced, both};
+use system::{Fenced, both, wait};
 
 /// Gives the server a configuration file, which has to come first, and a file of users. `$6` is its folder.
 const FILES: &str = "touch \"$6/redis.conf\" \"$6/users.acl\"\nset -- \"$6/redis.conf\" \"$@\"";
@@ -15,7 +15,8 @@ fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let entries = std::fs::read_dir(dir).expect("a folder").map(|entry| entry.expect("an entry").path());
     let files = entries.filter(|path| path.is_file() && !path.ends_with("log"));
     let named = files.map(|path| (path.file_name().expect("a name").to_string_lossy().into_owned(), path));
-    named.map(|(name, path)| (name, std::fs::read(path).expect("a file"))).collect()
+    // A temporary file may be gone by now.
+    named.filter_map(|(name, path)| Some((name, std::fs::read(path).ok()?))).collect()
 }
 
 #[test]
@@ -37,9 +38,9 @@ fn a_file_is_replaced_whole_or_not_at_all() {
         let before = files(server.dir());
         server.limit_files(Some(20));
         said.push(change(2));
-        let after = files(server.dir());
-        assert!(after.keys().eq(before.keys()), "{kind:?}: {:?}", after.keys());
-        assert!(after == before, "{kind:?}: a file has changed");
+        // The thread for the disk removes a temporary file while the error is on its way to the client.
+        wait::until("no temporary file to be left", || files(server.dir()).keys().eq(before.keys()));
+        assert!(files(server.dir()) == before, "{kind:?}: a file has changed");
         server.limit_files(None);
         assert_eq!(change(3), ok, "{kind:?}");
         server.kill_and_restart();
