@@ -124,7 +124,7 @@ impl BusNode {
         let data = Data {
             keys: 0,
             offset: Offset(0),
-            told_offset: Offset(0),
+            announced_offset: Offset(0),
             is_loading: false,
             is_replica: self.follows,
             is_incomplete: false,

@@ -12,6 +12,11 @@ pub struct ConnId {
 }
 
 impl ConnId {
+    /// For a host of [`replication`](crate::replication) that numbers its connections itself, and never uses a number twice.
+    pub fn new(number: u32) -> ConnId {
+        ConnId { slot: number, generation: 0 }
+    }
+
     /// A small number that no other open connection has: an index for the driver's own tables.
     pub fn slot(self) -> usize {
         self.slot as usize

@@ -36,6 +36,7 @@
 //! - A `+CONTINUE` that was not asked for, or with something behind it that is no id, ends the attempt.
 
 mod acl;
+mod address;
 mod bus_node;
 mod cluster;
 pub mod config;
@@ -44,6 +45,7 @@ mod effect;
 mod meters;
 mod node;
 mod quoted;
+pub mod replication;
 mod sentinel;
 mod table;
 

@@ -164,7 +164,7 @@ impl Acl {
     pub(crate) fn lines(&self, requirepass: Option<&str>) -> Vec<Vec<u8>> {
         let said_already =
             |name: &[u8], user: &User| name == DEFAULT && *user == User::default_with(requirepass);
-        let told = self.all().filter(|(name, user)| !said_already(name, user));
-        told.map(|(name, user)| user.line(name)).collect()
+        let missing = self.all().filter(|(name, user)| !said_already(name, user));
+        missing.map(|(name, user)| user.line(name)).collect()
     }
 }

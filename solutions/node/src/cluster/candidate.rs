@@ -144,7 +144,7 @@ impl Context<'_> {
                         "Start of election delayed for {wait} milliseconds (rank #{rank}, offset {offset})."
                     );
                     self.log(LogLevel::Warning, text);
-                    self.tell_siblings();
+                    self.broadcast_to_siblings();
                     if at > now {
                         return;
                     }

@@ -32,8 +32,8 @@ pub(crate) struct Context<'a> {
 pub(crate) struct Data {
     pub(crate) keys: usize,
     pub(crate) offset: Offset,
-    /// The offset that others hear of: 0 while a snapshot is being received.
-    pub(crate) told_offset: Offset,
+    /// The offset that others hear of: 0 while a snapshot is being received, so that no member asks this replica.
+    pub(crate) announced_offset: Offset,
     pub(crate) is_loading: bool,
     /// The node follows a master.
     pub(crate) is_replica: bool,
@@ -59,7 +59,7 @@ pub(crate) enum Output {
     Send {
         link: LinkId,
         packet: BytesMut,
-        tells: u64,
+        after: u64,
     },
     Close {
         link: LinkId,

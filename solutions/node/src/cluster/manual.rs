@@ -98,7 +98,7 @@ impl Context<'_> {
     }
 
     /// As a master that has paused: the replica hears of the offset again and again.
-    pub(super) fn tell_pause(&mut self) {
+    pub(super) fn announce_pause(&mut self) {
         if let Some(pause) = self.cluster.election.pause {
             self.send_heartbeat_to(pause.replica, bus::Kind::Ping);
         }
@@ -114,7 +114,7 @@ impl Context<'_> {
             self.log(LogLevel::Warning, "Manual failover timed out.");
             self.forget_failover_by_hand();
         } else {
-            self.tell_pause();
+            self.announce_pause();
         }
     }
 

@@ -36,8 +36,8 @@ pub(crate) fn meet(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refu
 /// `CLUSTER FORGET id`
 pub(crate) fn forget(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
     let cluster = &*context.cluster;
-    let told_before = |id| cluster.forgotten.get(&id).is_some_and(|gone| gone.hearsay);
-    if NodeId::parse(&args[2]).is_ok_and(|id| cluster.member(&id).is_none() && told_before(id)) {
+    let is_hearsay = |id| cluster.forgotten.get(&id).is_some_and(|gone| gone.hearsay);
+    if NodeId::parse(&args[2]).is_ok_and(|id| cluster.member(&id).is_none() && is_hearsay(id)) {
         // The operator says it to every node, and a newer one was faster.
         return Ok(());
     }

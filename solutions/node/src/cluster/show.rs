@@ -119,7 +119,7 @@ impl Context<'_> {
 
     fn is_usable(&self, member: &Member) -> bool {
         match member.is_myself() {
-            true => self.data.told_offset.0 > 0 && !member.has_failed(),
+            true => self.data.announced_offset.0 > 0 && !member.has_failed(),
             false => Cluster::is_usable(member),
         }
     }
@@ -172,7 +172,7 @@ impl Context<'_> {
     }
 
     fn show_member(&self, reply: &mut Encoder<'_>, member: &Member) {
-        let offset = if member.is_myself() { self.data.told_offset.0 } else { member.offset.0 };
+        let offset = if member.is_myself() { self.data.announced_offset.0 } else { member.offset.0 };
         let health = match () {
             () if member.has_failed() || member.may_have_failed() => "fail",
             () if !member.is_master() && offset == 0 => "loading",

@@ -296,8 +296,8 @@ fn users_are_checked_when_the_file_is_read() {
 #[test]
 fn directives_without_effect_are_checked_shown_and_named_once() {
     let config = Config::from_text("io-threads 4\nactivedefrag YES\nhz 20\nrdbcompression yes").unwrap();
-    let told = "These directives are taken and have no effect here: activedefrag, io-threads";
-    assert_eq!(config.notes(), [told]);
+    let note = "These directives are taken and have no effect here: activedefrag, io-threads";
+    assert_eq!(config.notes(), [note]);
     assert_eq!(get(&config, &["activedefrag"])[0].1, "yes");
     for (line, why) in [
         ("activedefrag maybe", "argument must be 'yes' or 'no'"),

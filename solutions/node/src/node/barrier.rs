@@ -162,7 +162,11 @@ impl Node {
         change: Change,
         args: Args<'_>,
     ) {
-        self.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
+        self.blocking.block(
+            conn,
+            Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
+            args,
+        );
         self.barrier.answers.push(Answer { conn: conn.id, text, change });
     }
 
@@ -179,7 +183,7 @@ impl Node {
                 }
             }
             self.finish(conn);
-            self.resume.push_back(answer.conn);
+            self.blocking.resume(answer.conn);
         }
     }
 }
@@ -267,10 +271,10 @@ mod tests {
             let free = self.free();
             assert!(free >= self.sent, "what has left is called back: {path:?}");
             let is_safe = |Change(record, number): &Change| *number <= self.safe[*record as usize];
-            let mut told = self.said[..free].iter().flatten();
-            assert!(told.all(is_safe), "a crash would belie what was said: {path:?}");
-            if let Some(told) = self.said.get(free) {
-                assert!(!told.iter().all(is_safe), "waits for nothing: {path:?}");
+            let mut changes = self.said[..free].iter().flatten();
+            assert!(changes.all(is_safe), "a crash would belie what was said: {path:?}");
+            if let Some(changes) = self.said.get(free) {
+                assert!(!changes.iter().all(is_safe), "waits for nothing: {path:?}");
             }
         }
     }

@@ -111,9 +111,9 @@ impl Node {
             return true;
         }
         conn.spoken_at = self.replication.offset();
-        conn.watch_broken |= std::mem::take(&mut self.broke_own_watch);
+        self.watches.settle(&mut conn);
         self.finish(conn);
-        self.resume.push_back(client);
+        self.blocking.resume(client);
         self.serve_waiting();
         arrived.into_iter().for_each(|journey| self.come_home(journey));
         self.resume_clients();

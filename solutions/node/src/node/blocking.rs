@@ -5,9 +5,9 @@
 //! command simply runs again, for that key; clients that wait for the same key get their turn in the order
 //! in which they began to wait. That keeps the commands free of any memory of having waited.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use core_types::{Args, ArgsBuf, Millis};
+use core_types::{Args, ArgsBuf, Millis, Offset, Reply};
 use keyspace::{TimeoutReply, Value, Wait};
 
 use crate::effect::ConnId;
@@ -15,11 +15,28 @@ use crate::layers::offsets;
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind, Replies};
 
+/// A key, with its database.
+type Key = (usize, Box<[u8]>);
+
+/// All clients that wait. Each is counted once, and is in the queues of exactly the keys of its [`Blocked`].
+#[derive(Default)]
+pub(super) struct Blocking {
+    clients: usize,
+    /// Who waits for which key, first come first.
+    waiting: BTreeMap<Key, VecDeque<ConnId>>,
+    /// Keys that have got something, and no client that waits for them has had a try yet.
+    ready: VecDeque<Key>,
+    /// Clients that waited and may go on with what they sent meanwhile.
+    resumed: VecDeque<ConnId>,
+    /// They are being served.
+    resuming: bool,
+}
+
 /// A command that waits on a connection.
 #[derive(Debug)]
 pub(crate) struct Blocked {
     command: ArgsBuf,
-    keys: Vec<(usize, Box<[u8]>)>,
+    keys: Vec<Key>,
     deadline: Option<Millis>,
     on_timeout: OnTimeout,
 }
@@ -29,8 +46,8 @@ pub(crate) struct Blocked {
 enum OnTimeout {
     /// What its command says.
     Fixed(TimeoutReply),
-    /// How many replicas have acknowledged: it waits for those.
-    Acks(offsets::Wait),
+    /// How many replicas have acknowledged this offset.
+    Acks(Offset),
 }
 
 impl Blocked {
@@ -38,17 +55,9 @@ impl Blocked {
     pub(crate) fn keys(&self) -> impl Iterator<Item = &[u8]> {
         self.keys.iter().map(|(_, key)| &**key)
     }
-
-    /// What it waits for, if that is acknowledgements.
-    pub(crate) fn acks(&self) -> Option<&offsets::Wait> {
-        match &self.on_timeout {
-            OnTimeout::Acks(wait) => Some(wait),
-            OnTimeout::Fixed(_) => None,
-        }
-    }
 }
 
-impl Node {
+impl Blocking {
     /// The command has nothing to take: its client waits.
     pub(crate) fn block(&mut self, conn: &mut Conn, wait: Wait, args: Args<'_>) {
         let keys: Vec<_> = wait.keys.into_iter().map(|key| (conn.db, key)).collect();
@@ -64,7 +73,7 @@ impl Node {
             deadline: wait.deadline,
             on_timeout: OnTimeout::Fixed(wait.on_timeout),
         });
-        self.blocked_clients += 1;
+        self.clients += 1;
     }
 
     /// The client waits for replicas to acknowledge what it has written.
@@ -73,18 +82,35 @@ impl Node {
             command: args.to_buf(),
             keys: Vec::new(),
             deadline: wait.deadline,
-            on_timeout: OnTimeout::Acks(wait),
+            on_timeout: OnTimeout::Acks(wait.offset),
         });
-        self.blocked_clients += 1;
+        self.clients += 1;
     }
 
+    /// How many clients wait.
+    pub(super) fn clients(&self) -> usize {
+        self.clients
+    }
+
+    /// These keys have got something.
+    pub(super) fn keys_ready(&mut self, keys: impl IntoIterator<Item = Key>) {
+        self.ready.extend(keys);
+    }
+
+    /// This client may go on with what it has sent, when the present command is over.
+    pub(super) fn resume(&mut self, client: ConnId) {
+        self.resumed.push_back(client);
+    }
+}
+
+impl Node {
     /// Keys have got something: the clients that wait for them get a try, until none can be served any more.
     pub(crate) fn serve_waiting(&mut self) {
-        if self.ready.is_empty() || self.in_unit() {
+        if self.blocking.ready.is_empty() || self.propagation.in_unit() {
             return;
         }
-        while let Some(key) = self.ready.pop_front() {
-            let Some(queue) = self.waiting.get(&key) else { continue };
+        while let Some(key) = self.blocking.ready.pop_front() {
+            let Some(queue) = self.blocking.waiting.get(&key) else { continue };
             for id in queue.clone() {
                 self.try_again(id, &key);
             }
@@ -93,13 +119,14 @@ impl Node {
 
     /// Databases have been exchanged: what is waited for may be there now.
     pub(crate) fn recheck_waiting(&mut self) {
-        let there = self.waiting.keys().filter(|(db, key)| self.keyspace.db(*db).find(key).is_some());
-        self.ready.extend(there.cloned());
+        let there =
+            self.blocking.waiting.keys().filter(|(db, key)| self.keyspace.db(*db).find(key).is_some());
+        self.blocking.ready.extend(there.cloned());
     }
 
     /// Runs the command of a waiting client again, for the one key that has got something. What another of
     /// its keys may hold by now came later, and has its own turn.
-    fn try_again(&mut self, id: ConnId, key: &(usize, Box<[u8]>)) {
+    fn try_again(&mut self, id: ConnId, key: &Key) {
         let Some(mut conn) = self.conns.take(id) else { return };
         if let Some(blocked) = conn.blocked.take() {
             let name = self
@@ -121,7 +148,7 @@ impl Node {
             }
             if tried.is_none() || conn.blocked.is_some() {
                 // In vain. It keeps its place in all queues, and its deadline.
-                self.blocked_clients -= usize::from(conn.blocked.is_some());
+                self.blocking.clients -= usize::from(conn.blocked.is_some());
                 conn.blocked = Some(blocked);
             } else {
                 conn.blocked = Some(blocked);
@@ -134,19 +161,22 @@ impl Node {
         let resumed = conn.blocked.is_none();
         self.finish(conn);
         if resumed {
-            self.resume.push_back(id);
+            self.blocking.resume(id);
         }
     }
 
     /// Takes the client out of all queues.
     pub(crate) fn unblock(&mut self, conn: &mut Conn) -> Option<Blocked> {
         let blocked = conn.blocked.take()?;
-        self.blocked_clients -= 1;
+        self.blocking.clients -= 1;
+        if let OnTimeout::Acks(_) = blocked.on_timeout {
+            self.replication.stop_waiting(conn.id);
+        }
         for key in &blocked.keys {
-            if let Some(queue) = self.waiting.get_mut(key) {
+            if let Some(queue) = self.blocking.waiting.get_mut(key) {
                 queue.retain(|waiting| *waiting != conn.id);
                 if queue.is_empty() {
-                    self.waiting.remove(key);
+                    self.blocking.waiting.remove(key);
                 }
             }
         }
@@ -155,7 +185,7 @@ impl Node {
 
     /// Answers those whose deadline has come.
     pub(crate) fn end_waits(&mut self) {
-        if self.blocked_clients == 0 {
+        if self.blocking.clients == 0 {
             return;
         }
         let now = self.now;
@@ -176,7 +206,7 @@ impl Node {
 
     /// When the next wait ends.
     pub(crate) fn wait_deadline(&self) -> Option<Millis> {
-        if self.blocked_clients == 0 {
+        if self.blocking.clients == 0 {
             return None;
         }
         self.conns.iter().filter_map(|conn| conn.blocked.as_ref()?.deadline).min()
@@ -187,13 +217,12 @@ impl Node {
         let Some(mut conn) = self.conns.take(id) else { return false };
         let blocked = self.unblock(&mut conn);
         if let Some(blocked) = &blocked {
-            let acks = blocked.acks().map(|wait| self.acks_so_far(wait));
             let mut reply = conn.encoder();
             match (error, &blocked.on_timeout) {
-                (Some(text), _) => core_types::Reply::error(&mut reply, text),
+                (Some(text), _) => reply.error(text),
                 (None, OnTimeout::Fixed(answer)) => answer.write(&mut reply),
-                (None, OnTimeout::Acks(_)) => {
-                    core_types::Reply::integer(&mut reply, acks.unwrap_or(0) as i64);
+                (None, OnTimeout::Acks(offset)) => {
+                    reply.integer(self.replication.replicas_at(*offset) as i64);
                 }
             }
         }
@@ -204,18 +233,18 @@ impl Node {
             }
         }
         self.finish(conn);
-        self.resume.push_back(id);
+        self.blocking.resume(id);
         blocked.is_some()
     }
 
     /// Ends a wait with a reply of its own.
-    pub(crate) fn answer_waiting(&mut self, id: ConnId, answer: impl FnOnce(&mut dyn core_types::Reply)) {
+    pub(crate) fn answer_waiting(&mut self, id: ConnId, answer: impl FnOnce(&mut dyn Reply)) {
         let Some(mut conn) = self.conns.take(id) else { return };
         if self.unblock(&mut conn).is_some() {
             answer(&mut conn.encoder());
         }
         self.finish(conn);
-        self.resume.push_back(id);
+        self.blocking.resume(id);
     }
 
     /// A node that becomes a replica sends away the clients that wait for a write to happen here.
@@ -236,16 +265,16 @@ impl Node {
 
     /// Goes on with what clients sent while they waited.
     pub(crate) fn resume_clients(&mut self) {
-        if std::mem::replace(&mut self.resuming, true) {
+        if std::mem::replace(&mut self.blocking.resuming, true) {
             return;
         }
-        while let Some(id) = self.resume.pop_front() {
+        while let Some(id) = self.blocking.resumed.pop_front() {
             if self.conns.get(id).is_some_and(|conn| !conn.waits() && !conn.input.pending.is_empty()) {
                 let now = self.now;
                 self.receive(now, id, &[]);
             }
         }
-        self.resuming = false;
+        self.blocking.resuming = false;
     }
 }
 
@@ -265,6 +294,3 @@ fn attempt(name: &str, command: Args<'_>, key: &[u8]) -> ArgsBuf {
         _ => command.to_buf(),
     }
 }
-
-/// Who waits for a key, first come first.
-pub(crate) type Queue = VecDeque<ConnId>;

@@ -10,9 +10,9 @@ use crate::node::barrier::Holds;
 use crate::node::blocking::Blocked;
 use crate::node::cluster::BusConn;
 use crate::node::pubsub::Subscriptions;
-use crate::node::replication::ReplicaConn;
 use crate::node::sentinel::SentinelConn;
 use crate::node::transaction::Transaction;
+use crate::replication::Hello;
 
 /// What a connection is for.
 #[derive(Debug, Default)]
@@ -20,8 +20,8 @@ pub(crate) enum Kind {
     /// A client that sends commands.
     #[default]
     Client,
-    /// A replica that has asked for our stream.
-    Replica(Box<ReplicaConn>),
+    /// A replica that has asked for our stream. It hears that and nothing else: a reply ends the connection.
+    Replica,
     /// Our own link to our master. We opened it.
     MasterLink,
     /// A connection that the sentinel opened.
@@ -30,19 +30,6 @@ pub(crate) enum Kind {
     Bus(Box<BusConn>),
     /// A connection by which `MIGRATE` sends keys.
     Courier(Box<crate::node::cluster::Courier>),
-}
-
-/// What a replica tells about itself before `PSYNC`, by `REPLCONF`.
-#[derive(Debug, Default, Clone)]
-pub(crate) struct ReplicaHello {
-    pub(crate) port: u16,
-    pub(crate) ip: Option<String>,
-    pub(crate) eof: bool,
-    pub(crate) psync2: bool,
-    /// It wants a snapshot and no stream.
-    pub(crate) rdb_only: bool,
-    /// It wants no data in its snapshot.
-    pub(crate) filtered: bool,
 }
 
 /// Bytes received and not yet executed, and how far they are understood.
@@ -101,8 +88,6 @@ pub(crate) struct Conn {
     pub(crate) queued: bool,
     /// Set once `Effect::Close` is on its way: nothing more is read or executed.
     pub(crate) closing: bool,
-    /// It is a replica, which hears its stream and nothing else: a reply ends the connection.
-    pub(crate) replica_mute: bool,
     /// Its input was left where it is, since too many replies wait to be written.
     pub(crate) throttled: bool,
     /// Commands queued since `MULTI`.
@@ -132,19 +117,23 @@ pub(crate) struct Conn {
     /// About how many bytes the names of what it watches and listens to take.
     pub(crate) names: usize,
     /// What it said of itself by `REPLCONF` so far.
-    pub(crate) hello: ReplicaHello,
+    pub(crate) hello: Hello,
     /// In a cluster: what it said by `ASKING` and `READONLY`.
     pub(crate) says: Says,
 }
 
 impl Conn {
-    /// One of those that `CLIENT LIST` shows. The node's own errands are none: a sentinel's questions, the bus, keys on
+    /// One of those that `CLIENT LIST` shows. Those that the node opens for itself are none: a sentinel's questions, the bus, keys on
     /// their way.
     pub(crate) fn is_client(&self) -> bool {
         match self.kind {
-            Kind::Client | Kind::Replica(_) | Kind::MasterLink => true,
+            Kind::Client | Kind::Replica | Kind::MasterLink => true,
             Kind::Sentinel(_) | Kind::Bus(_) | Kind::Courier(_) => false,
         }
+    }
+
+    pub(crate) fn is_replica(&self) -> bool {
+        matches!(self.kind, Kind::Replica)
     }
 
     /// Its peer is on this machine. What is no address is the path of a socket in the file system.
@@ -177,7 +166,6 @@ impl Conn {
             connecting: false,
             queued: false,
             closing: false,
-            replica_mute: false,
             throttled: false,
             transaction: None,
             watched: Vec::new(),
@@ -192,7 +180,7 @@ impl Conn {
             spoken_at: Offset(0),
             subscriptions: Subscriptions::new(),
             names: 0,
-            hello: ReplicaHello::default(),
+            hello: Hello::default(),
             says: Says::default(),
         }
     }
@@ -257,6 +245,8 @@ pub(crate) struct Conns {
     free: Vec<u32>,
     open: usize,
     next_client_id: u64,
+    /// A client has come to take more than its share of `maxmemory-clients`.
+    pub(super) crowded: bool,
 }
 
 #[derive(Debug, Default)]
@@ -327,10 +317,4 @@ impl Conns {
     fn slot_mut(&mut self, id: ConnId) -> Option<&mut Slot> {
         self.slots.get_mut(id.slot()).filter(|slot| slot.generation == id.generation)
     }
-}
-
-/// The address alone, of `10.0.0.1:7000` or `[::1]:7000`.
-pub(crate) fn ip_of(address: &str) -> &str {
-    let ip = address.rsplit_once(':').map_or(address, |(ip, _)| ip);
-    ip.strip_prefix('[').and_then(|ip| ip.strip_suffix(']')).unwrap_or(ip)
 }

@@ -1,7 +1,7 @@
-//! From bytes to executed commands, and from what they changed to the replication stream.
+//! From bytes to executed commands. What follows from a write is in [`propagate`](super::propagate).
 
-use core_types::{Args, ExpiredKey, LogLevel, Millis, Origin, Reply};
-use keyspace::{Classes, Ctx, Effects, Flags, Handler};
+use core_types::{Args, ExpiredKey, LogLevel, Origin, Reply};
+use keyspace::{Ctx, Flags, Handler};
 
 use crate::layers::one_replica::{CommandTraits, Gate, Refusal, expired_key, may_run};
 use crate::layers::wire::{Encoder, Limits};
@@ -9,6 +9,7 @@ use crate::node::Node;
 use crate::node::commands::HANDLERS;
 use crate::node::conn::{Conn, Input, Kind, Replies};
 use crate::node::events::STOP_READING;
+use crate::node::http::is_http;
 use crate::node::pubsub::refused_to_subscriber;
 use crate::table::{Call, Run};
 
@@ -17,7 +18,7 @@ impl Node {
     pub(crate) fn execute_all(&mut self, conn: &mut Conn, input: &mut Input, buffer: &[u8]) -> usize {
         let mut used = 0;
         conn.throttled = false;
-        self.meter_mark = self.meters.micros();
+        self.gauges.start();
         while used < buffer.len() && !conn.closing && !conn.waits() {
             if conn.out.len() >= STOP_READING && matches!(conn.kind, Kind::Client) {
                 conn.throttled = true;
@@ -84,7 +85,7 @@ impl Node {
                 if !self.queue(conn, call, args) {
                     self.run(conn, call, args, true);
                     conn.spoken_at = self.replication.offset();
-                    conn.watch_broken |= std::mem::take(&mut self.broke_own_watch);
+                    self.watches.settle(conn);
                     self.serve_waiting();
                 }
             }
@@ -100,27 +101,13 @@ impl Node {
         }
         withhold_reply(conn);
         self.publish_events(Some(conn));
-        if conn.replica_mute && conn.out.len() > before {
+        if conn.is_replica() && conn.out.len() > before {
             self.drop_talking_replica(conn, args, before);
+        } else if conn.is_replica() && !self.replication.is_attached(conn.id) {
+            // Its own command has disconnected all replicas, while its connection was taken out.
+            self.close_taken(conn);
         }
         true
-    }
-
-    /// A page in a browser can make it send anything to this port, as the body of a request. So its first lines end the
-    /// connection, before the body is read.
-    #[cold]
-    fn hang_up_on_http(&mut self, conn: &mut Conn) {
-        const SELDOM: Millis = Millis::from_secs(60);
-        if self.http_reported.is_none_or(|then| self.now.since(then) > SELDOM) {
-            self.http_reported = Some(self.now);
-            let text = format!(
-                "Possible SECURITY ATTACK detected: {} sends POST or Host: as a command, as a browser does that is made to \
-                 talk to this port. Connection aborted.",
-                conn.addr
-            );
-            self.log(LogLevel::Warning, text);
-        }
-        self.drop_taken(conn);
     }
 
     /// A replica hears its stream and nothing else: a reply in the middle of it would be read as a part of it.
@@ -156,7 +143,7 @@ impl Node {
         let begin = conn.out.len();
         if called.is_some_and(|call| call.spec.name == "exec") {
             conn.transaction = None;
-            self.unwatch_all(conn);
+            self.watches.unwatch_all(conn);
             let why = text.strip_prefix("ERR ").unwrap_or(text);
             let text = format!("EXECABORT Transaction discarded because of: {why}");
             conn.encoder().error(&text);
@@ -181,7 +168,7 @@ impl Node {
     pub(crate) fn run_unseen(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         conn.last_command = call.spec.name;
         self.stats.commands_processed += 1;
-        let (begin, begun) = (conn.out.len(), self.meter_mark);
+        let (begin, begun) = (conn.out.len(), self.gauges.begun());
         match call.command.run {
             Run::Data(handler) => match self.refused_in_cluster(call.spec, args) {
                 None => self.run_data(conn, handler, args, may_block),
@@ -189,8 +176,7 @@ impl Node {
             },
             Run::Node(place) => HANDLERS[place].1(self, conn, args),
         }
-        self.meter_mark = self.meters.micros();
-        let took = self.meter_mark.saturating_sub(begun) + std::mem::take(&mut self.stalled);
+        let took = self.gauges.lap(begun);
         let failed = conn.out.get(begin) == Some(&b'-');
         let track = self.config.latency_tracking;
         let counted = self.stats.command(call.index);
@@ -209,15 +195,15 @@ impl Node {
         }
     }
 
-    /// A command on data: run it, count it, tell the replicas, or wait.
+    /// A command on data: run it, and propagate what it has changed, or let its client wait.
     pub(crate) fn run_data(&mut self, conn: &mut Conn, handler: Handler, args: Args<'_>, may_block: bool) {
-        let expired = match expired_key(&self.replication.role, Origin::Client) {
+        let expired = match expired_key(self.replication.role(), Origin::Client) {
             // While writes are suspended nothing is added to the stream; the key is deleted later.
             ExpiredKey::Delete if self.is_paused() => ExpiredKey::Hide,
             policy => policy,
         };
-        self.effects.wanted = self.wanted_events(Origin::Client);
-        self.effects.most_reply =
+        self.propagation.effects.wanted = self.wanted_events(Origin::Client);
+        self.propagation.effects.most_reply =
             Some(self.config.client_output_buffer_limit[0].hard).filter(|most| *most > 0);
         let mut reply = Encoder::new(&mut conn.out, conn.protocol);
         let mut ctx = Ctx {
@@ -228,13 +214,13 @@ impl Node {
             protocol: conn.protocol,
             may_block,
             reply: &mut reply,
-            effects: &mut self.effects,
+            effects: &mut self.propagation.effects,
         };
         handler(&mut ctx, args);
-        let wait = self.effects.wait.take();
+        let wait = self.propagation.effects.wait.take();
         self.after_data(conn, args);
         if let Some(wait) = wait {
-            self.block(conn, wait, args);
+            self.blocking.block(conn, wait, args);
         }
     }
 
@@ -251,7 +237,7 @@ impl Node {
         {
             return Err(text);
         }
-        if write && let Some(text) = self.gate_refusal() {
+        if write && let Some(text) = self.replication.write_refusal(self.now, &self.config) {
             return Err(text);
         }
         let loading = self.persistence.is_loading();
@@ -270,78 +256,11 @@ impl Node {
         if any(Flags::NO_ASYNC_LOADING) && self.is_loading_beside() {
             return Err(Refusal::Loading.to_string());
         }
-        if conn.replica_mute && [Flags::WRITE, Flags::READONLY, Flags::MAY_REPLICATE].into_iter().any(any) {
+        if conn.is_replica() && [Flags::WRITE, Flags::READONLY, Flags::MAY_REPLICATE].into_iter().any(any) {
             return Err("ERR Replica can't interact with the keyspace".into());
         }
         Ok(())
     }
-
-    /// Counts what a data command did, and tells the replicas.
-    pub(crate) fn after_data(&mut self, conn: &Conn, args: Args<'_>) {
-        let db = conn.db;
-        let mut effects = std::mem::take(&mut self.effects);
-        self.stats.keyspace_hits += effects.hits;
-        self.stats.keyspace_misses += effects.misses;
-        self.stats.expired_keys += effects.expired;
-        if let Some(why) = effects.damaged.take() {
-            self.warn(format!("Refused to restore a key: {why}"));
-        }
-        if self.replication.is_replica() {
-            self.remember_own(&effects.events);
-        }
-        self.replication.dirty += effects.dirty;
-        if self.keyspace.db(db).has_leftovers() {
-            self.leave_work();
-        }
-        self.note_changes(&mut effects);
-        if effects.dirty > 0 || !effects.before.is_empty() || !effects.elsewhere.is_empty() {
-            if self.is_telling() {
-                let commands = effects.elsewhere.len() + effects.told(args).take(2).count();
-                // Expired keys that these two meet by chance need not go together.
-                let by_chance = ["scan", "randomkey"].contains(&conn.last_command);
-                let alone = self.in_unit() || commands < 2 || by_chance;
-                if !alone {
-                    self.begin_unit();
-                }
-                for (other, del) in &effects.elsewhere {
-                    self.propagate(*other, del.as_args());
-                }
-                for command in effects.told(args) {
-                    self.propagate(db, command);
-                }
-                if !alone {
-                    self.end_unit();
-                }
-            }
-            self.ready.extend(effects.ready.drain(..));
-        }
-        effects.clear();
-        self.effects = effects;
-    }
-
-    /// Which events a command has to note: those to be published, and all changes if a client watches a key. A replica
-    /// has to know what its clients write beside its master.
-    #[inline]
-    pub(crate) fn wanted_events(&self, origin: Origin) -> Classes {
-        let published = self.config.notify_keyspace_events;
-        let own = origin == Origin::Client && self.replication.is_replica();
-        if own || !self.watchers.is_empty() { published.with(Classes::CHANGES) } else { published }
-    }
-
-    /// Tells those who watch keys what a command has changed.
-    #[inline]
-    pub(crate) fn note_changes(&mut self, effects: &mut Effects) {
-        effects.events.drain(..).for_each(|event| self.happened(event));
-        self.persistence.emptied_now |= effects.emptied;
-        if !effects.replaced.is_empty() {
-            self.data_replaced(&effects.replaced);
-        }
-    }
-}
-
-/// The first or the second line of a request of HTTP.
-fn is_http(args: Args<'_>) -> bool {
-    args.is(0, "post") || args.is(0, "host:")
 }
 
 /// Takes back the reply to the command that has just run, if the client wants none. Messages stay.

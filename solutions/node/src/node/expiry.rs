@@ -1,4 +1,4 @@
-//! Keys whose time is up, and keys that change: who is told.
+//! Keys whose time is up, and keys that change: who hears of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ impl Node {
             self.touch_key(event.db, &event.key);
         }
         if self.config.notify_keyspace_events.meets(event.class) {
-            self.events.push(event);
+            self.listeners.announce(event);
         }
     }
 
@@ -22,7 +22,7 @@ impl Node {
     pub(crate) fn data_replaced(&mut self, databases: &[usize]) {
         self.leave_work();
         self.touch_databases(databases);
-        if self.blocked_clients > 0 {
+        if self.blocking.clients() > 0 {
             self.recheck_waiting();
         }
     }
@@ -32,7 +32,7 @@ impl Node {
         let old = std::mem::replace(&mut self.keyspace, keyspace);
         self.keyspace.free_later(old);
         self.config.apply_to(&mut self.keyspace);
-        self.own_expiries.clear();
+        self.expiry.own.clear();
         let all: Vec<usize> = (0..self.keyspace.databases()).collect();
         self.data_replaced(&all);
     }
@@ -40,7 +40,7 @@ impl Node {
     /// A new round begins, if the last one is over.
     pub(crate) fn begin_expiry(&mut self) {
         if !self.replication.is_replica() {
-            self.own_expiries.clear();
+            self.expiry.own.clear();
             self.keyspace.begin_expiry();
         }
     }
@@ -49,12 +49,12 @@ impl Node {
     /// keys that its own clients have written: the master may know nothing of them.
     pub(crate) fn expire_step(&mut self) -> bool {
         // A key that is being loaded may still get more time.
-        if !self.active_expire || self.is_paused() || self.is_loading() {
+        if self.expiry.only_on_access || self.is_paused() || self.is_loading() {
             return false;
         }
         let mut deleted = Vec::new();
         let left = match self.replication.is_replica() {
-            true => self.own_expiries.expire_some(&mut self.keyspace, self.now, &mut deleted),
+            true => self.expiry.own.expire_some(&mut self.keyspace, self.now, &mut deleted),
             false => self.keyspace.expire_some(self.now, &mut deleted),
         };
         for Deleted { db, key } in deleted {
@@ -65,18 +65,28 @@ impl Node {
         }
         left
     }
+}
 
+/// How keys expire.
+#[derive(Default)]
+pub(super) struct Expiry {
+    /// `DEBUG SET-ACTIVE-EXPIRE 0`
+    pub(super) only_on_access: bool,
+    own: OwnExpiries,
+}
+
+impl Expiry {
     /// A client has changed these keys of a replica.
-    pub(crate) fn remember_own(&mut self, events: &[Event]) {
+    pub(super) fn remember_own(&mut self, keyspace: &Keyspace, events: &[Event]) {
         for Event { db, key, .. } in events {
-            self.own_expiries.note(&self.keyspace, *db, key);
+            self.own.note(keyspace, *db, key);
         }
     }
 }
 
 /// On a replica that takes writes: keys with an expiry that our master may know nothing of.
 #[derive(Default)]
-pub(crate) struct OwnExpiries {
+struct OwnExpiries {
     until: BTreeMap<(usize, Box<[u8]>), Millis>,
     /// The same keys in the order in which their time ends.
     order: BTreeSet<(Millis, usize, Box<[u8]>)>,
@@ -86,7 +96,7 @@ pub(crate) struct OwnExpiries {
 const OWN_AT_ONCE: usize = 20;
 
 impl OwnExpiries {
-    pub(crate) fn clear(&mut self) {
+    fn clear(&mut self) {
         *self = OwnExpiries::default();
     }
 

@@ -84,7 +84,7 @@ impl Node {
         for section in SECTIONS {
             let of_a_sentinel =
                 ["server", "clients", "cpu", "stats", "sentinel", "exercises"].contains(&section);
-            if (section == "exercises" && !learner::IS_TOLD)
+            if (section == "exercises" && !learner::HAS_OWN_CODE)
                 || (self.sentinel.is_some() && !of_a_sentinel)
                 || (self.sentinel.is_none() && section == "sentinel")
             {
@@ -126,14 +126,14 @@ impl Node {
                 ("maxclients", self.config.maxclients.to_string()),
                 ("client_recent_max_input_buffer", self.largest_buffer(|conn| conn.input.pending.len())),
                 ("client_recent_max_output_buffer", self.largest_buffer(|conn| conn.out.len())),
-                ("blocked_clients", (self.blocked_clients + self.postponed_clients()).to_string()),
+                ("blocked_clients", (self.blocking.clients() + self.postponed_clients()).to_string()),
                 ("tracking_clients", "0".into()),
                 ("clients_in_timeout_table", self.clients_with_deadline().to_string()),
             ]),
             "memory" => self.info_memory(),
             "persistence" => self.info_persistence(),
             "stats" => self.info_stats(),
-            "replication" => self.info_replication(),
+            "replication" => self.replication.info(self.now, &self.config),
             "cpu" => self.info_cpu(),
             "modules" => Vec::new(),
             "sentinel" => {
@@ -156,26 +156,20 @@ impl Node {
     }
 
     fn info_memory(&self) -> Vec<(String, String)> {
-        let used = self.meters.used_memory();
-        let resident = self.meters.resident_memory();
-        let peak = self.peak_memory.max(used);
-        let on_connections: usize = self
-            .replication
-            .replicas
-            .iter()
-            .filter_map(|id| self.conns.get(*id))
-            .map(|conn| conn.out.capacity())
-            .sum();
+        let used = self.gauges.meters.used_memory();
+        let resident = self.gauges.meters.resident_memory();
+        let peak = self.gauges.peak_memory().max(used);
+        let on_connections = self.replica_buffers();
         // As in Redis: the log up to its size is the backlog, and what it holds beyond is the replicas'.
-        let log = self.replication.log.as_ref().map_or(0, |log| log.len());
-        let for_replicas = !self.replication.replicas.is_empty();
+        let log = self.replication.log().map_or(0, |log| log.len());
+        let for_replicas = self.replication.replicas().len() > 0;
         let backlog = if for_replicas { log.min(self.config.repl_backlog_size) } else { log };
         let replicas = on_connections + log - backlog;
         let bus = self.bus_memory();
         let clients = self.conns.iter().filter(|conn| !matches!(conn.kind, Kind::Bus(_)));
         let clients = clients.map(Conn::memory).sum::<usize>().saturating_sub(on_connections);
-        let overhead = (replicas + backlog + clients + bus) as u64 + self.startup_memory;
-        let total = self.meters.total_memory();
+        let overhead = (replicas + backlog + clients + bus) as u64 + self.gauges.startup_memory();
+        let total = self.gauges.meters.total_memory();
         let max = self.config.maxmemory;
         fields([
             ("used_memory", used.to_string()),
@@ -186,7 +180,7 @@ impl Node {
             ("used_memory_peak_human", human(peak)),
             ("used_memory_peak_perc", format!("{:.2}%", percent(used, peak))),
             ("used_memory_overhead", overhead.to_string()),
-            ("used_memory_startup", self.startup_memory.to_string()),
+            ("used_memory_startup", self.gauges.startup_memory().to_string()),
             ("used_memory_dataset", used.saturating_sub(overhead).to_string()),
             ("used_memory_dataset_perc", format!("{:.2}%", percent(used.saturating_sub(overhead), used))),
             ("total_system_memory", total.to_string()),
@@ -218,8 +212,8 @@ impl Node {
     }
 
     fn info_cpu(&self) -> Vec<(String, String)> {
-        let (system, user) = self.meters.cpu();
-        let (main_system, main_user) = self.meters.cpu_of_thread();
+        let (system, user) = self.gauges.meters.cpu();
+        let (main_system, main_user) = self.gauges.meters.cpu_of_thread();
         let seconds = |micros: u64| format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000);
         fields([
             ("used_cpu_sys", seconds(system)),
@@ -247,13 +241,13 @@ impl Node {
     }
 
     fn clients(&self) -> usize {
-        let own_errands = self.conns.iter().filter(|conn| !conn.is_client()).count();
-        self.conns.len() - self.replication.replicas.len() - own_errands
+        let own = self.conns.iter().filter(|conn| !conn.is_client()).count();
+        self.conns.len() - self.replication.replicas().len() - own
     }
 
     fn info_server(&self) -> Vec<(String, String)> {
-        let uptime = self.now.since(self.started).as_secs();
-        let leaving = self.shutdown_deadline().map(|deadline| deadline.since(self.now).0.to_string());
+        let uptime = self.now.since(self.process.started).as_secs();
+        let leaving = self.shutdown.deadline().map(|deadline| deadline.since(self.now).0.to_string());
         let leaving = leaving.map(|left| ("shutdown_in_milliseconds".to_string(), left));
         let mut list = fields([
             ("redis_version", REDIS_VERSION.into()),
@@ -262,12 +256,12 @@ impl Node {
             ("redis_git_dirty", "0".into()),
             ("redis_build_id", "0".into()),
             ("redis_mode", self.config.mode().word().into()),
-            ("os", self.meters.system()),
+            ("os", self.gauges.meters.system()),
             ("server_name", format!("{} {}", crate::config::NAME, crate::config::VERSION)),
             ("arch_bits", usize::BITS.to_string()),
-            ("process_id", self.process_id.to_string()),
+            ("process_id", self.process.id.to_string()),
             ("process_supervised", self.config.supervised.word().into()),
-            ("run_id", self.run_id.to_string()),
+            ("run_id", self.process.run_id.to_string()),
             ("tcp_port", self.config.port.to_string()),
             ("server_time_usec", (u128::from(self.now.0) * 1000).to_string()),
             ("uptime_in_seconds", uptime.to_string()),
@@ -275,7 +269,7 @@ impl Node {
             ("hz", self.config.hz.to_string()),
             ("configured_hz", self.config.hz.to_string()),
             ("lru_clock", (self.now.as_secs() & 0x00ff_ffff).to_string()),
-            ("executable", self.meters.executable()),
+            ("executable", self.gauges.meters.executable()),
             ("config_file", self.config.file.clone()),
             ("io_threads_active", "0".into()),
         ]);
@@ -300,9 +294,9 @@ impl Node {
             ("instantaneous_input_repl_kbps", kilobytes(from_master)),
             ("instantaneous_output_repl_kbps", kilobytes(to_replicas)),
             ("rejected_connections", stats.rejected_connections.to_string()),
-            ("sync_full", stats.sync_full.to_string()),
-            ("sync_partial_ok", stats.sync_partial_ok.to_string()),
-            ("sync_partial_err", stats.sync_partial_err.to_string()),
+            ("sync_full", self.replication.sync_counts().full.to_string()),
+            ("sync_partial_ok", self.replication.sync_counts().partial.to_string()),
+            ("sync_partial_err", self.replication.sync_counts().refused.to_string()),
             ("expired_keys", stats.expired_keys.to_string()),
             ("evicted_keys", stats.evicted_keys.to_string()),
             ("evicted_clients", self.stats.evicted_clients.to_string()),
@@ -314,7 +308,7 @@ impl Node {
             // A snapshot is made in small steps, where Redis has a forked child.
             ("latest_fork_usec", "0".into()),
             ("total_forks", stats.snapshots.to_string()),
-            ("migrate_cached_sockets", self.migrations.cached().to_string()),
+            ("migrate_cached_sockets", self.cluster_host.migrations.cached().to_string()),
             ("slave_expires_tracked_keys", "0".into()),
             ("tracking_total_keys", "0".into()),
             ("tracking_total_items", "0".into()),

@@ -49,17 +49,17 @@ impl Latency {
     /// for the one before.
     fn doublings(&self) -> Vec<(u64, u64)> {
         let mut list = Vec::new();
-        let mut told = 0;
+        let mut shown = 0;
         // Redis measures in nanoseconds: the first limit is 1024 of them.
         for limit in (0..).map(|power| (1024 << power) / 1000) {
             let within =
                 self.buckets.iter().enumerate().take_while(|(bucket, _)| end_of(*bucket) <= limit + 1);
             let count = within.map(|(_, count)| u64::from(*count)).sum();
-            if count > told {
+            if count > shown {
                 list.push((limit, count));
-                told = count;
+                shown = count;
             }
-            if told == self.total() {
+            if shown == self.total() {
                 return list;
             }
         }

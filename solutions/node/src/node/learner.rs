@@ -9,7 +9,7 @@ use core_types::learner::{self, Exercise};
 use crate::node::Node;
 
 /// Whether this is such a node.
-pub(crate) const IS_TOLD: bool = cfg!(feature = "mine");
+pub(crate) const HAS_OWN_CODE: bool = cfg!(feature = "mine");
 
 /// A log line, with whose decision it tells: `+vote-for-leader … 1, voted by your code (5.1)`.
 pub(crate) fn with_credit(line: String) -> String {
@@ -25,7 +25,7 @@ fn credit(exercise: &Exercise) -> String {
 
 impl Node {
     /// Of what has no log line of its own, the first time is worth one.
-    pub(crate) fn tell_first_runs(&mut self) {
+    pub(crate) fn log_first_runs(&mut self) {
         for exercise in learner::new() {
             self.log(LogLevel::Notice, format!("{}, for the first time", credit(exercise)));
         }

@@ -70,12 +70,12 @@ impl Node {
         if !self.is_over_limit() {
             return true;
         }
-        let begun = self.meters.micros();
+        let begun = self.gauges.meters.micros();
         let mut took = 0;
         let mut room = Room::MayCome;
         for _ in 0..EVICT_AT_ONCE {
             room = self.evict_one();
-            took = self.meters.micros().saturating_sub(begun);
+            took = self.gauges.meters.micros().saturating_sub(begun);
             if room != Room::MayCome || took >= EVICT_MICROS {
                 break;
             }
@@ -97,7 +97,7 @@ impl Node {
     fn is_over_limit(&self) -> bool {
         let limit = self.config.maxmemory;
         let left_to_master = self.replication.is_replica() && self.config.replica_ignore_maxmemory;
-        let unsafe_now = self.is_paused() || self.is_loading() || self.in_unit();
+        let unsafe_now = self.is_paused() || self.is_loading() || self.propagation.in_unit();
         limit != 0 && !left_to_master && !unsafe_now && self.counted_memory() > limit
     }
 
@@ -122,7 +122,7 @@ impl Node {
 
     /// Closes clients while all of them take more than `maxmemory-clients`: those that take most first.
     pub(crate) fn evict_clients(&mut self) {
-        self.crowded = false;
+        self.conns.crowded = false;
         let Some(limit) = self.config.limit_of_clients() else { return };
         let clients = self.conns.iter().filter(|conn| matches!(conn.kind, Kind::Client));
         let mut clients: Vec<(usize, ConnId, bool)> =
@@ -146,22 +146,20 @@ impl Node {
     #[inline]
     pub(crate) fn check_share(&mut self, conn: &Conn) {
         let limit = self.config.limit_of_clients();
-        self.crowded |= limit.is_some_and(|limit| (conn.memory() * self.conns.len()) as u64 > limit);
+        self.conns.crowded |= limit.is_some_and(|limit| (conn.memory() * self.conns.len()) as u64 > limit);
     }
 
     fn counted_memory(&self) -> u64 {
-        self.meters.used_memory().saturating_sub(self.memory_for_slow_replicas())
+        self.gauges.meters.used_memory().saturating_sub(self.memory_for_slow_replicas())
     }
 
     /// What is kept only because replicas have not taken it yet: on their connections, and in the log beyond
     /// the backlog.
     pub(crate) fn memory_for_slow_replicas(&self) -> u64 {
-        let replicas = self.replication.replicas.iter().filter_map(|id| self.conns.get(*id));
-        let waiting: usize = replicas.map(|conn| conn.out.capacity()).sum();
-        let log = self.replication.log.as_ref();
+        let log = self.replication.log();
         let beyond = log.map_or(0, |log| log.len().saturating_sub(log.size()));
         let list = log.map_or(0, |log| log.list_size());
-        (waiting + beyond + beyond / BLOCK * BESIDE_A_BLOCK + list) as u64
+        (self.replica_buffers() + beyond + beyond / BLOCK * BESIDE_A_BLOCK + list) as u64
     }
 
     /// Closes a client for which more waits than it may. What waits is dropped: it would take memory for as
@@ -169,21 +167,13 @@ impl Node {
     #[inline]
     pub(crate) fn check_output(&mut self, conn: &mut Conn) {
         let class = match conn.kind {
-            Kind::MasterLink | Kind::Sentinel(_) | Kind::Courier(_) | Kind::Bus(_) => return,
-            Kind::Replica(_) => 1,
+            // Replication knows what waits for a replica.
+            Kind::Replica | Kind::MasterLink | Kind::Sentinel(_) | Kind::Courier(_) | Kind::Bus(_) => return,
             Kind::Client if conn.subscriptions.is_empty() => 0,
             Kind::Client => 2,
         };
         let OutputLimit { hard, soft, patience } = self.config.client_output_buffer_limit[class];
-        let mut limit = trees::OutputLimit { hard, soft, patience };
-        let mut waiting = conn.out.len() as u64;
-        if let Kind::Replica(replica) = &conn.kind {
-            limit = limit.for_replica(self.config.repl_backlog_size as u64);
-            // The part of the log that is kept for it counts as well; a snapshot on its way does not.
-            let on_connection = if replica.is_taking_snapshot() { 0 } else { waiting };
-            let handed = on_connection + replica.stream_waiting() as u64;
-            waiting = handed + self.replication.waiting_for(conn.id);
-        }
+        let (limit, waiting) = (trees::OutputLimit { hard, soft, patience }, conn.out.len() as u64);
         if conn.over_limit.check(self.now, waiting, &limit).is_some() && !conn.closing {
             let text = format!(
                 "Client id={} addr={} scheduled to be closed ASAP for overcoming of output buffer limits.",

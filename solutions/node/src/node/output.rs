@@ -1,20 +1,70 @@
-//! What connections have to say, and their end.
+//! What leaves the node: effects, the output of connections, and their end.
 
-use crate::effect::ConnId;
-use crate::node::Node;
+use std::collections::VecDeque;
+
+use crate::effect::{ConnId, Effect};
 use crate::node::cluster::Ended;
 use crate::node::conn::{Conn, Input, Kind};
+use crate::node::{Node, learner};
+
+/// What the driver has to do.
+#[derive(Default)]
+pub(super) struct Outbox {
+    effects: VecDeque<Effect>,
+    /// Connections with bytes to write, each once: exactly those that are marked as `queued`.
+    writers: VecDeque<ConnId>,
+}
+
+impl Outbox {
+    pub(super) fn push(&mut self, effect: Effect) {
+        self.effects.push_back(effect);
+    }
+
+    #[inline]
+    fn add_writer(&mut self, conn: &mut Conn) {
+        if !conn.out.is_empty() && !conn.queued {
+            conn.queued = true;
+            self.writers.push_back(conn.id);
+        }
+    }
+}
 
 impl Node {
+    /// The next thing to do for the node, in order.
+    pub fn poll_effect(&mut self) -> Option<Effect> {
+        if self.outbox.effects.is_empty() {
+            self.flush_files_by_itself();
+            if learner::HAS_OWN_CODE {
+                self.log_first_runs();
+            }
+        }
+        self.outbox.effects.pop_front()
+    }
+
+    /// The next connection that has bytes to write and had none when it was last named here.
+    pub fn wants_write(&mut self) -> Option<ConnId> {
+        while let Some(id) = self.outbox.writers.pop_front() {
+            if let Some(conn) = self.conns.get_mut(id) {
+                conn.queued = false;
+                if !self.pending(id).is_empty() {
+                    return Some(id);
+                }
+            }
+        }
+        None
+    }
+
+    /// Bytes that wait to be written to this connection.
+    pub fn pending(&self, id: ConnId) -> &[u8] {
+        self.conns.get(id).map_or(&[], |conn| &conn.out[..self.free_output(conn)])
+    }
+
     /// Gives a connection that was taken out back, and notes whether it has something to say.
     pub(crate) fn finish(&mut self, mut conn: Box<Conn>) {
         self.check_output(&mut conn);
         self.check_share(&conn);
         self.hold_output(&mut conn);
-        if !conn.out.is_empty() && !conn.queued {
-            conn.queued = true;
-            self.writers.push_back(conn.id);
-        }
+        self.outbox.add_writer(&mut conn);
         self.conns.put_back(conn);
     }
 
@@ -28,12 +78,8 @@ impl Node {
 
     /// Something a connection has to say may leave now.
     pub(crate) fn queue_writer(&mut self, id: ConnId) {
-        if let Some(conn) = self.conns.get_mut(id)
-            && !conn.queued
-            && !conn.out.is_empty()
-        {
-            conn.queued = true;
-            self.writers.push_back(id);
+        if let Some(conn) = self.conns.get_mut(id) {
+            self.outbox.add_writer(conn);
         }
     }
 
@@ -60,12 +106,12 @@ impl Node {
         self.unblock(conn);
         conn.postponed = false;
         self.monitors.remove(&conn.id);
-        self.unwatch_all(conn);
+        self.watches.unwatch_all(conn);
         self.unsubscribe_all(conn);
         match conn.kind {
             Kind::Client => {}
-            Kind::Replica(_) => self.replica_gone(conn),
-            Kind::MasterLink => self.link_closed(conn.id),
+            Kind::Replica => self.in_replication(|context| context.replica_closed(conn.id)),
+            Kind::MasterLink => self.link_lost(conn.id, None),
             Kind::Courier(_) => self.courier_failed(conn.id, Ended::Closed),
             Kind::Sentinel(_) => self.sentinel_link_lost(conn.id, "Server closed the connection"),
             Kind::Bus(_) => self.bus_lost(conn),

@@ -37,14 +37,13 @@ impl Node {
 
     /// A pause is over: every client goes on, and is postponed again if another one lasts.
     pub(crate) fn release_postponed(&mut self) {
-        self.acks_wanted_again();
-        self.stream_goes_on();
+        self.replication.pause_ended();
         let waiting: Vec<ConnId> =
             self.conns.iter().filter(|conn| conn.postponed).map(|conn| conn.id).collect();
         for id in waiting {
             if let Some(conn) = self.conns.get_mut(id) {
                 conn.postponed = false;
-                self.resume.push_back(id);
+                self.blocking.resume(id);
             }
         }
     }
@@ -60,8 +59,8 @@ impl Node {
     #[inline]
     pub(crate) fn is_paused(&self) -> bool {
         self.paused.is_some()
-            || self.replication.failover.is_some()
-            || self.replication.shutdown.is_some()
+            || self.replication.is_failing_over()
+            || self.shutdown.deadline().is_some()
             || self.cluster.as_ref().is_some_and(|cluster| cluster.holds_writes(self.now))
     }
 

@@ -40,6 +40,15 @@ pub(crate) struct Listeners {
     by_name: BTreeMap<Subscription, BTreeSet<ConnId>>,
     /// Shard channels that were lost while a listener's own command ran.
     lost: Vec<(ConnId, Subscription)>,
+    /// What has happened to keys, and is still to be published.
+    events: Vec<Event>,
+}
+
+impl Listeners {
+    /// This is published when the present command is over.
+    pub(super) fn announce(&mut self, event: Event) {
+        self.events.push(event);
+    }
 }
 
 /// To what, by name.
@@ -137,7 +146,7 @@ impl Node {
     /// Publishes what has happened to keys since this was last called. `own` is the connection whose command runs.
     #[inline]
     pub(crate) fn publish_events(&mut self, own: Option<&mut Conn>) {
-        if !self.events.is_empty() {
+        if !self.listeners.events.is_empty() {
             self.publish_all_events(own);
         }
     }
@@ -145,7 +154,7 @@ impl Node {
     #[cold]
     fn publish_all_events(&mut self, mut own: Option<&mut Conn>) {
         let published = self.config.notify_keyspace_events;
-        for Event { name, db, key, .. } in std::mem::take(&mut self.events) {
+        for Event { name, db, key, .. } in std::mem::take(&mut self.listeners.events) {
             if published.meets(Classes::KEYSPACE) {
                 let channel = [format!("__keyspace@{db}__:").as_bytes(), &key].concat();
                 self.publish(Space::Channel, &channel, name.as_bytes(), own.as_deref_mut());

@@ -112,7 +112,7 @@ impl Node {
     }
 
     fn make_slice(&mut self) {
-        let begun = self.meters.micros();
+        let begun = self.gauges.meters.micros();
         let allowance = self.upkeep.allowance(begun);
         let (mut micros, mut cost) = (begun, 0);
         let (mut left, mut took) = (KINDS.map(|_| true), KINDS.map(|_| 0));
@@ -122,7 +122,7 @@ impl Node {
                 if left[at] {
                     left[at] = (kind.step)(self);
                     cost += kind.cost;
-                    let before = std::mem::replace(&mut micros, self.meters.micros());
+                    let before = std::mem::replace(&mut micros, self.gauges.meters.micros());
                     took[at] += micros.saturating_sub(before);
                 }
             }
@@ -148,7 +148,7 @@ impl Node {
     pub(crate) fn ask_to_close(&mut self, conn: ConnId) {
         self.upkeep.closed += 1;
         if self.upkeep.closed <= CLOSED_AT_ONCE {
-            self.outbox.push_back(Effect::Close { conn });
+            self.outbox.push(Effect::Close { conn });
         } else {
             self.upkeep.closing.push_back(conn);
             self.leave_work();
@@ -160,7 +160,7 @@ impl Node {
             // Its peer may have been faster.
             && self.conns.get(conn).is_some()
         {
-            self.outbox.push_back(Effect::Close { conn });
+            self.outbox.push(Effect::Close { conn });
         }
         !self.upkeep.closing.is_empty()
     }

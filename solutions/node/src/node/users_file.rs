@@ -40,7 +40,11 @@ impl Node {
             }
             self.write_whole(file, &name, text.into());
         }
-        self.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
+        self.blocking.block(
+            conn,
+            Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
+            args,
+        );
     }
 
     /// True if the event was about the file of users.
@@ -99,7 +103,7 @@ impl Node {
             }
         }
         self.finish(conn);
-        self.resume.push_back(job.client);
+        self.blocking.resume(job.client);
     }
 }
 

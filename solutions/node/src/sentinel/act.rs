@@ -22,18 +22,18 @@ impl Sentinel {
         let due = may_start(self.now, down, master.failover.is_some(), master.attempt, &self.timing(name));
         if due {
             self.start_failover(name, false);
-        } else if down && master.failover.is_none() && master.attempt.at != master.delay_told {
-            self.tell_delay(name);
+        } else if down && master.failover.is_none() && master.attempt.at != master.delay_logged {
+            self.log_delay(name);
         }
         due
     }
 
     /// An operator who waits for a failover should know that there will be none for a while. It is said once.
-    fn tell_delay(&mut self, name: &str) {
+    fn log_delay(&mut self, name: &str) {
         let wait = Millis(self.timing(name).failover_timeout.0.saturating_mul(2));
         let now = self.now;
         let master = self.master_mut(name);
-        master.delay_told = master.attempt.at;
+        master.delay_logged = master.attempt.at;
         let Some(at) = master.attempt.at else { return };
         let seconds = (at + wait).since(now).0.div_ceil(1000);
         let text = format!("Next failover delay: I will not start a failover for another {seconds} s");
@@ -171,7 +171,7 @@ impl Sentinel {
             }
             Act::SendNoOne => {
                 if let Some(promoted) = self.masters[name].promoted {
-                    self.tell_to_follow(promoted, None);
+                    self.send_replicaof(promoted, None);
                     self.event(LogLevel::Notice, "+failover-state-wait-promotion", promoted, "");
                 }
             }
@@ -247,10 +247,10 @@ impl Sentinel {
     /// configuration is corrected like any other that is wrong. But this is so only while another one could be told beside
     /// it, as in Redis (`sentinelFailoverReconfNextSlave`). With `parallel-syncs 1` the failover waits for it.
     fn give_up_on_late_replicas(&mut self, others: &[Key], parallel: usize) {
-        let told = |key: &&Key| {
+        let in_progress = |key: &&Key| {
             matches!(self.instance(**key).rewire, Reconfiguration::Sent(_) | Reconfiguration::InProgress)
         };
-        if others.iter().filter(told).count() >= parallel {
+        if others.iter().filter(in_progress).count() >= parallel {
             return;
         }
         for key in others {
@@ -275,7 +275,7 @@ impl Sentinel {
     fn rewire(&mut self, name: &str, key: Key, event: &'static str) {
         let Some(promoted) = self.masters[name].promoted else { return };
         let new = self.instance(promoted).at.clone();
-        if self.tell_to_follow(key, Some(&new)) {
+        if self.send_replicaof(key, Some(&new)) {
             let now = self.now;
             self.instance_mut(key).rewire = Reconfiguration::Sent(now);
             self.event(LogLevel::Notice, event, key, "");
@@ -359,7 +359,7 @@ impl Sentinel {
 
     /// Tells an instance whom to follow (`None`: no other), to remember it, and to send its clients away, which would not
     /// notice otherwise that it has another role now. All or nothing. False if it cannot be reached.
-    pub(super) fn tell_to_follow(&mut self, key: Key, master: Option<&Endpoint>) -> bool {
+    pub(super) fn send_replicaof(&mut self, key: Key, master: Option<&Endpoint>) -> bool {
         if !self.instance(key).connected() {
             return false;
         }

@@ -179,7 +179,7 @@ pub(crate) struct Master {
     pub(crate) promoted: Option<Key>,
     pub(crate) attempt: Attempt,
     /// The attempt for which the log has said how long the next one waits.
-    pub(crate) delay_told: Option<Millis>,
+    pub(crate) delay_logged: Option<Millis>,
 }
 
 impl Master {
@@ -196,7 +196,7 @@ impl Master {
             failover: None,
             promoted: None,
             attempt: Attempt::default(),
-            delay_told: None,
+            delay_logged: None,
         }
     }
 

@@ -177,7 +177,7 @@ impl Sentinel {
             Correction::Convert => "+convert-to-slave",
             Correction::Fix => "+fix-slave-config",
         };
-        if self.tell_to_follow(key, Some(&standing.master)) {
+        if self.send_replicaof(key, Some(&standing.master)) {
             self.event(LogLevel::Notice, event, key, "");
         }
     }

@@ -220,19 +220,19 @@ fn failover_with_a_stubborn_replica(parallel: usize) -> (Millis, Vec<&'static st
     bench.run(Millis::from_secs(100));
     let promoted = bench.first("+promoted-slave").expect("there is a replica that takes orders");
     let took = bench.first("+switch-master").expect("each failover ends").since(promoted);
-    let told = |name: &&str| ["-slave-reconf-sent-timeout", "+failover-end-for-timeout"].contains(name);
-    (took, bench.events.iter().map(|(_, name)| *name).filter(told).collect())
+    let reported = |name: &&str| ["-slave-reconf-sent-timeout", "+failover-end-for-timeout"].contains(name);
+    (took, bench.events.iter().map(|(_, name)| *name).filter(reported).collect())
 }
 
 #[test]
 fn a_replica_that_does_not_follow_holds_a_failover_up_only_if_it_takes_the_only_place() {
-    let (took, told) = failover_with_a_stubborn_replica(2);
+    let (took, reported) = failover_with_a_stubborn_replica(2);
     assert!((Millis(10_000)..Millis(12_000)).contains(&took), "{took:?}");
-    assert_eq!(told, ["-slave-reconf-sent-timeout"], "it counts as done, once");
+    assert_eq!(reported, ["-slave-reconf-sent-timeout"], "it counts as done, once");
 
-    let (took, told) = failover_with_a_stubborn_replica(1);
+    let (took, reported) = failover_with_a_stubborn_replica(1);
     assert!((Millis(60_000)..Millis(61_000)).contains(&took), "{took:?}");
-    assert_eq!(told.last(), Some(&"+failover-end-for-timeout"));
+    assert_eq!(reported.last(), Some(&"+failover-end-for-timeout"));
 }
 
 #[test]

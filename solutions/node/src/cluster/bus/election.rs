@@ -67,7 +67,7 @@ impl Context<'_> {
     }
 
     /// The other replicas of our master are to hear of our offset now, and our own replicas.
-    pub(in crate::cluster) fn tell_siblings(&mut self) {
+    pub(in crate::cluster) fn broadcast_to_siblings(&mut self) {
         let (me, master) = (self.cluster.me(), self.cluster.myself().master);
         let is_near = |member: &Member| {
             !member.is_master()

@@ -78,7 +78,7 @@ pub(crate) struct Bus {
     /// How many ticks there have been.
     ticks: u64,
     /// The slots that our packets list, and how they look on the wire: they are sent often and change seldom.
-    told: Option<(SlotSet, Box<bus::Bitmap>)>,
+    advertised: Option<(SlotSet, Box<bus::Bitmap>)>,
     /// Packets are put together here; kept to reuse its memory.
     scratch: BytesMut,
 }

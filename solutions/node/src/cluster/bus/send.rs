@@ -96,19 +96,19 @@ impl Context<'_> {
         if !self.cluster.bus.links.contains_key(&link) {
             return;
         }
-        let told = self.cluster.bus.told.take();
+        let advertised = self.cluster.bus.advertised.take();
         let slots = self.cluster.head_of(self.cluster.myself()).slots();
-        let told = told.filter(|(told, _)| told == slots);
-        let told = told.unwrap_or_else(|| (slots.clone(), Box::new(to_wire(slots))));
+        let advertised = advertised.filter(|(advertised, _)| advertised == slots);
+        let advertised = advertised.unwrap_or_else(|| (slots.clone(), Box::new(to_wire(slots))));
         let mut out = std::mem::take(&mut self.cluster.bus.scratch);
-        build(self.cluster, &self.header(&told.1), &mut out);
+        build(self.cluster, &self.header(&advertised.1), &mut out);
         // The part that is split off is given back when it was written.
         let packet = out.split();
-        (self.cluster.bus.told, self.cluster.bus.scratch) = (Some(told), out);
+        (self.cluster.bus.advertised, self.cluster.bus.scratch) = (Some(advertised), out);
         if !packet.is_empty() {
             self.cluster.sent[kind.index()] += 1;
-            let tells = self.cluster.promised();
-            self.ask(Output::Send { link, packet, tells });
+            let after = self.cluster.promised();
+            self.ask(Output::Send { link, packet, after });
         }
     }
 
@@ -119,7 +119,7 @@ impl Context<'_> {
             sender: myself.id,
             current_epoch: self.cluster.current_epoch,
             config_epoch: self.cluster.head_of(myself).config_epoch,
-            offset: self.data.told_offset,
+            offset: self.data.announced_offset,
             slots,
             master: myself.master,
             ip: self.config.cluster_announce_ip.as_deref().unwrap_or_default(),

@@ -3,18 +3,17 @@
 use std::collections::BTreeMap;
 
 use bus::{Arrival, Body, Decoder, Kind as PacketKind, Packet, PacketError};
-use core_types::{LogLevel, Millis, NodeId, Reply, Slot};
+use core_types::{LogLevel, Millis, NodeId, Offset, Reply, Slot};
 use keyspace::Keyspace;
 
+use crate::address::ip_of;
 use crate::cluster::{Context, Data, LinkId, Member, Output};
 use crate::effect::{ConnId, Effect, Peer};
-use crate::layers::election::age::MasterLink;
 use crate::layers::one_replica::ReplicaOf;
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
-use crate::node::conn::{Conn, Kind, ip_of};
+use crate::node::conn::{Conn, Kind};
 use crate::node::pubsub::Space;
-use crate::node::replication::Replication;
 
 /// A node that does not read our answers, and is no member, is cut off when so many bytes of them wait. Redis keeps all of
 /// them.
@@ -47,15 +46,19 @@ impl Node {
         let data = Data {
             keys: self.keyspace.len(0),
             offset: self.replication.offset(),
-            told_offset: self.replication.told_offset(),
+            announced_offset: if self.replication.is_receiving() {
+                Offset(0)
+            } else {
+                self.replication.offset()
+            },
             is_loading: self.persistence.is_loading(),
             is_replica: self.replication.is_replica(),
             is_incomplete: self.replication.is_incomplete(),
-            is_migrating: self.migrations.is_any_under_way(),
+            is_migrating: self.cluster_host.migrations.is_any_under_way(),
             master_link: self.replication.master_link(),
         };
         let (conns, barrier, keyspace): (_, _, &Keyspace) =
-            (&self.bus.by_link, &self.barrier, &self.keyspace);
+            (&self.cluster_host.bus.by_link, &self.barrier, &self.keyspace);
         let mut context = Context {
             cluster: self.cluster.as_mut()?,
             now: self.now,
@@ -66,12 +69,12 @@ impl Node {
             is_waiting: &|link: LinkId| conns.get(&link).is_some_and(|conn| barrier.holds(*conn)),
         };
         let result = act(&mut context);
-        if !self.bus.serving {
-            self.bus.serving = true;
+        if !self.cluster_host.bus.serving {
+            self.cluster_host.bus.serving = true;
             while let Some(output) = self.cluster.as_mut().and_then(|cluster| cluster.outputs.pop_front()) {
                 self.do_for_cluster(output);
             }
-            self.bus.serving = false;
+            self.cluster_host.bus.serving = false;
         }
         Some(result)
     }
@@ -87,8 +90,8 @@ impl Node {
                 }
                 self.ask(Effect::Connect { conn: id, to });
             }
-            Output::Send { link, packet, tells } => {
-                let Some(id) = self.bus.by_link.get(&link).copied() else { return };
+            Output::Send { link, packet, after } => {
+                let Some(id) = self.cluster_host.bus.by_link.get(&link).copied() else { return };
                 let Some(mut conn) = self.conns.take(id) else { return };
                 let is_member =
                     self.cluster.as_ref().is_some_and(|cluster| cluster.member_of_link(link).is_some());
@@ -96,23 +99,29 @@ impl Node {
                     self.close_taken(&mut conn);
                 } else {
                     let from = conn.queued_until();
-                    self.hold_from(&mut conn, from, Change(Record::NodesOnDisk, tells));
+                    self.hold_from(&mut conn, from, Change(Record::NodesOnDisk, after));
                     conn.out.extend_from_slice(&packet);
                 }
                 self.finish(conn);
             }
             Output::Close { link } => {
-                if let Some(id) = self.bus.by_link.remove(&link) {
+                if let Some(id) = self.cluster_host.bus.by_link.remove(&link) {
                     self.close(id);
                 }
             }
-            Output::Follow(master) => drop(self.change_role(&ReplicaOf::Of(master), "the cluster")),
-            Output::Lead(why) => drop(self.change_role(&ReplicaOf::NoOne, why)),
+            Output::Follow(master) => {
+                _ = self.in_replication(|context| context.change_role(&ReplicaOf::Of(master), "the cluster"));
+            }
+            Output::Lead(why) => {
+                _ = self.in_replication(|context| context.change_role(&ReplicaOf::NoOne, why));
+            }
             Output::DropChannels(slots) => self.drop_channels(|slot| slots.contains(slot)),
             Output::DeleteKeys(slots) => slots.iter().for_each(|slot| _ = self.delete_keys_in_slot(slot)),
             Output::DeleteAllKeys => drop(self.keyspace.flush_all()),
             Output::ResumeWrites => self.release_postponed(),
-            Output::PauseLater { link, replica } => self.migrations.pause_wanted = Some((link, replica)),
+            Output::PauseLater { link, replica } => {
+                self.cluster_host.migrations.pause_wanted = Some((link, replica));
+            }
         }
     }
 
@@ -122,10 +131,10 @@ impl Node {
         let longest = (self.config.proto_max_bulk_len as u64).saturating_mul(2);
         if let Some(conn) = self.conns.get_mut(id) {
             conn.kind = Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }));
-            self.bus.open += 1;
+            self.cluster_host.bus.open += 1;
         }
         if let Some(link) = link {
-            self.bus.by_link.insert(link, id);
+            self.cluster_host.bus.by_link.insert(link, id);
         }
     }
 
@@ -152,13 +161,13 @@ impl Node {
 
     /// How many connections of the bus there are. They are no clients.
     pub(crate) fn bus_links(&self) -> usize {
-        self.bus.open
+        self.cluster_host.bus.open
     }
 
     /// Takes a connection that is gone out of the table.
     pub(crate) fn forget_conn(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let conn = self.conns.remove(id)?;
-        self.bus.open -= usize::from(matches!(conn.kind, Kind::Bus(_)));
+        self.cluster_host.bus.open -= usize::from(matches!(conn.kind, Kind::Bus(_)));
         Some(conn)
     }
 
@@ -182,7 +191,7 @@ impl Node {
                 Ok(Some(Arrival::Packet(bytes))) => {
                     let kind = bus::number_of_kind(&bytes);
                     self.count_received(kind);
-                    if self.bus.dropped == Some(kind) {
+                    if self.cluster_host.bus.dropped == Some(kind) {
                         self.log(LogLevel::Warning, "Dropping packet that matches debug drop filter");
                         continue;
                     }
@@ -246,7 +255,7 @@ impl Node {
     /// A connection that was asked for could not be made.
     pub(crate) fn bus_connect_failed(&mut self, conn: &Conn, why: &str) {
         if let Some(link) = conn.link() {
-            self.bus.by_link.remove(&link);
+            self.cluster_host.bus.by_link.remove(&link);
             self.in_cluster(|context| context.connect_failed(link, why));
         }
     }
@@ -254,7 +263,7 @@ impl Node {
     /// A connection of the bus ends.
     pub(crate) fn bus_lost(&mut self, conn: &Conn) {
         if let Some(link) = conn.link() {
-            self.bus.by_link.remove(&link);
+            self.cluster_host.bus.by_link.remove(&link);
             if let Some(cluster) = &mut self.cluster {
                 cluster.lose_link(link);
             }
@@ -295,18 +304,13 @@ impl Node {
         self.in_cluster(|context| context.receive_pause_request(link, replica));
     }
 
-    /// True on a master whose clients' writes wait for a replica to take over.
-    pub(crate) fn is_handing_over(&self) -> bool {
-        self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing())
-    }
-
     /// How much memory the connections of the bus take, with their buffers, which may be empty (`mem_cluster_links`).
     pub(crate) fn bus_memory(&self) -> usize {
         let of = |conn: &Conn| match &conn.kind {
             Kind::Bus(bus) => size_of_val(&**bus) + conn.memory() + bus.decoder.allocated(),
             _ => 0,
         };
-        match self.bus.open {
+        match self.cluster_host.bus.open {
             0 => 0,
             _ => self.conns.iter().map(of).sum(),
         }
@@ -314,7 +318,7 @@ impl Node {
 
     /// How many bytes wait on a connection, and how much memory they take (`CLUSTER LINKS`).
     pub(super) fn bus_waiting(&self, link: LinkId) -> (usize, usize) {
-        let conn = self.bus.by_link.get(&link).and_then(|id| self.conns.get(*id));
+        let conn = self.cluster_host.bus.by_link.get(&link).and_then(|id| self.conns.get(*id));
         conn.map_or((0, 0), |conn| (conn.out.len(), conn.out.capacity()))
     }
 
@@ -355,10 +359,12 @@ impl Node {
             return;
         }
         let is_full = |link: &LinkId| self.bus_waiting(*link).1 as u64 > limit;
-        let full: Vec<LinkId> = self.bus.by_link.keys().copied().filter(is_full).collect();
+        let full: Vec<LinkId> = self.cluster_host.bus.by_link.keys().copied().filter(is_full).collect();
         for link in full {
             // The output that waits is not worth waiting for.
-            if let Some(conn) = self.bus.by_link.get(&link).and_then(|id| self.conns.get_mut(*id)) {
+            if let Some(conn) =
+                self.cluster_host.bus.by_link.get(&link).and_then(|id| self.conns.get_mut(*id))
+            {
                 conn.out.clear();
             }
             self.in_cluster(|context| context.close_full_link(link, limit));
@@ -371,18 +377,6 @@ impl Conn {
         match &self.kind {
             Kind::Bus(bus) => bus.link,
             _ => None,
-        }
-    }
-}
-
-impl Replication {
-    /// The link to the master, as far as the age of the data is concerned.
-    fn master_link(&self) -> MasterLink {
-        let Some(upstream) = &self.upstream else { return MasterLink::Never };
-        match upstream.since_down {
-            _ if self.link_is_online() => MasterLink::Up { heard: upstream.last_io() },
-            Some(since) => MasterLink::Down { since },
-            None => MasterLink::Never,
         }
     }
 }

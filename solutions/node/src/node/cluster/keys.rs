@@ -54,7 +54,7 @@ impl Node {
         for key in keys {
             self.keyspace.db_mut(0).delete(key);
             let del = ArgsBuf::from_parts([b"DEL".as_slice(), key]);
-            self.replication.dirty += 1;
+            self.persistence.changes += 1;
             // As in Redis, no event is published.
             self.touch_key(0, key);
             self.propagate(0, del.as_args());

@@ -16,7 +16,17 @@ mod steering;
 mod storage;
 
 pub(super) use commands::cluster;
-pub(crate) use host::{BusConn, BusConns};
-pub(crate) use migrate::{Courier, Ended, Journey, Migrations, migrate};
+pub(crate) use host::BusConn;
+pub(crate) use migrate::{Courier, Ended, Journey, migrate};
 pub(super) use routing::says;
-pub(crate) use storage::Storage;
+
+/// What the node keeps for its cluster, besides the state machine.
+#[derive(Default)]
+pub(super) struct ClusterHost {
+    /// Its connections with the other nodes.
+    bus: host::BusConns,
+    /// `nodes.conf`
+    storage: storage::Storage,
+    /// Keys on their way to other nodes. `MIGRATE` also works outside of a cluster.
+    pub(super) migrations: migrate::Migrations,
+}

@@ -122,7 +122,7 @@ impl Node {
         self.stats.command(call.index).rejected += 1;
         if call.spec.name == "exec" {
             conn.transaction = None;
-            self.unwatch_all(conn);
+            self.watches.unwatch_all(conn);
         } else {
             Node::refuse_transaction(conn);
         }
@@ -150,7 +150,7 @@ impl Node {
     /// Clients that wait for keys of slots which are not ours any more are sent after them, as are all while the cluster
     /// is down. (`clusterRedirectBlockedClientIfNeeded`)
     pub(super) fn redirect_waiting(&mut self) {
-        if self.blocked_clients == 0 {
+        if self.blocking.clients() == 0 {
             return;
         }
         let Some(cluster) = &self.cluster else { return };

@@ -8,7 +8,7 @@ use crate::node::Node;
 impl Node {
     /// From now on packets of this kind are passed over when they arrive; -1: none are.
     pub(crate) fn drop_packets(&mut self, args: Args<'_>) -> Result<(), Refusal> {
-        self.bus.dropped = u16::try_from(integer_at(args, 2)?).ok();
+        self.cluster_host.bus.dropped = u16::try_from(integer_at(args, 2)?).ok();
         Ok(())
     }
 

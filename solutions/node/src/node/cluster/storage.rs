@@ -88,7 +88,7 @@ impl Node {
             return false;
         }
         let file = self.persistence.new_file();
-        self.cluster_storage.state = State::Reading { file, bytes: Vec::new() };
+        self.cluster_host.storage.state = State::Reading { file, bytes: Vec::new() };
         self.persistence.before_load = true;
         let name = self.config.cluster_config_file.clone();
         self.file(FileEffect::Read { file, name });
@@ -118,13 +118,13 @@ impl Node {
 
     /// True if the event was about the cluster's file.
     pub(crate) fn cluster_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
-        match &mut self.cluster_storage.state {
+        match &mut self.cluster_host.storage.state {
             State::Reading { file: reading, bytes } if *reading == file => {
                 match event {
                     FileEvent::Piece(piece) => bytes.extend_from_slice(piece),
                     FileEvent::End | FileEvent::Missing => {
                         let bytes = std::mem::take(bytes);
-                        self.cluster_storage.state = State::Idle;
+                        self.cluster_host.storage.state = State::Idle;
                         self.cluster_file_read(&bytes);
                     }
                     FileEvent::Failed(why) => {
@@ -144,13 +144,13 @@ impl Node {
                     FileEvent::Failed(why) => Some(why.as_str()),
                     _ => return true,
                 };
-                self.cluster_storage.state = State::Idle;
+                self.cluster_host.storage.state = State::Idle;
                 self.cluster_file_reached(change, !in_place, failure);
                 true
             }
-            _ => match self.cluster_storage.syncing {
+            _ => match self.cluster_host.storage.syncing {
                 Some((syncing, change)) if syncing == file => {
-                    self.cluster_storage.syncing = None;
+                    self.cluster_host.storage.syncing = None;
                     let failure = if let FileEvent::Failed(why) = event { Some(why.as_str()) } else { None };
                     self.cluster_file_reached(change, true, failure);
                     true
@@ -186,7 +186,7 @@ impl Node {
     /// Begins to write what has changed, if nothing is being written.
     pub(super) fn save_cluster(&mut self) {
         let Some(cluster) = &mut self.cluster else { return };
-        let storage = &mut self.cluster_storage;
+        let storage = &mut self.cluster_host.storage;
         if !matches!(storage.state, State::Idle) {
             return;
         }
@@ -208,7 +208,7 @@ impl Node {
 
     /// Has what was written in place on the disk, if a change has to be on the disk, and no other sync is under way.
     fn sync_cluster(&mut self) {
-        let storage = &mut self.cluster_storage;
+        let storage = &mut self.cluster_host.storage;
         // The change to be synced may be in the write that is under way: then the end of that write comes here again.
         let writing = !matches!(storage.state, State::Idle);
         if !storage.to_sync || storage.syncing.is_some() || writing {
@@ -216,7 +216,7 @@ impl Node {
         }
         storage.to_sync = false;
         let file = self.persistence.new_file();
-        self.cluster_storage.syncing = Some((file, self.cluster_storage.written));
+        self.cluster_host.storage.syncing = Some((file, self.cluster_host.storage.written));
         let name = self.config.cluster_config_file.clone();
         self.file(FileEffect::SyncNamed { file, name });
     }
@@ -224,14 +224,14 @@ impl Node {
     /// The file has all changes up to this one: the disk's, or at least the system's.
     fn cluster_file_reached(&mut self, change: u64, disk: bool, failure: Option<&str>) {
         if let Some(why) = failure {
-            self.cluster_storage.is_block = false;
-            if change > self.cluster_storage.on_request {
+            self.cluster_host.storage.is_block = false;
+            if change > self.cluster_host.storage.on_request {
                 self.log(LogLevel::Verbose, format!("nodes file: {why}"));
                 return self.give_up_cluster("Fatal: can't update cluster config file.".into());
             }
         } else {
-            self.cluster_storage.written = self.cluster_storage.written.max(change);
-            self.mark_safe(Change(Record::Nodes, self.cluster_storage.written));
+            self.cluster_host.storage.written = self.cluster_host.storage.written.max(change);
+            self.mark_safe(Change(Record::Nodes, self.cluster_host.storage.written));
             if disk {
                 self.mark_safe(Change(Record::NodesOnDisk, change));
             }
@@ -251,7 +251,7 @@ impl Node {
             return;
         }
         let change = cluster.change();
-        if !args.is(1, "saveconfig") || self.in_unit() {
+        if !args.is(1, "saveconfig") || self.propagation.in_unit() {
             // The client's next commands run meanwhile, so that one write serves many commands.
             let record = if cluster.todo.sync { Record::NodesOnDisk } else { Record::Nodes };
             return self.hold_from(conn, conn.sent + begin as u64, Change(record, change));
@@ -264,10 +264,10 @@ impl Node {
     /// `CLUSTER SAVECONFIG`
     pub(super) fn save_cluster_on_request(&mut self) {
         if let Some(cluster) = &mut self.cluster {
-            let idle = !cluster.todo.save && matches!(self.cluster_storage.state, State::Idle);
+            let idle = !cluster.todo.save && matches!(self.cluster_host.storage.state, State::Idle);
             cluster.must_sync();
             if idle {
-                self.cluster_storage.on_request = cluster.change();
+                self.cluster_host.storage.on_request = cluster.change();
             }
         }
     }

@@ -166,7 +166,7 @@ fn make_password(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     let digits = (bits as usize).div_ceil(4);
     let mut bytes = vec![0; digits.div_ceil(2)];
-    if !node.meters.fill_with_secrets(&mut bytes) {
+    if !node.gauges.meters.fill_with_secrets(&mut bytes) {
         bytes.fill_with(|| node.rng.below(256) as u8);
     }
     let password: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();

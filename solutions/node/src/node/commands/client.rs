@@ -134,7 +134,7 @@ impl Class {
         match conn.kind {
             // The last three are never asked: see `Conn::is_client`.
             Kind::MasterLink | Kind::Sentinel(_) | Kind::Courier(_) | Kind::Bus(_) => Class::Master,
-            Kind::Replica(_) => Class::Replica,
+            Kind::Replica => Class::Replica,
             Kind::Client if !conn.subscriptions.is_empty() => Class::Pubsub,
             Kind::Client => Class::Normal,
         }
@@ -306,10 +306,7 @@ fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
     // As in Redis, what has been read of a command that is still arriving is none of the query buffer's.
     let understood = conn.input.decoder.arriving().start.min(conn.input.pending.len());
     // The part of the log that a replica has not taken yet counts as its output.
-    let behind = match &conn.kind {
-        Kind::Replica(replica) => replica.stream_waiting() + node.replication.waiting_for(conn.id) as usize,
-        _ => 0,
-    };
+    let behind = if conn.is_replica() { node.replication.waiting_for(conn.id) as usize } else { 0 };
     let user = match conn.kind {
         Kind::MasterLink => "(superuser)".into(),
         _ => String::from_utf8_lossy(node.acl.name_of(conn.user)),
@@ -350,7 +347,7 @@ fn flags(conn: &Conn) -> String {
             flags.push(flag);
         }
     };
-    add(matches!(conn.kind, Kind::Replica(_)), 'S');
+    add(matches!(conn.kind, Kind::Replica), 'S');
     add(conn.is_monitor, 'O');
     add(matches!(conn.kind, Kind::MasterLink), 'M');
     add(!conn.subscriptions.is_empty(), 'P');

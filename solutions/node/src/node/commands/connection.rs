@@ -155,7 +155,7 @@ pub(crate) fn reset(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
     node.monitors.remove(&conn.id);
     conn.replies = Replies::On;
     conn.no_evict = false;
-    node.unwatch_all(conn);
+    node.watches.unwatch_all(conn);
     node.unsubscribe_all(conn);
     conn.db = 0;
     conn.name.clear();

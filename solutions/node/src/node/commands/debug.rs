@@ -1,6 +1,6 @@
 //! `DEBUG`: what tests need and operators should not. Refused unless `enable-debug-command` allows it.
 
-use core_types::{Args, ArgsBuf, LogLevel, Millis, Reply};
+use core_types::{Args, LogLevel, Millis, Reply};
 use keyspace::{Keyspace, Str, Value, rdb};
 
 use super::rewrite;
@@ -28,13 +28,13 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);
             // It happens after the command, and counts as the command's own time. For the rest of a transaction, and for
             // those whom it serves, the time has passed already.
-            node.stalled += time.0 * 1000;
+            node.gauges.stall(time.0 * 1000);
             node.now += time;
             node.ask(Effect::Stall { time });
             conn.encoder().simple("OK");
         }
         (b"set-active-expire", 3) => {
-            node.active_expire = &args[2] != b"0";
+            node.expiry.only_on_access = &args[2] == b"0";
             conn.encoder().simple("OK");
         }
         (b"digest", 2) => {
@@ -77,15 +77,12 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"change-repl-id", 2) => {
             node.log(LogLevel::Notice, "Changing replication IDs after receiving change-repl-id");
-            node.change_replication_id();
+            node.in_replication(|context| context.change_replication_id());
             conn.encoder().simple("OK");
         }
         (b"protocol", 3) => protocol(conn, args),
         (b"replicate", 3..) => {
-            if node.replication.is_feeding() {
-                let command = ArgsBuf::from_parts(args.iter().skip(2));
-                node.replication.append(Some(conn.db), command.as_args());
-            }
+            node.replication.append(conn.db, args.from(2));
             conn.encoder().simple("OK");
         }
         (b"drop-cluster-packet-filter", 3) => {

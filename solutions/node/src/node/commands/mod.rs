@@ -6,7 +6,6 @@ mod client;
 mod connection;
 mod debug;
 mod observe;
-mod replication;
 mod rewrite;
 mod server;
 
@@ -16,8 +15,8 @@ pub(crate) use client::describe as describe_client;
 pub(crate) use rewrite::{Rewrite, RewriteFor};
 
 use super::cluster;
-use super::replication::{failover, wait};
-use super::{Node, monitor, persistence, pubsub, sentinel, transaction};
+use super::replication::commands as replication;
+use super::{Node, monitor, persistence, pubsub, sentinel, transaction, watch};
 use crate::node::conn::Conn;
 use crate::table;
 
@@ -60,8 +59,8 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("readwrite", |node, conn, _| cluster::says(node.cluster.is_some(), conn)),
     ("migrate", cluster::migrate),
     ("quit", connection::quit),
-    ("failover", failover::failover),
-    ("wait", wait::wait),
+    ("failover", replication::failover),
+    ("wait", replication::wait),
     ("replconf", replication::replconf),
     ("replicaof", replication::replicaof),
     ("reset", connection::reset),
@@ -81,8 +80,8 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("sync", replication::psync),
     ("time", |node, conn, _| server::time(node.now, conn)),
     ("unsubscribe", pubsub::unsubscribe),
-    ("unwatch", transaction::unwatch),
-    ("watch", transaction::watch),
+    ("unwatch", |node, conn, _| watch::unwatch(&mut node.watches, conn)),
+    ("watch", watch::watch),
 ];
 
 /// Redis's answer where a subcommand exists and its options make no sense (`addReplySubcommandSyntaxError`).

@@ -89,13 +89,13 @@ pub(crate) fn memory(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 }
 
 fn memory_stats(node: &mut Node, conn: &mut Conn) {
-    let used = node.meters.used_memory();
+    let used = node.gauges.meters.used_memory();
     let clients: usize =
         node.conns.iter().map(|conn| conn.out.capacity() + conn.input.pending.capacity()).sum();
     let keys: usize = (0..node.keyspace.databases()).map(|index| node.keyspace.len(index)).sum();
     let data = used.saturating_sub(clients as u64);
     let figures = [
-        ("peak.allocated", node.peak_memory.max(used)),
+        ("peak.allocated", node.gauges.peak_memory().max(used)),
         ("total.allocated", used),
         ("clients.normal", clients as u64),
         ("keys.count", keys as u64),

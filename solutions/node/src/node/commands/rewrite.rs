@@ -63,7 +63,11 @@ fn rewrite_for(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, eve
     if let Some(rewrite) = &mut node.rewrite {
         rewrite.everything = everything;
     }
-    node.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
+    node.blocking.block(
+        conn,
+        Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
+        args,
+    );
 }
 
 impl Node {
@@ -177,6 +181,6 @@ impl Node {
             }
         }
         self.finish(conn);
-        self.resume.push_back(client);
+        self.blocking.resume(client);
     }
 }

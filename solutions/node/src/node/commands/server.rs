@@ -34,7 +34,8 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"set" => config_set(node, conn, args),
         b"resetstat" => {
             node.stats = Stats::default();
-            node.peak_memory = node.meters.used_memory();
+            node.gauges.reset_peak();
+            node.replication.reset_sync_counts();
             conn.encoder().simple("OK");
         }
         b"rewrite" => super::rewrite::rewrite(node, conn, args),
@@ -67,15 +68,14 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             if changed.names.contains(&"requirepass") {
                 node.acl.set_default_password(node.config.requirepass.as_deref());
             }
-            node.refresh_link_config();
-            node.refresh_backlog_size();
+            node.in_replication(|context| context.configure());
             node.refresh_appendonly();
             node.in_cluster(|context| context.configure());
             node.config.apply_to(&mut node.keyspace);
             node.slowlog.entries.truncate(node.config.slowlog_max_len);
             node.evict();
             // Clients that have to go for a lower `maxmemory-clients` do so after the reply.
-            node.crowded = true;
+            node.conns.crowded = true;
             conn.encoder().simple("OK");
         }
         Err(text) => conn.encoder().error(&text),
@@ -92,12 +92,12 @@ impl Node {
         ];
         for (name, differs, why) in listens {
             if differs {
-                self.host.listen(old, &self.config).map_err(|_| config::failed(name, why))?;
+                self.process.host.listen(old, &self.config).map_err(|_| config::failed(name, why))?;
                 break;
             }
         }
         if changed.contains(&"dir") {
-            let entered = self.host.enter(&self.config.dir);
+            let entered = self.process.host.enter(&self.config.dir);
             self.config.dir = entered.map_err(|why| config::failed("dir", &why))?;
         }
         match self.keep_oom_score() {

@@ -74,7 +74,7 @@ pub(crate) struct Aof {
     wait: Millis,
     wait_until: Option<Millis>,
     /// The second that was last told in the file.
-    pub(super) told_time: u64,
+    pub(super) time_written: u64,
     /// `DEBUG AOF-FLUSH-SLEEP`: all clients wait so long before each write.
     pub(crate) flush_sleep: Millis,
     pub(super) base_size: u64,
@@ -327,7 +327,8 @@ impl Node {
     /// Begins a rewrite, or the file itself.
     pub(super) fn begin_rewrite(&mut self) {
         // Within a transaction, part of it would be in the base and all of it in the increment.
-        if self.persistence.job.is_some() || self.in_unit() || !self.persistence.aof.may_rewrite() {
+        if self.persistence.job.is_some() || self.propagation.in_unit() || !self.persistence.aof.may_rewrite()
+        {
             self.persistence.aof.rewrite_scheduled = true;
             return;
         }
@@ -342,7 +343,7 @@ impl Node {
             }
         }
         self.persistence.aof.new_base = Some(self.next_base());
-        let pid = self.process_id;
+        let pid = self.process.id;
         self.notice(format!("Background append only file rewriting started by pid {pid}"));
         self.begin_file_job(self.aof_path(&format!("temp-rewriteaof-bg-{pid}.aof")), Purpose::Base);
     }
@@ -383,14 +384,14 @@ impl Node {
         }
         self.remove_history();
         // A client that waits for the disk may have to wait for less from now on.
-        self.tell_what_is_safe();
+        self.release_what_is_safe();
     }
 
     fn start_aof(&mut self) {
         self.persistence.aof.on = true;
         self.persistence.aof.starting = true;
         self.persistence.aof.last_sync = self.now;
-        if self.in_unit() {
+        if self.propagation.in_unit() {
             self.warn(
                 "AOF was enabled during a transaction. An AOF background was scheduled to start when possible.",
             );
@@ -409,7 +410,7 @@ impl Node {
     pub(super) fn stop_aof(&mut self) {
         self.close_aof();
         if self.persistence.job.as_ref().is_some_and(|job| job.purpose() == Some(Purpose::Base)) {
-            self.notice(format!("Killing running AOF rewrite child: {}", self.process_id));
+            self.notice(format!("Killing running AOF rewrite child: {}", self.process.id));
             self.abandon_job();
         }
     }

@@ -48,7 +48,7 @@ pub(crate) fn bgsave(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match child(node) {
         Some(Child::Rdb) => conn.encoder().error(IN_PROGRESS),
         // A part of a transaction is nothing to keep.
-        child if (child.is_some() && schedule) || node.in_unit() => {
+        child if (child.is_some() && schedule) || node.propagation.in_unit() => {
             node.persistence.save_scheduled = true;
             conn.encoder().simple("Background saving scheduled");
         }
@@ -79,7 +79,7 @@ pub(crate) fn bgrewriteaof(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
             conn.encoder().error("ERR Background append only file rewriting already in progress");
         }
         child => {
-            let later = child.is_some() || node.in_unit() || !node.persistence.aof.may_rewrite();
+            let later = child.is_some() || node.propagation.in_unit() || !node.persistence.aof.may_rewrite();
             node.begin_rewrite();
             let when = if later { "scheduled" } else { "started" };
             conn.encoder().simple(&format!("Background append only file rewriting {when}"));
@@ -108,7 +108,7 @@ pub(crate) fn shutdown(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if abort {
         return match args.len() {
             3.. => conn.encoder().error("ERR syntax error"),
-            _ if node.stay() => conn.encoder().simple("OK"),
+            _ if node.abort_shutdown() => conn.encoder().simple("OK"),
             _ => conn.encoder().error("ERR No shutdown in progress."),
         };
     }
@@ -119,9 +119,13 @@ pub(crate) fn shutdown(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     // While files are loaded there is nothing worth saving, and half a data set must not replace a whole one.
     let save = if node.persistence.is_loading() { Some(false) } else { save };
     wait_for_end(node, conn, args);
-    node.leave(save, force, at_once, Some(conn.id));
+    node.begin_shutdown(save, force, at_once, Some(conn.id));
 }
 
 pub(crate) fn wait_for_end(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
+    node.blocking.block(
+        conn,
+        Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
+        args,
+    );
 }

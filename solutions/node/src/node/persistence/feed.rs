@@ -43,6 +43,17 @@ pub(super) fn time_line(now: Millis) -> String {
 }
 
 impl Aof {
+    /// Adds a write that has run, if the file is on. With `now`, the file says what time it is.
+    #[inline]
+    pub(in crate::node) fn record(&mut self, db: usize, command: Args<'_>, now: Option<Millis>) {
+        if self.is_recording() {
+            if let Some(now) = now {
+                self.write_time(now);
+            }
+            self.append(Some(db), command);
+        }
+    }
+
     /// Adds one command.
     pub(super) fn append(&mut self, db: Option<usize>, command: Args<'_>) {
         let before = self.buffer.len();
@@ -57,10 +68,10 @@ impl Aof {
         self.increment_size += grown;
     }
 
-    /// Writes what time it is, if that has not been told in this second: `redis-check-aof` can cut the file off there.
-    fn tell_time(&mut self, now: Millis) {
-        if self.told_time < now.as_secs() {
-            self.told_time = now.as_secs();
+    /// Writes what time it is, once in a second: `redis-check-aof` can cut the file off there.
+    fn write_time(&mut self, now: Millis) {
+        if self.time_written < now.as_secs() {
+            self.time_written = now.as_secs();
             let line = time_line(now);
             self.buffer.extend_from_slice(line.as_bytes());
             self.position += line.len() as u64;
@@ -100,35 +111,7 @@ impl Aof {
     }
 }
 
-/// Who is told a command that has run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Told {
-    /// The replicas, and the append-only file.
-    Everywhere,
-    /// The replicas alone: it has changed no data.
-    Replicas,
-}
-
 impl Node {
-    /// Writes have a reader: replicas, or the append-only file.
-    pub(crate) fn is_telling(&self) -> bool {
-        self.replication.is_feeding() || self.persistence.aof.is_recording()
-    }
-
-    /// Tells one command to the replicas (unless it came from our master, whose own bytes they get) and
-    /// writes it to the append-only file.
-    pub(crate) fn tell(&mut self, db: usize, command: Args<'_>, to: Told) {
-        if self.replication.is_feeding() {
-            self.replication.append(Some(db), command);
-        }
-        if to == Told::Everywhere && self.persistence.aof.is_recording() {
-            if self.config.aof_timestamp_enabled {
-                self.persistence.aof.tell_time(self.now);
-            }
-            self.persistence.aof.append(Some(db), command);
-        }
-    }
-
     /// From here on the append-only file is written only when the driver calls `flush_files`. A driver that
     /// does so when it has handed on everything that had arrived makes one piece, and one `fsync`, of all of
     /// it. Without this call a piece is made after each event.
@@ -199,7 +182,7 @@ impl Node {
     }
 
     /// More of the file is safe, or less of it has to be.
-    pub(super) fn tell_what_is_safe(&mut self) {
+    pub(super) fn release_what_is_safe(&mut self) {
         let safe = self.persistence.aof.safe(self.config.appendfsync);
         self.mark_safe(Change(Record::AppendOnly, safe));
     }

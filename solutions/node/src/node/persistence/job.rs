@@ -1,8 +1,7 @@
 //! The snapshot in progress, and for whom it is made.
 
-use bytes::Bytes;
-use core_types::{Millis, Offset};
-use keyspace::{Snapshot, rdb};
+use core_types::Millis;
+use keyspace::{Keyspace, Snapshot, rdb};
 
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::node::Node;
@@ -10,7 +9,7 @@ use crate::node::Node;
 /// How many bytes of a snapshot are made at a time: a tenth of a millisecond of work.
 const STEP: usize = 64 * 1024;
 
-/// So many bytes of a snapshot may wait for a replica's socket, or for the disk, before more are made.
+/// So many bytes of a snapshot may wait for the disk before more are made.
 const AHEAD: usize = 1024 * 1024;
 
 /// A snapshot in progress.
@@ -26,16 +25,7 @@ pub(crate) struct Job {
 
 enum Target {
     /// Replicas that wait for a full synchronisation. They share it.
-    Replicas {
-        /// Those that get it piece by piece, each with the mark that ends it.
-        streaming: Vec<(ConnId, [u8; 40])>,
-        /// Those that must be told its length first.
-        whole: Vec<ConnId>,
-        /// What has been made, if a receiver needs all of it.
-        payload: Option<Vec<u8>>,
-        /// Where the stream stood when it was begun.
-        offset: Offset,
-    },
+    Replicas,
     File {
         file: FileId,
         purpose: Purpose,
@@ -58,30 +48,14 @@ impl Job {
     pub(super) fn file(&self) -> Option<FileId> {
         match &self.target {
             Target::File { file, .. } => Some(*file),
-            Target::Replicas { .. } => None,
+            Target::Replicas => None,
         }
     }
 
     pub(super) fn purpose(&self) -> Option<Purpose> {
         match &self.target {
             Target::File { purpose, .. } => Some(*purpose),
-            Target::Replicas { .. } => None,
-        }
-    }
-
-    /// For a snapshot that is made for replicas: where the stream stood at its begin, and whether all of it is
-    /// kept.
-    pub(crate) fn for_replicas(&self) -> Option<(Offset, bool)> {
-        match &self.target {
-            Target::Replicas { offset, payload, .. } => Some((*offset, payload.is_some())),
-            Target::File { .. } => None,
-        }
-    }
-
-    /// One more replica takes it when it is complete.
-    pub(crate) fn add_replica(&mut self, id: ConnId) {
-        if let Target::Replicas { whole, .. } = &mut self.target {
-            whole.push(id);
+            Target::Replicas => None,
         }
     }
 
@@ -100,20 +74,25 @@ impl Node {
             redis_ver: crate::node::info::REDIS_VERSION.to_string(),
             ctime: Some(self.now.as_secs()),
             repl_stream_db: selected.map(|db| db as i64),
-            repl_id: selected.map(|_| self.replication.history.id),
+            repl_id: selected.map(|_| self.replication.history().id),
             repl_offset: selected.map(|_| self.replication.offset()),
             aof_base,
             ..rdb::Aux::default()
         }
     }
 
-    /// Begins a snapshot for replicas: `streaming` get it as it is made, `whole` at its end.
-    pub(crate) fn begin_replica_job(&mut self, streaming: Vec<(ConnId, [u8; 40])>, whole: Vec<ConnId>) {
-        let payload = (!whole.is_empty()).then(Vec::new);
-        let offset = self.replication.offset();
-        self.begin_job(Target::Replicas { streaming, whole, payload, offset }, false);
+    /// Begins a snapshot for the replicas that wait for one.
+    pub(crate) fn begin_replica_job(&mut self) {
+        self.begin_job(Target::Replicas, false);
         // A small data set is through at once.
         self.advance_job();
+    }
+
+    /// For a client that wants a snapshot without keys.
+    pub(crate) fn send_empty_snapshot(&mut self, replica: ConnId) {
+        let mut snapshot = Vec::new();
+        rdb::save(&Keyspace::new(1, self.rng.next_u64()), &self.aux(false), &mut snapshot);
+        self.in_replication(|context| context.empty_snapshot(replica, snapshot.into()));
     }
 
     pub(super) fn begin_file_job(&mut self, name: String, purpose: Purpose) {
@@ -131,7 +110,7 @@ impl Node {
             true => self.base_snapshot(),
             false => Snapshot::begin(&mut self.keyspace, &aux),
         };
-        let dirty = self.replication.dirty;
+        let dirty = self.persistence.changes;
         self.stats.snapshots += 1;
         self.persistence.job = Some(Box::new(Job { snapshot, started: self.now, dirty, bytes: 0, target }));
     }
@@ -143,9 +122,7 @@ impl Node {
             return false;
         }
         match &job.target {
-            Target::Replicas { streaming, .. } => {
-                streaming.iter().all(|(id, _)| self.conns.get(*id).is_none_or(|conn| conn.out.len() < AHEAD))
-            }
+            Target::Replicas => self.replication.has_room_for_piece(),
             Target::File { unwritten, complete, .. } => !complete && *unwritten < AHEAD,
         }
     }
@@ -184,35 +161,19 @@ impl Node {
 
     fn step_job(&mut self, budget: usize) {
         let Some(mut job) = self.persistence.job.take() else { return };
-        if let Target::Replicas { streaming, whole, .. } = &mut job.target {
-            let attached = &self.replication.replicas;
-            streaming.retain(|(id, _)| attached.contains(id));
-            whole.retain(|id| attached.contains(id));
-            if streaming.is_empty() && whole.is_empty() {
-                self.warn("Diskless rdb transfer, last replica dropped, killing fork child.");
-                return job.snapshot.cancel(&mut self.keyspace);
-            }
+        if matches!(job.target, Target::Replicas) && !self.replication.needs_snapshot() {
+            self.warn("Diskless rdb transfer, last replica dropped, killing fork child.");
+            self.in_replication(|context| context.snapshot_cancelled());
+            return job.snapshot.cancel(&mut self.keyspace);
         }
         let mut bytes = Vec::with_capacity(budget + budget / 8);
         let done = job.snapshot.step(&mut self.keyspace, budget, &mut bytes);
         job.bytes += bytes.len() as u64;
         match &mut job.target {
-            Target::Replicas { streaming, whole, payload, .. } => {
-                for (id, _) in &*streaming {
-                    self.send_piece(*id, &bytes);
-                }
-                if let Some(payload) = payload {
-                    payload.extend_from_slice(&bytes);
-                }
+            Target::Replicas => {
+                self.in_replication(|context| context.snapshot_piece(bytes.into()));
                 if done {
-                    if !streaming.is_empty() {
-                        let up = streaming.len();
-                        self.warn(format!(
-                            "Diskless rdb transfer, done reading from pipe, {up} replicas still up."
-                        ));
-                    }
-                    self.end_streams(streaming);
-                    self.send_wholes(whole, Bytes::from(payload.take().unwrap_or_default()));
+                    self.in_replication(|context| context.snapshot_complete());
                     return self.notice("Background saving terminated with success");
                 }
             }
@@ -268,9 +229,7 @@ impl Node {
         let (purpose, started) = (job.purpose(), job.started);
         job.snapshot.cancel(&mut self.keyspace);
         match job.target {
-            Target::Replicas { streaming, whole, .. } => {
-                streaming.into_iter().map(|(id, _)| id).chain(whole).for_each(|id| self.close(id));
-            }
+            Target::Replicas => self.in_replication(|context| context.snapshot_cancelled()),
             Target::File { file, .. } => self.file(FileEffect::Discard { file }),
         }
         self.persistence.last_try = started;

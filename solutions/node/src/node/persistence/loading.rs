@@ -21,7 +21,7 @@ use super::reload::Reload;
 use super::replay::Commands;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
 use crate::node::Node;
-use crate::node::replication::Saved;
+use crate::replication::Saved;
 
 pub(crate) struct Loading {
     begun: Millis,
@@ -354,7 +354,7 @@ impl Node {
         let (empty, empty_count) = loader.empty_keys();
         let empty: Vec<String> = empty.iter().map(|key| core_types::show_bytes(key)).collect();
         let (keyspace, aux) = loader.finish().map_err(|error| bad_rdb(&loading.name, &error))?;
-        self.tell_passed_over(&loading.name, &passed_over);
+        self.log_passed_over(&loading.name, &passed_over);
         for key in empty {
             self.warn(format!("{}: skipping empty key: {key}", loading.name));
         }
@@ -381,7 +381,7 @@ impl Node {
     }
 
     /// Names what a snapshot held that does not exist here and is no data of its keys.
-    pub(crate) fn tell_passed_over(&mut self, snapshot: &str, what: &[&str]) {
+    pub(crate) fn log_passed_over(&mut self, snapshot: &str, what: &[&str]) {
         if !what.is_empty() {
             let what = what.join(" and ");
             self.warn(format!(
@@ -397,7 +397,7 @@ impl Node {
         if let (Some(id), Some(offset), false) = (aux.repl_id, aux.repl_offset, aux.aof_base) {
             let db = aux.repl_stream_db.and_then(|db| usize::try_from(db).ok()).unwrap_or(0);
             let saved = Saved { position: Position { id, offset }, db };
-            self.take_over_history(saved, as_replica);
+            self.in_replication(|context| context.take_over_history(saved, as_replica));
         }
         if as_replica { 0 } else { self.drop_expired() }
     }
@@ -426,16 +426,13 @@ impl Node {
             .collect();
         for (db, key) in &expired {
             self.keyspace.db_mut(*db).delete(key);
-            if self.replication.is_feeding() {
-                let del = ArgsBuf::from_parts([b"DEL".as_slice(), key]);
-                self.replication.append(Some(*db), del.as_args());
-            }
+            self.replication.append(*db, ArgsBuf::from_parts([b"DEL".as_slice(), key]).as_args());
         }
         expired.len() as u64
     }
 
     fn loaded(&mut self, mut loading: Box<Loading>) {
-        self.persistence.dirty_at_save = self.replication.dirty;
+        self.persistence.dirty_at_save = self.persistence.changes;
         if let Some(client) = loading.client {
             if !self.persistence.aof.is_on() {
                 self.persistence.aof.manifest = loading.manifest;
@@ -467,7 +464,7 @@ impl Node {
         self.in_cluster(|context| context.claim_loaded_slots());
         self.notice("Ready to accept connections");
         if let Some(master) = self.config.replicaof.clone() {
-            self.start_as_replica(master);
+            self.in_replication(|context| context.start_as_replica(master));
         }
         self.in_cluster(|context| context.follow_master());
     }

@@ -38,7 +38,7 @@ mod replay;
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use core_types::{LogLevel, Millis};
+use core_types::Millis;
 
 use crate::config::DisklessLoad;
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
@@ -46,7 +46,6 @@ use crate::node::Node;
 
 pub(crate) use aof::Aof;
 pub(crate) use commands::{bgrewriteaof, bgsave, lastsave, save, shutdown, wait_for_end};
-pub(crate) use feed::Told;
 pub(crate) use job::Job;
 pub(crate) use loading::Loading;
 
@@ -60,6 +59,8 @@ pub(crate) struct Persistence {
     /// The snapshot in progress.
     pub(crate) job: Option<Box<Job>>,
     pub(crate) aof: Aof,
+    /// Changes to the data set since the start.
+    pub(crate) changes: u64,
     /// `BGSAVE SCHEDULE` waits for the snapshot in progress.
     save_scheduled: bool,
     /// Clients whose `SAVE` waits for the end of the snapshot in progress, and for the end of the one after it.
@@ -76,13 +77,13 @@ pub(crate) struct Persistence {
     saves: u64,
     /// A `FLUSHALL` has run: at the end of the event, when it has its place in the stream, an empty file is written.
     pub(crate) emptied_now: bool,
-    /// The file that a `FLUSHALL` is writing, and `Replication::dirty` at that moment.
+    /// The file that a `FLUSHALL` is writing, and `changes` at that moment.
     emptied: Option<(FileId, u64)>,
     /// Keys of the RDB file that was loaded last, and those it had whose time was up.
     last_load: (u64, u64),
     /// Microseconds that loading is still to take (`key-load-delay`).
     delayed: u64,
-    /// `Replication::dirty` when the last file was begun, and at the begin of the one in progress.
+    /// `changes` when the last file was begun, and at the begin of the one in progress.
     dirty_at_save: u64,
     next_file: u64,
     /// Files that are written beside the one whose place they take.
@@ -194,16 +195,8 @@ impl Node {
             self.begin_rewrite();
         } else {
             self.check_save_points();
-            self.start_due_snapshot();
+            self.in_replication(|context| context.start_due_snapshot());
             self.check_rewrite_size();
         }
-    }
-
-    pub(crate) fn warn(&mut self, text: impl Into<String>) {
-        self.log(LogLevel::Warning, text);
-    }
-
-    pub(crate) fn notice(&mut self, text: impl Into<String>) {
-        self.log(LogLevel::Notice, text);
     }
 }

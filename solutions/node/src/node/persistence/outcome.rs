@@ -72,7 +72,7 @@ impl Node {
                     aof.is_there = true;
                     self.end_trouble();
                 }
-                self.tell_what_is_safe();
+                self.release_what_is_safe();
             }
             FileEvent::Synced if aof.file == Some(file) => {
                 if let Some(end) = aof.syncing.take() {
@@ -83,7 +83,7 @@ impl Node {
                 if let Some(at) = closing {
                     let end = aof.closing.remove(at).end;
                     aof.reached(end, true);
-                    self.tell_what_is_safe();
+                    self.release_what_is_safe();
                 } else if aof.writing == Some(file) {
                     aof.writing = None;
                     self.end_trouble();
@@ -137,7 +137,7 @@ impl Node {
         let aof = &mut self.persistence.aof;
         aof.trouble = Some(trouble);
         aof.reached(aof.position, false);
-        self.tell_what_is_safe();
+        self.release_what_is_safe();
     }
 
     /// The disk has taken something. When it has all that it has refused before, clients may write again.

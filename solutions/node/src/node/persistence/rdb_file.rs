@@ -14,7 +14,7 @@ const RETRY: Millis = Millis(5000);
 impl Node {
     /// Begins to save the data set to its file.
     pub(super) fn begin_save(&mut self) {
-        let pid = self.process_id;
+        let pid = self.process.id;
         self.persistence.last_try = self.now;
         self.notice(format!("Background saving started by pid {pid}"));
         self.begin_file_job(format!("temp-{pid}.rdb"), Purpose::Save);
@@ -51,7 +51,7 @@ impl Node {
     pub(super) fn unsaved_changes(&self) -> u64 {
         // A file of an empty data set that is on its way counts: Redis has written it before it answers.
         let saved = self.persistence.emptied.map_or(self.persistence.dirty_at_save, |(_, dirty)| dirty);
-        self.replication.dirty.saturating_sub(saved)
+        self.persistence.changes.saturating_sub(saved)
     }
 
     pub(super) fn check_save_points(&mut self) {
@@ -85,7 +85,7 @@ impl Node {
             rdb::save(&self.keyspace, &self.aux(false), &mut bytes);
             let file = self.persistence.new_file();
             self.write_whole(file, &self.config.dbfilename.clone(), bytes.into());
-            self.persistence.emptied = Some((file, self.replication.dirty));
+            self.persistence.emptied = Some((file, self.persistence.changes));
         }
     }
 
@@ -151,7 +151,7 @@ impl Node {
         }
         if save.unwrap_or(!self.config.save.is_empty()) {
             self.notice("Saving the final RDB snapshot before exiting.");
-            self.begin_file_job(format!("temp-{}.rdb", self.process_id), Purpose::Save);
+            self.begin_file_job(format!("temp-{}.rdb", self.process.id), Purpose::Save);
             // With `rdb-key-save-delay` it takes its time, as any other save does.
             if self.config.rdb_key_save_delay <= 0 {
                 self.finish_job_now();

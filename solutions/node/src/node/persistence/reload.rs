@@ -64,7 +64,7 @@ impl Node {
         match event {
             FileEvent::Committed => {
                 self.persistence.last_save = self.now;
-                self.persistence.dirty_at_save = self.replication.dirty;
+                self.persistence.dirty_at_save = self.persistence.changes;
                 if let Some(reload) =
                     self.persistence.loading.as_mut().and_then(|loading| loading.reload.as_mut())
                 {

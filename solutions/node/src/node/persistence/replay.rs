@@ -13,7 +13,7 @@ use crate::effect::FileEffect;
 use crate::layers::wire::Limits;
 use crate::node::Node;
 use crate::node::conn::Input;
-use crate::node::replication::Discard;
+use crate::node::discard::Discard;
 use crate::table::Run;
 
 /// Strings in our own files may have any length: `proto-max-bulk-len` may have been higher when they were written.
@@ -160,12 +160,12 @@ impl Node {
                 protocol: Protocol::Resp2,
                 may_block: false,
                 reply: &mut reply,
-                effects: &mut self.effects,
+                effects: &mut self.propagation.effects,
             },
             args,
         );
-        let missing = self.effects.missing.take();
-        self.effects.clear();
+        let missing = self.propagation.effects.missing.take();
+        self.propagation.effects.clear();
         match missing {
             Some(what) => Err(Stop::Missing(format!("Unknown type '{what}' in a command '{}'", name()))),
             None => Ok(()),

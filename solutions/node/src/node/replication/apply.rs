@@ -1,171 +1,153 @@
-//! The stream: applied here, and passed on unchanged.
+//! Our master's stream runs on the data set. Its commands were executed there, so no client hears a reply.
 
-use core_types::{Args, ArgsBuf, LogLevel};
+use core_types::{Args, ArgsBuf, LogLevel, Origin};
+use keyspace::{Ctx, Handler};
 
 use super::halt::Obstacle;
-use crate::layers::one_replica::Apply;
-use crate::layers::trees::Relay;
-use crate::layers::wire::Limits;
+use super::newer::trimmed_slots;
+use crate::layers::one_replica::expired_key;
 use crate::node::Node;
-use crate::node::conn::Input;
-
-/// `proto-max-bulk-len` is for clients. What a master has written has passed the master's own limit.
-const LIMITS: Limits = Limits { bulk: i64::MAX, ..Limits::DEFAULT };
-
-/// What has arrived of the stream and is not applied.
-#[derive(Default)]
-pub(super) struct Received {
-    /// Bytes that do not make a whole command yet.
-    input: Input,
-    /// Between `MULTI` and `EXEC`: the commands so far, with their sizes in bytes. They are applied and
-    /// counted at the `EXEC`, so that no offset stands for half a transaction.
-    transaction: Option<Vec<(ArgsBuf, usize)>>,
-    /// The sum of those sizes.
-    queued: usize,
-    /// What goes on to our own replicas.
-    relay: Relay,
-}
-
-impl Received {
-    /// How many bytes that is.
-    pub(super) fn len(&self) -> usize {
-        self.input.pending.len() + self.queued
-    }
-
-    /// The link is gone: they will be asked for again.
-    pub(super) fn forget(&mut self) {
-        self.input = Input::default();
-        self.transaction = None;
-        self.queued = 0;
-        self.relay.reset();
-    }
-}
+use crate::node::discard::Discard;
+use crate::node::memory::OUT_OF_MEMORY;
+use crate::node::pubsub::Space;
+use crate::replication::{Batch, Work};
+use crate::table::{Command, Run};
 
 impl Node {
-    /// Applies bytes of the stream, and passes them on.
-    pub(super) fn apply_stream(&mut self, data: &[u8]) {
-        let Some(upstream) = &mut self.replication.upstream else { return };
-        let conn = upstream.conn;
-        let mut input = std::mem::take(&mut upstream.received.input);
-        if input.pending.is_empty() {
-            let used = self.apply_commands(&mut input, data);
-            input.pending.extend_from_slice(&data[used..]);
-        } else {
-            input.pending.extend_from_slice(data);
-            let pending = std::mem::take(&mut input.pending);
-            let used = self.apply_commands(&mut input, &pending);
-            input.pending = pending;
-            let _ = input.pending.split_to(used);
-        }
-        if input.pending.is_empty() {
-            // One large write must not hold its memory until the next.
-            input.pending = bytes::BytesMut::new();
-        }
-        // A command of the stream may have ended the link; then the rest of it is void.
-        if let Some(upstream) = self.replication.upstream.as_mut()
-            && upstream.conn.is_some()
-            && upstream.conn == conn
-        {
-            upstream.received.input = input;
+    /// Bytes on the connection to our master.
+    pub(in crate::node) fn receive_from_master(&mut self, data: &[u8]) {
+        if let Some(batch) = self.in_replication(|context| context.receive_from_master(data)) {
+            self.apply_batch(batch);
         }
     }
 
-    fn apply_commands(&mut self, input: &mut Input, buffer: &[u8]) -> usize {
-        let mut used = 0;
-        // Up to here the relay has been shown what came.
-        let mut shown = 0;
-        let mut broken = None;
-        self.meter_mark = self.meters.micros();
-        while used < buffer.len() {
-            let rest = &buffer[used..];
-            match input.decoder.decode(rest, &LIMITS) {
-                Ok(Some(length)) => {
-                    let args = input.decoder.args(rest);
-                    if rest[0] != b'*' && !args.is_empty() {
-                        // A master sends an empty line at most. Anything else, and we have lost our place.
-                        broken = Some("a line where a command should begin".to_string());
-                        break;
-                    }
-                    if self.is_paused_for_master(args) {
-                        break;
-                    }
-                    let Some(upstream) = &mut self.replication.upstream else { return used };
-                    let reader = upstream.reader.clone();
-                    if args.is(0, "MULTI") && upstream.received.transaction.is_none() {
-                        // Commands before it are applied, and the following ones wait for the EXEC.
-                        self.pass_on(&buffer[shown..used]);
-                        shown = used;
-                    }
-                    if let Err(obstacle) = self.apply_or_queue(args, length) {
-                        if let Some(upstream) = &mut self.replication.upstream {
-                            upstream.reader = reader;
-                        }
-                        // A transaction counts as a whole, and none of it is passed on.
-                        if !args.is(0, "EXEC") {
-                            self.pass_on(&buffer[shown..used]);
-                        }
-                        self.halt_link(&obstacle);
-                        return used;
-                    }
-                    used += length;
-                }
-                Ok(None) => break,
-                Err(error) => {
-                    broken = Some(error.to_string());
-                    break;
-                }
+    /// Runs the commands of a batch, up to the first that a pause holds back or that cannot run here.
+    pub(super) fn apply_batch(&mut self, mut batch: Batch<'_>) {
+        self.gauges.start();
+        while batch.has_command() && !self.is_paused_for_master(batch.command()) {
+            let applied = match self.in_replication(|context| context.read_command(&mut batch)) {
+                Work::Nothing => Ok(()),
+                Work::Command(db) => self.apply_command(db, batch.command()),
+                Work::Transaction(commands) => self.apply_transaction(&commands),
+            };
+            if let Err(obstacle) = applied {
+                return self.in_replication(|context| context.halt_batch(batch, &obstacle.to_string()));
             }
         }
-        self.pass_on(&buffer[shown..used]);
-        if let Some(error) = broken {
-            self.log(LogLevel::Warning, format!("Protocol error from master: {error}"));
-            // Where the bytes make no sense the offset does not, either.
-            self.doubt_position();
-            self.close_link_and_retry();
-        }
-        used
+        self.in_replication(|context| context.end_batch(batch));
     }
 
-    fn apply_or_queue(&mut self, args: Args<'_>, length: usize) -> Result<(), Obstacle> {
-        let Some(upstream) = &mut self.replication.upstream else { return Ok(()) };
-        let received = &mut upstream.received;
-        if let Some(mut commands) = received.transaction.take() {
-            commands.push((args.to_buf(), length));
-            received.queued += length;
-            if !args.is(0, "EXEC") {
-                received.transaction = Some(commands);
-                return Ok(());
+    fn apply_transaction(&mut self, commands: &[(usize, ArgsBuf)]) -> Result<(), Obstacle> {
+        // Before any of them runs.
+        commands
+            .iter()
+            .try_for_each(|(db, command)| self.find_for_master(*db, command.as_args()).map(drop))?;
+        self.propagation.begin_unit();
+        let done = commands.iter().try_for_each(|(db, command)| self.apply_command(*db, command.as_args()));
+        self.end_unit();
+        done
+    }
+
+    /// The command that our master means; `None` for `TRIMSLOTS`, which is in no table.
+    fn find_for_master(&self, db: usize, args: Args<'_>) -> Result<Option<&'static Command>, Obstacle> {
+        let databases = self.keyspace.databases();
+        match self.config.commands.lookup_told(args.name()) {
+            Some(Command { run: Run::Data(_), .. }) if db >= databases => {
+                Err(Obstacle::Database { db, databases })
             }
-            received.queued = 0;
-            self.find_obstacle(commands.iter().map(|(command, _)| command.as_args()))?;
-            self.begin_unit();
-            let done =
-                commands.iter().try_for_each(|(command, length)| self.apply_one(command.as_args(), *length));
-            self.end_unit();
-            done
-        } else if args.is(0, "MULTI") {
-            received.transaction = Some(vec![(args.to_buf(), length)]);
-            received.queued = length;
-            Ok(())
-        } else {
-            self.apply_one(args, length)
+            None if trimmed_slots(args).is_none() => Err(Obstacle::command(args)),
+            found => Ok(found),
         }
     }
 
-    fn apply_one(&mut self, args: Args<'_>, length: usize) -> Result<(), Obstacle> {
-        let Some(upstream) = &mut self.replication.upstream else { return Ok(()) };
-        match upstream.reader.apply(args, length) {
-            Apply::Run { db } => return self.execute_from_master(db, args),
-            Apply::Nothing => {}
-            Apply::Ack(offset) => self.acknowledge(offset),
-        }
+    /// Runs one command and counts it. `Err`: there is no such thing here, and nothing has happened.
+    fn apply_command(&mut self, db: usize, args: Args<'_>) -> Result<(), Obstacle> {
+        let Some(command) = self.find_for_master(db, args)? else {
+            self.trim(&trimmed_slots(args).unwrap_or_default());
+            return Ok(());
+        };
+        let error = match command.run {
+            Run::Data(_) if !command.spec.accepts(args.len()) => {
+                Some(format!("ERR wrong number of arguments for '{}' command", command.spec.name))
+            }
+            Run::Data(_) if !self.has_room_for(command.spec) => Some(OUT_OF_MEMORY.to_owned()),
+            Run::Data(handler) => self.apply_data(db, handler, args)?,
+            Run::Node(_) => {
+                self.apply_message(command.spec.name, args);
+                None
+            }
+        };
+        self.count_from_master(command, error.as_deref());
         Ok(())
     }
 
-    /// Passes the master's bytes on, unchanged, so that offsets agree in the whole tree.
-    fn pass_on(&mut self, bytes: &[u8]) {
-        let Some(upstream) = &mut self.replication.upstream else { return };
-        let open = upstream.received.transaction.is_some();
-        upstream.received.relay.applied(bytes, open, &mut self.replication.stream);
+    /// Changes the data as the master did. Returns the error that a client would have been told.
+    fn apply_data(
+        &mut self,
+        db: usize,
+        handler: Handler,
+        args: Args<'_>,
+    ) -> Result<Option<String>, Obstacle> {
+        self.propagation.effects.wanted = self.wanted_events(Origin::MasterLink);
+        let mut reply = Discard::default();
+        let mut ctx = Ctx {
+            keyspace: &mut self.keyspace,
+            db,
+            now: self.now,
+            expired: expired_key(self.replication.role(), Origin::MasterLink),
+            protocol: core_types::Protocol::Resp2,
+            may_block: false,
+            reply: &mut reply,
+            effects: &mut self.propagation.effects,
+        };
+        handler(&mut ctx, args);
+        // Replicas of this replica get the master's own bytes; only our files hear of it here.
+        let mut effects = std::mem::take(&mut self.propagation.effects);
+        self.note_changes(db, &mut effects);
+        if self.persistence.aof.is_recording() {
+            for command in effects.told(args) {
+                self.propagate(db, command);
+            }
+        }
+        let missing = effects.missing;
+        effects.clear();
+        self.propagation.effects = effects;
+        match missing {
+            Some(kind) => {
+                Err(Obstacle::Value { kind, command: String::from_utf8_lossy(args.name()).into_owned() })
+            }
+            None => Ok(reply.error),
+        }
+    }
+
+    /// Commands that touch no data, `MULTI` and `EXEC` included, have no effect here, except for messages.
+    fn apply_message(&mut self, name: &str, args: Args<'_>) {
+        let space = match (name, args.len()) {
+            ("publish", 3) => Space::Channel,
+            ("spublish", 3) => Space::Shard,
+            ("function", _) => {
+                // They hold no data: a replica without them is a whole copy.
+                return self.log(LogLevel::Notice, "Skipped libraries of functions from the master");
+            }
+            _ => return,
+        };
+        self.publish(space, &args[1], &args[2], None);
+    }
+
+    /// A command that failed here has not failed there: the data differ. Redis says so in these words, and goes on.
+    fn count_from_master(&mut self, command: &Command, error: Option<&str>) {
+        self.stats.commands_processed += 1;
+        let took = self.gauges.lap(self.gauges.begun());
+        let counted = self.stats.command(command.index);
+        counted.count(took, self.config.latency_tracking);
+        let Some(error) = error else { return };
+        counted.failed += 1;
+        self.stats.count_error(error.as_bytes());
+        let text = format!(
+            "== CRITICAL == This replica is sending an error to its master: '{error}' after processing the command \
+             '{}'",
+            command.spec.name
+        );
+        self.log(LogLevel::Warning, text);
     }
 }

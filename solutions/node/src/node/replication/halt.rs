@@ -11,12 +11,8 @@
 
 use std::fmt;
 
-use core_types::{Args, LogLevel, Role};
+use core_types::Args;
 use keyspace::rdb::{RdbError, RdbErrorKind};
-
-use super::newer::trimmed_slots;
-use crate::node::Node;
-use crate::table::Run;
 
 /// Something that cannot be applied here. Displays as the subject of a sentence.
 pub(super) enum Obstacle {
@@ -32,10 +28,10 @@ impl Obstacle {
     }
 
     /// Whatever else is wrong with a snapshot is the fault of this one copy of it: the next may be sound.
-    pub(super) fn snapshot(error: &RdbError) -> Option<Obstacle> {
+    pub(super) fn snapshot(error: RdbError) -> Option<Obstacle> {
         use RdbErrorKind::{Database, UnknownOpcode, Unsupported};
         let lasts = matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | Database(..));
-        lasts.then(|| Obstacle::Snapshot(error.clone()))
+        lasts.then_some(Obstacle::Snapshot(error))
     }
 }
 
@@ -51,50 +47,5 @@ impl fmt::Display for Obstacle {
             }
             Obstacle::Snapshot(error) => write!(f, "the snapshot ({error})"),
         }
-    }
-}
-
-impl Node {
-    /// Looks for something in a transaction that cannot be applied, before any of it is.
-    pub(super) fn find_obstacle<'a>(&self, commands: impl Iterator<Item = Args<'a>>) -> Result<(), Obstacle> {
-        let databases = self.keyspace.databases();
-        let Some(mut reader) = self.replication.upstream.as_ref().map(|upstream| upstream.reader.clone())
-        else {
-            return Ok(());
-        };
-        for args in commands.filter(|args| !args.is_empty()) {
-            let Some(command) = self.config.commands.lookup_told(args.name()) else {
-                match trimmed_slots(args) {
-                    Some(_) => continue,
-                    None => return Err(Obstacle::command(args)),
-                }
-            };
-            // Only to follow what is selected.
-            reader.apply(args, 0);
-            if matches!(command.run, Run::Data(_)) && reader.db() >= databases {
-                return Err(Obstacle::Database { db: reader.db(), databases });
-            }
-        }
-        Ok(())
-    }
-
-    /// Ends the link to the master for good.
-    pub(super) fn halt_link(&mut self, obstacle: &Obstacle) {
-        let Role::Replica { of } = self.replication.role.clone() else { return };
-        let again = match self.cluster {
-            Some(_) => "CLUSTER REPLICATE or a restart".to_string(),
-            None => format!("REPLICAOF {} {} or a restart", of.host, of.port),
-        };
-        let text = format!(
-            "== CRITICAL == This replica cannot apply {obstacle} from its master {of}. The link stays down, and this node \
-             must not be promoted. Remove the cause, then copy everything anew by {again}."
-        );
-        self.log(LogLevel::Warning, text);
-        self.close_link();
-        let link = self.new_link(of);
-        if let Some(upstream) = &mut self.replication.upstream {
-            upstream.halt(link);
-        }
-        self.in_cluster(|context| context.configure());
     }
 }

@@ -1,322 +1,155 @@
-//! Replication as the node carries it out. What is *decided* is in the layers of chapters 1 to 3
-//! ([`crate::layers::one_replica`], [`crate::layers::offsets`], [`crate::layers::trees`]); here is what the
-//! decisions are applied to.
+//! Replication's place in the node: its connections, its snapshots and the data set. The state machine is [`crate::replication`].
 //!
-//! As a master, and as a replica that has replicas of its own:
-//!
-//! - `log`: the one log that all replicas read from, and what happens at the end of an event.
-//! - `psync`: `PSYNC`: who may go on where it was, and who has to take a snapshot.
-//! - `snapshot`: one snapshot for all who wait for one.
-//! - `feed`: from the log to the connections, and acknowledgements back.
-//! - `heartbeat`: heartbeats and timeouts, in both directions.
-//! - `wait`: `WAIT`, and the gate that closes when too few replicas acknowledge.
-//! - `failover`: `FAILOVER`, handing one's place to a replica.
-//! - `shutdown`: letting replicas catch up before this node ends.
-//! - `info`: what `INFO` and `ROLE` show.
-//!
-//! As a replica:
-//!
-//! - `link`: the connection to the master, and what is asked on it.
-//! - `replica_sync`: what it answers: go on, or take a snapshot.
-//! - `apply`: the stream: applied here, and passed on unchanged.
-//! - `execute`: one command of it.
-//! - `halt`: what the master has and this node does not ends the link.
-//! - `role`: whom this node follows, and under which names its data are known.
-//!
-//! # One log
-//!
-//! The stream lies in one log, written by this node or by its master. A replica is a cursor in that log
-//! from its snapshot's start on. Its connection is given a piece only when little waits on it, so a slow
-//! replica costs the log, once, and not a copy of its own.
+//! - `commands`: `REPLICAOF`, `PSYNC`, `WAIT` and the others.
+//! - `load`: our master's snapshot becomes the data set.
+//! - `apply`: our master's stream runs on it; `newer`, `halt`: commands that Redis 7.0 or this node does not have.
 
 mod apply;
-mod execute;
-pub(crate) mod failover;
-mod feed;
+pub(super) mod commands;
 mod halt;
-mod heartbeat;
-mod info;
-mod link;
-mod log;
+mod load;
 mod newer;
-mod psync;
-mod replica_sync;
-mod role;
-mod shutdown;
-mod snapshot;
-pub(crate) mod wait;
 
-use bytes::{Bytes, BytesMut};
-use core_types::{Args, Broken, History, Millis, Offset, Position, ReplId, Reply, Role};
+use core_types::{Endpoint, Millis, Role};
 
-use crate::effect::ConnId;
-use crate::layers::offsets::{Acks, Backlog};
-use crate::layers::one_replica::{LinkState, Phase, StreamWriter};
-use crate::layers::trees::{Fanout, Own, may_add};
-use crate::node::conn::{Conns, Kind};
+use crate::effect::{ConnId, Effect};
+use crate::node::Node;
+use crate::node::conn::Kind;
+use crate::replication::{Activity, Context, Output};
 
-pub(crate) use failover::Failover;
-pub(crate) use link::Upstream;
-use log::Turn;
-pub(crate) use psync::ReplicaConn;
-use replica_sync::Incoming;
-use shutdown::Shutdown;
-
-/// The state of replication in both directions.
-pub(crate) struct Replication {
-    pub(crate) role: Role,
-    /// The names of the history that the data belong to.
-    pub(crate) history: History,
-    /// The last part of the stream, and whatever a replica has not read yet. `None` until a replica could ask
-    /// for it; until then nothing is spent on a stream.
-    pub(crate) log: Option<Backlog>,
-    /// On a master: turns writes into the stream.
-    writer: StreamWriter,
-    /// What the stream has grown by and the log has not got yet.
-    stream: BytesMut,
-    /// Where each replica stands in the log.
-    pub(crate) fanout: Fanout<ConnId>,
-    /// What the replicas that are online have acknowledged.
-    pub(crate) acks: Acks<ConnId>,
-    /// Attached replicas, in the order in which they came.
-    pub(crate) replicas: Vec<ConnId>,
-    /// Since when there has been none.
-    alone_since: Millis,
-    /// On a replica: everything about the link to the master.
-    pub(crate) upstream: Option<Box<Upstream>>,
-    /// What a file said about the history of the data that were loaded from it.
-    saved: Option<Saved>,
-    /// Changes to the data set since the start.
-    pub(crate) dirty: u64,
-    /// When the stream last got a `PING`.
-    pinged_at: Millis,
-    /// What is to be done when this event is over.
-    turn: Turn,
-    /// Clients that wait for acknowledgements.
-    pub(crate) waiting: Vec<ConnId>,
-    /// This node is handing its place to a replica.
-    pub(crate) failover: Option<Failover>,
-    /// This node is about to end, and lets its replicas catch up.
-    pub(crate) shutdown: Option<Shutdown>,
-    /// Signals wait (`DEBUG PAUSE-CRON`), and the one that does.
-    pub(crate) cron_paused: bool,
-    pub(crate) signal: Option<String>,
-    /// Kept to reuse their memory: pieces of the log, and what a replica is to be sent of them.
-    pieces: Vec<Bytes>,
-    sending: Vec<Bytes>,
+/// What the node keeps for replication, besides the state machine.
+#[derive(Default)]
+pub(super) struct ReplicationHost {
+    /// The connection to our master.
+    master: Option<ConnId>,
+    /// The snapshot that comes over it.
+    load: Option<load::Load>,
+    /// The driver says when a turn is over.
+    deferred: bool,
 }
 
-/// `repl-id`, `repl-offset` and `repl-stream-db` of a file.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Saved {
-    pub(crate) position: Position,
-    pub(crate) db: usize,
-}
-
-impl Replication {
-    pub(crate) fn new(id: ReplId) -> Replication {
-        Replication {
-            role: Role::Master,
-            history: History::new(id),
-            log: None,
-            writer: StreamWriter::new(Offset(0)),
-            stream: BytesMut::new(),
-            fanout: Fanout::new(),
-            acks: Acks::new(),
-            replicas: Vec::new(),
-            alone_since: Millis::ZERO,
-            upstream: None,
-            saved: None,
-            dirty: 0,
-            pinged_at: Millis::ZERO,
-            turn: Turn::default(),
-            waiting: Vec::new(),
-            failover: None,
-            shutdown: None,
-            cron_paused: false,
-            signal: None,
-            pieces: Vec::new(),
-            sending: Vec::new(),
-        }
-    }
-
-    pub(crate) fn is_replica(&self) -> bool {
-        matches!(self.role, Role::Replica { .. })
-    }
-
-    /// A master's writes go into a stream, if a replica could ask for it. A replica's stream comes from its
-    /// master.
-    #[inline]
-    pub(crate) fn is_feeding(&self) -> bool {
-        self.log.is_some() && may_add(&self.role, Own::Write)
-    }
-
-    #[inline]
-    pub(crate) fn append(&mut self, db: Option<usize>, command: Args<'_>) {
-        self.writer.append(db, command, &mut self.stream);
-    }
-
-    /// How far the stream has come: written here, or applied from our master.
-    #[inline]
-    pub(crate) fn offset(&self) -> Offset {
-        match &self.upstream {
-            Some(upstream) => upstream.offset(),
-            None => self.writer.offset(),
-        }
-    }
-
-    /// A snapshot is coming from our master. The old data are served until it is complete.
-    pub(crate) fn is_receiving(&self) -> bool {
-        self.incoming().is_some()
-    }
-
-    /// The same, and what is here is an earlier state of the same history.
-    pub(crate) fn is_receiving_newer(&self) -> bool {
-        self.incoming().is_some_and(|incoming| incoming.id == self.history.id)
-    }
-
-    /// The snapshot that is coming. Before it begins the master is still busy with it.
-    fn incoming(&self) -> Option<&Incoming> {
-        self.upstream.as_ref().filter(|upstream| upstream.snapshot_has_begun())?.incoming.as_ref()
-    }
-
-    /// The offset that a cluster hears. While a snapshot comes it is 0, by which all members know that this replica is not to
-    /// be asked.
-    pub(crate) fn told_offset(&self) -> Offset {
-        if self.is_receiving() { Offset(0) } else { self.offset() }
-    }
-
-    /// It lacks something that its master has, and must not take its place.
-    pub(crate) fn is_incomplete(&self) -> bool {
-        self.upstream.as_ref().is_some_and(|upstream| upstream.incomplete)
-    }
-
-    pub(crate) fn link_state(&self) -> Option<LinkState> {
-        self.upstream.as_ref().map(|upstream| upstream.state())
-    }
-
-    pub(crate) fn link_is_online(&self) -> bool {
-        self.link_state() == Some(LinkState::Online)
-    }
-
-    /// How many bytes of the stream wait for this replica: in the log, or handed to its connection's side.
-    pub(crate) fn waiting_for(&self, id: ConnId) -> u64 {
-        self.log.as_ref().map_or(0, |log| self.fanout.behind(id, log.end()))
-    }
-
-    /// The database that a replica which continues from here has to start in; `None`: none can continue from here.
-    pub(crate) fn stream_db(&self) -> Option<usize> {
-        match &self.upstream {
-            Some(upstream) => upstream.holds_history().then(|| upstream.db()),
-            // The next write says SELECT if nothing is selected.
-            None => self.log.as_ref().map(|_| self.writer.db().unwrap_or(0)),
-        }
-    }
-
-    pub(crate) fn check_invariants(&self, conns: &Conns) -> Result<(), Broken> {
-        if self.is_replica() != self.upstream.is_some() {
-            return Err(Broken::new(
-                "a node has a link exactly if it is a replica",
-                format!("role {:?}, link {}", self.role, self.upstream.is_some()),
-            ));
-        }
-        self.check_log()?;
-        for id in &self.replicas {
-            self.check_replica(*id, conns)?;
-        }
-        if self.fanout.len() > self.replicas.len() || self.acks.online() > self.replicas.len() {
-            return Err(Broken::new(
-                "only an attached replica has a cursor, or counts among those that acknowledge",
-                format!("{} cursors, {} online, {:?}", self.fanout.len(), self.acks.online(), self.replicas),
-            ));
-        }
-        Ok(())
-    }
-
-    fn check_replica(&self, id: ConnId, conns: &Conns) -> Result<(), Broken> {
-        let Some(conn) = conns.get(id) else {
-            return Err(Broken::new("an attached replica has a connection", format!("{id:?} has none")));
+impl Node {
+    /// Lets replication deal with an event, and does what it asks for.
+    pub(super) fn in_replication<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
+        let activity = Activity {
+            is_saving: self.persistence.job.is_some(),
+            in_transaction: self.propagation.in_unit(),
+            is_paused: self.is_paused(),
+            is_handing_over: self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing()),
         };
-        let Kind::Replica(replica) = &conn.kind else {
-            return Err(Broken::new(
-                "an attached replica's connection knows that it is one",
-                format!("{id:?} is {:?}", conn.kind),
-            ));
-        };
-        let waits = replica.attachment.phase() == Phase::WaitSnapshot;
-        if waits == self.fanout.at(id).is_some() && !replica.rdb_only {
-            return Err(Broken::new(
-                "a replica reads the log from its snapshot's start on",
-                format!(
-                    "{id:?} is in phase {:?}, cursor {:?}",
-                    replica.attachment.phase(),
-                    self.fanout.at(id)
-                ),
-            ));
+        let Node { replication, config, rng, .. } = self;
+        let result = event(&mut Context { replication, now: self.now, config, rng, activity });
+        for output in self.replication.take_outputs() {
+            self.do_for_replication(output);
         }
-        Ok(())
+        result
     }
 
-    fn check_log(&self) -> Result<(), Broken> {
-        let Some(log) = &self.log else {
-            return match self.fanout.is_empty() {
-                true => Ok(()),
-                false => {
-                    Err(Broken::new("nobody reads a log that is not there", format!("{:?}", self.fanout)))
+    fn do_for_replication(&mut self, output: Output) {
+        match output {
+            Output::Log { level, text, as_replica } => self.log_as(as_replica, level, text),
+            Output::Send(replica, bytes) => self.send_raw(replica, &bytes),
+            Output::Close(replica) => self.close(replica),
+            Output::Abort(replica) => self.drop_now(replica),
+            Output::BeginSnapshot => self.begin_replica_job(),
+            Output::EmptySnapshot(replica) => self.send_empty_snapshot(replica),
+            Output::Connect(to) => self.connect_to_master(to),
+            Output::SendToMaster(bytes) => {
+                if let Some(master) = self.replication_host.master {
+                    self.send_raw(master, &bytes);
                 }
-            };
-        };
-        let (written, applied) = (log.end().plus(self.stream.len()), self.offset());
-        if written != applied {
-            return Err(Broken::new(
-                "the log ends where this node stands",
-                format!("it ends at {written}, the node stands at {applied}"),
-            ));
-        }
-        for &id in &self.replicas {
-            if let Some(at) = self.fanout.at(id)
-                && (at < log.start() || at > log.end())
-            {
-                return Err(Broken::new(
-                    "every cursor is inside the log",
-                    format!("{id:?} stands at {at}, the log has {} to {}", log.start(), log.end()),
-                ));
             }
+            Output::Disconnect => {
+                if let Some(master) = self.replication_host.master.take() {
+                    self.close(master);
+                }
+            }
+            Output::BeginLoad => self.begin_master_load(),
+            Output::Load(bytes) => self.load_from_master(&bytes),
+            Output::FinishLoad => self.finish_master_load(),
+            Output::DiscardLoad => self.discard_master_load(),
+            Output::Apply(bytes) => {
+                if let Some(batch) = self.replication.begin_batch(&bytes) {
+                    self.apply_batch(batch);
+                }
+            }
+            Output::AnswerWait(client, count) => {
+                self.answer_waiting(client, |reply| reply.integer(count as i64));
+            }
+            Output::AcksChanged => {
+                self.advance_shutdown();
+                self.resume_clients();
+            }
+            Output::UnblockClients => self.send_waiting_away(),
+            Output::ResumeWrites => self.release_postponed(),
+            Output::RoleChanged => {
+                self.config.replicaof = match self.replication.role() {
+                    Role::Master => None,
+                    Role::Replica { of } => Some(of.clone()),
+                };
+            }
+            Output::CompletenessChanged => _ = self.in_cluster(|context| context.configure()),
         }
-        // A block that could be spared is dropped at the end of the event.
-        let spare = log.start().plus(2 * crate::layers::offsets::BLOCK);
-        let read = self.fanout.needed().is_none_or(|needed| needed >= spare);
-        if read && log.len() >= log.size() + 3 * crate::layers::offsets::BLOCK && self.turn.is_over() {
-            return Err(Broken::new(
-                "the log keeps what it was told to keep and what is still to be read",
-                format!("{} bytes, told {}, needed {:?}", log.len(), log.size(), self.fanout.needed()),
-            ));
+    }
+
+    fn connect_to_master(&mut self, to: Endpoint) {
+        let id = self.conns.open(to.to_string(), String::new(), self.now);
+        if let Some(conn) = self.conns.get_mut(id) {
+            conn.kind = Kind::MasterLink;
+            conn.authenticated = true;
         }
-        Ok(())
+        self.replication_host.master = Some(id);
+        self.ask(Effect::Connect { conn: id, to });
     }
-}
 
-/// Takes the replies to a master's commands, which no client waits for, and remembers an error.
-#[derive(Debug, Default)]
-pub(crate) struct Discard {
-    pub(crate) error: Option<String>,
-}
-
-impl Reply for Discard {
-    fn simple(&mut self, _: &str) {}
-    fn error(&mut self, text: &str) {
-        self.error = Some(text.to_string());
+    /// A connection is established, which may be the one to our master.
+    pub(super) fn link_connected(&mut self, id: ConnId) {
+        if self.replication_host.master == Some(id) {
+            self.in_replication(|context| context.link_connected());
+        }
     }
-    fn integer(&mut self, _: i64) {}
-    fn bulk(&mut self, _: &[u8]) {}
-    fn null(&mut self) {}
-    fn null_array(&mut self) {}
-    fn array(&mut self, _: usize) {}
-    fn map(&mut self, _: usize) {}
-    fn set(&mut self, _: usize) {}
-    fn push(&mut self, _: usize) {}
-    fn double(&mut self, _: f64) {}
-    fn boolean(&mut self, _: bool) {}
-    fn big_number(&mut self, _: &str) {}
-    fn verbatim(&mut self, _: &str, _: &[u8]) {}
+
+    /// The same for one that has ended, or that could not be made for this reason.
+    pub(super) fn link_lost(&mut self, id: ConnId, failed: Option<&str>) {
+        if self.replication_host.master.take_if(|master| *master == id).is_some() {
+            self.in_replication(|context| match failed {
+                Some(why) => context.link_failed(why),
+                None => context.link_closed(),
+            });
+        }
+    }
+
+    /// From here on replicas are fed only when the driver calls `end_turn`. A driver that does so when it has
+    /// handed on everything that had arrived, before it writes to any connection, makes one piece of it for
+    /// each replica. Without this call they are fed after each event.
+    pub fn defer_feeding(&mut self) {
+        self.replication_host.deferred = true;
+    }
+
+    /// `end_turn` has something to do.
+    pub fn wants_turn(&self) -> bool {
+        // Not in the middle of a transaction: the stream and a snapshot must have all of it or nothing.
+        self.replication.wants_turn() && !self.has_blocked_transaction()
+    }
+
+    /// Everything that had arrived has been handed on.
+    pub fn end_turn(&mut self, now: Millis) {
+        self.now = now;
+        while self.wants_turn() {
+            self.in_replication(|context| context.end_turn());
+        }
+    }
+
+    /// The same after each event, unless the driver does it.
+    #[inline]
+    pub(super) fn end_turn_by_itself(&mut self) {
+        if !self.replication_host.deferred {
+            self.end_turn(self.now);
+        }
+    }
+
+    /// The memory of the output buffers of all replicas' connections.
+    pub(super) fn replica_buffers(&self) -> usize {
+        self.replication.replicas().filter_map(|id| self.conns.get(id)).map(|conn| conn.out.capacity()).sum()
+    }
 }

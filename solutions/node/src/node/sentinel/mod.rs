@@ -14,13 +14,14 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::BytesMut;
 use core_types::{Args, LogLevel, Millis, Reply, RunId, write_command};
 
+use crate::address::ip_of;
 use crate::config::Config;
 use crate::effect::{ConnId, Effect, ProgramEnd};
 use crate::layers::wire::{Encoder, FrameDecoder};
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
 use crate::node::commands::RewriteFor;
-use crate::node::conn::{Conn, Kind, ip_of};
+use crate::node::conn::{Conn, Kind};
 use crate::node::pubsub::Space;
 use crate::sentinel::{LinkId, Output, Sentinel};
 
@@ -253,7 +254,7 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let Some(host) = &mut node.sentinel else { return };
     let mut answer = BytesMut::new();
     let mut reply = Encoder::new(&mut answer, protocol);
-    let may_run = |path: &str| node.meters.may_run(path);
+    let may_run = |path: &str| node.gauges.meters.may_run(path);
     let done = host.machine.command(now, args, &may_run, &mut reply)
         || host.machine.command_about_itself(now, args, &mut reply);
     if !done {

@@ -136,7 +136,7 @@ impl Node {
     /// Sends a journey on its way: by a connection that is kept, or a new one.
     pub(super) fn give_to_courier(&mut self, mut journey: Journey, may_reuse: bool) {
         let kept = match may_reuse {
-            true => self.migrations.idle.get_mut(&journey.to).and_then(Vec::pop),
+            true => self.cluster_host.migrations.idle.get_mut(&journey.to).and_then(Vec::pop),
             false => None,
         };
         journey.deadline = self.now + journey.timeout;
@@ -145,11 +145,11 @@ impl Node {
             Some((id, _)) => {
                 journey.connected = true;
                 self.load_courier(id, &mut journey);
-                self.migrations.journeys.insert(id, journey);
+                self.cluster_host.migrations.journeys.insert(id, journey);
             }
             None => {
                 let id = self.new_courier(journey.to.clone());
-                self.migrations.journeys.insert(id, journey);
+                self.cluster_host.migrations.journeys.insert(id, journey);
             }
         }
     }
@@ -184,16 +184,16 @@ impl Node {
     }
 
     pub(crate) fn courier_connected(&mut self, id: ConnId) {
-        let Some(mut journey) = self.migrations.journeys.remove(&id) else { return };
+        let Some(mut journey) = self.cluster_host.migrations.journeys.remove(&id) else { return };
         journey.connected = true;
         journey.deadline = self.now + journey.timeout;
         self.load_courier(id, &mut journey);
-        self.migrations.journeys.insert(id, journey);
+        self.cluster_host.migrations.journeys.insert(id, journey);
     }
 
     /// Something moved: the other side is alive.
     fn courier_progress(&mut self, id: ConnId, now: Millis) {
-        if let Some(journey) = self.migrations.journeys.get_mut(&id) {
+        if let Some(journey) = self.cluster_host.migrations.journeys.get_mut(&id) {
             journey.deadline = now + journey.timeout;
         }
     }
@@ -203,7 +203,7 @@ impl Node {
         let now = self.now;
         let all = self.conns.get(id).is_some_and(|conn| conn.out.is_empty());
         self.courier_progress(id, now);
-        if let Some(journey) = self.migrations.journeys.get_mut(&id) {
+        if let Some(journey) = self.cluster_host.migrations.journeys.get_mut(&id) {
             journey.unsent = !all;
         }
     }
@@ -228,7 +228,7 @@ impl Node {
         }
         self.courier_progress(id, now);
         let mut over = false;
-        if let Some(journey) = self.migrations.journeys.get_mut(&id) {
+        if let Some(journey) = self.cluster_host.migrations.journeys.get_mut(&id) {
             for frame in &frames {
                 journey.heard = true;
                 let had_selects = journey.selects && journey.preludes == 1;
@@ -246,7 +246,7 @@ impl Node {
             broken |= !frames.is_empty();
         }
         self.conns.put_back(conn);
-        if over && let Some(journey) = self.migrations.journeys.remove(&id) {
+        if over && let Some(journey) = self.cluster_host.migrations.journeys.remove(&id) {
             self.keep_courier(id, journey.to.clone());
             self.come_home(journey);
         }
@@ -259,19 +259,19 @@ impl Node {
     /// Its work is done: it waits for more, if there are not too many of them.
     fn keep_courier(&mut self, id: ConnId, to: Endpoint) {
         let now = self.now;
-        if self.migrations.cached() >= MOST_KEPT {
+        if self.cluster_host.migrations.cached() >= MOST_KEPT {
             return self.close(id);
         }
-        self.migrations.idle.entry(to).or_default().push((id, now));
+        self.cluster_host.migrations.idle.entry(to).or_default().push((id, now));
     }
 
     /// The connection is gone, or was never there, or says nothing any more.
     pub(crate) fn courier_failed(&mut self, id: ConnId, ended: Ended) {
-        for kept in self.migrations.idle.values_mut() {
+        for kept in self.cluster_host.migrations.idle.values_mut() {
             kept.retain(|(other, _)| *other != id);
         }
-        self.migrations.idle.retain(|_, kept| !kept.is_empty());
-        let Some(mut journey) = self.migrations.journeys.remove(&id) else { return };
+        self.cluster_host.migrations.idle.retain(|_, kept| !kept.is_empty());
+        let Some(mut journey) = self.cluster_host.migrations.journeys.remove(&id) else { return };
         if ended == Ended::Closed && journey.second_hand && !journey.heard {
             // It had hung up on us some time ago. Once more, over a new one.
             return self.give_to_courier(journey, false);
@@ -292,8 +292,15 @@ impl Node {
     pub(crate) fn close_idle_couriers(&mut self) {
         let now = self.now;
         let old = |at: Millis| now.since(at) > KEPT_FOR;
-        let due: Vec<ConnId> =
-            self.migrations.idle.values().flatten().filter(|(_, at)| old(*at)).map(|(id, _)| *id).collect();
+        let due: Vec<ConnId> = self
+            .cluster_host
+            .migrations
+            .idle
+            .values()
+            .flatten()
+            .filter(|(_, at)| old(*at))
+            .map(|(id, _)| *id)
+            .collect();
         for id in due {
             self.courier_failed(id, Ended::Closed);
             self.close(id);

@@ -91,10 +91,14 @@ pub(crate) fn migrate(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if keys.is_empty() {
         return conn.encoder().simple("NOKEY");
     }
-    if node.in_unit() {
+    if node.propagation.in_unit() {
         node.block_transaction(conn);
     }
-    node.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
+    node.blocking.block(
+        conn,
+        Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
+        args,
+    );
     node.set_out(conn.id, conn.db, Request { keys, ..request });
 }
 
@@ -172,7 +176,7 @@ impl Node {
             }
             commands.push(command);
         }
-        self.migrations.under_way.extend(request.keys.iter().map(|key| (from_db, key.clone())));
+        self.cluster_host.migrations.under_way.extend(request.keys.iter().map(|key| (from_db, key.clone())));
         let mut journey = Journey::new(client, from_db, request, commands);
         journey.on_replica = self.replication.is_replica();
         self.give_to_courier(journey, true);
@@ -181,7 +185,7 @@ impl Node {
     /// True if the command has to wait: it may write a key under way, or what it does concerns them all.
     #[inline]
     pub(crate) fn waits_for_migration(&self, conn: &Conn, call: Call, args: Args<'_>) -> bool {
-        !self.migrations.under_way.is_empty() && self.writes_under_way(conn, call, args)
+        !self.cluster_host.migrations.under_way.is_empty() && self.writes_under_way(conn, call, args)
     }
 
     #[cold]
@@ -204,7 +208,7 @@ impl Node {
     fn comes_after(&self, db: usize, call: Call, args: Args<'_>) -> bool {
         let name = call.spec.name;
         AFTER_ALL.contains(&name)
-            || (name == "migrate" && self.migrations.pause_wanted.is_some())
+            || (name == "migrate" && self.cluster_host.migrations.pause_wanted.is_some())
             || self.names_under_way(db, call, args)
     }
 
@@ -214,25 +218,25 @@ impl Node {
     }
 
     fn is_under_way(&self, db: usize, key: &[u8]) -> bool {
-        self.migrations.under_way.contains(&(db, Box::from(key)))
+        self.cluster_host.migrations.under_way.contains(&(db, Box::from(key)))
     }
 
     /// A waiting client's turn has come by this key, but its command would write a key under way: later.
     pub(crate) fn pass_over(&mut self, db: usize, command: Args<'_>, woken_by: &Place) -> bool {
-        if self.migrations.under_way.is_empty() {
+        if self.cluster_host.migrations.under_way.is_empty() {
             return false;
         }
         let Ok(call) = self.config.commands.resolve(command, false) else { return false };
         let later = self.names_under_way(db, call, command);
         if later {
-            self.migrations.passed_over.push(woken_by.clone());
+            self.cluster_host.migrations.passed_over.push(woken_by.clone());
         }
         later
     }
 
     /// Does this client wait for keys on their way?
     pub(crate) fn is_migrating(&self, client: ConnId) -> bool {
-        let migrations = &self.migrations;
+        let migrations = &self.cluster_host.migrations;
         migrations.journeys.values().chain(&migrations.arrived).any(|journey| journey.client == client)
     }
 
@@ -243,16 +247,16 @@ impl Node {
         }
         if self.is_paused() && !journey.arrived.is_empty() && !self.replication.is_replica() {
             // A delete is a write, and writes are suspended.
-            return self.migrations.arrived.push(journey);
+            return self.cluster_host.migrations.arrived.push(journey);
         }
         for key in &journey.keys {
-            self.migrations.under_way.remove(&(journey.db, key.clone()));
+            self.cluster_host.migrations.under_way.remove(&(journey.db, key.clone()));
         }
         if !journey.copy && (journey.on_replica || !self.replication.is_replica()) {
             self.delete_arrived(journey.db, &journey.arrived);
         }
-        if self.migrations.under_way.is_empty()
-            && let Some((link, replica)) = self.migrations.pause_wanted.take()
+        if self.cluster_host.migrations.under_way.is_empty()
+            && let Some((link, replica)) = self.cluster_host.migrations.pause_wanted.take()
         {
             self.grant_pause(link, replica);
         }
@@ -266,8 +270,8 @@ impl Node {
             self.answer_waiting(journey.client, answer);
         }
         self.release_postponed();
-        let woken = std::mem::take(&mut self.migrations.passed_over);
-        self.ready.extend(woken);
+        let woken = std::mem::take(&mut self.cluster_host.migrations.passed_over);
+        self.blocking.keys_ready(woken);
         self.serve_waiting();
         self.resume_clients();
     }
@@ -277,7 +281,7 @@ impl Node {
         for key in keys {
             // It may have expired meanwhile.
             if self.keyspace.db_mut(db).remove(key).is_some() {
-                self.replication.dirty += 1;
+                self.persistence.changes += 1;
                 self.happened(Event { class: Classes::GENERIC, name: "del", db, key: key.clone() });
                 del.push(key);
             }
@@ -289,13 +293,13 @@ impl Node {
 
     /// Time passes: journeys that take too long end, and so do connections that are not needed.
     pub(crate) fn migrate_tick(&mut self) {
-        if !self.migrations.arrived.is_empty() && !self.is_paused() {
-            let arrived = std::mem::take(&mut self.migrations.arrived);
+        if !self.cluster_host.migrations.arrived.is_empty() && !self.is_paused() {
+            let arrived = std::mem::take(&mut self.cluster_host.migrations.arrived);
             arrived.into_iter().for_each(|journey| self.come_home(journey));
         }
         let now = self.now;
         let late = |(id, journey): (&ConnId, &Journey)| (now >= journey.deadline).then_some(*id);
-        let due: Vec<ConnId> = self.migrations.journeys.iter().filter_map(late).collect();
+        let due: Vec<ConnId> = self.cluster_host.migrations.journeys.iter().filter_map(late).collect();
         for id in due {
             self.courier_failed(id, Ended::Silent);
             self.close(id);
@@ -304,6 +308,6 @@ impl Node {
 
     /// When `migrate_tick` is wanted next.
     pub(crate) fn migrate_deadline(&self) -> Option<Millis> {
-        self.migrations.journeys.values().map(|journey| journey.deadline).min()
+        self.cluster_host.migrations.journeys.values().map(|journey| journey.deadline).min()
     }
 }

@@ -1,0 +1,28 @@
+//! Replies that no client waits for: those to a master's commands, and to the commands in a file.
+
+use core_types::Reply;
+
+/// Takes a reply, and remembers only an error.
+#[derive(Debug, Default)]
+pub(super) struct Discard {
+    pub(super) error: Option<String>,
+}
+
+impl Reply for Discard {
+    fn simple(&mut self, _: &str) {}
+    fn error(&mut self, text: &str) {
+        self.error = Some(text.to_string());
+    }
+    fn integer(&mut self, _: i64) {}
+    fn bulk(&mut self, _: &[u8]) {}
+    fn null(&mut self) {}
+    fn null_array(&mut self) {}
+    fn array(&mut self, _: usize) {}
+    fn map(&mut self, _: usize) {}
+    fn set(&mut self, _: usize) {}
+    fn push(&mut self, _: usize) {}
+    fn double(&mut self, _: f64) {}
+    fn boolean(&mut self, _: bool) {}
+    fn big_number(&mut self, _: &str) {}
+    fn verbatim(&mut self, _: &str, _: &[u8]) {}
+}

@@ -1,0 +1,67 @@
+//! Our master's snapshot: read as it arrives, into a data set of its own.
+
+use keyspace::rdb;
+
+use super::halt::Obstacle;
+use crate::node::Node;
+
+/// A snapshot that is being received.
+pub(super) struct Load {
+    loader: rdb::Loader,
+    /// What is wrong with it is reported when it is complete; until then it is just not read any further.
+    error: Option<String>,
+}
+
+impl Node {
+    pub(super) fn begin_master_load(&mut self) {
+        let options = rdb::Options {
+            compact: self.config.compact,
+            usage: self.config.usage(),
+            now: self.now,
+            ..rdb::Options::default()
+        };
+        let mut loader = rdb::Loader::new(self.config.databases, self.rng.next_u64(), options);
+        self.index_slots_of(&mut loader);
+        self.replication_host.load = Some(Load { loader, error: None });
+    }
+
+    pub(super) fn load_from_master(&mut self, bytes: &[u8]) {
+        let Some(Load { loader, error: first @ None }) = &mut self.replication_host.load else { return };
+        let before = loader.keys_loaded();
+        let error = loader.feed(bytes).err();
+        let loaded = loader.keys_loaded() - before;
+        *first = error.as_ref().map(ToString::to_string);
+        if let Some(obstacle) = error.and_then(Obstacle::snapshot) {
+            self.in_replication(|context| context.halt(&obstacle.to_string()));
+        }
+        self.delay_loading(loaded);
+    }
+
+    pub(super) fn finish_master_load(&mut self) {
+        if let Some(load) = self.replication_host.load.take() {
+            let result = self.swap_in(load);
+            self.in_replication(|context| context.snapshot_loaded(result));
+        }
+    }
+
+    /// A sound snapshot takes the place of the old data: this is the one moment at which a replica gives up what it had.
+    /// Returns the database that its stream has selected.
+    fn swap_in(&mut self, Load { loader, error }: Load) -> Result<usize, String> {
+        error.map_or(Ok(()), Err)?;
+        let passed_over = loader.passed_over().to_vec();
+        let (keyspace, aux) = loader.finish().map_err(|error| error.to_string())?;
+        self.log_passed_over("The snapshot of our master", &passed_over);
+        // A snapshot in progress is one of data that are gone.
+        self.abandon_job();
+        self.take_data(keyspace);
+        self.restart_aof();
+        Ok(aux.repl_stream_db.and_then(|db| usize::try_from(db).ok()).unwrap_or(0))
+    }
+
+    pub(super) fn discard_master_load(&mut self) {
+        if let Some(load) = self.replication_host.load.take() {
+            self.keyspace.free_later(load.loader.give_up());
+            self.leave_work();
+        }
+    }
+}

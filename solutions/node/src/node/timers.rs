@@ -1,0 +1,146 @@
+//! What a node does because time passes.
+
+use core_types::{LogLevel, Millis};
+
+use crate::effect::ConnId;
+use crate::node::Node;
+use crate::node::conn::Kind;
+
+/// How often expired keys are looked for and snapshots are started: ten times a second, Redis's default `hz`.
+const CRON: Millis = Millis(100);
+const SECOND: Millis = Millis(1000);
+
+/// When the regular work is due next.
+pub(super) struct Timers {
+    cron: Millis,
+    second: Millis,
+}
+
+impl Timers {
+    pub(super) fn new(now: Millis) -> Timers {
+        Timers { cron: now + CRON, second: now + SECOND }
+    }
+
+    /// Whether it is time for what is done every [`CRON`], and for what is done every [`SECOND`].
+    fn take_due(&mut self, now: Millis) -> (bool, bool) {
+        // A clock that jumped back must not stop the timers until it has caught up.
+        if now + CRON < self.cron {
+            *self = Timers { cron: now, second: now };
+        }
+        let due = (now >= self.cron, now >= self.second);
+        if due.0 {
+            self.cron = now + CRON;
+        }
+        if due.1 {
+            self.second = now + SECOND;
+        }
+        due
+    }
+}
+
+impl Node {
+    /// Lets time pass. A tick too many does no harm.
+    pub fn tick(&mut self, now: Millis) {
+        self.now = now;
+        if self.has_blocked_transaction() {
+            // Its end makes up for all the rest at the next tick.
+            self.migrate_tick();
+            return self.end_event();
+        }
+        if self.is_sentinel() {
+            return self.tick_as_sentinel();
+        }
+        let (cron, second) = self.timers.take_due(self.now);
+        if cron {
+            self.look_for_work();
+            self.persistence_cron();
+            self.evict_clients();
+            self.keep_oom_score();
+            self.cluster_cron();
+            self.close_idle_couriers();
+            self.stats.sample(now);
+            self.gauges.sample_memory();
+        }
+        if second {
+            self.in_replication(|context| context.cron());
+            self.close_idle_clients();
+            self.check_all_outputs();
+        }
+        self.advance_job();
+        self.in_cluster(|context| context.end_election_delay());
+        self.end_due_pause();
+        self.advance_shutdown();
+        self.end_waits();
+        self.in_replication(|context| context.tick());
+        self.migrate_tick();
+        self.bus_tick();
+        self.resume_clients();
+        self.end_event();
+    }
+
+    /// What a sentinel does by time, and all of it. It has no data, so nothing expires, is saved or is replicated.
+    fn tick_as_sentinel(&mut self) {
+        let (cron, second) = self.timers.take_due(self.now);
+        if cron {
+            self.evict_clients();
+            self.keep_oom_score();
+            self.stats.sample(self.now);
+            self.gauges.sample_memory();
+        }
+        if second {
+            self.close_idle_clients();
+            self.check_all_outputs();
+        }
+        self.end_due_pause();
+        self.sentinel_tick();
+        self.resume_clients();
+        self.end_event();
+    }
+
+    /// When `tick` is wanted next.
+    pub fn next_deadline(&self) -> Option<Millis> {
+        if self.has_blocked_transaction() {
+            return self.blocked_transaction_deadline();
+        }
+        if self.job_is_ready() {
+            return Some(self.now);
+        }
+        let deadlines = [
+            self.replication.next_deadline(&self.config),
+            self.sentinel_deadline(),
+            self.cluster.as_ref().map(|cluster| cluster.next_tick()),
+            self.cluster.as_ref().and_then(|cluster| cluster.election_deadline()),
+            self.paused.map(|pause| pause.until),
+            self.shutdown.deadline(),
+            self.migrate_deadline(),
+            self.wait_deadline(),
+            self.upkeep.deadline(),
+        ];
+        Some(deadlines.into_iter().flatten().fold(self.timers.cron.min(self.timers.second), Millis::min))
+    }
+
+    fn close_idle_clients(&mut self) {
+        let limit = self.config.timeout;
+        if limit == Millis::ZERO {
+            return;
+        }
+        let now = self.now;
+        let idle: Vec<ConnId> = self
+            .conns
+            .iter()
+            .filter(|conn| {
+                // Who waits, or listens, is silent for a reason.
+                let idle = conn.blocked.is_none() && conn.subscriptions.is_empty();
+                matches!(conn.kind, Kind::Client)
+                    && idle
+                    && !conn.closing
+                    && now.since(conn.last_input) > limit
+            })
+            .map(|conn| conn.id)
+            .collect();
+        for id in idle {
+            self.log(LogLevel::Verbose, "Closing idle client");
+            self.close(id);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! `FAILOVER`: a master hands its place to one of its replicas, and loses nothing.
+//!
+//! ```text
+//!              writes wait          the target acknowledges all
+//! FAILOVER ───────────────▶ WaitForSync ─────────────▶ InProgress ─────────▶ over: we follow the target
+//!                               │ timeout without FORCE    │ PSYNC id offset FAILOVER
+//!                               ▼                          ▼ refused, or ABORT
+//!                        over: we go on as we were    we are a master again, under a new id
+//! ```
+//!
+//! While it lasts no client may write, so the offset stands still and the target can reach it. The target is
+//! told to become a master by the very `PSYNC` by which its old master asks to follow it.
+
+use core_types::{Args, Endpoint, Millis};
+
+use super::hello::NO_INTEGER;
+use super::{Client, Context, Output, Replica, Replication};
+use crate::layers::one_replica::ReplicaOf;
+use crate::layers::wire::parse_integer;
+
+/// A failover that this node has begun.
+pub(super) struct Failover {
+    stage: Stage,
+    /// Whom to hand over to; `None`: the first that has everything.
+    target: Option<Endpoint>,
+    /// When to give up waiting.
+    deadline: Option<Millis>,
+    /// Then hand over all the same.
+    force: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    WaitForSync,
+    InProgress,
+}
+
+/// What a client has asked for.
+#[derive(Default)]
+pub struct FailoverRequest {
+    target: Option<(String, i64)>,
+    timeout: Option<Millis>,
+    force: bool,
+}
+
+impl FailoverRequest {
+    /// `FAILOVER [TO host port [FORCE]] [TIMEOUT milliseconds]`
+    ///
+    /// # Errors
+    /// The reply to a malformed command.
+    pub fn parse(args: Args<'_>) -> Result<FailoverRequest, String> {
+        let mut request = FailoverRequest::default();
+        let mut at = 1;
+        while at < args.len() {
+            let left = args.len() - at - 1;
+            if args.is(at, "timeout") && left >= 1 && request.timeout.is_none() {
+                let millis = parse_integer(&args[at + 1]).ok_or(NO_INTEGER)?;
+                if millis <= 0 {
+                    return Err("ERR FAILOVER timeout must be greater than 0".into());
+                }
+                request.timeout = Some(Millis(millis as u64));
+                at += 2;
+            } else if args.is(at, "to") && left >= 2 && request.target.is_none() {
+                let port = parse_integer(&args[at + 2]).ok_or(NO_INTEGER)?;
+                request.target = Some((String::from_utf8_lossy(&args[at + 1]).into_owned(), port));
+                at += 3;
+            } else if args.is(at, "force") && !request.force {
+                request.force = true;
+                at += 1;
+            } else {
+                return Err("ERR syntax error".into());
+            }
+        }
+        Ok(request)
+    }
+}
+
+impl Replication {
+    /// True from `FAILOVER` to its end. Meanwhile the host lets no client write.
+    #[inline]
+    pub fn is_failing_over(&self) -> bool {
+        self.failover.is_some()
+    }
+
+    /// `master_failover_state` of `INFO`.
+    pub fn failover_state(&self) -> &'static str {
+        match self.failover.as_ref().map(|failover| failover.stage) {
+            None => "no-failover",
+            Some(Stage::WaitForSync) => "waiting-for-sync",
+            Some(Stage::InProgress) => "failover-in-progress",
+        }
+    }
+
+    /// This node follows the target already, and the target has to become a master.
+    pub(super) fn has_handed_over(&self) -> bool {
+        self.failover.as_ref().is_some_and(|failover| failover.stage == Stage::InProgress)
+    }
+
+    /// When the failover gives up waiting.
+    pub(super) fn failover_deadline(&self) -> Option<Millis> {
+        self.failover.as_ref()?.deadline.filter(|_| !self.has_handed_over())
+    }
+
+    fn replica_at(&self, wanted: &Endpoint) -> Option<&Replica> {
+        self.replicas.iter().find(|Replica { client, .. }| {
+            client.hello.port == wanted.port && client.ip().eq_ignore_ascii_case(&wanted.host)
+        })
+    }
+}
+
+impl Context<'_> {
+    /// `FAILOVER`
+    ///
+    /// # Errors
+    /// The reply, if no failover can begin.
+    pub fn begin_failover(&mut self, request: FailoverRequest) -> Result<(), String> {
+        let refuse = |text: &str| Err(format!("ERR {text}"));
+        if self.replication.is_failing_over() {
+            return refuse("FAILOVER already in progress.");
+        }
+        if self.replication.is_replica() {
+            return refuse("FAILOVER is not valid when server is a replica.");
+        }
+        if self.replication.replicas.is_empty() {
+            return refuse("FAILOVER requires connected replicas.");
+        }
+        if request.force && (request.timeout.is_none() || request.target.is_none()) {
+            return refuse("FAILOVER with force option requires both a timeout and target HOST and IP.");
+        }
+        let mut target = None;
+        if let Some((host, port)) = request.target {
+            target = u16::try_from(port).ok().map(|port| Endpoint::new(host, port));
+            let Some(replica) = target.as_ref().and_then(|wanted| self.replication.replica_at(wanted)) else {
+                return refuse("FAILOVER target HOST and PORT is not a replica.");
+            };
+            if !replica.has_snapshot() {
+                return refuse("FAILOVER target replica is not online.");
+            }
+        }
+        self.notice(
+            target.as_ref().map_or("FAILOVER requested.".into(), |to| format!("FAILOVER requested to {to}.")),
+        );
+        let deadline = request.timeout.map(|timeout| self.now + timeout);
+        self.replication.failover =
+            Some(Failover { stage: Stage::WaitForSync, target, deadline, force: request.force });
+        // The target may have everything already.
+        self.replication.turn.acked = true;
+        Ok(())
+    }
+
+    /// Time has passed, or a replica has acknowledged: can the place be handed over?
+    pub(super) fn advance_failover(&mut self) {
+        self.replication.flush_stream();
+        let replication = &*self.replication;
+        let Some(failover) = replication.failover.as_ref().filter(|_| !replication.has_handed_over()) else {
+            return;
+        };
+        if failover.deadline.is_some_and(|deadline| self.now >= deadline) {
+            let Some(to) = failover.target.clone().filter(|_| failover.force) else {
+                return self.abort_failover("Replica never caught up before timeout");
+            };
+            self.notice(format!("Failover to {to} time out exceeded, failing over."));
+            return self.hand_over_place(to);
+        }
+        let has_everything =
+            |replica: &&Replica| replication.acks.acked(replica.conn()) == Some(replication.offset());
+        let chosen = match &failover.target {
+            Some(target) => replication.replica_at(target).filter(has_everything),
+            None => replication.replicas.iter().find(has_everything),
+        };
+        let Some(Replica { client, .. }) = chosen else { return };
+        let to = Endpoint::new(client.ip(), client.hello.port);
+        self.notice(format!("Failover target {to} is synced, failing over."));
+        self.hand_over_place(to);
+    }
+
+    /// Follows the replica, and tells it so by the `PSYNC` that asks for its stream.
+    fn hand_over_place(&mut self, to: Endpoint) {
+        if let Some(failover) = &mut self.replication.failover {
+            failover.stage = Stage::InProgress;
+            failover.target = Some(to.clone());
+        }
+        self.change_role(&ReplicaOf::Of(to), "failover");
+    }
+
+    /// The target has become a master, or will not.
+    pub(super) fn end_failover(&mut self) {
+        if self.replication.failover.take().is_some() {
+            self.ask(Output::ResumeWrites);
+        }
+    }
+
+    /// Ends a failover before its time. A node that had given its place away takes it back.
+    pub fn abort_failover(&mut self, why: &str) {
+        let Some(failover) = &self.replication.failover else { return };
+        let to = failover.target.as_ref().map_or(String::new(), |to| format!(" to {to}"));
+        self.notice(format!(
+            "Aborting failover{to} while in state {}: {why}",
+            self.replication.failover_state()
+        ));
+        if self.replication.has_handed_over() {
+            self.change_role(&ReplicaOf::NoOne, "failover");
+        }
+        self.end_failover();
+    }
+
+    /// `PSYNC id offset FAILOVER` from our master: become a master in its place.
+    pub(super) fn take_over_place(&mut self, client: &Client, id: &[u8]) -> Result<(), &'static str> {
+        self.warn(format!("Failover request received for replid {}.", String::from_utf8_lossy(id)));
+        if !self.replication.is_replica() {
+            return Err("ERR PSYNC FAILOVER can't be sent to a master.");
+        }
+        if !id.eq_ignore_ascii_case(self.replication.history.id.as_str().as_bytes()) {
+            return Err("ERR PSYNC FAILOVER replid must match my replid.");
+        }
+        let who = format!("failover request from 'id={} addr={} {}'", client.id, client.addr, client.name());
+        self.change_role(&ReplicaOf::NoOne, &who);
+        Ok(())
+    }
+}

@@ -1,0 +1,128 @@
+//! From the log to the connections of the replicas, and their acknowledgements back.
+
+use core_types::Offset;
+
+use super::replica::Payload;
+use super::{Context, Output, Replication};
+use crate::config::OutputLimit;
+use crate::effect::ConnId;
+use crate::layers::one_replica::Phase;
+use crate::layers::trees;
+
+/// So much of a snapshot may wait in a connection's output, in bytes.
+const SNAPSHOT_AHEAD: usize = 256 * 1024;
+
+/// So much of the stream may wait there: a few blocks of the log. The rest stays in the log, which all
+/// replicas share.
+const STREAM_AHEAD: usize = 64 * 1024;
+
+impl Replication {
+    /// Hands a replica what its connection can take now: first its queue, then the stream.
+    fn fill(&mut self, id: ConnId) {
+        let Some(replica) = self.replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
+        while let Some(mut next) = replica.queue.pop_front() {
+            let room = SNAPSHOT_AHEAD.saturating_sub(replica.unsent()).min(next.len());
+            if room == 0 && !next.is_empty() {
+                return replica.queue.push_front(next);
+            }
+            replica.send(next.split_to(room), &mut self.outputs);
+            if !next.is_empty() {
+                replica.queue.push_front(next);
+            }
+            if let Payload::Queued(left) = replica.payload {
+                replica.payload = match left.saturating_sub(room) {
+                    0 => Payload::EndsAt(replica.handed),
+                    left => Payload::Queued(left),
+                };
+            }
+        }
+        let Some(log) = &self.log else { return };
+        // In the other phases the stream stays in the log until the phase is about to change.
+        while replica.attachment.phase() == Phase::Online && replica.unsent() < STREAM_AHEAD {
+            let before = replica.handed;
+            self.fanout.take(id, log, STREAM_AHEAD - replica.unsent(), &mut self.pieces);
+            self.pieces.drain(..).for_each(|piece| replica.attachment.written(&piece, &mut self.sending));
+            self.sending.drain(..).for_each(|bytes| replica.send(bytes, &mut self.outputs));
+            if replica.handed == before {
+                break;
+            }
+        }
+    }
+
+    /// The phase of this replica is about to change. The layer gets the stream up to now, so that it can
+    /// tell what was written before from what comes after.
+    pub(super) fn hand_over_log(&mut self, id: ConnId) {
+        let replica = self.replicas.iter_mut().find(|replica| replica.conn() == id);
+        let (Some(replica), Some(log)) = (replica, &self.log) else { return };
+        self.fanout.take(id, log, usize::MAX, &mut self.pieces);
+        self.pieces.drain(..).for_each(|piece| replica.attachment.written(&piece, &mut self.sending));
+        replica.queue.extend(self.sending.drain(..));
+    }
+}
+
+impl Context<'_> {
+    pub(super) fn feed_replicas(&mut self) {
+        // Feeding may close one.
+        for id in self.replication.replicas().collect::<Vec<_>>() {
+            self.feed(id);
+        }
+    }
+
+    /// Hands a replica what its connection can take now, and drops it if too much is left.
+    pub(super) fn feed(&mut self, id: ConnId) {
+        self.replication.fill(id);
+        self.enforce_limit(id);
+    }
+
+    /// `client-output-buffer-limit replica`. The part of the log that is kept for a replica counts; a snapshot does not.
+    pub(super) fn enforce_limit(&mut self, id: ConnId) {
+        let OutputLimit { hard, soft, patience } = self.config.client_output_buffer_limit[1];
+        let limit =
+            trees::OutputLimit { hard, soft, patience }.for_replica(self.config.repl_backlog_size as u64);
+        let waiting = self.replication.waiting_for(id);
+        let Some(replica) = self.replication.replica_mut(id) else { return };
+        let on_connection = if replica.payload == Payload::None { replica.unsent() as u64 } else { 0 };
+        if replica.over_limit.check(self.now, on_connection + waiting, &limit).is_some() {
+            let text = format!(
+                "Client id={} addr={} scheduled to be closed ASAP for overcoming of output buffer limits.",
+                replica.client.id, replica.client.addr
+            );
+            self.warn(text);
+            self.replica_closed(id);
+            self.ask(Output::Abort(id));
+        }
+    }
+
+    /// So many bytes have left for a replica.
+    pub fn replica_sent(&mut self, id: ConnId, count: usize) {
+        // A connection that is closing may still send its last bytes.
+        let Some(replica) = self.replication.replica_mut(id) else { return };
+        replica.sent += count as u64;
+        replica.progress_at = self.now;
+        if matches!(replica.payload, Payload::EndsAt(end) if replica.sent >= end) {
+            replica.payload = Payload::None;
+            self.snapshot_sent(id);
+        }
+        self.feed(id);
+        // The slowest may have moved on.
+        self.replication.trim_log();
+    }
+
+    /// `REPLCONF ACK offset`. It means nothing if the client is no replica.
+    pub fn replica_acked(&mut self, id: ConnId, offset: Offset) {
+        let replication = &mut *self.replication;
+        let Some(before) = replication.replica(id).map(|replica| replica.attachment.phase()) else { return };
+        replication.acks.heard(self.now, id, offset);
+        replication.turn.acked = true;
+        if before == Phase::AwaitAck {
+            replication.hand_over_log(id);
+            replication.turn.feed = true;
+        }
+        let Some(replica) = replication.replica_mut(id) else { return };
+        replica.enqueue(|attachment, out| attachment.ack(offset, out));
+        if before != Phase::Online && replica.attachment.phase() == Phase::Online {
+            let name = replica.client.name();
+            self.notice(format!("Synchronization with replica {name} succeeded"));
+        }
+    }
+}

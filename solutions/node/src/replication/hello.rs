@@ -1,0 +1,123 @@
+//! `REPLCONF`: what a client says about itself before it becomes a replica, and its acknowledgements afterwards.
+
+use core_types::{Args, Offset};
+
+use crate::address::ip_of;
+use crate::effect::ConnId;
+use crate::layers::wire::{parse_integer, split_inline};
+
+pub(super) const NO_INTEGER: &str = "ERR value is not an integer or out of range";
+
+/// The options that a client has set by `REPLCONF`.
+#[derive(Debug, Default, Clone)]
+pub struct Hello {
+    pub(crate) port: u16,
+    ip: Option<String>,
+    /// It understands a snapshot with an EOF delimiter.
+    pub(super) eof: bool,
+    pub(super) psync2: bool,
+    /// It wants a snapshot and no stream.
+    pub(super) rdb_only: bool,
+    /// It wants no keys in its snapshot.
+    pub(super) filtered: bool,
+}
+
+/// What a `REPLCONF` was about.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Replconf {
+    /// Options, which are set now. The reply is `OK`.
+    Options,
+    /// `ACK`, with its offset if that is a number. It is never answered: a replica reads nothing but its stream.
+    Ack(Option<Offset>),
+    /// `GETACK`, which belongs into a master's stream. A client gets no reply.
+    GetAck,
+    /// An option that does not exist here.
+    Unknown(String),
+}
+
+impl Hello {
+    /// `REPLCONF option value …`
+    ///
+    /// # Errors
+    /// The reply to a malformed value.
+    pub fn replconf(&mut self, args: Args<'_>) -> Result<Replconf, String> {
+        if args.len().is_multiple_of(2) {
+            return Err("ERR syntax error".into());
+        }
+        for index in (1..args.len()).step_by(2) {
+            let value = &args[index + 1];
+            match args[index].to_ascii_lowercase().as_slice() {
+                b"listening-port" => {
+                    self.port = u16::try_from(parse_integer(value).ok_or(NO_INTEGER)?).unwrap_or(0);
+                }
+                // Longer than any name that DNS allows: `replconfCommand` in Redis's replication.c.
+                b"ip-address" if value.len() > 255 => {
+                    let length = value.len();
+                    return Err(format!(
+                        "ERR REPLCONF ip-address provided by replica instance is too long: {length} bytes"
+                    ));
+                }
+                b"ip-address" => self.ip = Some(String::from_utf8_lossy(value).into_owned()),
+                b"capa" => {
+                    self.eof |= args.is(index + 1, "eof");
+                    self.psync2 |= args.is(index + 1, "psync2");
+                }
+                b"ack" => {
+                    return Ok(Replconf::Ack(
+                        parse_integer(value).map(|offset| Offset(offset.max(0) as u64)),
+                    ));
+                }
+                b"getack" => return Ok(Replconf::GetAck),
+                b"rdb-only" => match parse_integer(value).ok_or(NO_INTEGER)? {
+                    flag @ 0..=1 => self.rdb_only = flag == 1,
+                    _ => return Err("ERR value is out of range, value must between 0 and 1".into()),
+                },
+                b"rdb-filter-only" => self.filter(value)?,
+                _ => return Ok(Replconf::Unknown(String::from_utf8_lossy(&args[index]).into_owned())),
+            }
+        }
+        Ok(Replconf::Options)
+    }
+
+    fn filter(&mut self, value: &[u8]) -> Result<(), String> {
+        let parts = split_inline(value).map_err(|_| "ERR Missing rdb-filter-only values")?;
+        self.filtered = true;
+        match parts.as_args().iter().find(|part| !part.eq_ignore_ascii_case(b"functions")) {
+            Some(part) => {
+                Err(format!("ERR Unsupported rdb-filter-only option: {}", String::from_utf8_lossy(part)))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// A client that asks for the stream.
+#[derive(Debug, Clone)]
+pub struct Client {
+    /// Its connection.
+    pub conn: ConnId,
+    /// What `CLIENT ID` shows.
+    pub id: u64,
+    /// The address and port that it comes from.
+    pub addr: String,
+    /// What it has said by `REPLCONF`.
+    pub hello: Hello,
+    /// Replies to its earlier commands have not left yet.
+    pub has_output: bool,
+}
+
+impl Client {
+    /// The address that it has announced, or the one it comes from.
+    pub(super) fn ip(&self) -> &str {
+        self.hello.ip.as_deref().unwrap_or_else(|| ip_of(&self.addr))
+    }
+
+    /// As Redis names a replica in its log.
+    pub(super) fn name(&self) -> String {
+        match (self.ip(), self.hello.port) {
+            (_, 0) => self.addr.clone(),
+            (ip, port) if ip.contains(':') => format!("[{ip}]:{port}"),
+            (ip, port) => format!("{ip}:{port}"),
+        }
+    }
+}

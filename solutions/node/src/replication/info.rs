@@ -1,0 +1,107 @@
+//! `INFO replication` and `ROLE`.
+
+use core_types::{Millis, Offset, Reply, Role};
+
+use super::{Replica, Replication, Upstream};
+use crate::config::Config;
+use crate::layers::one_replica::LinkState;
+
+impl Replication {
+    /// The fields of `INFO replication`.
+    pub fn info(&self, now: Millis, config: &Config) -> Vec<(String, String)> {
+        let mut list = Vec::new();
+        let mut add = |name: &str, value: String| list.push((name.to_string(), value));
+        match (&self.role, &self.upstream) {
+            (Role::Replica { of }, Some(upstream)) => {
+                add("role", "slave".into());
+                add("master_host", of.host.clone());
+                add("master_port", of.port.to_string());
+                upstream.info(now, config, &mut add);
+            }
+            _ => add("role", "master".into()),
+        }
+        add("connected_slaves", self.replicas.len().to_string());
+        if config.min_replicas_to_write > 0 && config.min_replicas_max_lag.0 > 0 {
+            add("min_slaves_good_slaves", self.acks.good(now, config.min_replicas_max_lag).to_string());
+        }
+        for (index, replica) in self.replicas.iter().enumerate() {
+            let (ip, port, state) = (replica.client.ip(), replica.client.hello.port, replica.state_word());
+            let (acked, lag) = (self.acked(replica), self.acks.lag(now, replica.conn()).unwrap_or(0));
+            add(
+                &format!("slave{index}"),
+                format!("ip={ip},port={port},state={state},offset={acked},lag={lag}"),
+            );
+        }
+        let (history, log) = (self.history, self.log.as_ref());
+        add("master_failover_state", self.failover_state().into());
+        add("master_replid", history.id.to_string());
+        add("master_replid2", history.earlier.map_or("0".repeat(40), |past| past.id.to_string()));
+        add("master_repl_offset", self.offset().to_string());
+        add(
+            "second_repl_offset",
+            history.earlier.map_or("-1".into(), |past| (past.offset.0 + 1).to_string()),
+        );
+        add("repl_backlog_active", u8::from(log.is_some()).to_string());
+        add("repl_backlog_size", config.repl_backlog_size.to_string());
+        add("repl_backlog_first_byte_offset", log.map_or(0, |log| log.start().0 + 1).to_string());
+        add("repl_backlog_histlen", log.map_or(0, |log| log.len()).to_string());
+        list
+    }
+
+    /// What `ROLE` answers.
+    pub fn answer_role(&self, reply: &mut impl Reply) {
+        let offset = self.offset().0 as i64;
+        if let (Role::Replica { of }, Some(state)) = (&self.role, self.link_state()) {
+            reply.array(5);
+            reply.bulk(b"slave");
+            reply.bulk(of.host.as_bytes());
+            reply.integer(i64::from(of.port));
+            reply.bulk(state.role_word().as_bytes());
+            return reply.integer(if state == LinkState::Online { offset } else { -1 });
+        }
+        let online: Vec<&Replica> = self.replicas.iter().filter(|replica| replica.has_snapshot()).collect();
+        reply.array(3);
+        reply.bulk(b"master");
+        reply.integer(offset);
+        reply.array(online.len());
+        for replica in online {
+            reply.array(3);
+            reply.bulk(replica.client.ip().as_bytes());
+            reply.bulk(replica.client.hello.port.to_string().as_bytes());
+            reply.bulk(self.acked(replica).to_string().as_bytes());
+        }
+    }
+}
+
+impl Upstream {
+    fn info(&self, now: Millis, config: &Config, add: &mut impl FnMut(&str, String)) {
+        let seconds_since = |then| now.since(then).as_secs().to_string();
+        let state = self.link.state();
+        let online = state == LinkState::Online;
+        add("master_link_status", if online { "up" } else { "down" }.into());
+        add("master_last_io_seconds_ago", if online { seconds_since(self.last_io()) } else { "-1".into() });
+        let syncing = matches!(state, LinkState::Transfer | LinkState::Loading);
+        add("master_sync_in_progress", u8::from(syncing).to_string());
+        // A node without a backlog shows these (`genRedisInfoString`).
+        let known = self.has_position();
+        let shown = |offset: Offset| if known { offset.to_string() } else { "1".into() };
+        add("slave_read_repl_offset", shown(self.read_offset()));
+        add("slave_repl_offset", shown(self.offset()));
+        if syncing {
+            let (total, read) = (self.link.snapshot_length().unwrap_or(0), self.snapshot_bytes);
+            let percent = if total == 0 { 0.0 } else { read as f64 * 100.0 / total as f64 };
+            add("master_sync_total_bytes", total.to_string());
+            add("master_sync_read_bytes", read.to_string());
+            add("master_sync_left_bytes", (total as i64 - read as i64).to_string());
+            add("master_sync_perc", format!("{percent:.2}"));
+            add("master_sync_last_io_seconds_ago", seconds_since(self.last_io()));
+        }
+        if !online {
+            add("master_link_down_since_seconds", self.since_down.map_or("-1".into(), seconds_since));
+        }
+        // Sentinels never promote a replica of priority 0.
+        add("slave_priority", if self.incomplete { 0 } else { config.replica_priority }.to_string());
+        add("slave_read_only", u8::from(config.replica_read_only).to_string());
+        add("replica_announced", u8::from(config.replica_announced).to_string());
+    }
+}

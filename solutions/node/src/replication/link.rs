@@ -1,0 +1,192 @@
+//! The connection to our master, and what is asked on it.
+
+use bytes::{Bytes, BytesMut};
+use core_types::{ArgsBuf, Endpoint, Machine, Millis, Offset, Role, write_command};
+
+use super::{Batch, Context, Output};
+use crate::layers::offsets::psync_request;
+use crate::layers::one_replica::{Link, LinkConfig, LinkInput, LinkOutput};
+use crate::layers::trees;
+
+impl Context<'_> {
+    /// [`Output::Connect`] has succeeded.
+    pub fn link_connected(&mut self) {
+        self.drive_link(LinkInput::Connected);
+    }
+
+    /// [`Output::Connect`] has failed.
+    pub fn link_failed(&mut self, why: &str) {
+        self.forget_connection();
+        self.drive_link(LinkInput::ConnectFailed(why.to_string()));
+    }
+
+    /// The connection has ended, and not by [`Output::Disconnect`].
+    pub fn link_closed(&mut self) {
+        self.forget_connection();
+        self.upstream_changed(trees::Upstream::Lost);
+        self.drive_link(LinkInput::Closed);
+    }
+
+    /// Bytes from the master. If they are its stream, the host applies the batch, where the bytes are.
+    pub fn receive_from_master<'d>(&mut self, data: &'d [u8]) -> Option<Batch<'d>> {
+        if !self.replication.link_is_online() {
+            self.drive_link(LinkInput::Received(Bytes::copy_from_slice(data)));
+            return None;
+        }
+        if let Some(keepalive) = &mut self.replication.upstream.as_mut()?.keepalive {
+            keepalive.heard(self.now);
+        }
+        self.replication.begin_batch(data)
+    }
+
+    /// `REPLCONF GETACK` from a client, not in the stream: answered on the link, as Redis does.
+    pub fn acknowledge_unasked(&mut self) {
+        if self.replication.link_is_online() {
+            self.acknowledge(self.replication.offset());
+        }
+    }
+
+    /// The master has something that the host cannot apply. The link ends, until an operator says `REPLICAOF`.
+    pub fn halt(&mut self, obstacle: &str) {
+        let Role::Replica { of } = self.replication.role.clone() else { return };
+        let again = match self.config.cluster_enabled {
+            true => "CLUSTER REPLICATE".to_string(),
+            false => format!("REPLICAOF {} {}", of.host, of.port),
+        };
+        self.warn(format!(
+            "== CRITICAL == This replica cannot apply {obstacle} from its master {of}. The link stays down, and this node \
+             must not be promoted. Remove the cause, then copy everything anew by {again} or a restart."
+        ));
+        self.close_link();
+        let link = self.new_link(of);
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.halt(link);
+        }
+        self.ask(Output::CompletenessChanged);
+    }
+
+    pub(super) fn new_link(&self, master: Endpoint) -> Link {
+        let mut link = Link::new(master, self.link_config());
+        link.let_node_watch();
+        link
+    }
+
+    pub(super) fn link_config(&self) -> LinkConfig {
+        LinkConfig {
+            user: self.config.masteruser.clone(),
+            password: self.config.masterauth.clone(),
+            listening_port: match self.config.replica_announce_port {
+                0 => self.config.port,
+                announced => announced,
+            },
+            announce_ip: self.config.replica_announce_ip.clone(),
+            timeout: self.config.repl_timeout,
+            retry: Millis::from_secs(1),
+        }
+    }
+
+    pub(super) fn close_link(&mut self) {
+        self.forget_connection();
+        self.ask(Output::Disconnect);
+    }
+
+    /// The master makes no sense: the link starts over, as if the master had closed it.
+    pub(super) fn reconnect(&mut self) {
+        self.ask(Output::Disconnect);
+        self.link_closed();
+    }
+
+    /// Bytes from the master that were not applied are void.
+    fn forget_connection(&mut self) {
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        let was_loading = upstream.incoming.is_some();
+        upstream.cut_short |= was_loading;
+        upstream.forget_received();
+        if upstream.keepalive.take().is_some() {
+            upstream.since_down = Some(self.now);
+        }
+        if was_loading {
+            self.ask(Output::DiscardLoad);
+        }
+    }
+
+    pub(super) fn drive_link(&mut self, input: LinkInput) {
+        self.with_link(|link, now, out| link.step(now, input, out));
+    }
+
+    /// Gives chapter 1's link one event, and does what it asks for.
+    pub(super) fn with_link(&mut self, event: impl FnOnce(&mut Link, Millis, &mut Vec<LinkOutput>)) {
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        let mut outputs = Vec::new();
+        event(&mut upstream.link, self.now, &mut outputs);
+        for output in outputs {
+            match output {
+                LinkOutput::Connect(to) => self.open_link(to),
+                LinkOutput::Send(command) => self.send_to_master(&self.with_version(command)),
+                LinkOutput::Disconnect => {
+                    self.close_link();
+                    self.abort_refused_failover();
+                }
+                LinkOutput::BeginSync { id, offset } => self.begin_sync(id, offset),
+                LinkOutput::Continue { id } => self.continue_stream(id),
+                LinkOutput::Snapshot(bytes) => self.load_more(bytes),
+                LinkOutput::Load => self.ask(Output::FinishLoad),
+                LinkOutput::Stream(bytes) => self.ask(Output::Apply(bytes)),
+                LinkOutput::Log(level, text) => self.log(level, text),
+            }
+        }
+    }
+
+    /// Valkey 9 sends a format that Redis 7.2 reads, unless the replica tells a version. If there is a value that this format
+    /// does not have, the snapshot breaks off, again and again. So after the first time we say that we read Valkey's own
+    /// format, and can name the key. Other masters answer with an error, which ends nothing.
+    fn with_version(&self, mut command: ArgsBuf) -> ArgsBuf {
+        let is_cut_short = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.cut_short);
+        if is_cut_short && command.as_args().is(0, "REPLCONF") && command.as_args().is(1, "capa") {
+            command.push(b"version");
+            command.push(b"9.0.0");
+        }
+        command
+    }
+
+    /// Connects, to ask for the rest of what this node holds, or for everything.
+    fn open_link(&mut self, to: Endpoint) {
+        let (history, has_handed_over) = (self.replication.history, self.replication.has_handed_over());
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        let mut request = psync_request(upstream.held(history).as_ref());
+        if has_handed_over {
+            // The node that we ask is to become a master first.
+            request.push(b"FAILOVER");
+        }
+        upstream.asked = false;
+        upstream.link.ask_with(request);
+        self.ask(Output::Connect(to));
+    }
+
+    fn send_to_master(&mut self, command: &ArgsBuf) {
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        let args = command.as_args();
+        upstream.asked |= args.is(0, "PSYNC");
+        if let Some(keepalive) = &mut upstream.keepalive
+            && args.is(1, "ACK")
+        {
+            keepalive.acked(self.now);
+        }
+        let mut bytes = BytesMut::new();
+        write_command(&mut bytes, args.iter());
+        self.ask(Output::SendToMaster(bytes));
+    }
+
+    pub(super) fn acknowledge(&mut self, offset: Offset) {
+        self.send_to_master(&ArgsBuf::from_parts(["REPLCONF", "ACK", &offset.to_string()]));
+    }
+
+    /// The node that we are about to follow does not take our place.
+    fn abort_refused_failover(&mut self) {
+        let asked =
+            self.replication.upstream.as_mut().is_some_and(|upstream| std::mem::take(&mut upstream.asked));
+        if asked && self.replication.has_handed_over() {
+            self.abort_failover("Failover target rejected psync request");
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! `PSYNC`: a client becomes a replica. Does it go on where it was, or does it take a snapshot?
+
+use bytes::Bytes;
+use core_types::{Args, Millis, Offset};
+
+use super::hello::NO_INTEGER;
+use super::{Client, Context, Output, Replica, Replication};
+use crate::layers::offsets::{Verdict, Why, psync};
+use crate::layers::one_replica::Attachment;
+use crate::layers::trees::accepts;
+use crate::layers::wire::parse_integer;
+
+/// How replicas have been synchronised, as `INFO stats` shows it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SyncCounts {
+    /// By a snapshot.
+    pub full: u64,
+    /// From the backlog.
+    pub partial: u64,
+    /// By a snapshot, although the replica had asked to continue.
+    pub refused: u64,
+}
+
+impl Replication {
+    /// Since the start, or since they were reset.
+    pub fn sync_counts(&self) -> SyncCounts {
+        self.syncs
+    }
+
+    /// `CONFIG RESETSTAT`
+    pub fn reset_sync_counts(&mut self) {
+        self.syncs = SyncCounts::default();
+    }
+}
+
+impl Context<'_> {
+    /// `PSYNC id offset [FAILOVER]`, or the old `SYNC`. From now on the client gets nothing but what [`Output::Send`] has for it,
+    /// first at the end of this turn.
+    ///
+    /// # Errors
+    /// The reply to a client that stays a client.
+    pub fn attach_replica(&mut self, client: Client, args: Args<'_>) -> Result<(), String> {
+        if args.len() > 3 && args.is(3, "FAILOVER") {
+            self.take_over_place(&client, &args[1])?;
+        }
+        let replication = &*self.replication;
+        accepts(&replication.role, replication.link_is_online(), replication.is_failing_over())
+            .map_err(|refusal| refusal.to_string())?;
+        if client.has_output {
+            return Err("ERR SYNC and PSYNC are invalid with pending output".into());
+        }
+        if client.hello.filtered && !client.hello.eof {
+            return Err("ERR Filtered replica requires EOF capability".into());
+        }
+        let name = client.name();
+        self.notice(format!("Replica {name} asks for synchronization"));
+        if args.len() == 1 {
+            // It is `SYNC`, which names no offset.
+            self.attach_for_snapshot(client, true);
+            return Ok(());
+        }
+        let Some(offset) = parse_integer(&args[2]) else {
+            self.warn(format!("Replica {name} asks for synchronization but with a wrong offset"));
+            return Err(NO_INTEGER.into());
+        };
+        self.replication.flush_stream();
+        let window = self.replication.log.as_ref().map(|log| log.window());
+        match psync(&self.replication.history, window, &args[1], offset) {
+            Verdict::Continue { from } => self.attach_at(client, from, offset),
+            Verdict::Full(why) => {
+                self.explain(&name, &args[1], offset, why);
+                self.replication.syncs.refused += u64::from(why.failed());
+                self.attach_for_snapshot(client, false);
+            }
+        }
+        Ok(())
+    }
+
+    /// It has everything up to `from`, and goes on there.
+    fn attach_at(&mut self, client: Client, from: Offset, asked: i64) {
+        self.replication.syncs.partial += 1;
+        let (name, behind) = (client.name(), self.replication.offset().since(from));
+        self.notice(format!(
+            "Partial resynchronization request from {name} accepted. Sending {behind} bytes of backlog starting from \
+             offset {asked}."
+        ));
+        // An old replica would take the id for part of the line's end.
+        let answer = match client.hello.psync2 {
+            true => format!("+CONTINUE {}\r\n", self.replication.history.id),
+            false => "+CONTINUE\r\n".to_string(),
+        };
+        self.replication.fanout.attach(client.conn, from);
+        self.replication.acks.attach(self.now, client.conn);
+        let mut replica = Replica::new(client, Attachment::resumed(), self.now);
+        replica.queue.push_back(Bytes::from(answer));
+        self.add_replica(replica);
+    }
+
+    /// It has to take a snapshot: one that is being made, or the next.
+    fn attach_for_snapshot(&mut self, client: Client, old_sync: bool) {
+        self.replication.syncs.full += 1;
+        let (id, eof, filtered) = (client.conn, client.hello.eof, client.hello.filtered);
+        self.add_replica(Replica { old_sync, ..Replica::new(client, Attachment::new(false), self.now) });
+        if filtered {
+            self.ask(Output::EmptySnapshot(id));
+        } else if self.join_running_snapshot(id) {
+            self.notice("Waiting for end of BGSAVE for SYNC");
+        } else {
+            if self.activity.is_saving {
+                self.notice("Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC");
+            } else if eof
+                && self.config.repl_diskless_sync
+                && self.config.repl_diskless_sync_delay > Millis::ZERO
+            {
+                self.notice("Delay next BGSAVE for diskless SYNC");
+            }
+            self.replication.turn.snapshot = true;
+        }
+    }
+
+    fn add_replica(&mut self, replica: Replica) {
+        let replication = &mut *self.replication;
+        if replication.replicas.is_empty() {
+            // The first ping is due a period from now.
+            replication.pinged_at = self.now;
+        }
+        replication.replicas.push(replica);
+        replication.turn.feed = true;
+        // The write gate may open, and a failover's target may be back.
+        replication.turn.acked = true;
+        self.look_after_backlog();
+    }
+
+    /// Redis's words for a partial resynchronisation that cannot be had.
+    fn explain(&mut self, name: &str, id: &[u8], offset: i64, why: Why) {
+        let history = self.replication.history;
+        let earlier = history.earlier.map_or("0".repeat(40), |past| past.id.to_string());
+        let refused = "Partial resynchronization not accepted:";
+        self.notice(match why {
+            Why::Asked => format!("Full resync requested by replica {name}"),
+            Why::OtherHistory => format!(
+                "{refused} Replication ID mismatch (Replica asked for '{}', my replication IDs are '{}' and \
+                 '{earlier}')",
+                String::from_utf8_lossy(id),
+                history.id
+            ),
+            Why::BeyondCommonPast => format!(
+                "{refused} Requested offset for second ID was {offset}, but I can reply up to {}",
+                history.earlier.map_or(0, |past| past.offset.0 + 1)
+            ),
+            Why::NoBacklog | Why::Forgotten | Why::Future => format!(
+                "Unable to partial resync with replica {name} for lack of backlog (Replica request was: {offset})."
+            ),
+        });
+        if why == Why::Future {
+            self.warn(format!(
+                "Warning: replica {name} tried to PSYNC with an offset that is greater than the master replication \
+                 offset."
+            ));
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! Whom this node follows, and under which replication IDs its data are known.
+
+use core_types::{Endpoint, History, Position, ReplId, Role};
+
+use super::{Context, Output, Upstream};
+use crate::layers::offsets::Backlog;
+use crate::layers::one_replica::{LinkInput, ReplicaOf, RoleStep, StreamWriter, replicaof};
+use crate::layers::trees::{self, Fate, Past, fate};
+
+/// `repl-id`, `repl-offset` and `repl-stream-db` of a file.
+#[derive(Clone, Copy, Debug)]
+pub struct Saved {
+    /// Which history the data are from, and how far.
+    pub position: Position,
+    /// The database that the stream has selected there.
+    pub db: usize,
+}
+
+impl Context<'_> {
+    /// `REPLICAOF`, and the same decided by this node: carries out what the layer says, and returns the status
+    /// for the client. `who` asked for it.
+    pub fn change_role(&mut self, request: &ReplicaOf, who: &str) -> &'static str {
+        let mut status = "OK";
+        // A link that is down for good is none: the same master may be asked anew.
+        let halted = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.halted);
+        let role = match request {
+            ReplicaOf::Of(_) if halted => Role::Master,
+            _ => self.replication.role.clone(),
+        };
+        for step in replicaof(&role, request) {
+            match step {
+                RoleStep::CloseLink => self.close_link(),
+                // Chapter 3 decides what becomes of them.
+                RoleStep::CloseReplicas => {}
+                RoleStep::NewReplicationId => self.begin_own_history(),
+                RoleStep::Become(Role::Master) => {
+                    self.upstream_changed(trees::Upstream::Promoted);
+                    self.become_master();
+                    self.notice(format!("MASTER MODE enabled ({who})"));
+                }
+                RoleStep::Become(Role::Replica { of }) => {
+                    self.upstream_changed(trees::Upstream::Repointed);
+                    self.become_replica(of.clone(), false);
+                    self.notice(format!("REPLICAOF {of} enabled ({who})"));
+                }
+                RoleStep::Connect(_) => self.drive_link(LinkInput::Tick),
+                RoleStep::Reply(text) => status = text,
+            }
+        }
+        self.ask(Output::RoleChanged);
+        status
+    }
+
+    /// Something happened between this node and its master: the layer says what that means for its replicas.
+    pub(super) fn upstream_changed(&mut self, event: trees::Upstream) {
+        if fate(event) == Fate::Disconnect {
+            for id in self.replication.replicas().collect::<Vec<_>>() {
+                self.close_replica(id);
+            }
+        }
+    }
+
+    /// The configuration names a master.
+    pub fn start_as_replica(&mut self, master: Endpoint) {
+        self.become_replica(master, true);
+        self.drive_link(LinkInput::Tick);
+    }
+
+    /// A replica goes on under a replication ID of its own.
+    fn begin_own_history(&mut self) {
+        let fresh = ReplId::random(self.rng);
+        let history = trees::promoted(self.replication.history, self.replication.offset(), fresh);
+        self.replication.history = history;
+        if let Some(past) = history.earlier {
+            self.warn(format!(
+                "Setting secondary replication ID to {}, valid up to offset: {}. New replication ID is {}",
+                past.id,
+                past.offset.0 + 1,
+                history.id
+            ));
+        }
+    }
+
+    fn become_master(&mut self) {
+        let replication = &mut *self.replication;
+        replication.flush_stream();
+        // It is not known what a reader of the stream has selected: the first write will say.
+        replication.writer = StreamWriter::new(replication.offset());
+        replication.upstream = None;
+        replication.saved = None;
+        replication.role = Role::Master;
+        replication.alone_since = self.now;
+        replication.turn.acked = true;
+    }
+
+    /// `at_start`: it had no replica before.
+    fn become_replica(&mut self, master: Endpoint, at_start: bool) {
+        self.replication.waiting.clear();
+        self.ask(Output::UnblockClients);
+        self.replication.flush_stream();
+        let link = self.new_link(master.clone());
+        match &mut self.replication.upstream {
+            // It goes on from where it is in its old master's stream.
+            Some(upstream) => upstream.repoint(link, self.now),
+            None => {
+                let (db, past) = self.past(at_start);
+                self.replication.upstream =
+                    Some(Box::new(Upstream::new(link, self.replication.offset(), db, past)));
+            }
+        }
+        self.replication.role = Role::Replica { of: master };
+    }
+
+    /// Where the data of a node come from that begins to follow a master, and the database that was selected there.
+    fn past(&mut self, at_start: bool) -> (usize, Past) {
+        match self.replication.saved.take() {
+            Some(saved) => (saved.db, Past::Loaded { saved: Some(saved.position) }),
+            None if at_start => (0, Past::Loaded { saved: None }),
+            None => {
+                self.notice(
+                    "Before turning into a replica, using my own master parameters to synthesize a cached master: I may \
+                     be able to synchronize with the new master with just a partial transfer.",
+                );
+                (0, Past::Master { history: self.replication.history, offset: self.replication.offset() })
+            }
+        }
+    }
+
+    /// A file says which history the data are from, and how far. A replica goes on there. A master begins a
+    /// history of its own, and remembers the file's.
+    pub fn take_over_history(&mut self, saved: Saved, as_replica: bool) {
+        let replication = &mut *self.replication;
+        if as_replica {
+            replication.history = History::new(saved.position.id);
+            replication.writer = StreamWriter::new(saved.position.offset);
+            replication.saved = Some(saved);
+            return;
+        }
+        let (history, offset) = trees::restarted(Some(saved.position), replication.history.id);
+        replication.history = history;
+        replication.writer = StreamWriter::new(offset);
+        replication.log = Some(Backlog::new(self.config.repl_backlog_size, offset));
+        replication.alone_since = self.now;
+    }
+
+    /// `DEBUG CHANGE-REPL-ID`
+    pub fn change_replication_id(&mut self) {
+        self.replication.history = History::new(ReplId::random(self.rng));
+    }
+}

@@ -1,0 +1,234 @@
+//! One snapshot for all replicas that wait for one. The host makes it, piece by piece.
+
+use bytes::Bytes;
+use core_types::Offset;
+
+use super::replica::Payload;
+use super::{Context, Output, Replication};
+use crate::effect::ConnId;
+use crate::layers::one_replica::{Attachment, Phase};
+use crate::layers::trees::{Running, SnapshotPolicy, Start, Waiter, may_join, start_snapshot};
+
+/// So many bytes of a snapshot may wait on a replica's connection before more are made.
+const AHEAD: usize = 1024 * 1024;
+
+type Delimiter = [u8; 40];
+
+/// The snapshot that is being made, and for whom.
+pub(super) struct Outgoing {
+    /// Replicas that get it piece by piece, each with its EOF delimiter.
+    streamed: Vec<(ConnId, Delimiter)>,
+    /// Replicas that must get its length first.
+    whole: Vec<ConnId>,
+    /// What has been made, if a replica needs all of it.
+    payload: Option<Vec<u8>>,
+    /// Where the stream stood when it was begun.
+    offset: Offset,
+}
+
+impl Outgoing {
+    pub(super) fn forget(&mut self, replica: ConnId) {
+        self.streamed.retain(|(id, _)| *id != replica);
+        self.whole.retain(|id| *id != replica);
+    }
+
+    fn receivers(&self) -> impl Iterator<Item = ConnId> {
+        self.streamed.iter().map(|(id, _)| *id).chain(self.whole.iter().copied())
+    }
+}
+
+impl Replication {
+    /// A replica still waits for the snapshot that is being made.
+    pub fn needs_snapshot(&self) -> bool {
+        self.outgoing.as_ref().is_some_and(|outgoing| outgoing.receivers().next().is_some())
+    }
+
+    /// The next piece of it may be made: no replica is far behind.
+    pub fn has_room_for_piece(&self) -> bool {
+        let mut streamed = self.outgoing.iter().flat_map(|outgoing| &outgoing.streamed);
+        streamed.all(|(id, _)| self.replica(*id).is_none_or(|replica| replica.unsent() < AHEAD))
+    }
+
+    /// A snapshot of `offset` is for this replica, and so is every byte of the stream after it.
+    fn announce_snapshot(&mut self, id: ConnId, offset: Offset, eof: bool) {
+        let history = self.history.id;
+        self.fanout.attach(id, offset);
+        let Some(replica) = self.replica_mut(id) else { return };
+        replica.attachment = Attachment::new(eof);
+        let mut announcement = Vec::new();
+        replica.attachment.snapshot_started(history, offset, &mut announcement);
+        if !replica.old_sync {
+            replica.queue.extend(announcement);
+        }
+    }
+}
+
+impl Context<'_> {
+    /// Starts a snapshot for the replicas that wait for one, when the layer says so. The host calls this in its cron.
+    pub fn start_due_snapshot(&mut self) {
+        if self.replication.replicas.is_empty() {
+            return;
+        }
+        let replicas = self.replication.replicas.iter();
+        let waiting: Vec<Waiter<ConnId>> = replicas
+            .filter(|replica| replica.attachment.phase() == Phase::WaitSnapshot)
+            .map(|replica| Waiter {
+                replica: replica.conn(),
+                since: replica.asked_at,
+                eof: replica.client.hello.eof && !replica.old_sync,
+            })
+            .collect();
+        let policy = SnapshotPolicy {
+            diskless: self.config.repl_diskless_sync,
+            delay: self.config.repl_diskless_sync_delay,
+            max_replicas: self.config.repl_diskless_sync_max_replicas,
+        };
+        let busy = self.activity.is_saving || self.activity.in_transaction;
+        if let Start::Now { streamed, whole } = start_snapshot(self.now, &policy, busy, &waiting) {
+            self.start_snapshot(&streamed, whole);
+        }
+    }
+
+    fn start_snapshot(&mut self, streamed: &[ConnId], whole: Vec<ConnId>) {
+        // The stream up to here is for the other replicas; these have it in their snapshot.
+        self.replication.flush_stream();
+        self.replication.writer.forget_db();
+        let target = if streamed.is_empty() { "disk" } else { "replicas sockets" };
+        self.notice(format!("Starting BGSAVE for SYNC with target: {target}"));
+        let offset = self.replication.offset();
+        for (ids, eof) in [(streamed, true), (&whole, false)] {
+            for &id in ids {
+                self.replication.announce_snapshot(id, offset, eof);
+                self.feed(id);
+            }
+        }
+        let streamed = streamed.iter().map(|&id| (id, self.send_header(id))).collect();
+        let payload = (!whole.is_empty()).then(Vec::new);
+        self.replication.outgoing = Some(Outgoing { streamed, whole, payload, offset });
+        self.ask(Output::BeginSnapshot);
+    }
+
+    /// Sends what comes before a snapshot with an EOF delimiter, and returns the delimiter.
+    fn send_header(&mut self, id: ConnId) -> Delimiter {
+        let delimiter = self.rng.hex40();
+        if let Some(replica) = self.replication.replica_mut(id) {
+            // The layer frames an empty snapshot: all but the delimiter at the end is the header.
+            let mut frame = Vec::new();
+            replica.attachment.snapshot_ready(&delimiter, Bytes::new(), &mut frame);
+            let mut header = frame.concat();
+            header.truncate(header.len().saturating_sub(delimiter.len()));
+            replica.queue.push_back(header.into());
+            replica.progress_at = self.now;
+            replica.payload = Payload::Streamed;
+        }
+        self.feed(id);
+        delimiter
+    }
+
+    /// A replica that comes while a snapshot is being made takes that one, if the layer allows it.
+    pub(super) fn join_running_snapshot(&mut self, id: ConnId) -> bool {
+        let (Some(log), Some(outgoing)) = (&self.replication.log, &mut self.replication.outgoing) else {
+            return false;
+        };
+        let offset = outgoing.offset;
+        if !may_join(&Running { offset, whole: outgoing.payload.is_some(), log_start: log.start() }) {
+            return false;
+        }
+        outgoing.whole.push(id);
+        self.replication.announce_snapshot(id, offset, false);
+        true
+    }
+
+    /// The host has made the next piece of the snapshot.
+    pub fn snapshot_piece(&mut self, piece: Bytes) {
+        let Some(outgoing) = &mut self.replication.outgoing else { return };
+        if let Some(payload) = &mut outgoing.payload {
+            payload.extend_from_slice(&piece);
+        }
+        for (id, _) in outgoing.streamed.clone() {
+            self.send_piece(id, piece.clone());
+            self.enforce_limit(id);
+        }
+    }
+
+    fn send_piece(&mut self, id: ConnId, piece: Bytes) {
+        let Replication { replicas, outputs, .. } = &mut *self.replication;
+        let Some(replica) = replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
+        if replica.has_taken_all() {
+            // It has its whole time for this piece.
+            replica.progress_at = self.now;
+        }
+        replica.send(piece, outputs);
+    }
+
+    /// The last piece has been made.
+    pub fn snapshot_complete(&mut self) {
+        let Some(Outgoing { streamed, whole, payload, .. }) = self.replication.outgoing.take() else {
+            return;
+        };
+        if !streamed.is_empty() {
+            let up = streamed.len();
+            self.warn(format!("Diskless rdb transfer, done reading from pipe, {up} replicas still up."));
+        }
+        for (id, delimiter) in streamed {
+            self.send_piece(id, Bytes::copy_from_slice(&delimiter));
+            if let Some(replica) = self.replication.replica_mut(id) {
+                replica.payload = Payload::EndsAt(replica.handed);
+            }
+        }
+        let payload = Bytes::from(payload.unwrap_or_default());
+        for id in whole {
+            // This kind has no delimiter.
+            self.queue_snapshot(id, &[b'0'; 40], payload.clone());
+            self.feed(id);
+        }
+    }
+
+    /// The host has given the snapshot up. Its replicas are disconnected; they come back.
+    pub fn snapshot_cancelled(&mut self) {
+        if let Some(outgoing) = self.replication.outgoing.take() {
+            outgoing.receivers().for_each(|id| self.close_replica(id));
+        }
+    }
+
+    /// A snapshot without keys, for a client that has filtered them out: `redis-cli --functions-rdb` does (there are no
+    /// functions here), and `redis-cli --replica`, which only shows the stream.
+    pub fn empty_snapshot(&mut self, id: ConnId, snapshot: Bytes) {
+        let delimiter = self.rng.hex40();
+        self.replication.announce_snapshot(id, self.replication.offset(), true);
+        self.queue_snapshot(id, &delimiter, snapshot);
+    }
+
+    fn queue_snapshot(&mut self, id: ConnId, delimiter: &Delimiter, snapshot: Bytes) {
+        self.replication.hand_over_log(id);
+        let Some(replica) = self.replication.replica_mut(id) else { return };
+        replica.progress_at = self.now;
+        replica.enqueue(|attachment, out| attachment.snapshot_ready(delimiter, snapshot, out));
+        replica.payload = Payload::Queued(replica.queued());
+    }
+
+    /// The last byte of a snapshot has left for this replica.
+    pub(super) fn snapshot_sent(&mut self, id: ConnId) {
+        let Some(client) = self.replication.replica(id).map(|replica| &replica.client) else { return };
+        let name = client.name();
+        if client.hello.rdb_only {
+            self.notice(format!(
+                "RDB transfer completed, rdb only replica ({name}) should be disconnected asap"
+            ));
+            return self.close_replica(id);
+        }
+        // Up to here the stream is buffered, and from here on perhaps not.
+        self.replication.hand_over_log(id);
+        self.replication.acks.attach(self.now, id);
+        self.replication.turn.acked = true;
+        let Some(replica) = self.replication.replica_mut(id) else { return };
+        replica.enqueue(Attachment::payload_sent);
+        let text = match replica.attachment.phase() {
+            Phase::Online => format!("Synchronization with replica {name} succeeded"),
+            _ => format!(
+                "Streamed replica with replica {name} via socket: waiting for REPLCONF ACK to enable streaming"
+            ),
+        };
+        self.notice(text);
+    }
+}

@@ -1,0 +1,209 @@
+//! Our master's stream: handed to the host command by command, and passed on unchanged.
+//!
+//! Commands are read where their bytes are, so the host takes them from a [`Batch`] and not from an output each:
+//!
+//! ```text
+//! while batch.has_command() {
+//!     match context.read_command(&mut batch) { … run batch.command() … }    or context.halt_batch(batch, why), and stop
+//! }
+//! context.end_batch(batch)
+//! ```
+
+use bytes::{Buf, BytesMut};
+use core_types::{Args, ArgsBuf};
+
+use super::{Context, Replication};
+use crate::layers::one_replica::{Apply, StreamReader};
+use crate::layers::trees::Relay;
+use crate::layers::wire::{CommandDecoder, Limits};
+
+/// `proto-max-bulk-len` is for clients. What a master has written has passed the master's own limit.
+const LIMITS: Limits = Limits { bulk: i64::MAX, ..Limits::DEFAULT };
+
+/// What has arrived of the stream and is not applied.
+#[derive(Default)]
+pub(super) struct Received {
+    /// Bytes that do not make a whole command yet, or that a pause holds back.
+    pending: BytesMut,
+    decoder: CommandDecoder,
+    /// Between `MULTI` and `EXEC`: the commands so far, with their sizes in bytes. They are applied and
+    /// counted at the `EXEC`, so that no offset stands for half a transaction.
+    transaction: Option<Vec<(ArgsBuf, usize)>>,
+    /// The sum of those sizes.
+    queued: usize,
+    /// What goes on to our own replicas.
+    relay: Relay,
+}
+
+impl Received {
+    /// How many bytes that is.
+    pub(super) fn len(&self) -> usize {
+        self.pending.len() + self.queued
+    }
+
+    /// The link is gone: they will be asked for again.
+    pub(super) fn forget(&mut self) {
+        let mut relay = std::mem::take(&mut self.relay);
+        relay.reset();
+        *self = Received { relay, ..Received::default() };
+    }
+}
+
+/// Bytes of the stream, while the host applies them.
+pub struct Batch<'a> {
+    /// What has just arrived. If something was left from before, all is in `pending` instead.
+    fresh: &'a [u8],
+    pending: BytesMut,
+    decoder: CommandDecoder,
+    /// Where the present command begins and ends.
+    begin: usize,
+    end: usize,
+    /// Up to here commands have been read.
+    read: usize,
+    /// Up to here the relay has got them.
+    relayed: usize,
+    /// The place in the stream before the present command.
+    before: StreamReader,
+    /// Why the next bytes make no sense.
+    error: Option<String>,
+}
+
+/// What the host has to do for a command of the stream.
+#[derive(Debug)]
+pub enum Work {
+    /// Nothing, or nothing yet.
+    Nothing,
+    /// Run [`Batch::command`] in this database.
+    Command(usize),
+    /// Run all of these, each in its database, or none of them.
+    Transaction(Vec<(usize, ArgsBuf)>),
+}
+
+impl Batch<'_> {
+    fn bytes(&self) -> &[u8] {
+        if self.pending.is_empty() { self.fresh } else { &self.pending }
+    }
+
+    /// Moves on to the first command that has not been read. False if there is no whole one.
+    pub fn has_command(&mut self) -> bool {
+        self.begin = self.read;
+        let rest = &(if self.pending.is_empty() { self.fresh } else { &self.pending })[self.begin..];
+        if rest.is_empty() {
+            return false;
+        }
+        match self.decoder.decode(rest, &LIMITS) {
+            // A master sends an empty line at most. Anything else, and we have lost our place.
+            Ok(Some(_)) if rest[0] != b'*' && !self.decoder.args(rest).is_empty() => {
+                self.error = Some("a line where a command should begin".into());
+            }
+            Ok(Some(length)) => {
+                self.end = self.begin + length;
+                return true;
+            }
+            Ok(None) => {}
+            Err(error) => self.error = Some(error.to_string()),
+        }
+        false
+    }
+
+    /// The present command.
+    pub fn command(&self) -> Args<'_> {
+        self.decoder.args(&self.bytes()[self.begin..])
+    }
+}
+
+impl Replication {
+    /// These bytes of the stream, after those that were left from before. `None`: the link has ended, and they are void.
+    pub fn begin_batch<'a>(&mut self, fresh: &'a [u8]) -> Option<Batch<'a>> {
+        let online = self.link_is_online();
+        let upstream = self.upstream.as_mut().filter(|_| online)?;
+        let mut pending = std::mem::take(&mut upstream.received.pending);
+        if !pending.is_empty() {
+            pending.extend_from_slice(fresh);
+        }
+        let (decoder, before) = (std::mem::take(&mut upstream.received.decoder), upstream.reader.clone());
+        Some(Batch { fresh, pending, decoder, begin: 0, end: 0, read: 0, relayed: 0, before, error: None })
+    }
+
+    /// Passes the master's bytes on up to `end`, unchanged, so that offsets agree in the whole tree.
+    fn pass_on(&mut self, batch: &mut Batch<'_>, end: usize) {
+        let Some(upstream) = &mut self.upstream else { return };
+        let open = upstream.received.transaction.is_some();
+        upstream.received.relay.applied(&batch.bytes()[batch.relayed..end], open, &mut self.stream);
+        batch.relayed = end;
+    }
+}
+
+impl Context<'_> {
+    /// Counts the present command of a batch as applied. A command that is not read stays for the next batch.
+    pub fn read_command(&mut self, batch: &mut Batch<'_>) -> Work {
+        batch.read = batch.end;
+        let Some(upstream) = &self.replication.upstream else { return Work::Nothing };
+        batch.before = upstream.reader.clone();
+        let opens = upstream.received.transaction.is_none() && batch.command().is(0, "MULTI");
+        if opens {
+            // Commands before it are applied, and the following ones wait for the EXEC.
+            self.replication.pass_on(batch, batch.begin);
+        }
+        let Some(upstream) = &mut self.replication.upstream else { return Work::Nothing };
+        let (received, args, length) = (&mut upstream.received, batch.command(), batch.end - batch.begin);
+        if !opens && received.transaction.is_none() {
+            return self.count(args, length).map_or(Work::Nothing, Work::Command);
+        }
+        received.transaction.get_or_insert_default().push((args.to_buf(), length));
+        received.queued += length;
+        let Some(commands) = received.transaction.take_if(|_| args.is(0, "EXEC")) else {
+            return Work::Nothing;
+        };
+        received.queued = 0;
+        let to_run =
+            |(command, length): (ArgsBuf, usize)| Some((self.count(command.as_args(), length)?, command));
+        Work::Transaction(commands.into_iter().filter_map(to_run).collect())
+    }
+
+    /// Moves the offset past a command. Returns its database if the host has to run it.
+    fn count(&mut self, args: Args<'_>, length: usize) -> Option<usize> {
+        match self.replication.upstream.as_mut()?.reader.apply(args, length) {
+            Apply::Run { db } => return Some(db),
+            Apply::Nothing => {}
+            Apply::Ack(offset) => self.acknowledge(offset),
+        }
+        None
+    }
+
+    /// The host has run all commands that were read.
+    pub fn end_batch(&mut self, mut batch: Batch<'_>) {
+        let read = batch.read;
+        self.replication.pass_on(&mut batch, read);
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        if let Some(error) = batch.error {
+            // Where the bytes make no sense the offset does not, either.
+            upstream.in_doubt = true;
+            self.warn(format!("Protocol error from master: {error}"));
+            return self.reconnect();
+        }
+        upstream.received.pending = if read == batch.bytes().len() {
+            // One large write must not hold its memory until the next.
+            BytesMut::new()
+        } else if batch.pending.is_empty() {
+            batch.fresh[read..].into()
+        } else {
+            batch.pending.advance(read);
+            batch.pending
+        };
+        upstream.received.decoder = batch.decoder;
+    }
+
+    /// The host cannot run the command that was read last. It does not count, and the link [halts](Context::halt) before it.
+    pub fn halt_batch(&mut self, mut batch: Batch<'_>, obstacle: &str) {
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.reader = batch.before.clone();
+        }
+        // A transaction counts as a whole, and none of it is passed on.
+        if !batch.command().is(0, "EXEC") {
+            let begin = batch.begin;
+            self.replication.pass_on(&mut batch, begin);
+        }
+        self.halt(obstacle);
+    }
+}

@@ -1,0 +1,72 @@
+//! How a replica comes in step with its master: it goes on where it was, or loads a snapshot.
+
+use bytes::Bytes;
+use core_types::{Offset, Position, ReplId};
+
+use super::upstream::reader_at;
+use super::{Context, Output};
+use crate::layers::trees;
+
+impl Context<'_> {
+    /// `+CONTINUE [id]`: what we asked for follows.
+    pub(super) fn continue_stream(&mut self, announced: Option<ReplId>) {
+        let event = match trees::continued(self.replication.history, self.replication.offset(), announced) {
+            Some(renamed) => {
+                self.notice(format!("Master replication ID changed to {}", renamed.id));
+                self.replication.history = renamed;
+                trees::Upstream::ContinuedUnderNewId
+            }
+            None => trees::Upstream::ContinuedSame,
+        };
+        self.upstream_changed(event);
+        self.come_in_step();
+        self.end_failover();
+    }
+
+    fn come_in_step(&mut self) {
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.come_in_step(self.now);
+        }
+        self.look_after_backlog();
+        self.ask(Output::CompletenessChanged);
+    }
+
+    /// `+FULLRESYNC`: a snapshot follows.
+    pub(super) fn begin_sync(&mut self, id: ReplId, offset: Offset) {
+        if offset > Offset::MAX {
+            self.warn(format!("Master claims an impossible replication offset: {offset}"));
+            return self.reconnect();
+        }
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.snapshot_bytes = 0;
+            upstream.incoming = Some(Position { id, offset });
+        }
+        self.ask(Output::BeginLoad);
+        self.upstream_changed(trees::Upstream::Resynchronising);
+        self.end_failover();
+    }
+
+    pub(super) fn load_more(&mut self, bytes: Bytes) {
+        if let Some(upstream) = &mut self.replication.upstream {
+            upstream.snapshot_bytes += bytes.len() as u64;
+            self.ask(Output::Load(bytes));
+        }
+    }
+
+    /// The answer to [`Output::FinishLoad`]: why the snapshot was of no use, or else the database that its stream has selected.
+    /// A replica of a replica joins in the middle of a stream, and learns the database in no other way.
+    pub fn snapshot_loaded(&mut self, result: Result<usize, String>) {
+        let Some(upstream) = &mut self.replication.upstream else { return };
+        let Some(position) = upstream.incoming.take() else { return };
+        if let Ok(db) = result {
+            upstream.reader = reader_at(position.offset, db);
+            // The rest of the old history's stream belongs to the old log.
+            self.replication.flush_stream();
+            self.upstream_changed(trees::Upstream::Replaced);
+            self.replication.history = trees::resynchronised(position.id);
+            self.replication.log = None;
+            self.come_in_step();
+        }
+        self.with_link(|link, now, out| link.loaded(now, result.map(drop), out));
+    }
+}
