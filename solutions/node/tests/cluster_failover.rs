@@ -39,7 +39,7 @@ fn id(pair: &mut Pair, port: u16) -> String {
 }
 
 /// What one node says of another: flags, master, and so on.
-fn told(pair: &mut Pair, by: u16, of: u16) -> String {
+fn line_of(pair: &mut Pair, by: u16, of: u16) -> String {
     let text = pair.run(by, "CLUSTER NODES");
     let line = text.lines().find(|line| line.contains(&format!(":{of}@"))).expect("a member");
     line.split_once(' ').expect("a line").1.to_string()
@@ -72,7 +72,7 @@ fn the_replica_of_a_dead_master_takes_over_and_the_dead_one_comes_back_as_its_re
     pair.pass(500);
     assert_eq!(pair.run(7003, "GET bar"), "$1\r\n1\r\n");
     assert_eq!(pair.run(7001, "SET bar 2"), "-MOVED 5061 127.0.0.1:7003\r\n");
-    let epochs = [7001, 7002, 7004, 7005].map(|by| told(&mut pair, by, 7003));
+    let epochs = [7001, 7002, 7004, 7005].map(|by| line_of(&mut pair, by, 7003));
     let epoch = |line: &str| line.split(' ').nth(5).map(str::to_owned);
     assert!(epochs.iter().all(|line| epoch(line) == epoch(&epochs[0])), "{epochs:?}");
     for wanted in [
@@ -86,7 +86,7 @@ fn the_replica_of_a_dead_master_takes_over_and_the_dead_one_comes_back_as_its_re
     }
     pair.start_in_cluster(7000, |_| {});
     let winner = id(&mut pair, 7003);
-    pass_until(&mut pair, "a replica", |pair| told(pair, 7001, 7000).contains(&format!("slave {winner}")));
+    pass_until(&mut pair, "a replica", |pair| line_of(pair, 7001, 7000).contains(&format!("slave {winner}")));
     pair.pass(3_000);
     assert!(pair.run(7000, "ROLE").contains("connected") && pair.equal(7000, 7003));
 }
@@ -105,7 +105,7 @@ fn of_two_replicas_the_one_with_more_data_wins() {
         assert_eq!(pair.run(ahead, "GET bar"), "$1\r\n1\r\n");
         pair.pass(3_000);
         let winner = id(&mut pair, ahead);
-        assert!(told(&mut pair, 7001, behind).contains(&format!("slave {winner}")));
+        assert!(line_of(&mut pair, 7001, behind).contains(&format!("slave {winner}")));
         assert!(pair.equal(ahead, behind), "its sibling follows it");
     }
 }
@@ -196,11 +196,11 @@ fn a_replica_to_spare_moves_to_a_master_that_has_lost_its_own() {
         let (goes, stays) = (one.clone().min(other.clone()).1, one.max(other).1);
         pair.kill(7005);
         pair.pass(3_000);
-        assert!(told(&mut pair, 7000, goes).contains(&format!("slave {rich}")), "it may come back");
+        assert!(line_of(&mut pair, 7000, goes).contains(&format!("slave {rich}")), "it may come back");
         pair.pass(6_000);
         let target = if moves { &poor } else { &rich };
-        assert!(told(&mut pair, 7000, goes).contains(&format!("slave {target}")), "{barrier} {allowed}");
-        assert!(told(&mut pair, 7000, stays).contains(&format!("slave {rich}")), "one is enough");
+        assert!(line_of(&mut pair, 7000, goes).contains(&format!("slave {target}")), "{barrier} {allowed}");
+        assert!(line_of(&mut pair, 7000, stays).contains(&format!("slave {rich}")), "one is enough");
         pair.pass(3_000);
         assert!(pair.run(goes, "ROLE").contains("connected"));
     }
@@ -248,7 +248,7 @@ fn who_has_just_come_back_can_be_told_to_take_over_at_once() {
     pair.kill(7003);
     pair.start_in_cluster(7003, |_| {});
     assert_eq!(pair.run(7003, "CLUSTER FAILOVER"), "+OK\r\n", "though it has talked to nobody yet");
-    pass_until(&mut pair, "it to be a master", |pair| told(pair, 7003, 7003).contains("myself,master"));
+    pass_until(&mut pair, "it to be a master", |pair| line_of(pair, 7003, 7003).contains("myself,master"));
     assert_eq!(pair.run(7003, "GET bar"), "$1\r\n1\r\n");
 }
 
@@ -277,7 +277,7 @@ fn a_replica_that_lacks_something_does_not_stand_for_election() {
     pair.pass(1_000);
     assert_eq!(pair.run(7003, "ROLE").matches("connect\r").count(), 1);
     for by in [7001, 7003] {
-        assert!(told(&mut pair, by, 7003).contains("nofailover"));
+        assert!(line_of(&mut pair, by, 7003).contains("nofailover"));
     }
     pair.kill(7000);
     pair.pass(30_000);

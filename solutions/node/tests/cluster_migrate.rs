@@ -56,10 +56,10 @@ fn a_password_is_given_and_a_wrong_one_told() {
     pair.start(7000, |_| {});
     pair.start(7001, |config| config.requirepass = Some("secret".into()));
     pair.run(7000, "SET a 1");
-    let told = pair.run(7000, MOVE_A);
-    assert_eq!(told, "-ERR Target instance replied with error: NOAUTH Authentication required.\r\n");
-    let told = pair.run(7000, &format!("{MOVE_A} AUTH wrong"));
-    assert!(told.starts_with("-ERR Target instance replied with error: WRONGPASS"), "{told}");
+    let reply = pair.run(7000, MOVE_A);
+    assert_eq!(reply, "-ERR Target instance replied with error: NOAUTH Authentication required.\r\n");
+    let reply = pair.run(7000, &format!("{MOVE_A} AUTH wrong"));
+    assert!(reply.starts_with("-ERR Target instance replied with error: WRONGPASS"), "{reply}");
     assert_eq!(pair.run(7000, "GET a"), "$1\r\n1\r\n");
     assert_eq!(pair.run(7000, &format!("{MOVE_A} AUTH2 default secret")), "+OK\r\n");
 }
@@ -138,8 +138,8 @@ fn a_link_that_breaks_half_way_leaves_what_was_not_acknowledged() {
     pair.run(7000, "MSET a 1 b 2 c 3 d 4");
     // SELECT and two keys are answered by `+OK`.
     pair.cut_after(7001, 7000, 15);
-    let told = pair.run(7000, "MIGRATE 127.0.0.1 7001 \"\" 0 1000 KEYS a b c d");
-    assert_eq!(told, "-IOERR error or timeout reading to target instance\r\n");
+    let reply = pair.run(7000, "MIGRATE 127.0.0.1 7001 \"\" 0 1000 KEYS a b c d");
+    assert_eq!(reply, "-IOERR error or timeout reading to target instance\r\n");
     assert_eq!(pair.run(7000, "MGET a b c d"), "*4\r\n$-1\r\n$-1\r\n$1\r\n3\r\n$1\r\n4\r\n");
     pair.join(7000, 7001);
     assert_eq!(pair.run(7000, "MIGRATE 127.0.0.1 7001 \"\" 0 1000 REPLACE KEYS c d"), "+OK\r\n");

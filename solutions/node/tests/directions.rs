@@ -103,12 +103,22 @@ fn modules() -> BTreeMap<String, BTreeSet<String>> {
 #[test]
 fn modules_of_the_node_form_no_circle() {
     let mut left = modules();
-    assert!(left.contains_key("cluster") && left["node"].contains("cluster"), "{left:?}");
+    for machine in ["replication", "cluster", "sentinel"] {
+        assert!(left.contains_key(machine) && left["node"].contains(machine), "{left:?}");
+    }
     while !left.is_empty() {
         let last = left.iter().find(|(_, used)| used.is_empty()).map(|(name, _)| name.clone());
         let Some(last) = last else { panic!("these use each other in a circle: {left:#?}") };
         left.remove(&last);
         left.values_mut().for_each(|used| _ = used.remove(&last));
+    }
+}
+
+#[test]
+fn replication_knows_no_data_set() {
+    for entry in fs::read_dir(root().join("solutions/node/src/replication")).expect("a folder") {
+        let path = entry.expect("a file").path();
+        assert!(!read(&path).contains("keyspace::"), "{} uses the keyspace", path.display());
     }
 }
 
@@ -123,5 +133,5 @@ fn paths_through_the_code_are_there() {
         assert!(text.contains(&format!("fn {function}(")), "{file} has no function {function}");
         steps += 1;
     }
-    assert!(steps >= 13, "two paths are traced, not {steps} steps");
+    assert!(steps >= 21, "three paths are traced, not {steps} steps");
 }

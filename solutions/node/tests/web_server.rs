@@ -44,13 +44,13 @@ fn a_node_that_connects_and_gets_a_web_server_says_so_once() {
         (&["sentinel.conf", "--sentinel"], "PING\r\n"),
         (&["--cluster-enabled", "yes"], "CLUSTER MEET 127.0.0.1 7000\r\n"),
     ] {
-        let told = |answer| {
+        let logged = |answer| {
             let log = log_of(args, command, answer);
             log.into_iter().filter(|line| line.contains("while no node does")).collect::<Vec<_>>()
         };
-        let lines = told(AIRPLAY);
+        let lines = logged(AIRPLAY);
         assert_eq!(lines.len(), 1, "{args:?}: {lines:?}");
         assert!(lines[0].starts_with("At 127.0.0.1, AirPlay answers on port "), "{lines:?}");
-        assert_eq!(told(b"-ERR HTTP/1.1 is not spoken here\r\n"), [""; 0], "{args:?}");
+        assert_eq!(logged(b"-ERR HTTP/1.1 is not spoken here\r\n"), [""; 0], "{args:?}");
     }
 }

@@ -225,7 +225,7 @@ pub(super) fn show_output_limits(config: &Config) -> String {
     shown.collect::<Vec<_>>().join(" ")
 }
 
-pub(super) fn set_output_limits(config: &mut Config, words: &[&str]) -> Result<(), String> {
+pub(super) fn begin_migrationput_limits(config: &mut Config, words: &[&str]) -> Result<(), String> {
     if words.is_empty() || !words.len().is_multiple_of(4) {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }

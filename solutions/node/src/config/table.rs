@@ -285,7 +285,7 @@ static DIRECTIVES: &[Directive] = &[
     directive(
         "client-output-buffer-limit",
         Any,
-        Kind::Words { get: limits::show_output_limits, set: limits::set_output_limits },
+        Kind::Words { get: limits::show_output_limits, set: limits::begin_migrationput_limits },
     ),
     directive("client-query-buffer-limit", Any, memory!(client_query_buffer_limit, 1 << 20)),
     directive("cluster-allow-pubsubshard-when-down", Any, yes_no!(cluster_allow_pubsubshard_when_down)),

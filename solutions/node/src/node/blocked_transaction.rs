@@ -23,7 +23,7 @@ use core_types::{ArgsBuf, Millis, Reply};
 
 use crate::effect::ConnId;
 use crate::node::Node;
-use crate::node::cluster::Journey;
+use crate::node::cluster::Migration;
 use crate::node::conn::{Conn, Kind, Replies};
 
 /// A transaction that waits in the middle, and all that waits for its end.
@@ -37,7 +37,7 @@ pub(crate) struct BlockedTransaction {
     /// What has happened meanwhile, in order.
     events: VecDeque<Event>,
     /// Other clients' keys that have arrived: what is to be deleted must not vanish within a transaction.
-    arrived: Vec<Journey>,
+    arrived: Vec<Migration>,
 }
 
 /// What happened while the node stood still.
@@ -60,7 +60,7 @@ impl Node {
     #[inline]
     pub(crate) fn must_wait(&self, id: ConnId) -> bool {
         self.blocked_transaction.is_some()
-            && !self.conns.get(id).is_some_and(|conn| matches!(conn.kind, Kind::Courier(_)))
+            && !self.conns.get(id).is_some_and(|conn| matches!(conn.kind, Kind::Migrate(_)))
     }
 
     /// The command that runs, in the middle of a transaction, waits for another node.
@@ -81,14 +81,14 @@ impl Node {
         true
     }
 
-    /// Keys are home. True if they are another client's than the one whose transaction waits: they wait, too.
+    /// Keys have arrived. True if they are another client's than the one whose transaction waits: they wait, too.
     pub(crate) fn arrived_too_early(&self, client: ConnId) -> bool {
         self.blocked_transaction.as_ref().is_some_and(|standing| standing.client != client)
     }
 
-    pub(crate) fn let_wait(&mut self, journey: Journey) {
+    pub(crate) fn let_wait(&mut self, migration: Migration) {
         if let Some(standing) = &mut self.blocked_transaction {
-            standing.arrived.push(journey);
+            standing.arrived.push(migration);
         }
     }
 
@@ -115,7 +115,7 @@ impl Node {
         self.finish(conn);
         self.blocking.resume(client);
         self.serve_waiting();
-        arrived.into_iter().for_each(|journey| self.come_home(journey));
+        arrived.into_iter().for_each(|migration| self.finish_migration(migration));
         self.resume_clients();
         for event in events {
             self.catch_up_with(event);

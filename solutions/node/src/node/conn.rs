@@ -29,7 +29,7 @@ pub(crate) enum Kind {
     /// A connection between nodes of a cluster.
     Bus(Box<BusConn>),
     /// A connection by which `MIGRATE` sends keys.
-    Courier(Box<crate::node::cluster::Courier>),
+    Migrate(Box<crate::node::cluster::MigrateSocket>),
 }
 
 /// Bytes received and not yet executed, and how far they are understood.
@@ -128,7 +128,7 @@ impl Conn {
     pub(crate) fn is_client(&self) -> bool {
         match self.kind {
             Kind::Client | Kind::Replica | Kind::MasterLink => true,
-            Kind::Sentinel(_) | Kind::Bus(_) | Kind::Courier(_) => false,
+            Kind::Sentinel(_) | Kind::Bus(_) | Kind::Migrate(_) => false,
         }
     }
 

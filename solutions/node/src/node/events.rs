@@ -56,8 +56,8 @@ impl Node {
                 self.receive_for_bus(conn, data);
                 return;
             }
-            if matches!(conn.kind, Kind::Courier(_)) {
-                self.receive_for_courier(conn, data);
+            if matches!(conn.kind, Kind::Migrate(_)) {
+                self.receive_for_migrate(conn, data);
                 self.end_event();
                 return;
             }
@@ -118,7 +118,7 @@ impl Node {
         self.link_connected(id);
         self.sentinel_connected(id);
         self.bus_connected(id);
-        self.courier_connected(id);
+        self.migrate_connected(id);
         self.end_event();
     }
 
@@ -136,7 +136,7 @@ impl Node {
         }
         // A name that no host has, as the drivers put it.
         let ended = if why.contains("lookup") { Ended::Unknown } else { Ended::Closed };
-        self.courier_failed(id, ended);
+        self.migrate_failed(id, ended);
         self.end_event();
     }
 
@@ -167,7 +167,7 @@ impl Node {
                     self.in_replication(|context| context.replica_sent(id, count));
                     self.end_event();
                 }
-                Kind::Courier(_) => self.courier_sent(id),
+                Kind::Migrate(_) => self.migrate_sent(id),
                 // It had sent more than it cared to hear answered; go on where we stopped.
                 Kind::Client if conn.throttled && conn.out.len() < STOP_READING => self.receive(now, id, &[]),
                 _ => {}

@@ -168,7 +168,7 @@ impl Node {
     pub(crate) fn check_output(&mut self, conn: &mut Conn) {
         let class = match conn.kind {
             // Replication knows what waits for a replica.
-            Kind::Replica | Kind::MasterLink | Kind::Sentinel(_) | Kind::Courier(_) | Kind::Bus(_) => return,
+            Kind::Replica | Kind::MasterLink | Kind::Sentinel(_) | Kind::Migrate(_) | Kind::Bus(_) => return,
             Kind::Client if conn.subscriptions.is_empty() => 0,
             Kind::Client => 2,
         };

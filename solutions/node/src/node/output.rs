@@ -112,7 +112,7 @@ impl Node {
             Kind::Client => {}
             Kind::Replica => self.in_replication(|context| context.replica_closed(conn.id)),
             Kind::MasterLink => self.link_lost(conn.id, None),
-            Kind::Courier(_) => self.courier_failed(conn.id, Ended::Closed),
+            Kind::Migrate(_) => self.migrate_failed(conn.id, Ended::Closed),
             Kind::Sentinel(_) => self.sentinel_link_lost(conn.id, "Server closed the connection"),
             Kind::Bus(_) => self.bus_lost(conn),
         }

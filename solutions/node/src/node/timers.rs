@@ -57,7 +57,7 @@ impl Node {
             self.evict_clients();
             self.keep_oom_score();
             self.cluster_cron();
-            self.close_idle_couriers();
+            self.close_idle_migrate_sockets();
             self.stats.sample(now);
             self.gauges.sample_memory();
         }

@@ -86,18 +86,18 @@ impl Table {
 
     /// Who has been told of a failure since the last time.
     fn told_of_failure(&mut self) -> Vec<NodeId> {
-        let mut told = Vec::new();
+        let mut informed = Vec::new();
         for member in [self.one, self.other, self.victim, self.idle] {
             let link = self.lone.link(member);
             let said = self.lone.said(link);
             for packet in said.packets() {
                 if let Body::Fail(about) = packet.body {
                     assert_eq!((packet.kind, about), (Kind::Fail, self.victim));
-                    told.push(member);
+                    informed.push(member);
                 }
             }
         }
-        told
+        informed
     }
 }
 

@@ -32,7 +32,7 @@ pub(crate) struct Word {
     current: Option<Epoch>,
     master: Option<NodeId>,
     ports: (u16, u16),
-    told: Option<(NodeId, String, u16)>,
+    gossiped: Option<(NodeId, String, u16)>,
     name: Option<String>,
     /// Somebody that it was made to forget, and for how many more seconds.
     forgotten: Option<(NodeId, u64)>,
@@ -60,7 +60,7 @@ fn word(kind: Kind, sender: NodeId) -> Word {
         current: None,
         master: None,
         ports: (7000, 17001),
-        told: None,
+        gossiped: None,
         name: None,
         forgotten: None,
         offset: Offset(0),
@@ -165,7 +165,7 @@ impl Word {
     }
 
     pub(crate) fn telling_flags(mut self, of: NodeId, ip: &str, flags: u16) -> Word {
-        self.told = Some((of, ip.into(), flags));
+        self.gossiped = Some((of, ip.into(), flags));
         self
     }
 
@@ -198,7 +198,7 @@ impl Word {
             }
             Some(What::Nothing) => encode::plain(&mut out, self.kind, &header),
             None => {
-                let told = self.told.iter().map(|(id, ip, flags)| Gossip {
+                let gossiped = self.gossiped.iter().map(|(id, ip, flags)| Gossip {
                     id: *id,
                     ping_sent: 0,
                     pong_received: 0,
@@ -211,7 +211,7 @@ impl Word {
                 let name = self.name.as_deref().map(Extension::Hostname);
                 let forgotten = self.forgotten.map(|(id, left)| Extension::ForgottenNode(id, left));
                 let more: Vec<Extension<'_>> = name.into_iter().chain(forgotten).collect();
-                encode::beat(&mut out, self.kind, &header, told, &more);
+                encode::beat(&mut out, self.kind, &header, gossiped, &more);
             }
         }
         out
@@ -440,8 +440,8 @@ impl Lone {
         let lines = text.lines().map(|line| {
             let words: Vec<&str> = line.split(' ').collect();
             let flags = words[2].replace("myself,", "");
-            let told = [&[words[1], &flags, words[3]], &words[7..]].concat().join(" ");
-            (words[0].parse().expect("an id"), told)
+            let shown = [&[words[1], &flags, words[3]], &words[7..]].concat().join(" ");
+            (words[0].parse().expect("an id"), shown)
         });
         lines.collect()
     }

@@ -143,8 +143,8 @@ fn a_greater_epoch_takes_slots_and_whoever_is_behind_is_told() {
     lone.hear(second, &lone::pong(other).owning(50..60, 4));
     assert!(lone.story()[&one].ends_with(" 0-99"));
     assert!(!lone.story()[&other].contains("50"));
-    let told = lone.said(second);
-    let update = told.packets().into_iter().find(|packet| packet.kind == Kind::Update).expect("it is told");
+    let said = lone.said(second);
+    let update = said.packets().into_iter().find(|packet| packet.kind == Kind::Update).expect("it is told");
     let Body::Update { config_epoch, node, slots } = update.body else { panic!("an update") };
     assert_eq!((config_epoch, node, *slots), (Epoch(5), one, bits(0..100)));
     lone.hear(second, &lone::pong(other).owning(50..60, 6));
@@ -268,8 +268,8 @@ fn whom_another_node_was_made_to_forget_is_forgotten_here() {
     let (friend, gone) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.9"));
     let (link, lost) = (lone.link(friend), lone.link(gone));
     lone.hear(lost, &lone::pong(gone).owning(0..10, 3));
-    let told = || lone::pong(friend).forgetting(gone, 20);
-    lone.hear(link, &told());
+    let forgetting = || lone::pong(friend).forgetting(gone, 20);
+    lone.hear(link, &forgetting());
     assert!(!lone.story().contains_key(&gone));
     assert!(lone.closed(lost));
     assert!(lone.text("CLUSTER INFO").contains("cluster_slots_assigned:0"), "its slots are nobody's");
@@ -396,8 +396,8 @@ fn a_replica_loses_its_listeners_with_its_masters_slots() {
     for command in ["HELLO 3", "SSUBSCRIBE foo", "SSUBSCRIBE bar"] {
         lone.tell(client, command);
     }
-    let told = lone.heard(client);
-    assert!(told.ends_with("$3\r\nbar\r\n:2\r\n"), "{told}");
+    let reply = lone.heard(client);
+    assert!(reply.ends_with("$3\r\nbar\r\n:2\r\n"), "{reply}");
     // foo is in slot 12182, bar in 5061.
     lone.hear(elsewhere, &lone::pong(other).owning(12000..13000, 6));
     assert_eq!(lone.heard(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nfoo\r\n:1\r\n");
@@ -449,8 +449,11 @@ fn everything_that_is_told_is_ours_to_tell() {
     assert_eq!(header.flags, node_flag::MASTER | node_flag::MYSELF);
     assert!(header.down, "slots are missing");
     let Body::Beat(beat) = pong.body else { panic!("a heartbeat") };
-    let told: Vec<(NodeId, &str)> = beat.gossip.iter().map(|entry| (entry.id, entry.ip)).collect();
-    assert!(told == [(other, "10.0.0.8")] || told == [(one, "10.0.0.7")], "one of three, and not ourselves");
+    let entries: Vec<(NodeId, &str)> = beat.gossip.iter().map(|entry| (entry.id, entry.ip)).collect();
+    assert!(
+        entries == [(other, "10.0.0.8")] || entries == [(one, "10.0.0.7")],
+        "one of three, and not ourselves"
+    );
     // The node has learned its own address from the connection that others opened.
     assert!(lone.story()[&lone.me()].starts_with("10.0.0.1:7000@17000"));
     assert_eq!(Slot::COUNT, 16384);

@@ -17,7 +17,7 @@ mod storage;
 
 pub(super) use commands::cluster;
 pub(crate) use host::BusConn;
-pub(crate) use migrate::{Courier, Ended, Journey, migrate};
+pub(crate) use migrate::{Ended, MigrateSocket, Migration, migrate};
 pub(super) use routing::says;
 
 /// What the node keeps for its cluster, besides the state machine.

@@ -133,7 +133,7 @@ impl Class {
     fn of_conn(conn: &Conn) -> Class {
         match conn.kind {
             // The last three are never asked: see `Conn::is_client`.
-            Kind::MasterLink | Kind::Sentinel(_) | Kind::Courier(_) | Kind::Bus(_) => Class::Master,
+            Kind::MasterLink | Kind::Sentinel(_) | Kind::Migrate(_) | Kind::Bus(_) => Class::Master,
             Kind::Replica => Class::Replica,
             Kind::Client if !conn.subscriptions.is_empty() => Class::Pubsub,
             Kind::Client => Class::Normal,

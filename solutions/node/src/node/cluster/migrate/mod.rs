@@ -1,6 +1,6 @@
 //! `MIGRATE`: keys to another node, and away from here once that node has them.
 //!
-//! The keys are sent as `RESTORE` commands over a connection that is kept for a while (a *courier*); for each that
+//! The keys are sent as `RESTORE` commands over a connection that is kept for a while; for each that
 //! the other side has taken, the key is deleted here, and our replicas hear of a `DEL`.
 //!
 //! # What happens meanwhile
@@ -22,14 +22,14 @@
 //!   had been first. If another node has taken our place, nothing is deleted, and the client is told how its keys have
 //!   fared: as in Redis, where the `DEL` would have been one of the writes that such a failover loses.
 
-mod courier;
+mod socket;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Args, ArgsBuf, Endpoint, Millis, NodeId, Reply};
 use keyspace::{Classes, Event, TimeoutReply, Wait, rdb};
 
-pub(crate) use courier::{Courier, Ended, Journey};
+pub(crate) use socket::{Ended, MigrateSocket, Migration};
 
 use crate::cluster::{LinkId, integer_at};
 use crate::effect::ConnId;
@@ -45,14 +45,14 @@ type Place = (usize, Box<[u8]>);
 pub(crate) struct Migrations {
     /// Keys under way: not to be written.
     under_way: BTreeSet<Place>,
-    journeys: BTreeMap<ConnId, Journey>,
-    /// Couriers without work, by where they are, with the time of their last.
+    running: BTreeMap<ConnId, Migration>,
+    /// Connections without work, by where they are, with the time of their last.
     idle: BTreeMap<Endpoint, Vec<(ConnId, Millis)>>,
     /// Waiting clients whose turn would have written a key under way: the keys that woke them.
     passed_over: Vec<Place>,
-    /// Journeys that are over while writes are suspended: what is to be deleted must wait for the end of that.
-    arrived: Vec<Journey>,
-    /// A replica wants our place (`MFSTART`, on this connection): when all keys are home.
+    /// Migrations that are over while writes are suspended: what is to be deleted must wait for the end of that.
+    arrived: Vec<Migration>,
+    /// A replica wants our place (`MFSTART`, on this connection): when all keys have arrived.
     pub(super) pause_wanted: Option<(LinkId, NodeId)>,
 }
 
@@ -99,7 +99,7 @@ pub(crate) fn migrate(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
         args,
     );
-    node.set_out(conn.id, conn.db, Request { keys, ..request });
+    node.begin_migration(conn.id, conn.db, Request { keys, ..request });
 }
 
 fn parse(args: Args<'_>) -> Result<Request, String> {
@@ -160,8 +160,8 @@ impl Migrations {
 }
 
 impl Node {
-    /// Encodes the keys and gives them to a courier.
-    fn set_out(&mut self, client: ConnId, from_db: usize, request: Request) {
+    /// Encodes the keys and sends them.
+    fn begin_migration(&mut self, client: ConnId, from_db: usize, request: Request) {
         let restore = if self.cluster.is_some() { "RESTORE-ASKING" } else { "RESTORE" };
         let mut commands: Vec<ArgsBuf> = Vec::new();
         let db = self.keyspace.db(from_db);
@@ -177,9 +177,9 @@ impl Node {
             commands.push(command);
         }
         self.cluster_host.migrations.under_way.extend(request.keys.iter().map(|key| (from_db, key.clone())));
-        let mut journey = Journey::new(client, from_db, request, commands);
-        journey.on_replica = self.replication.is_replica();
-        self.give_to_courier(journey, true);
+        let mut migration = Migration::new(client, from_db, request, commands);
+        migration.on_replica = self.replication.is_replica();
+        self.send_migration(migration, true);
     }
 
     /// True if the command has to wait: it may write a key under way, or what it does concerns them all.
@@ -237,37 +237,37 @@ impl Node {
     /// Does this client wait for keys on their way?
     pub(crate) fn is_migrating(&self, client: ConnId) -> bool {
         let migrations = &self.cluster_host.migrations;
-        migrations.journeys.values().chain(&migrations.arrived).any(|journey| journey.client == client)
+        migrations.running.values().chain(&migrations.arrived).any(|migration| migration.client == client)
     }
 
-    /// The end of a journey: what has arrived is deleted here, the client is answered, and the commands that waited go on.
-    pub(crate) fn come_home(&mut self, journey: Journey) {
-        if self.arrived_too_early(journey.client) {
-            return self.let_wait(journey);
+    /// The end of a migration: what has arrived is deleted here, the client is answered, and the commands that waited go on.
+    pub(crate) fn finish_migration(&mut self, migration: Migration) {
+        if self.arrived_too_early(migration.client) {
+            return self.let_wait(migration);
         }
-        if self.is_paused() && !journey.arrived.is_empty() && !self.replication.is_replica() {
+        if self.is_paused() && !migration.arrived.is_empty() && !self.replication.is_replica() {
             // A delete is a write, and writes are suspended.
-            return self.cluster_host.migrations.arrived.push(journey);
+            return self.cluster_host.migrations.arrived.push(migration);
         }
-        for key in &journey.keys {
-            self.cluster_host.migrations.under_way.remove(&(journey.db, key.clone()));
+        for key in &migration.keys {
+            self.cluster_host.migrations.under_way.remove(&(migration.db, key.clone()));
         }
-        if !journey.copy && (journey.on_replica || !self.replication.is_replica()) {
-            self.delete_arrived(journey.db, &journey.arrived);
+        if !migration.copy && (migration.on_replica || !self.replication.is_replica()) {
+            self.delete_arrived(migration.db, &migration.arrived);
         }
         if self.cluster_host.migrations.under_way.is_empty()
             && let Some((link, replica)) = self.cluster_host.migrations.pause_wanted.take()
         {
             self.grant_pause(link, replica);
         }
-        let answer = |reply: &mut dyn Reply| match &journey.failure {
+        let answer = |reply: &mut dyn Reply| match &migration.failure {
             None => reply.simple("OK"),
             Some(text) => reply.error(text),
         };
         if self.has_blocked_transaction() {
             self.go_on(answer);
         } else {
-            self.answer_waiting(journey.client, answer);
+            self.answer_waiting(migration.client, answer);
         }
         self.release_postponed();
         let woken = std::mem::take(&mut self.cluster_host.migrations.passed_over);
@@ -291,23 +291,23 @@ impl Node {
         }
     }
 
-    /// Time passes: journeys that take too long end, and so do connections that are not needed.
+    /// Time passes: migrations that take too long end, and so do connections that are not needed.
     pub(crate) fn migrate_tick(&mut self) {
         if !self.cluster_host.migrations.arrived.is_empty() && !self.is_paused() {
             let arrived = std::mem::take(&mut self.cluster_host.migrations.arrived);
-            arrived.into_iter().for_each(|journey| self.come_home(journey));
+            arrived.into_iter().for_each(|migration| self.finish_migration(migration));
         }
         let now = self.now;
-        let late = |(id, journey): (&ConnId, &Journey)| (now >= journey.deadline).then_some(*id);
-        let due: Vec<ConnId> = self.cluster_host.migrations.journeys.iter().filter_map(late).collect();
+        let late = |(id, migration): (&ConnId, &Migration)| (now >= migration.deadline).then_some(*id);
+        let due: Vec<ConnId> = self.cluster_host.migrations.running.iter().filter_map(late).collect();
         for id in due {
-            self.courier_failed(id, Ended::Silent);
+            self.migrate_failed(id, Ended::Silent);
             self.close(id);
         }
     }
 
     /// When `migrate_tick` is wanted next.
     pub(crate) fn migrate_deadline(&self) -> Option<Millis> {
-        self.cluster_host.migrations.journeys.values().map(|journey| journey.deadline).min()
+        self.cluster_host.migrations.running.values().map(|migration| migration.deadline).min()
     }
 }

@@ -16,7 +16,7 @@ const MOST_KEPT: usize = 64;
 
 /// What a connection to another node has heard, and not yet understood.
 #[derive(Default)]
-pub(crate) struct Courier {
+pub(crate) struct MigrateSocket {
     to: Option<Endpoint>,
     decoder: FrameDecoder,
     buffer: BytesMut,
@@ -35,14 +35,14 @@ pub(crate) enum Ended {
     Silent,
 }
 
-impl std::fmt::Debug for Courier {
+impl std::fmt::Debug for MigrateSocket {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "courier to {:?}", self.to)
+        write!(f, "socket to {:?}", self.to)
     }
 }
 
 /// One `MIGRATE` on its way.
-pub(crate) struct Journey {
+pub(crate) struct Migration {
     pub(super) client: ConnId,
     /// The database here.
     pub(super) db: usize,
@@ -75,13 +75,13 @@ pub(crate) struct Journey {
     heard: bool,
 }
 
-impl Journey {
-    pub(super) fn new(client: ConnId, db: usize, request: Request, commands: Vec<ArgsBuf>) -> Journey {
+impl Migration {
+    pub(super) fn new(client: ConnId, db: usize, request: Request, commands: Vec<ArgsBuf>) -> Migration {
         let auth = request.auth.map(|(user, password)| match user {
             Some(user) => ArgsBuf::from_parts([&b"AUTH"[..], &user, &password]),
             None => ArgsBuf::from_parts([&b"AUTH"[..], &password]),
         });
-        Journey {
+        Migration {
             client,
             db,
             keys: request.keys,
@@ -133,90 +133,91 @@ impl Journey {
 }
 
 impl Node {
-    /// Sends a journey on its way: by a connection that is kept, or a new one.
-    pub(super) fn give_to_courier(&mut self, mut journey: Journey, may_reuse: bool) {
+    /// Sends the keys of a migration: by a connection that is kept, or a new one.
+    pub(super) fn send_migration(&mut self, mut migration: Migration, may_reuse: bool) {
         let kept = match may_reuse {
-            true => self.cluster_host.migrations.idle.get_mut(&journey.to).and_then(Vec::pop),
+            true => self.cluster_host.migrations.idle.get_mut(&migration.to).and_then(Vec::pop),
             false => None,
         };
-        journey.deadline = self.now + journey.timeout;
-        journey.second_hand = kept.is_some();
+        migration.deadline = self.now + migration.timeout;
+        migration.second_hand = kept.is_some();
         match kept {
             Some((id, _)) => {
-                journey.connected = true;
-                self.load_courier(id, &mut journey);
-                self.cluster_host.migrations.journeys.insert(id, journey);
+                migration.connected = true;
+                self.load_socket(id, &mut migration);
+                self.cluster_host.migrations.running.insert(id, migration);
             }
             None => {
-                let id = self.new_courier(journey.to.clone());
-                self.cluster_host.migrations.journeys.insert(id, journey);
+                let id = self.new_socket(migration.to.clone());
+                self.cluster_host.migrations.running.insert(id, migration);
             }
         }
     }
 
-    fn new_courier(&mut self, to: Endpoint) -> ConnId {
+    fn new_socket(&mut self, to: Endpoint) -> ConnId {
         let id = self.conns.open(to.to_string(), String::new(), self.now);
         if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind = Kind::Courier(Box::new(Courier { to: Some(to.clone()), ..Courier::default() }));
+            conn.kind =
+                Kind::Migrate(Box::new(MigrateSocket { to: Some(to.clone()), ..MigrateSocket::default() }));
             conn.authenticated = true;
         }
         self.ask(Effect::Connect { conn: id, to });
         id
     }
 
-    fn load_courier(&mut self, id: ConnId, journey: &mut Journey) {
-        let Some(Kind::Courier(courier)) = self.conns.get(id).map(|conn| &conn.kind) else { return };
+    fn load_socket(&mut self, id: ConnId, migration: &mut Migration) {
+        let Some(Kind::Migrate(socket)) = self.conns.get(id).map(|conn| &conn.kind) else { return };
         let mut bytes = BytesMut::new();
-        if let Some(auth) = &journey.auth {
+        if let Some(auth) = &migration.auth {
             write_command(&mut bytes, auth.as_args().iter());
         }
         // Another user may have another database by default; it costs little to say it again.
-        journey.selects = courier.db != Some(journey.to_db);
-        if journey.selects {
-            let select = ArgsBuf::from_parts(["SELECT".to_string(), journey.to_db.to_string()]);
+        migration.selects = socket.db != Some(migration.to_db);
+        if migration.selects {
+            let select = ArgsBuf::from_parts(["SELECT".to_string(), migration.to_db.to_string()]);
             write_command(&mut bytes, select.as_args().iter());
         }
-        journey.preludes = usize::from(journey.auth.is_some()) + usize::from(journey.selects);
-        for command in &journey.commands {
+        migration.preludes = usize::from(migration.auth.is_some()) + usize::from(migration.selects);
+        for command in &migration.commands {
             write_command(&mut bytes, command.as_args().iter());
         }
         self.send_raw(id, &bytes);
     }
 
-    pub(crate) fn courier_connected(&mut self, id: ConnId) {
-        let Some(mut journey) = self.cluster_host.migrations.journeys.remove(&id) else { return };
-        journey.connected = true;
-        journey.deadline = self.now + journey.timeout;
-        self.load_courier(id, &mut journey);
-        self.cluster_host.migrations.journeys.insert(id, journey);
+    pub(crate) fn migrate_connected(&mut self, id: ConnId) {
+        let Some(mut migration) = self.cluster_host.migrations.running.remove(&id) else { return };
+        migration.connected = true;
+        migration.deadline = self.now + migration.timeout;
+        self.load_socket(id, &mut migration);
+        self.cluster_host.migrations.running.insert(id, migration);
     }
 
     /// Something moved: the other side is alive.
-    fn courier_progress(&mut self, id: ConnId, now: Millis) {
-        if let Some(journey) = self.cluster_host.migrations.journeys.get_mut(&id) {
-            journey.deadline = now + journey.timeout;
+    fn socket_progress(&mut self, id: ConnId, now: Millis) {
+        if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
+            migration.deadline = now + migration.timeout;
         }
     }
 
     /// The driver has written something.
-    pub(crate) fn courier_sent(&mut self, id: ConnId) {
+    pub(crate) fn migrate_sent(&mut self, id: ConnId) {
         let now = self.now;
         let all = self.conns.get(id).is_some_and(|conn| conn.out.is_empty());
-        self.courier_progress(id, now);
-        if let Some(journey) = self.cluster_host.migrations.journeys.get_mut(&id) {
-            journey.unsent = !all;
+        self.socket_progress(id, now);
+        if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
+            migration.unsent = !all;
         }
     }
 
     /// Bytes from the other side.
-    pub(crate) fn receive_for_courier(&mut self, mut conn: Box<Conn>, data: &[u8]) {
+    pub(crate) fn receive_for_migrate(&mut self, mut conn: Box<Conn>, data: &[u8]) {
         let (id, now) = (conn.id, self.now);
         let mut frames = Vec::new();
         let mut broken = false;
-        if let Kind::Courier(courier) = &mut conn.kind {
-            courier.buffer.extend_from_slice(data);
+        if let Kind::Migrate(socket) = &mut conn.kind {
+            socket.buffer.extend_from_slice(data);
             loop {
-                match courier.decoder.decode(&mut courier.buffer) {
+                match socket.decoder.decode(&mut socket.buffer) {
                     Ok(Some(frame)) => frames.push(frame),
                     Ok(None) => break,
                     Err(_) => {
@@ -226,17 +227,17 @@ impl Node {
                 }
             }
         }
-        self.courier_progress(id, now);
+        self.socket_progress(id, now);
         let mut over = false;
-        if let Some(journey) = self.cluster_host.migrations.journeys.get_mut(&id) {
+        if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
             for frame in &frames {
-                journey.heard = true;
-                let had_selects = journey.selects && journey.preludes == 1;
-                let selected = journey.take(frame);
-                if let (true, Kind::Courier(courier)) = (had_selects, &mut conn.kind) {
-                    courier.db = selected.then_some(journey.to_db);
+                migration.heard = true;
+                let had_selects = migration.selects && migration.preludes == 1;
+                let selected = migration.take(frame);
+                if let (true, Kind::Migrate(socket)) = (had_selects, &mut conn.kind) {
+                    socket.db = selected.then_some(migration.to_db);
                 }
-                over = journey.is_over();
+                over = migration.is_over();
                 if over {
                     break;
                 }
@@ -246,18 +247,18 @@ impl Node {
             broken |= !frames.is_empty();
         }
         self.conns.put_back(conn);
-        if over && let Some(journey) = self.cluster_host.migrations.journeys.remove(&id) {
-            self.keep_courier(id, journey.to.clone());
-            self.come_home(journey);
+        if over && let Some(migration) = self.cluster_host.migrations.running.remove(&id) {
+            self.keep_socket(id, migration.to.clone());
+            self.finish_migration(migration);
         }
         if broken {
-            self.courier_failed(id, Ended::Closed);
+            self.migrate_failed(id, Ended::Closed);
             self.close(id);
         }
     }
 
     /// Its work is done: it waits for more, if there are not too many of them.
-    fn keep_courier(&mut self, id: ConnId, to: Endpoint) {
+    fn keep_socket(&mut self, id: ConnId, to: Endpoint) {
         let now = self.now;
         if self.cluster_host.migrations.cached() >= MOST_KEPT {
             return self.close(id);
@@ -266,30 +267,30 @@ impl Node {
     }
 
     /// The connection is gone, or was never there, or says nothing any more.
-    pub(crate) fn courier_failed(&mut self, id: ConnId, ended: Ended) {
+    pub(crate) fn migrate_failed(&mut self, id: ConnId, ended: Ended) {
         for kept in self.cluster_host.migrations.idle.values_mut() {
             kept.retain(|(other, _)| *other != id);
         }
         self.cluster_host.migrations.idle.retain(|_, kept| !kept.is_empty());
-        let Some(mut journey) = self.cluster_host.migrations.journeys.remove(&id) else { return };
-        if ended == Ended::Closed && journey.second_hand && !journey.heard {
+        let Some(mut migration) = self.cluster_host.migrations.running.remove(&id) else { return };
+        if ended == Ended::Closed && migration.second_hand && !migration.heard {
             // It had hung up on us some time ago. Once more, over a new one.
-            return self.give_to_courier(journey, false);
+            return self.send_migration(migration, false);
         }
         // To Redis a connection stands until it writes: who refuses it is found out then.
         let text = match ended {
-            Ended::Unknown | Ended::Silent if !journey.connected => {
+            Ended::Unknown | Ended::Silent if !migration.connected => {
                 "IOERR error or timeout connecting to the client"
             }
-            _ if journey.unsent => "IOERR error or timeout writing to target instance",
+            _ if migration.unsent => "IOERR error or timeout writing to target instance",
             _ => "IOERR error or timeout reading to target instance",
         };
-        journey.failure.get_or_insert_with(|| text.to_string());
-        self.come_home(journey);
+        migration.failure.get_or_insert_with(|| text.to_string());
+        self.finish_migration(migration);
     }
 
     /// Connections that were not needed for a while are closed.
-    pub(crate) fn close_idle_couriers(&mut self) {
+    pub(crate) fn close_idle_migrate_sockets(&mut self) {
         let now = self.now;
         let old = |at: Millis| now.since(at) > KEPT_FOR;
         let due: Vec<ConnId> = self
@@ -302,7 +303,7 @@ impl Node {
             .map(|(id, _)| *id)
             .collect();
         for id in due {
-            self.courier_failed(id, Ended::Closed);
+            self.migrate_failed(id, Ended::Closed);
             self.close(id);
         }
     }
