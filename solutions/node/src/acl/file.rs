@@ -2,7 +2,7 @@
 
 use core_types::show_bytes;
 
-use super::selector::Fault;
+use super::selector::RuleError;
 use super::{Acl, User, is_word, rules_of};
 
 /// Users by name.
@@ -51,7 +51,7 @@ fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), String> {
         let rule = trim(&rule, b"\t\r");
         user.apply(rule, all_channels).map_err(|fault| match fault {
             // Any other rule may hold a password.
-            Fault::Unknown => format!(": Error in applying operation '{}': {fault}", show_bytes(rule)),
+            RuleError::Unknown => format!(": Error in applying operation '{}': {fault}", show_bytes(rule)),
             _ => format!(": {fault}"),
         })?;
     }

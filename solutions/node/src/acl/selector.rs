@@ -25,7 +25,7 @@ pub(crate) enum Denied {
 
 /// A rule that makes no sense. [`fmt::Display`] gives Redis's words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fault {
+pub(crate) enum RuleError {
     Unknown,
     Syntax,
     AfterAllKeys,
@@ -35,24 +35,24 @@ pub(crate) enum Fault {
     WordOfSubcommand,
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for RuleError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Fault::Unknown => "Unknown command or category name in ACL",
-            Fault::Syntax => "Syntax error",
-            Fault::AfterAllKeys => {
+            RuleError::Unknown => "Unknown command or category name in ACL",
+            RuleError::Syntax => "Syntax error",
+            RuleError::AfterAllKeys => {
                 "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have any effect. \
                  Try 'resetkeys' to start with an empty list of patterns"
             }
-            Fault::AfterAllChannels => {
+            RuleError::AfterAllChannels => {
                 "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not have any \
                  effect. Try 'resetchannels' to start with an empty list of channels"
             }
-            Fault::NoSuchPassword => "The password you are trying to remove from the user does not exist",
-            Fault::Hash => {
+            RuleError::NoSuchPassword => "The password you are trying to remove from the user does not exist",
+            RuleError::Hash => {
                 "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
             }
-            Fault::WordOfSubcommand => "Allowing first-arg of a subcommand is not supported",
+            RuleError::WordOfSubcommand => "Allowing first-arg of a subcommand is not supported",
         })
     }
 }
@@ -99,7 +99,7 @@ impl Selector {
     }
 
     /// Follows one rule.
-    pub(super) fn apply(&mut self, rule: &[u8]) -> Result<(), Fault> {
+    pub(super) fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
         match rule.to_ascii_lowercase().as_slice() {
             b"allkeys" | b"~*" => (self.all_keys, self.keys) = (true, Vec::new()),
             b"resetkeys" => (self.all_keys, self.keys) = (false, Vec::new()),
@@ -115,14 +115,14 @@ impl Selector {
                 }
                 [b'&', pattern @ ..] => self.add_channels(pattern)?,
                 [sign @ (b'+' | b'-'), b'@', category @ ..] => {
-                    let category = catalogue::category(category).ok_or(Fault::Unknown)?;
+                    let category = catalogue::category(category).ok_or(RuleError::Unknown)?;
                     self.allow_category(category, *sign == b'+');
                 }
                 [b'+', command @ ..] => self.allow_command(command)?,
                 [b'-', command @ ..] => {
-                    self.allow(catalogue::find(command).ok_or(Fault::Unknown)?, false);
+                    self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, false);
                 }
-                _ => return Err(Fault::Syntax),
+                _ => return Err(RuleError::Syntax),
             },
         }
         Ok(())
@@ -151,21 +151,21 @@ impl Selector {
         }
     }
 
-    fn allow_command(&mut self, command: &[u8]) -> Result<(), Fault> {
+    fn allow_command(&mut self, command: &[u8]) -> Result<(), RuleError> {
         let Some(bar) = command.iter().rposition(|byte| *byte == b'|') else {
-            self.allow(catalogue::find(command).ok_or(Fault::Unknown)?, true);
+            self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         };
         let (name, word) = (&command[..bar], &command[bar + 1..]);
-        let place = catalogue::find(name).ok_or(Fault::Unknown)?;
+        let place = catalogue::find(name).ok_or(RuleError::Unknown)?;
         if name.contains(&b'|') {
-            return Err(Fault::WordOfSubcommand);
+            return Err(RuleError::WordOfSubcommand);
         }
         if word.is_empty() {
-            return Err(Fault::Syntax);
+            return Err(RuleError::Syntax);
         }
         if catalogue::subcommands(place).next().is_some() {
-            self.allow(catalogue::find(command).ok_or(Fault::Unknown)?, true);
+            self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         }
         let words = self.words.entry(place).or_default();
@@ -175,9 +175,9 @@ impl Selector {
         Ok(())
     }
 
-    fn add_keys(&mut self, pattern: &[u8], read: bool, write: bool) -> Result<(), Fault> {
+    fn add_keys(&mut self, pattern: &[u8], read: bool, write: bool) -> Result<(), RuleError> {
         if self.all_keys {
-            return Err(Fault::AfterAllKeys);
+            return Err(RuleError::AfterAllKeys);
         }
         check_word(pattern)?;
         match self.keys.iter_mut().find(|known| known.pattern == pattern) {
@@ -187,9 +187,9 @@ impl Selector {
         Ok(())
     }
 
-    fn add_channels(&mut self, pattern: &[u8]) -> Result<(), Fault> {
+    fn add_channels(&mut self, pattern: &[u8]) -> Result<(), RuleError> {
         if self.all_channels {
-            return Err(Fault::AfterAllChannels);
+            return Err(RuleError::AfterAllChannels);
         }
         check_word(pattern)?;
         if !self.channels.iter().any(|known| known == pattern) {
@@ -280,18 +280,18 @@ fn pattern_of_sort(spec: &CommandSpec, args: Args<'_>) -> Option<(&'static str, 
 }
 
 /// `R~pattern`, `W~pattern` or `RW~pattern`, behind the `%`.
-fn split_access(rest: &[u8]) -> Result<(bool, bool, &[u8]), Fault> {
-    let tilde = rest.iter().position(|byte| *byte == b'~').ok_or(Fault::Syntax)?;
+fn split_access(rest: &[u8]) -> Result<(bool, bool, &[u8]), RuleError> {
+    let tilde = rest.iter().position(|byte| *byte == b'~').ok_or(RuleError::Syntax)?;
     let (read, write) = match rest[..tilde].to_ascii_lowercase().as_slice() {
         b"r" => (true, false),
         b"w" => (false, true),
         b"rw" | b"wr" => (true, true),
-        _ => return Err(Fault::Syntax),
+        _ => return Err(RuleError::Syntax),
     };
     Ok((read, write, &rest[tilde + 1..]))
 }
 
 /// Rules are shown as words between spaces, so nothing in them may be one.
-fn check_word(text: &[u8]) -> Result<(), Fault> {
-    if super::user::is_word(text) { Ok(()) } else { Err(Fault::Syntax) }
+fn check_word(text: &[u8]) -> Result<(), RuleError> {
+    if super::user::is_word(text) { Ok(()) } else { Err(RuleError::Syntax) }
 }

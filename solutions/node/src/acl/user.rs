@@ -3,7 +3,7 @@
 use core_types::Args;
 use sha2::{Digest, Sha256};
 
-use super::selector::{Denied, Fault, Selector};
+use super::selector::{Denied, RuleError, Selector};
 use crate::table::Call;
 
 /// A user.
@@ -71,7 +71,7 @@ impl User {
     }
 
     /// Follows one rule. `all_channels`: what a user who is reset may hear.
-    pub(crate) fn apply(&mut self, rule: &[u8], all_channels: bool) -> Result<(), Fault> {
+    pub(crate) fn apply(&mut self, rule: &[u8], all_channels: bool) -> Result<(), RuleError> {
         match rule.to_ascii_lowercase().as_slice() {
             b"" => {}
             b"on" => self.enabled = true,
@@ -108,8 +108,8 @@ impl User {
         }
     }
 
-    fn remove_password(&mut self, hash: &str) -> Result<(), Fault> {
-        let place = self.passwords.iter().position(|known| known == hash).ok_or(Fault::NoSuchPassword)?;
+    fn remove_password(&mut self, hash: &str) -> Result<(), RuleError> {
+        let place = self.passwords.iter().position(|known| known == hash).ok_or(RuleError::NoSuchPassword)?;
         self.passwords.remove(place);
         Ok(())
     }
@@ -178,9 +178,9 @@ fn hash(password: &[u8]) -> String {
     Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-fn check_hash(digits: &[u8]) -> Result<String, Fault> {
+fn check_hash(digits: &[u8]) -> Result<String, RuleError> {
     let right = digits.len() == 64 && digits.iter().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
-    if right { Ok(String::from_utf8_lossy(digits).into_owned()) } else { Err(Fault::Hash) }
+    if right { Ok(String::from_utf8_lossy(digits).into_owned()) } else { Err(RuleError::Hash) }
 }
 
 /// Compares in a time that does not tell how many digits were right.

@@ -91,10 +91,10 @@ pub(crate) enum Output {
 /// Times that are no period: what a new master gets, and how long scripts may take. `SENTINEL DEBUG` changes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Defaults {
-    pub(crate) down_after: Millis,
-    pub(crate) failover_timeout: Millis,
-    pub(crate) script_max_runtime: Millis,
-    pub(crate) script_retry_delay: Millis,
+    down_after: Millis,
+    failover_timeout: Millis,
+    script_max_runtime: Millis,
+    script_retry_delay: Millis,
 }
 
 impl Default for Defaults {
@@ -111,8 +111,8 @@ impl Default for Defaults {
 /// What makes a sentinel die on purpose.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SimulatedFailures {
-    pub(crate) after_election: bool,
-    pub(crate) after_promotion: bool,
+    after_election: bool,
+    after_promotion: bool,
 }
 
 /// A sentinel without its sockets, its file and its clock.
@@ -130,24 +130,24 @@ pub(crate) struct Sentinel {
     pub(crate) instances: BTreeMap<Key, Instance>,
     pub(crate) tilt: Tilt,
     /// How often it went into TILT since it started.
-    pub(crate) tilts: u64,
+    tilts: u64,
     /// What it tells others of its own address, where that is not what its sockets say.
     pub(crate) announce_ip: Option<String>,
-    pub(crate) announce_port: Option<u16>,
+    announce_port: Option<u16>,
     /// The port it listens on.
     pub(crate) port: u16,
     /// How it logs in at other sentinels: a user, and a password.
-    pub(crate) peer_user: Option<String>,
-    pub(crate) peer_password: Option<String>,
+    peer_user: Option<String>,
+    peer_password: Option<String>,
     /// The password that its own clients must give. Without another it is good for the other sentinels, too.
     pub(crate) own_password: Option<String>,
     /// Names are resolved when a connection is made; otherwise only addresses are taken.
-    pub(crate) resolve_hostnames: bool,
-    pub(crate) announce_hostnames: bool,
+    resolve_hostnames: bool,
+    announce_hostnames: bool,
     /// The addresses to which names have led.
     addresses: BTreeMap<String, String>,
     /// Scripts cannot be set while it runs: a client that can send it commands must not be able to run programs.
-    pub(crate) deny_scripts_reconfig: bool,
+    deny_scripts_reconfig: bool,
     pub(crate) defaults: Defaults,
     pub(crate) failures: SimulatedFailures,
     scripts: scripts::Scripts,
