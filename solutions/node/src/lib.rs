@@ -31,7 +31,6 @@
 //!   (`repl-diskless-sync no` only makes all of them take it whole).
 //! - `repl-diskless-load` is always `swapdb` in effect. Only where it says so are `REPLICAOF` and the like refused while newer
 //!   data of the same history arrive. `repl-disable-tcp-nodelay` is accepted, and the driver never waits to fill a segment.
-//! - Without a `save` line there are no save points: nodes that are started to try something leave no file behind.
 //! - For tests of ours, and only if the configuration allows it, a node can be cut off from others: see `partition`.
 //! - A `+CONTINUE` that was not asked for, or with something behind it that is no id, ends the attempt.
 

@@ -16,8 +16,6 @@
 //! - Nothing forks. A snapshot is written in small steps between commands (see [`keyspace::Snapshot`]).
 //! - `SAVE` does not stop the server: it is a `BGSAVE` whose client waits for the end. What is asked for meanwhile is answered
 //!   as if it were over, and begins afterwards.
-//! - `save` is empty unless it is set, where Redis has `3600 1 300 100 60 10000`: a node of an exercise
-//!   should leave no files behind that were not asked for. A file that is there is loaded all the same.
 //! - One thread does all that takes a disk's time, in order: snapshots, and every `fsync`. What clients wait for is
 //!   small, and written at once (`FileEffect::Record`), also while that thread is at work.
 //! - Redis with `everysec` puts a write off while an `fsync` runs, for up to two seconds, and answers clients before
