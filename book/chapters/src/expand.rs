@@ -352,9 +352,7 @@ impl Page<'_> {
         let path = self.src.join("traces").join(format!("{name}.json"));
         self.done.sources.insert(path.clone());
         let text = std::fs::read_to_string(&path).map_err(|_| {
-            format!(
-                "there is no recording `{name}`: list it in book/proof/src/recordings, then `cargo book record`"
-            )
+            format!("there is no recording `{name}`: write it in book/proof/runs, then `cargo book record`")
         })?;
         Recording::from_json(&text).map_err(|error| format!("recording `{name}`: {error}"))
     }
@@ -460,7 +458,6 @@ mod tests {
     fn what_is_wrong_with_a_scene_has_its_line() {
         for (from, to, line, what) in [
             ("label", "lable", 6, "unknown field `lable`"),
-            ("\"cut\"", "\"cat\"", 7, "unknown variant `cat`"),
             ("\"ping\"", "\"pong\"", 1, "there is no recording `scene-pong`"),
             ("caption = ", "because = ", 1, "a scene needs a `caption`"),
             ("ping\"", "ping", 2, "this scene: "),

@@ -1,13 +1,13 @@
 //! A scene that the reader can play: a `play` block becomes an `<ha-play>` element.
 //!
-//! The block is TOML, see [`Scene`]. The engine knows scenes and hosts; a test plays every block of the book, so that a name
+//! The block is TOML, see [`Scene`]. The engine knows scenes, hosts and acts; a check plays every block of the book, so that a name
 //! that it does not know is found there. What scripts and WebAssembly cannot show, a recorded figure inside the element does.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value};
 
 use crate::figure::escape;
 use crate::playable;
@@ -83,72 +83,21 @@ pub struct Step {
     /// It is offered so many milliseconds later.
     #[serde(default)]
     pub after: u64,
-    /// What it does.
-    pub acts: Vec<Act>,
+    /// What it does: acts of the engine, without their time. An empty `to` means all other hosts.
+    #[serde(deserialize_with = "with_defaults")]
+    pub acts: Vec<Map<String, Value>>,
 }
 
-/// Something that a reader can do, in the words of the engine.
-#[derive(Debug, Deserialize, Serialize)]
-#[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
-#[allow(missing_docs, reason = "the engine's documentation has them")]
-pub enum Act {
-    Kill {
-        host: String,
-    },
-    Restart {
-        host: String,
-    },
-    Pause {
-        host: String,
-    },
-    Resume {
-        host: String,
-    },
-    FillDisk {
-        host: String,
-    },
-    FreeDisk {
-        host: String,
-    },
-    Cut(Sides),
-    Heal(Sides),
-    HealAll {},
-    Slow {
-        from: Vec<String>,
-        #[serde(default)]
-        to: Vec<String>,
-        ms: u64,
-    },
-    Fast(Sides),
-    Jump {
-        host: String,
-        ms: i64,
-    },
-    Write {
-        client: String,
-    },
-    Load {
-        client: String,
-        every: u64,
-    },
-    Ask {
-        host: String,
-        command: String,
-    },
-}
-
-/// Hosts on both ends of links. Nobody in `to` means everybody else.
-#[derive(Debug, Deserialize, Serialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Sides {
-    /// On the one end.
-    pub from: Vec<String>,
-    /// On the other.
-    #[serde(default)]
-    pub to: Vec<String>,
-    /// Only what goes from the first to the second.
-    #[serde(default)]
-    pub one_way: bool,
+/// The player compares acts field by field, so an act on links gets the fields that its author has left out.
+fn with_defaults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Map<String, Value>>, D::Error> {
+    let mut acts = Vec::<Map<String, Value>>::deserialize(deserializer)?;
+    for act in acts.iter_mut().filter(|act| act.contains_key("from")) {
+        act.entry("to").or_insert(Value::Array(Vec::new()));
+        if act.get("do").is_some_and(|name| name == "cut" || name == "heal") {
+            act.entry("oneWay").or_insert(Value::Bool(false));
+        }
+    }
+    Ok(acts)
 }
 
 impl Scene {
@@ -191,23 +140,6 @@ impl Scene {
         let name = escape(self.scene.as_deref().unwrap_or_default());
         let recorded = format!("<div class=\"recorded\">\n{recorded}\n</div>\n");
         playable::element(page, &format!("ha-play scene=\"{name}\""), self, &recorded)
-    }
-}
-
-impl Act {
-    /// The act in a request: at this time, and with everybody else by name.
-    pub fn at(&self, at: u64, hosts: &[String]) -> Value {
-        let mut act = serde_json::to_value(self).expect("it has only texts and numbers");
-        act["at"] = at.into();
-        if act["to"].as_array().is_some_and(Vec::is_empty) {
-            let from = act["from"].as_array().cloned().unwrap_or_default();
-            act["to"] = hosts
-                .iter()
-                .map(|host| Value::from(host.as_str()))
-                .filter(|host| !from.contains(host))
-                .collect();
-        }
-        act
     }
 }
 

@@ -97,8 +97,8 @@ impl Experiment {
     /// Requires that a run ends as its branch says, and not as the other branch says.
     fn judge(&self, run: &Run<'_>, branch: Branch) -> Result<(), String> {
         let other = if branch == Branch::With { Branch::Without } else { Branch::With };
-        let why = if let Some(accident) = &run.accident {
-            format!("the run ends early: {accident}")
+        let why = if let Some(early_end) = &run.early_end {
+            format!("the run ends early: {early_end}")
         } else if let Some(place) = (0..self.script.shared.len()).find(|place| run.time_of(*place).is_none())
         {
             format!("{} does not happen", self.script.describe(place))

@@ -3,12 +3,12 @@
 //!
 //! - `script` is an experiment as `promises.toml` has it.
 //! - `run` plays one side: it reads the journal of the nodes, or of one of the `programs`, and takes each step when it is due.
-//! - `pattern` matches lines of the journal, and `values` puts what was found into sentences and conditions.
+//! - [`pattern`] matches lines of the journal, and [`Values`] puts what was found into sentences and conditions.
 //! - [`Experiment`] makes a fork of two runs, and [`Catalog`] records and checks all forks.
 
 mod catalog;
 mod experiment;
-mod pattern;
+pub mod pattern;
 mod programs;
 mod run;
 mod script;
@@ -18,3 +18,4 @@ pub use catalog::Catalog;
 pub use experiment::{Experiment, RECORDED_SEED, SEEDS};
 pub use run::Run;
 pub use script::Branch;
+pub use values::Values;

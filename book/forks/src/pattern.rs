@@ -3,19 +3,24 @@
 
 use std::collections::BTreeMap;
 
+use crate::Values;
+
 /// What patterns have captured, by name.
-pub(crate) type Captures = BTreeMap<String, String>;
+pub type Captures = BTreeMap<String, String>;
 
 /// A part of a pattern or a sentence.
 #[derive(Clone, Copy)]
-pub(crate) enum Piece<'a> {
+pub enum Piece<'a> {
+    /// Text that stands for itself.
     Text(&'a str),
+    /// Any text.
     Star,
     /// What stands between braces.
     Value(&'a str),
 }
 
-pub(crate) fn parse(text: &str) -> Result<Vec<Piece<'_>>, String> {
+/// The parts of a pattern or a sentence.
+pub fn parse(text: &str) -> Result<Vec<Piece<'_>>, String> {
     let (mut pieces, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {
         let (piece, length) = match (rest.as_bytes(), rest.find('}')) {
@@ -35,7 +40,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Piece<'_>>, String> {
 }
 
 /// What the pattern captures, if the line begins with it. A name in `known` matches only its value.
-pub(crate) fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Option<Captures> {
+pub fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Option<Captures> {
     let Some((first, rest)) = pattern.split_first() else { return Some(Captures::new()) };
     let from = |end: usize| find(rest, line.get(end..)?, known);
     match *first {
@@ -52,6 +57,13 @@ pub(crate) fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Optio
             captures.insert(name.into(), value.into());
             Some(captures)
         }
+    }
+}
+
+/// What is captured can be put into a sentence.
+impl Values for Captures {
+    fn value(&self, name: &str) -> Option<String> {
+        self.get(name).cloned()
     }
 }
 

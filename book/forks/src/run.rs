@@ -26,10 +26,10 @@ pub struct Run<'a> {
     acts: Vec<Value>,
     /// All that has happened.
     pub journal: Vec<Entry>,
-    /// What the reader is told, each with the place of its step.
+    /// The lines that the page shows, each with the place of its step.
     pub lines: Vec<(usize, Line)>,
     /// A panic or a flood that no step expects.
-    pub(crate) accident: Option<String>,
+    pub(crate) early_end: Option<String>,
     pub(crate) writes: String,
     pub(crate) request: Option<Value>,
 }
@@ -75,7 +75,7 @@ impl<'a> Run<'a> {
             acts: Vec::new(),
             journal: Vec::new(),
             lines: Vec::new(),
-            accident: None,
+            early_end: None,
             writes: String::new(),
             request: None,
         };
@@ -135,10 +135,10 @@ impl<'a> Run<'a> {
     fn end(&mut self, why: Option<String>) -> Result<(), String> {
         let Some(why) = why else { return Ok(()) };
         self.due.clear();
-        self.accident = Some(why.clone());
+        self.early_end = Some(why.clone());
         catch_end(|| {
             if self.read(Entry { at: self.now, text: format!("end: {why}"), reply_to: None })? {
-                self.accident = None;
+                self.early_end = None;
             }
             Ok(())
         })

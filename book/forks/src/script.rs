@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use play::Act;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
@@ -83,8 +84,6 @@ pub(crate) struct Repeat {
     pub(crate) every: u64,
 }
 
-const ACT_FIELDS: [&str; 9] = ["do", "host", "client", "from", "to", "oneWay", "ms", "every", "command"];
-
 impl Script {
     pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
         self.shared.iter().chain(&self.then)
@@ -115,7 +114,7 @@ impl Script {
             return Err("the experiment needs `until`".into());
         }
         for (place, step) in self.steps().enumerate() {
-            if let Some(field) = step.act.keys().find(|field| !ACT_FIELDS.contains(&field.as_str())) {
+            if let Some(field) = Act::unknown_field(&step.act) {
                 return Err(format!("{} has the unknown field `{field}`", self.describe(place)));
             }
             if let Some(id) = step.id.as_ref().filter(|id| self.place(id) != Ok(place)) {

@@ -7,11 +7,14 @@ use serde_json::Value;
 use crate::pattern::{self, Piece};
 
 /// A source of named values.
-pub(crate) trait Values {
+pub trait Values {
+    /// The value of this name, if it has one.
     fn value(&self, name: &str) -> Option<String>;
 
     /// Whether the step with this id has happened.
-    fn happened(&self, id: &str) -> Result<bool, String>;
+    fn happened(&self, id: &str) -> Result<bool, String> {
+        Err(format!("no step has the id `{id}`"))
+    }
 
     /// Computes `a`, `'text'` or `a - b`, from left to right.
     fn compute(&self, expression: &str) -> Result<String, String> {
@@ -30,11 +33,13 @@ pub(crate) trait Values {
             "-" => left.checked_sub(right),
             "*" => left.checked_mul(right),
             "/" => left.checked_div(right),
+            "%" => left.checked_rem(right),
             _ => None,
         };
         result.map(|number| number.to_string()).ok_or_else(|| format!("cannot compute `{expression}`"))
     }
 
+    /// Computes a whole number.
     fn number(&self, expression: &str) -> Result<i64, String> {
         let value = self.compute(expression)?;
         value.parse().map_err(|_| format!("`{expression}` is `{value}`, which is not a whole number"))
@@ -134,6 +139,7 @@ mod tests {
         let text = NineLost.fill("{lost - 6 * 512:bytes} in {lost * 100:seconds} s, {{a}}*");
         assert_eq!(text.unwrap(), "1.5 KB in 0.9 s, {a}*");
         assert!(NineLost.fill("{lots}").unwrap_err().contains("`lots` has no value"));
+        assert_eq!(NineLost.fill("{lost % 4}").unwrap(), "1");
         assert!(NineLost.fill("{lost / 0}").is_err());
     }
 

@@ -8,16 +8,17 @@ use core_types::Millis;
 use serde::Serialize;
 use sim::trace::{self, Kind as Happened};
 
-use crate::cast::Cast;
+use crate::hosts::Kind;
 use crate::ledger;
 use crate::links::Link;
 use crate::messages::Show;
 use crate::moments::Moment;
-use crate::request::{Play, VERSION};
-use crate::scenes::{self, Kind};
-use crate::stage::Stage;
+use crate::observer::Answer;
+use crate::request::{RunRequest, VERSION};
+use crate::roster::Roster;
+use crate::scenes::{self, Setting};
+use crate::simulation::Simulation;
 use crate::state::State;
-use crate::watch::Answer;
 
 #[derive(Serialize)]
 struct Run<'a> {
@@ -82,26 +83,18 @@ struct Listed {
     title: &'static str,
     about: &'static str,
     hosts: Vec<Host<'static>>,
-    settings: Vec<Choice>,
+    settings: &'static [Setting],
     length: u64,
-}
-
-#[derive(Serialize)]
-struct Choice {
-    name: &'static str,
-    label: &'static str,
-    value: &'static str,
-    values: &'static [&'static str],
 }
 
 /// The answer to a request that cannot be played: why not.
 pub(crate) fn error(wrong: &str) -> String {
     #[derive(Serialize)]
-    struct Wrong<'a> {
+    struct Refusal<'a> {
         version: u64,
         error: &'a str,
     }
-    text(&Wrong { version: VERSION, error: wrong })
+    text(&Refusal { version: VERSION, error: wrong })
 }
 
 /// The list of all scenes.
@@ -111,40 +104,31 @@ pub(crate) fn scenes() -> String {
         title: scene.title,
         about: scene.about,
         hosts: scene.hosts().map(|(name, kind)| Host { name, kind }).collect(),
-        settings: scene
-            .settings
-            .iter()
-            .map(|setting| Choice {
-                name: setting.name,
-                label: setting.label,
-                value: setting.value,
-                values: setting.values,
-            })
-            .collect(),
+        settings: scene.settings,
         length: scene.length.0,
     });
     text(&scenes.collect::<Vec<_>>())
 }
 
 /// What has happened after `after`, up to `until`.
-pub(crate) fn run(stage: &Stage, play: &Play) -> String {
-    let seen = stage.seen();
+pub(crate) fn run(simulation: &Simulation, play: &RunRequest) -> String {
+    let seen = simulation.seen();
     let window = Window { after: play.after, until: play.until };
-    let (trace, begin) = stage.recorded();
+    let (trace, begin) = simulation.recorded();
     let events = trace.map_or(&[][..], |trace| &trace.events);
     let events = events.iter().zip(&seen.messages.shown).filter(|(_, show)| **show != Show::Not);
     let events = events.map(|(event, show)| (event.at.since(begin), event, show));
-    let scene = &stage.setup;
+    let scene = &simulation.setup;
     text(&Run {
         version: VERSION,
         scene: scene.name,
         until: play.until.0,
-        hosts: scene.hosts().map(|(name, kind)| Host { name, kind }).collect(),
+        hosts: scene.hosts.kinds().map(|(name, kind)| Host { name, kind }).collect(),
         events: events
             .filter(|(at, ..)| window.has(at.0))
             .map(|(at, event, show)| Event {
                 at: at.0,
-                what: what(event, &seen.cast),
+                what: what(event, &seen.roster),
                 quiet: *show == Show::Quietly,
             })
             .collect(),
@@ -201,13 +185,15 @@ impl Window {
     }
 }
 
-fn what<'a>(event: &'a trace::Event, cast: &Cast) -> What<'a> {
+fn what<'a>(event: &'a trace::Event, roster: &Roster) -> What<'a> {
     match &event.kind {
-        Happened::Send { id, from, to, label } => What::Send { id: *id, from, to, label: cast.named(label) },
+        Happened::Send { id, from, to, label } => {
+            What::Send { id: *id, from, to, label: roster.named(label) }
+        }
         Happened::Receive { id } => What::Receive { id: *id },
         Happened::Drop { id, why } => What::Drop { id: *id, why },
-        Happened::State { host, label } => What::State { host, label: cast.named(label) },
-        Happened::Note { host, label } => What::Note { host: host.as_deref(), label: cast.named(label) },
+        Happened::State { host, label } => What::State { host, label: roster.named(label) },
+        Happened::Note { host, label } => What::Note { host: host.as_deref(), label: roster.named(label) },
         Happened::Call { input, output } => What::Call { input, output },
         Happened::Fault { label } => What::Fault { label },
         Happened::Down { host } => What::Down { host },

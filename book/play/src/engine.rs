@@ -6,15 +6,15 @@ use std::panic::{self, AssertUnwindSafe};
 use sim::Trace;
 
 use crate::answer;
-use crate::request::{Play, Request};
-use crate::stage::Stage;
+use crate::request::{Request, RunRequest};
+use crate::simulation::Simulation;
 
 /// Plays requests. It remembers its last run: a request that only adds to it, or asks for a part of it, is answered at once.
 #[derive(Default)]
 pub struct Engine {
-    last: Option<Stage>,
+    last: Option<Simulation>,
     /// The trace of a run that is over, to record the next run in.
-    paper: Option<&'static mut Trace>,
+    spare_trace: Option<&'static mut Trace>,
 }
 
 impl Engine {
@@ -38,36 +38,36 @@ impl Engine {
         answer.unwrap_or_else(|wrong| answer::error(&wrong))
     }
 
-    fn play(&mut self, play: &Play) -> Result<String, String> {
-        let mut stage = match self.last.take() {
+    fn play(&mut self, play: &RunRequest) -> Result<String, String> {
+        let mut simulation = match self.last.take() {
             Some(last) if last.leads_to(play) => last,
             last => {
-                self.paper = last.and_then(Stage::end).or(self.paper.take());
-                self.set(play)?
+                self.spare_trace = last.and_then(Simulation::end).or(self.spare_trace.take());
+                self.start(play)?
             }
         };
-        if let Err(broken) = stage.play(play) {
-            self.paper = stage.end();
+        if let Err(broken) = simulation.play(play) {
+            self.spare_trace = simulation.end();
             return Err(format!("This run cannot go on ({broken}): undo your last action."));
         }
-        let answer = answer::run(&stage, play);
-        self.last = Some(stage);
+        let answer = answer::run(&simulation, play);
+        self.last = Some(simulation);
         Ok(answer)
     }
 
-    fn set(&mut self, play: &Play) -> Result<Stage, String> {
+    fn start(&mut self, play: &RunRequest) -> Result<Simulation, String> {
         // A world holds on to its trace for as long as it lives, and this one lives from one request to the next.
-        let paper = self.paper.take().unwrap_or_else(|| Box::leak(Box::default()));
-        *paper = Trace::new(play.setup.name);
-        Stage::set(&play.setup, paper).map_err(|broken| format!("The scene cannot be set: {broken}"))
+        let trace = self.spare_trace.take().unwrap_or_else(|| Box::leak(Box::default()));
+        *trace = Trace::new(play.setup.name);
+        Simulation::start(&play.setup, trace).map_err(|broken| format!("The scene cannot be set: {broken}"))
     }
 }
 
 impl Drop for Engine {
     fn drop(&mut self) {
         // The trace itself cannot be given back to the system, but all that was written into it.
-        let paper = self.last.take().and_then(Stage::end).or(self.paper.take());
-        paper.map(std::mem::take);
+        let trace = self.last.take().and_then(Simulation::end).or(self.spare_trace.take());
+        trace.map(std::mem::take);
     }
 }
 

@@ -7,7 +7,7 @@ use core_types::{ArgsBuf, Frame, Millis};
 use sim::nodes::rules;
 use sim::{HostId, World};
 
-use crate::cast::{Actor, Cast};
+use crate::roster::{Host, Roster};
 use crate::state::Name;
 
 /// A write, and what became of it. A field with a time holds from that time on.
@@ -41,7 +41,7 @@ pub(crate) struct Ledger {
 
 /// What a host that is down will have when it starts again.
 #[derive(Default)]
-pub(crate) enum Kept {
+pub(crate) enum OnDisk {
     /// It is up, or keeps nothing.
     #[default]
     Nothing,
@@ -107,16 +107,16 @@ impl Ledger {
     }
 
     /// Finds the acknowledged writes, among these, that no host has any more. Returns their keys.
-    pub(crate) fn take_stock(
+    pub(crate) fn find_lost(
         &mut self,
         now: Millis,
         some: Range<usize>,
         world: &World<'_>,
-        cast: &Cast,
+        roster: &Roster,
     ) -> Vec<String> {
         let mut lost = Vec::new();
         for write in self.writes[some].iter_mut().filter(|write| write.counts()) {
-            if !cast.0.iter().any(|actor| has(world, actor, &write.key)) {
+            if !roster.0.iter().any(|host| has(world, host, &write.key)) {
                 write.lost = Some(now);
                 lost.push(write.key.clone());
             }
@@ -126,12 +126,12 @@ impl Ledger {
 }
 
 /// Does this host have a key, or will it have it when it has started again?
-fn has(world: &World<'_>, actor: &Actor, key: &str) -> bool {
-    let node = rules::node(world, actor.id);
+fn has(world: &World<'_>, host: &Host, key: &str) -> bool {
+    let node = rules::node(world, host.id);
     node.is_some_and(|node| node.keyspace().db(0).get(key.as_bytes()).is_some())
-        || match &actor.kept {
-            Kept::Nothing => false,
-            Kept::Keys(keys) => keys.contains(key),
-            Kept::Unknown => true,
+        || match &host.on_disk {
+            OnDisk::Nothing => false,
+            OnDisk::Keys(keys) => keys.contains(key),
+            OnDisk::Unknown => true,
         }
 }

@@ -65,33 +65,37 @@
 //!
 //! - `request` reads what the page wants, and says what is wrong with it.
 //! - `experiments` have no nodes, and no time.
-//! - `scenes` are data: who is there, which settings can be chosen.
-//! - `stage` plays a request: it lets time pass and does what the reader does.
-//! - `watch` records what happens: the `state` of each host, each `message`, each write in the `ledger`, and the `moments`.
+//! - `scenes` are data: which [`Hosts`] are there, which settings can be chosen. An [`Act`] is what the reader does to them.
+//! - `simulation` plays a request: it lets time pass and does what the reader does.
+//! - `observer` records what happens: the `state` of each host, each `message`, each write in the `ledger`, and the `moments`.
 //! - `answer` writes down the part of the run that was asked for.
 //! - [`stepper`] plays a run for a program that chooses its next act by what has happened.
 
+mod act;
 mod answer;
-mod cast;
 mod cli;
 mod engine;
 mod experiments;
 mod fields;
+mod hosts;
 mod ledger;
 mod links;
 mod messages;
 mod moments;
+mod observer;
 mod request;
+mod roster;
 mod scenes;
-mod stage;
+mod simulation;
 mod state;
 pub mod stepper;
 mod terminal;
 #[cfg(target_arch = "wasm32")]
 mod wasm;
-mod watch;
 
+pub use act::Act;
 pub use engine::{Engine, panic_message};
+pub use hosts::{Hosts, Role};
 
 use std::cell::RefCell;
 

@@ -6,7 +6,7 @@ use core_types::Millis;
 use serde::Serialize;
 use sim::World;
 
-use crate::cast::Cast;
+use crate::roster::Roster;
 
 /// From `at` on a link is like this.
 #[derive(Serialize)]
@@ -36,8 +36,8 @@ pub(crate) struct Links {
 
 impl Links {
     /// Records the links that were cut, repaired or slowed since the last call.
-    pub(crate) fn look(&mut self, now: Millis, world: &World<'_>, cast: &Cast) {
-        let pairs = cast.0.iter().flat_map(|from| cast.0.iter().map(move |to| (from, to)));
+    pub(crate) fn look(&mut self, now: Millis, world: &World<'_>, roster: &Roster) {
+        let pairs = roster.0.iter().flat_map(|from| roster.0.iter().map(move |to| (from, to)));
         for (from, to) in pairs {
             let is_cut = world.is_blocked(from.id, to.id);
             let latency = world.latency(from.id, to.id).map(|(_, longest)| longest.0);

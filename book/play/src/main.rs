@@ -1,5 +1,5 @@
 //! The engine as a program: a request on each line, and an answer on each line. `cargo book serve` starts it beside the
-//! book, with the learner's layers if it is told so.
+//! book, with the learner's layers if the reader asks for them.
 //!
 //! ```console
 //! $ echo '{"version":1,"scene":"lost-write","until":10000}' | cargo run --package play
@@ -12,9 +12,9 @@ fn main() {
     std::panic::set_hook(Box::new(|_| ()));
     let mut out = stdout().lock();
     for request in stdin().lock().lines().map_while(Result::ok) {
-        let told = writeln!(out, "{}", play::run(&request)).and_then(|()| out.flush());
+        let written = writeln!(out, "{}", play::run(&request)).and_then(|()| out.flush());
         // The server of the book has ended, and so does its engine.
-        if told.is_err() {
+        if written.is_err() {
             break;
         }
     }

@@ -20,10 +20,10 @@ pub(crate) struct Messages {
     /// For each event of the trace.
     pub(crate) shown: Vec<Show>,
     /// Messages that were sent and have not arrived.
-    under_way: BTreeMap<u64, Show>,
+    in_flight: BTreeMap<u64, Show>,
     /// When a keepalive was last shown between two hosts.
-    signs: BTreeMap<(String, String), Millis>,
-    last_sign: Option<Millis>,
+    keepalives: BTreeMap<(String, String), Millis>,
+    last_keepalive: Option<Millis>,
     /// How many other messages have gone from one host to another in this second.
     counts: BTreeMap<(String, String), (u64, u32)>,
 }
@@ -37,7 +37,7 @@ const SELDOM: Millis = Millis(2000);
 const FLOOD: u32 = 20;
 
 /// How the labels of keepalives begin.
-const HEARTBEATS: [&str; 12] = [
+const KEEPALIVES: [&str; 12] = [
     "PING",
     "PONG",
     "+PONG",
@@ -55,7 +55,7 @@ const HEARTBEATS: [&str; 12] = [
 ];
 
 /// How the log lines begin that are worth showing.
-const TELLING: [&str; 18] = [
+const SHOWN_LOG_LINES: [&str; 18] = [
     "+",
     "-",
     "Cluster state changed",
@@ -82,16 +82,17 @@ impl Messages {
         let show = match event {
             _ if !begun => Show::Not,
             Happened::Send { id, from, to, label } => {
-                let is_sign = HEARTBEATS.iter().any(|begin| label.starts_with(begin));
-                let show = if is_sign { self.sign(at, from, to) } else { self.message(at, from, to) };
-                self.under_way.insert(*id, show);
+                let is_keepalive = KEEPALIVES.iter().any(|begin| label.starts_with(begin));
+                let show =
+                    if is_keepalive { self.keepalive(at, from, to) } else { self.message(at, from, to) };
+                self.in_flight.insert(*id, show);
                 show
             }
             Happened::Receive { id } | Happened::Drop { id, .. } => {
-                self.under_way.remove(id).unwrap_or(Show::Not)
+                self.in_flight.remove(id).unwrap_or(Show::Not)
             }
             Happened::Note { host: Some(_), label }
-                if !TELLING.iter().any(|begin| label.starts_with(begin)) =>
+                if !SHOWN_LOG_LINES.iter().any(|begin| label.starts_with(begin)) =>
             {
                 Show::Not
             }
@@ -111,18 +112,18 @@ impl Messages {
     }
 
     /// Decides whether a keepalive is shown.
-    fn sign(&mut self, at: Millis, from: &str, to: &str) -> Show {
+    fn keepalive(&mut self, at: Millis, from: &str, to: &str) -> Show {
         let since = |pair: (&str, &str)| {
-            let last = self.signs.get(&(pair.0.to_string(), pair.1.to_string()));
+            let last = self.keepalives.get(&(pair.0.to_string(), pair.1.to_string()));
             last.map_or(SELDOM, |last| at.since(*last))
         };
         let (same, opposite) = (since((from, to)), since((to, from)));
         let is_answer = opposite < APART && opposite < same;
-        if !is_answer && (same < SELDOM || self.last_sign.is_some_and(|last| at.since(last) < APART)) {
+        if !is_answer && (same < SELDOM || self.last_keepalive.is_some_and(|last| at.since(last) < APART)) {
             return Show::Not;
         }
-        self.last_sign = Some(at);
-        self.signs.insert((from.to_string(), to.to_string()), at);
+        self.last_keepalive = Some(at);
+        self.keepalives.insert((from.to_string(), to.to_string()), at);
         Show::Quietly
     }
 }

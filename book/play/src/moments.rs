@@ -3,7 +3,7 @@
 use core_types::Millis;
 use serde::Serialize;
 
-use crate::cast::Cast;
+use crate::roster::Roster;
 use crate::state::State;
 
 /// Something that happens, in one sentence.
@@ -25,14 +25,14 @@ pub(crate) struct Moments {
 }
 
 impl Moments {
-    fn tell(&mut self, now: Millis, name: &'static str, host: Option<&str>, text: String) {
+    fn report(&mut self, now: Millis, name: &'static str, host: Option<&str>, text: String) {
         self.all.push(Moment { at: now.0, name, host: host.map(str::to_string), text });
     }
 
     /// Reports a condition that begins to hold for the host `about`, unless it holds already.
     fn begins(&mut self, now: Millis, name: &'static str, about: &str, text: String) {
         if self.is_new(name, about) {
-            self.tell(now, name, Some(about), text);
+            self.report(now, name, Some(about), text);
         }
     }
 
@@ -58,7 +58,7 @@ impl Moments {
                 keys.len()
             ),
         };
-        self.tell(now, "acknowledged-lost", None, text);
+        self.report(now, "acknowledged-lost", None, text);
     }
 
     /// Reports that a node refuses a write. Of several refusals in a row only the first is reported.
@@ -70,11 +70,11 @@ impl Moments {
     }
 
     /// Reports that a node redirects a client: `-MOVED slot place`, `-ASK slot place`.
-    pub(crate) fn redirected(&mut self, now: Millis, cast: &Cast, from: &str, to: &str, label: &str) {
+    pub(crate) fn redirected(&mut self, now: Millis, roster: &Roster, from: &str, to: &str, label: &str) {
         let words = || label.split(' ').collect::<Vec<_>>();
         let Some(words) = (self.slots_move && label.starts_with('-')).then(words) else { return };
         let [word @ ("-MOVED" | "-ASK"), slot, place] = words[..] else { return };
-        let other = cast.host_at(place.split(':').next().unwrap_or(place));
+        let other = roster.host_at(place.split(':').next().unwrap_or(place));
         let (name, text) = match word {
             "-MOVED" => (
                 "moved",
@@ -86,7 +86,7 @@ impl Moments {
             ),
         };
         if self.is_new(name, &other) {
-            self.tell(now, name, Some(from), text);
+            self.report(now, name, Some(from), text);
         }
     }
 
@@ -95,32 +95,32 @@ impl Moments {
         let host = state.host;
         let of = state.of.as_deref().unwrap_or("its master");
         if last.role == Some("replica") && state.role == Some("master") && state.serves.is_none() {
-            self.tell(now, "promoted", Some(host), format!("{host} is a master now."));
+            self.report(now, "promoted", Some(host), format!("{host} is a master now."));
         }
         if (last.link, state.link) == (Some("down"), Some("up")) {
             self.ends(&["full-sync"], host);
-            self.tell(now, "caught-up", Some(host), format!("{host} has caught up, and follows {of}."));
+            self.report(now, "caught-up", Some(host), format!("{host} has caught up, and follows {of}."));
         }
         let mut served = all.iter().flatten().filter(|one| one.up).filter_map(|one| one.serves);
         let was_down = self.holds.iter().any(|(name, _)| *name == "cluster-down");
         if was_down && served.all(|serves| serves) {
             self.holds.retain(|(name, _)| *name != "cluster-down");
-            self.tell(now, "cluster-up", None, "Every node that is up serves its clients again.".into());
+            self.report(now, "cluster-up", None, "Every node that is up serves its clients again.".into());
         }
         self.opinions(now, last, state, all);
         if (last.serves, state.serves) == (Some(true), Some(false)) {
             self.stops(now, state);
         }
-        self.rivals(now, all);
+        self.two_masters(now, all);
     }
 
     /// Reports that a master of a cluster refuses all commands from now on, and why.
     fn stops(&mut self, now: Millis, state: &State) {
-        let (host, (heard, of)) = (state.host, state.hears);
-        let why = if 2 * heard > of {
+        let (host, (reached, of)) = (state.host, state.masters_reached);
+        let why = if 2 * reached > of {
             "reaches a majority of the masters, but some slots have no master that is up".to_string()
         } else {
-            format!("reaches only {heard} of {of} masters, itself included")
+            format!("reaches only {reached} of {of} masters, itself included")
         };
         if state.slots.is_some() {
             self.begins(now, "cluster-down", host, format!("{host} {why}. It refuses all commands."));
@@ -163,24 +163,24 @@ impl Moments {
     }
 
     /// Reports two masters that take writes for the same keys.
-    fn rivals(&mut self, now: Millis, all: &[Option<State>]) {
+    fn two_masters(&mut self, now: Millis, all: &[Option<State>]) {
         let masters: Vec<&State> = all.iter().flatten().filter(|state| state.takes_writes()).collect();
-        let rival = |(place, one): (usize, &&State)| {
+        let pair = |(place, one): (usize, &&State)| {
             let other = masters[place + 1..].iter().find(|other| other.slots == one.slots)?;
             Some((one.host, other.host))
         };
-        match masters.iter().enumerate().find_map(rival) {
+        match masters.iter().enumerate().find_map(pair) {
             None => self.ends(&["two-masters"], ""),
             Some((one, other)) if self.is_new("two-masters", "") => {
                 let text = format!("Two masters: {one} and {other} both take writes for the same keys.");
-                self.tell(now, "two-masters", None, text);
+                self.report(now, "two-masters", None, text);
             }
             Some(_) => {}
         }
     }
 
     /// Reports what only a node's log tells: votes, elections and synchronisations.
-    pub(crate) fn logged(&mut self, now: Millis, cast: &Cast, host: &str, label: &str) {
+    pub(crate) fn logged(&mut self, now: Millis, roster: &Roster, host: &str, label: &str) {
         let words: Vec<&str> = label.split_whitespace().collect();
         let (name, text) = match words[..] {
             ["+sdown", "master", _, master, ..] => {
@@ -208,7 +208,7 @@ impl Moments {
                 ("election-started", format!("{host} asks all masters for their votes."))
             }
             ["Failover", "auth", "denied", "to", other, ..] => {
-                let other = cast.named(other.trim_end_matches(':')).into_owned();
+                let other = roster.named(other.trim_end_matches(':')).into_owned();
                 ("vote-refused", format!("{host} does not vote for {other}."))
             }
             ["Failover", "election", "won:", ..] => {
@@ -225,6 +225,6 @@ impl Moments {
             ),
             _ => return,
         };
-        self.tell(now, name, Some(host), text);
+        self.report(now, name, Some(host), text);
     }
 }

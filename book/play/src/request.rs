@@ -1,12 +1,12 @@
 //! Reads and checks the page's requests. A request that passes can be played.
 
-use core_types::{ArgsBuf, Millis};
+use core_types::Millis;
 use serde_json::Value;
 use switch::Mistakes;
-use switch::wire::split_inline;
 
+use crate::act::Act;
 use crate::experiments::{Experiment, WAYS};
-use crate::fields::{Fields, Wrong, quoted, short};
+use crate::fields::{Fields, Invalid, quoted, short};
 use crate::scenes::{self, Setup};
 
 /// The version of requests and runs.
@@ -15,12 +15,8 @@ pub(crate) const VERSION: u64 = 1;
 const LONGEST_RUN: u64 = 10 * 60 * 1000;
 pub(crate) const MOST_ACTS: usize = 500;
 const MOST_MISTAKES: usize = 8;
-const LONGEST_COMMAND: usize = 64 * 1024;
 /// Room for many long commands.
 const LONGEST_REQUEST: usize = 4 * 1024 * 1024;
-/// A link that is slower than this would look like one that is cut.
-const SLOWEST: u64 = 60_000;
-const QUICKEST_LOAD: u64 = 100;
 /// The drawing has room for so many servers side by side.
 const MOST_SERVERS: u64 = 12;
 
@@ -45,45 +41,28 @@ pub(crate) enum Request {
     /// An experiment, which needs no cluster.
     Experiment(Experiment),
     /// A run.
-    Run(Play),
+    Run(RunRequest),
 }
 
 /// A run, and the part of it that is wanted.
-pub(crate) struct Play {
+pub(crate) struct RunRequest {
     pub(crate) setup: Setup,
     /// In order of time.
-    pub(crate) acts: Vec<Act>,
+    pub(crate) acts: Vec<TimedAct>,
     pub(crate) until: Millis,
     /// Only what happened after this time is returned; at zero, everything.
     pub(crate) after: Millis,
 }
 
-/// Something that the reader does.
+/// An act, and when the reader does it.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Act {
+pub(crate) struct TimedAct {
     pub(crate) at: Millis,
-    pub(crate) deed: Deed,
-}
-
-/// What can be done.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Deed {
-    /// Something breaks or is repaired, in the words of a schedule.
-    Event(drill::Event),
-    /// The host's disk is full (`true`), or has room again (`false`).
-    FillDisk(String, bool),
-    /// Each `fsync` of the host's disk takes so long, until the process ends.
-    SlowDisk(String, Millis),
-    /// A client writes once.
-    Write(String),
-    /// A client writes at this interval from now on; `None`: it stops writing.
-    Load(String, Option<Millis>),
-    /// The reader types a command at a host.
-    Ask(String, String, ArgsBuf),
+    pub(crate) act: Act,
 }
 
 impl Request {
-    pub(crate) fn read(text: &str) -> Result<Request, Wrong> {
+    pub(crate) fn read(text: &str) -> Result<Request, Invalid> {
         if text.len() > LONGEST_REQUEST {
             return Err(format!(
                 "The request is longer than {LONGEST_REQUEST} bytes: leave out some of the commands."
@@ -117,7 +96,7 @@ impl Request {
                 LONGEST_RUN / 60_000
             ));
         }
-        Ok(Request::Run(Play {
+        Ok(Request::Run(RunRequest {
             acts: read_acts(&setup, &fields)?,
             setup,
             until: Millis(until),
@@ -126,7 +105,7 @@ impl Request {
     }
 }
 
-fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Wrong> {
+fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Invalid> {
     match fields.text("experiment")? {
         "servers" => {
             let name = fields.text("way")?;
@@ -143,7 +122,7 @@ fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Wrong> {
     }
 }
 
-pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Wrong> {
+pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Invalid> {
     let mut setup = match fields.get("scene")? {
         Value::Object(scene) => Setup::read(&Fields(scene)).map_err(|wrong| format!("The scene: {wrong}"))?,
         _ => read_named_scene(fields)?,
@@ -151,14 +130,14 @@ pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Wrong> {
     setup.seed = fields.number_or("seed", 1)?;
     if let Some(mistakes) = fields.object("mistakes")? {
         for host in mistakes.0.keys() {
-            let host = setup.host(host).map_err(|wrong| format!("The wrong answers: {wrong}"))?;
+            let host = setup.hosts.find(host).map_err(|wrong| format!("The wrong answers: {wrong}"))?;
             setup.mistakes.push((host, read_mistakes(&mistakes.texts(host, MOST_MISTAKES)?)?));
         }
     }
     Ok(setup)
 }
 
-fn read_mistakes(names: &[&str]) -> Result<Mistakes, Wrong> {
+fn read_mistakes(names: &[&str]) -> Result<Mistakes, Invalid> {
     if let Some(name) = names.iter().find(|name| !switch::names().any(|known| known == **name)) {
         return Err(format!("This engine does not have the wrong answer {}.", quoted(name)));
     }
@@ -171,7 +150,7 @@ fn read_mistakes(names: &[&str]) -> Result<Mistakes, Wrong> {
     Mistakes::named(names).map_err(|wrong| format!("The wrong answers: {wrong}."))
 }
 
-fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Wrong> {
+fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Invalid> {
     let name = fields.text("scene")?;
     let scene = scenes::find(name).ok_or_else(|| {
         let known: Vec<&str> = scenes::all().map(|scene| scene.name).collect();
@@ -182,7 +161,7 @@ fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Wrong> {
     scene.with(&chosen.map(|(name, value)| (name.as_str(), text(value))).collect::<Vec<_>>())
 }
 
-fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<Act>, Wrong> {
+fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<TimedAct>, Invalid> {
     let acts = match fields.0.get("acts") {
         None | Some(Value::Null) => return Ok(Vec::new()),
         Some(Value::Array(acts)) => acts,
@@ -191,9 +170,9 @@ fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<Act>, Wrong> {
     if acts.len() > MOST_ACTS {
         return Err(format!("A run has at most {MOST_ACTS} actions: start the scene from its beginning."));
     }
-    let mut read: Vec<Act> = Vec::new();
+    let mut read: Vec<TimedAct> = Vec::new();
     for (place, act) in acts.iter().enumerate() {
-        let act = read_act(scene, act).map_err(|wrong| format!("Action {}: {wrong}", place + 1))?;
+        let act = read_timed_act(scene, act).map_err(|wrong| format!("Action {}: {wrong}", place + 1))?;
         if read.last().is_some_and(|before| before.at > act.at) {
             return Err(format!(
                 "Action {} is earlier than the one before it: put them in order of time.",
@@ -205,78 +184,14 @@ fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<Act>, Wrong> {
     Ok(read)
 }
 
-pub(crate) fn read_act(scene: &Setup, value: &Value) -> Result<Act, Wrong> {
-    let fields = Fields::of(value, "it")?;
-    let host = || Ok::<String, Wrong>(scene.host(fields.text("host")?)?.to_string());
-    let client = || {
-        let name = scene.host(fields.text("client")?)?;
-        if scene.is_client(name) {
-            Ok(name.to_string())
-        } else {
-            Err(format!("{name} is not a client, so it cannot write."))
-        }
-    };
-    let disk = || match host()? {
-        host if scene.is_client(&host) => Err(format!("{host} is a client: it has no disk.")),
-        host => Ok(host),
-    };
-    let sides = || Ok::<_, Wrong>((fields.hosts(scene, "from")?, fields.hosts(scene, "to")?));
-    let deed = match fields.text("do")? {
-        "kill" => Deed::Event(drill::Event::Kill(host()?)),
-        "restart" => Deed::Event(drill::Event::Restart(host()?)),
-        "pause" => Deed::Event(drill::Event::Pause(host()?)),
-        "resume" => Deed::Event(drill::Event::Resume(host()?)),
-        "fill-disk" => Deed::FillDisk(disk()?, true),
-        "free-disk" => Deed::FillDisk(disk()?, false),
-        "slow-disk" => Deed::SlowDisk(disk()?, Millis(fields.number_up_to("ms", SLOWEST)?)),
-        "cut" => {
-            let (from, to) = sides()?;
-            let one_way = fields.0.get("oneWay").and_then(Value::as_bool) == Some(true);
-            Deed::Event(if one_way { drill::Event::CutOneWay(from, to) } else { drill::Event::Cut(from, to) })
-        }
-        "heal" => sides().map(|(from, to)| Deed::Event(drill::Event::Mend(from, to)))?,
-        "heal-all" => Deed::Event(drill::Event::MendAll),
-        "slow" => {
-            let ((from, to), ms) = (sides()?, fields.number("ms")?);
-            if ms > SLOWEST {
-                return Err(format!(
-                    "a slow link delays a message by at most {SLOWEST} ms: cut the link instead."
-                ));
-            }
-            Deed::Event(drill::Event::Slow(from, to, Millis(ms)))
-        }
-        "fast" => sides().map(|(from, to)| Deed::Event(drill::Event::Fast(from, to)))?,
-        "jump" => {
-            let by = fields.get("ms")?.as_i64().filter(|by| by.unsigned_abs() <= LONGEST_RUN);
-            let by =
-                by.ok_or_else(|| format!("a clock jumps by whole milliseconds, {LONGEST_RUN} at most."))?;
-            Deed::Event(drill::Event::Jump(host()?, by))
-        }
-        "write" => Deed::Write(client()?),
-        "load" => {
-            let every = fields.number("every")?;
-            if (1..QUICKEST_LOAD).contains(&every) {
-                return Err(format!("a client can write once every {QUICKEST_LOAD} ms at most."));
-            }
-            Deed::Load(client()?, (every > 0).then_some(Millis(every)))
-        }
-        "ask" => {
-            let command = fields.text("command")?;
-            if command.len() > LONGEST_COMMAND {
-                return Err(format!(
-                    "the command is longer than {} KB: type a shorter one.",
-                    LONGEST_COMMAND / 1024
-                ));
-            }
-            // Without its closing quote a command has no words, and the terminal says so.
-            let words = split_inline(command.as_bytes()).unwrap_or_default();
-            Deed::Ask(host()?, command.into(), words)
-        }
-        other => return Err(format!("there is no action {}.", quoted(other))),
-    };
-    let at = fields.number("at")?;
+pub(crate) fn read_timed_act(scene: &Setup, value: &Value) -> Result<TimedAct, Invalid> {
+    let act = Act::read(value, &scene.hosts)?;
+    if matches!(act, Act::Fault(drill::Event::Jump(_, by)) if by.unsigned_abs() > LONGEST_RUN) {
+        return Err(format!("a clock jumps by {LONGEST_RUN} ms at most."));
+    }
+    let at = Fields::of(value, "it")?.number("at")?;
     if at > LONGEST_RUN {
         return Err(format!("it comes too late: a run lasts at most {} minutes.", LONGEST_RUN / 60_000));
     }
-    Ok(Act { at: Millis(at), deed })
+    Ok(TimedAct { at: Millis(at), act })
 }

@@ -1,11 +1,11 @@
 //! The scenes: who is there, what stands in their files, and what the reader can choose.
 //!
-//! A scene is data. It is quiet until the reader acts, and has as few hosts as its point needs. A request names a scene
-//! of the `list`, or describes its own `inline`. Both become a [`Setup`].
+//! A scene is data. It is quiet until the reader acts, and has as few hosts as its point needs. A request names a
+//! [`Preset`] of the `list`, or describes its own scene `inline`. Both become a [`Setup`].
 
 mod inline;
 mod list;
-mod set;
+mod start;
 
 use core_types::Millis;
 use drill::Settings;
@@ -13,15 +13,16 @@ use sim::nodes::drills::SHOP;
 use switch::Mistakes;
 
 use crate::fields::quoted;
+use crate::hosts::{Hosts, Kind, Role};
 
-/// A small system that the reader can break.
-pub(crate) struct Scene {
+/// A scene with a name: a small system that the reader can break.
+pub(crate) struct Preset {
     /// Its name in requests.
     pub(crate) name: &'static str,
     pub(crate) title: &'static str,
     /// What the reader can try, and a question.
     pub(crate) about: &'static str,
-    hosts: &'static [(&'static str, Is)],
+    hosts: &'static [(&'static str, Role)],
     /// Lines in the files of all nodes.
     nodes: &'static [&'static str],
     /// Lines in the files of all sentinels.
@@ -30,54 +31,26 @@ pub(crate) struct Scene {
     /// What the keys of its clients begin with, and how many bytes they write, if that matters.
     keys: (&'static str, usize),
     /// How many bytes a second a host can send, where that is little.
-    line: Option<(&'static str, u64)>,
+    rate: Option<(&'static str, u64)>,
     /// How many bytes the master holds when the scene begins.
-    data: u64,
+    data_bytes: u64,
     /// How long the page lets it run, unless the reader's last action comes near the end.
     pub(crate) length: Millis,
 }
 
-/// What a host is in a scene.
-#[derive(Clone, Copy, PartialEq)]
-enum Is {
-    /// A master without a cluster.
-    Master,
-    /// A node that follows this one.
-    Follows(&'static str),
-    /// A sentinel.
-    Sentinel,
-    /// A client of this node.
-    ClientOf(&'static str),
-    /// A master of a cluster, with an equal share of the slots.
-    Owner,
-    /// The replica of such a master.
-    CopyOf(&'static str),
-    /// A client that finds its way in a cluster.
-    Shopper,
-    /// An operator that moves the slot of the clients' keys from the first master to the second, step by step.
-    Operator,
-}
-
-/// What a host is to the page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Kind {
-    Node,
-    Sentinel,
-    Client,
-}
-
 /// Something that the reader can choose before the scene is set.
+#[derive(serde::Serialize)]
 pub(crate) struct Setting {
     /// Redis's name for it.
-    pub(crate) name: &'static str,
+    name: &'static str,
     /// What it means, in a few words.
-    pub(crate) label: &'static str,
+    label: &'static str,
     /// Its value if the reader chooses nothing.
-    pub(crate) value: &'static str,
+    value: &'static str,
     /// The values to choose from, in the order in which they are shown.
-    pub(crate) values: &'static [&'static str],
+    values: &'static [&'static str],
     /// Which configuration it belongs to.
+    #[serde(skip)]
     place: Place,
 }
 
@@ -99,7 +72,7 @@ pub(crate) struct Setup {
     /// Empty for a scene that the request describes.
     pub(crate) name: &'static str,
     pub(crate) seed: u64,
-    hosts: Vec<(&'static str, Is)>,
+    pub(crate) hosts: Hosts,
     config: Settings,
     /// `None`: a majority of the sentinels.
     quorum: Option<usize>,
@@ -115,29 +88,19 @@ pub(crate) struct Setup {
 }
 
 /// All scenes, in the order of the chapters.
-pub(crate) fn all() -> impl Iterator<Item = &'static Scene> {
+pub(crate) fn all() -> impl Iterator<Item = &'static Preset> {
     list::ALL.iter()
 }
 
 /// The scene of this name.
-pub(crate) fn find(name: &str) -> Option<&'static Scene> {
+pub(crate) fn find(name: &str) -> Option<&'static Preset> {
     all().find(|scene| scene.name == name)
 }
 
-impl Is {
-    fn kind(self) -> Kind {
-        match self {
-            Is::Master | Is::Follows(_) | Is::Owner | Is::CopyOf(_) => Kind::Node,
-            Is::Sentinel => Kind::Sentinel,
-            Is::ClientOf(_) | Is::Shopper | Is::Operator => Kind::Client,
-        }
-    }
-}
-
-impl Scene {
+impl Preset {
     /// Its hosts, in the order in which they are shown.
     pub(crate) fn hosts(&self) -> impl Iterator<Item = (&'static str, Kind)> {
-        self.hosts.iter().map(|(name, is)| (*name, is.kind()))
+        self.hosts.iter().map(|(name, role)| (*name, role.kind()))
     }
 
     /// The scene with the reader's choice of settings; the error says what there is to choose from.
@@ -158,13 +121,13 @@ impl Scene {
         Ok(Setup {
             name: self.name,
             seed: 1,
-            hosts: self.hosts.to_vec(),
+            hosts: Hosts(self.hosts.to_vec()),
             config,
             quorum,
             keys: self.keys.0.into(),
             value_bytes: self.keys.1,
-            data_bytes: self.data,
-            rates: self.line.into_iter().collect(),
+            data_bytes: self.data_bytes,
+            rates: self.rate.into_iter().collect(),
             mistakes: Vec::new(),
         })
     }
@@ -180,29 +143,5 @@ impl Scene {
             return Err(format!("{name} can be {values} in this scene, not {}.", quoted(value)));
         }
         Ok(())
-    }
-}
-
-impl Setup {
-    /// Its hosts, in the order in which they are shown.
-    pub(crate) fn hosts(&self) -> impl Iterator<Item = (&'static str, Kind)> {
-        self.hosts.iter().map(|(name, is)| (*name, is.kind()))
-    }
-
-    pub(crate) fn is_client(&self, name: &str) -> bool {
-        self.hosts().any(|host| host == (name, Kind::Client))
-    }
-
-    /// The host of this name; the error lists all hosts.
-    pub(crate) fn host(&self, name: &str) -> Result<&'static str, String> {
-        let names = || self.hosts().map(|(host, _)| host);
-        names().find(|host| *host == name).ok_or_else(|| {
-            let all = names().collect::<Vec<_>>().join(", ");
-            format!("there is no host {} in this scene, only {all}.", quoted(name))
-        })
-    }
-
-    fn count(&self, role: Is) -> usize {
-        self.hosts.iter().filter(|(_, is)| *is == role).count()
     }
 }

@@ -13,8 +13,8 @@ use sim::nodes::drills::SHOP;
 use sim::nodes::rules;
 use switch::sharding::ranges;
 
-use crate::cast::{Actor, Cast};
-use crate::scenes::Kind;
+use crate::hosts::Kind;
+use crate::roster::{Host, Roster};
 
 /// A host's name; or an address at which there is none.
 pub(crate) type Name = Cow<'static, str>;
@@ -40,7 +40,7 @@ pub(crate) struct State {
     pub(crate) sees: BTreeMap<Name, &'static str>,
     /// For a node of a cluster that does not serve: how many masters with slots it reaches, and how many there are.
     #[serde(skip)]
-    pub(crate) hears: (usize, usize),
+    pub(crate) masters_reached: (usize, usize),
 }
 
 /// A slot that a node imports or migrates, and how many of its keys the node has.
@@ -66,15 +66,15 @@ impl State {
     pub(crate) fn of(
         now: Millis,
         world: &World<'_>,
-        cast: &Cast,
-        actor: &Actor,
+        roster: &Roster,
+        host: &Host,
         last: Option<&State>,
     ) -> State {
         let mut state = State {
             at: now.0,
-            host: actor.name,
-            up: world.is_up(actor.id),
-            paused: world.is_paused(actor.id),
+            host: host.name,
+            up: world.is_up(host.id),
+            paused: world.is_paused(host.id),
             role: None,
             of: None,
             link: None,
@@ -84,11 +84,11 @@ impl State {
             moving: None,
             serves: None,
             sees: BTreeMap::new(),
-            hears: (0, 0),
+            masters_reached: (0, 0),
         };
-        match (rules::node(world, actor.id), actor.kind) {
-            (Some(node), Kind::Sentinel) => state.look_at_sentinel(cast, node),
-            (Some(node), _) => state.look_at_node(cast, node, last),
+        match (rules::node(world, host.id), host.kind) {
+            (Some(node), Kind::Sentinel) => state.look_at_sentinel(roster, node),
+            (Some(node), _) => state.look_at_node(roster, node, last),
             (None, _) => {}
         }
         state
@@ -110,7 +110,7 @@ impl State {
             moving,
             serves,
             sees,
-            hears: _,
+            masters_reached: _,
         } = self;
         (host, up, paused, role, of) == (&other.host, &other.up, &other.paused, &other.role, &other.of)
             && (link, epoch, slots, moving, serves, sees)
@@ -123,27 +123,27 @@ impl State {
         self.up && !self.paused && self.role == Some("master") && serves
     }
 
-    fn look_at_sentinel(&mut self, cast: &Cast, node: &Node) {
+    fn look_at_sentinel(&mut self, roster: &Roster, node: &Node) {
         self.role = Some("sentinel");
         let Some(watched) = node.watched(SHOP) else { return };
         self.epoch = node.sentinel_epoch().map(|epoch| epoch.0);
-        self.of = Some(cast.host_at(&watched.address().host));
+        self.of = Some(roster.host_at(&watched.address().host));
         if watched.is_down() {
             let word = if watched.is_objectively_down() { "odown" } else { "sdown" };
-            self.sees.insert(cast.host_at(&watched.at().host), word);
+            self.sees.insert(roster.host_at(&watched.at().host), word);
         }
-        self.sees.extend(watched.silent_sentinels().map(|at| (cast.host_at(&at.host), "sdown")));
+        self.sees.extend(watched.silent_sentinels().map(|at| (roster.host_at(&at.host), "sdown")));
         let replicas = watched.replicas().filter(|replica| replica.down);
-        self.sees.extend(replicas.map(|replica| (cast.host_at(&replica.at.host), "sdown")));
+        self.sees.extend(replicas.map(|replica| (roster.host_at(&replica.at.host), "sdown")));
     }
 
-    fn look_at_node(&mut self, cast: &Cast, node: &Node, last: Option<&State>) {
+    fn look_at_node(&mut self, roster: &Roster, node: &Node, last: Option<&State>) {
         self.offset = Some(node.replication_offset().0);
         match node.role() {
             Role::Master => self.role = Some("master"),
             Role::Replica { of } => {
                 self.role = Some("replica");
-                self.of = Some(cast.host_at(&of.host));
+                self.of = Some(roster.host_at(&of.host));
                 let is_up = node.link_state() == Some(LinkState::Online);
                 self.link = Some(if is_up { "up" } else { "down" });
             }
@@ -161,11 +161,11 @@ impl State {
         if !view.serves() {
             let is_down = |member: &MemberView<'_>| member.may_have_failed() || member.has_failed();
             let masters = || view.members().filter(MemberView::votes);
-            self.hears = (masters().filter(|master| !is_down(master)).count(), masters().count());
+            self.masters_reached = (masters().filter(|master| !is_down(master)).count(), masters().count());
         }
         for member in view.members().filter(|member| member.may_have_failed() || member.has_failed()) {
             let word = if member.has_failed() { "fail" } else { "pfail" };
-            self.sees.extend(cast.member(member.id()).map(|name| (name.into(), word)));
+            self.sees.extend(roster.member(member.id()).map(|name| (name.into(), word)));
         }
     }
 }

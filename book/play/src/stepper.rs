@@ -8,9 +8,10 @@ use core_types::Millis;
 use serde_json::Value;
 use sim::trace::Kind as Happened;
 
+use crate::act::Act;
 use crate::fields::Fields;
-use crate::request::{self, Deed, MOST_ACTS};
-use crate::stage::Stage;
+use crate::request::{self, MOST_ACTS};
+use crate::simulation::Simulation;
 
 /// Something that has happened, as one text: `s1 log: +sdown master shop`.
 #[derive(Clone, Debug)]
@@ -46,7 +47,7 @@ impl From<core_types::Broken> for Stop {
 
 /// See the [module](self).
 pub struct Stepper {
-    stage: Stage,
+    simulation: Simulation,
     /// How many events, moments and answers [`Stepper::news`] has read.
     read: (usize, usize, usize),
     /// The entry for each message's arrival, by the message's id.
@@ -57,34 +58,35 @@ impl Stepper {
     /// Sets the scene of a request, with its seed and its wrong answers.
     pub fn new(request: &Value) -> Result<Stepper, String> {
         let setup = request::read_setup(&Fields::of(request, "The request")?)?;
-        let stage = Stage::set(&setup, Box::leak(Box::default())).map_err(|broken| broken.to_string())?;
-        let events = stage.recorded().0.map_or(0, |trace| trace.events.len());
-        Ok(Stepper { stage, read: (events, 0, 0), in_flight: BTreeMap::new() })
+        let simulation =
+            Simulation::start(&setup, Box::leak(Box::default())).map_err(|broken| broken.to_string())?;
+        let events = simulation.recorded().0.map_or(0, |trace| trace.events.len());
+        Ok(Stepper { simulation, read: (events, 0, 0), in_flight: BTreeMap::new() })
     }
 
     /// Milliseconds since the scene was set.
     pub fn now(&self) -> u64 {
-        self.stage.drill.now().0
+        self.simulation.drill.now().0
     }
 
     /// Plays the next millisecond in which something happens, but stops at `limit`.
     pub fn advance(&mut self, limit: u64) -> Result<(), Stop> {
-        let next = self.stage.next_event().map_or(limit, |next| next.0.min(limit));
-        Ok(self.stage.pass(Millis(next))?)
+        let next = self.simulation.next_event().map_or(limit, |next| next.0.min(limit));
+        Ok(self.simulation.pass(Millis(next))?)
     }
 
     /// Does an act, which is written as in a request.
     pub fn act(&mut self, act: &Value) -> Result<(), Stop> {
-        if self.stage.acts.len() == MOST_ACTS {
+        if self.simulation.acts.len() == MOST_ACTS {
             return Err(format!("a run has at most {MOST_ACTS} actions").into());
         }
-        Ok(self.stage.apply(&request::read_act(&self.stage.setup, act)?)?)
+        Ok(self.simulation.apply(&request::read_timed_act(&self.simulation.setup, act)?)?)
     }
 
     /// What has happened since the last call. Most of it is `messages`, which take time to write down.
     pub fn news(&mut self, messages: bool) -> Vec<Entry> {
-        let (seen, at) = (self.stage.seen(), self.now());
-        let events = self.stage.recorded().0.map_or(&[][..], |trace| &trace.events);
+        let (seen, at) = (self.simulation.seen(), self.now());
+        let events = self.simulation.recorded().0.map_or(&[][..], |trace| &trace.events);
         let mut news = Vec::new();
         let mut add = |text: String, reply_to| news.push(Entry { at, text, reply_to });
         for event in &events[self.read.0..] {
@@ -101,14 +103,14 @@ impl Stepper {
                 },
                 _ => continue,
             };
-            add(seen.cast.named(&text).into_owned(), None);
+            add(seen.roster.named(&text).into_owned(), None);
         }
         for moment in &seen.moments.all[self.read.1..] {
             let host = moment.host.as_ref().map_or(String::new(), |host| format!(" {host}"));
             add(format!("moment {}{host}: {}", moment.name, moment.text), None);
         }
         for answer in &seen.answers[self.read.2..] {
-            if let Deed::Ask(host, ..) = &self.stage.acts[answer.act].deed {
+            if let Act::Ask(host, ..) = &self.simulation.acts[answer.act].act {
                 add(format!("{host} reply: {}", answer.text), Some(answer.act));
             }
         }
@@ -118,7 +120,7 @@ impl Stepper {
 
     /// A letter for each write: acknowledged and `k`ept, acknowledged and `l`ost, `r`efused, `u`nanswered.
     pub fn writes(&self) -> String {
-        let seen = self.stage.seen();
+        let seen = self.simulation.seen();
         let letters = seen.ledger.writes.iter().map(|write| match write.answer {
             None => 'u',
             Some((_, _, Some(_))) => 'r',
@@ -130,7 +132,7 @@ impl Stepper {
 
     /// Measures the run as it is now. `None` for an unknown name, and for a node that is down.
     pub fn measure(&self, name: &str) -> Option<String> {
-        let node = |host| self.stage.drill.node(self.stage.setup.host(host).ok()?);
+        let node = |host| self.simulation.drill.node(self.simulation.setup.hosts.find(host).ok()?);
         let writes = |letters: &[char]| self.writes().matches(letters).count();
         let count = match name.split('.').collect::<Vec<_>>()[..] {
             ["acknowledged"] => writes(&['k', 'l']),
@@ -138,7 +140,7 @@ impl Stepper {
             ["refused"] => writes(&['r']),
             ["unanswered"] => writes(&['u']),
             ["masters"] => {
-                self.stage.seen().last.iter().flatten().filter(|state| state.takes_writes()).count()
+                self.simulation.seen().last.iter().flatten().filter(|state| state.takes_writes()).count()
             }
             ["id", host] => return Some(node(host)?.cluster_view()?.me().to_string()),
             ["keys", host] => node(host)?.keyspace().len(0),
@@ -158,6 +160,6 @@ impl Stepper {
 impl Drop for Stepper {
     fn drop(&mut self) {
         // The trace is leaked, so its events are freed here.
-        self.stage.drill.world.trace().map(std::mem::take);
+        self.simulation.drill.world.trace().map(std::mem::take);
     }
 }

@@ -7,7 +7,7 @@ use switch::wire::FrameDecoder;
 use crate::cli;
 
 /// Why a command is not sent to the node, or `None` if it is. `client`: the command would use the connection on which a client writes.
-pub(crate) fn objection(command: &str, words: &ArgsBuf, client: bool) -> Option<&'static str> {
+pub(crate) fn refusal(command: &str, words: &ArgsBuf, client: bool) -> Option<&'static str> {
     let words = words.as_args();
     if words.is_empty() {
         let typed = !command.trim().is_empty();

@@ -4,8 +4,9 @@ use std::cell::RefCell;
 
 use drill::Settings;
 
-use super::{Is, Kind, Setup};
-use crate::fields::{Fields, Wrong, quoted};
+use super::Setup;
+use crate::fields::{Fields, Invalid, quoted};
+use crate::hosts::{Hosts, Kind, Role};
 
 const FIELDS: [&str; 7] = ["hosts", "config", "quorum", "keys", "value-bytes", "data-bytes", "rates"];
 const MOST_HOSTS: usize = 12;
@@ -18,7 +19,7 @@ const MOST_DATA: u64 = 4 * 1024 * 1024;
 const FASTEST_RATE: u64 = 1 << 30;
 
 impl Setup {
-    pub(crate) fn read(scene: &Fields<'_>) -> Result<Setup, Wrong> {
+    pub(crate) fn read(scene: &Fields<'_>) -> Result<Setup, Invalid> {
         if let Some(other) = scene.0.keys().find(|name| !FIELDS.contains(&name.as_str())) {
             return Err(format!("there is no field {}, only {}.", quoted(other), FIELDS.join(", ")));
         }
@@ -26,7 +27,7 @@ impl Setup {
         let mut setup = Setup {
             name: "",
             seed: 1,
-            hosts: scene.texts("hosts", MOST_HOSTS)?.into_iter().map(read_host).collect::<Result<_, _>>()?,
+            hosts: Hosts::read(&scene.texts("hosts", MOST_HOSTS)?, intern)?,
             config: Settings::new(),
             quorum: (quorum > 0).then_some(quorum),
             keys: if scene.0.contains_key("keys") { one_line(scene.text("keys")?)? } else { "order:" }.into(),
@@ -41,7 +42,7 @@ impl Setup {
         }
         if let Some(rates) = scene.object("rates")? {
             for name in rates.0.keys() {
-                match (setup.host(name)?, rates.number_up_to(name, FASTEST_RATE)?) {
+                match (setup.hosts.find(name)?, rates.number_up_to(name, FASTEST_RATE)?) {
                     (host, 0) => return Err(format!("the rate of {host} is 0: cut its links instead.")),
                     rate => setup.rates.push(rate),
                 }
@@ -51,7 +52,7 @@ impl Setup {
     }
 
     /// A host's own lines come last, so that they win.
-    fn read_config(&self, config: &Fields<'_>) -> Result<Settings, Wrong> {
+    fn read_config(&self, config: &Fields<'_>) -> Result<Settings, Invalid> {
         let (mut common, mut own) = (Settings::new(), Settings::new());
         for whose in config.0.keys() {
             for line in config.texts(whose, MOST_LINES)? {
@@ -59,37 +60,40 @@ impl Setup {
                 match whose.as_str() {
                     "nodes" => common = common.nodes(line),
                     "sentinels" => common = common.sentinels(line),
-                    host => own = own.of(self.host(host)?, line),
+                    host => own = own.of(self.hosts.find(host)?, line),
                 }
             }
         }
         Ok(common.and(&own))
     }
 
-    fn check_hosts(&self) -> Result<(), Wrong> {
-        let shards = self.count(Is::Owner);
-        if shards + self.count(Is::Master) == 0 {
+    fn check_hosts(&self) -> Result<(), Invalid> {
+        let shards = self.hosts.count(Role::ClusterMaster);
+        if shards + self.hosts.count(Role::Master) == 0 {
             return Err("it needs a master.".into());
         }
         if shards > 0 && self.data_bytes > 0 {
             return Err("a cluster starts empty: leave out \"data-bytes\".".into());
         }
-        for (place, &(name, is)) in self.hosts.iter().enumerate() {
-            let earlier = || self.hosts().take(place);
-            let of_cluster = matches!(is, Is::Owner | Is::CopyOf(_) | Is::Shopper | Is::Operator);
-            let why = match is {
+        for (place, &(name, role)) in self.hosts.0.iter().enumerate() {
+            let earlier = || self.hosts.kinds().take(place);
+            let of_cluster = matches!(
+                role,
+                Role::ClusterMaster | Role::ClusterReplicaOf(_) | Role::ClusterClient | Role::Operator
+            );
+            let why = match role {
                 _ if earlier().any(|(other, _)| other == name) => "is there twice",
                 _ if of_cluster != (shards > 0) => "does not fit: all hosts belong to a cluster, or none",
-                Is::Follows(node) | Is::ClientOf(node)
+                Role::ReplicaOf(node) | Role::ClientOf(node)
                     if !earlier().any(|host| host == (node, Kind::Node)) =>
                 {
                     "must name a node that is earlier in the list"
                 }
-                Is::CopyOf(master) if !self.hosts.contains(&(master, Is::Owner)) => {
+                Role::ClusterReplicaOf(master) if !self.hosts.0.contains(&(master, Role::ClusterMaster)) => {
                     "must name a cluster master"
                 }
-                Is::Sentinel if !self.is_star() => "needs a host \"master\" that all other nodes follow",
-                Is::Operator if shards < 2 => "needs two cluster masters",
+                Role::Sentinel if !self.is_star() => "needs a host \"master\" that all other nodes follow",
+                Role::Operator if shards < 2 => "needs two cluster masters",
                 _ => continue,
             };
             return Err(format!("{name} {why}."));
@@ -98,24 +102,7 @@ impl Setup {
     }
 }
 
-/// Reads `NAME: ROLE`.
-fn read_host(text: &str) -> Result<(&'static str, Is), Wrong> {
-    let (name, role) = text.split_once(": ").unwrap_or((text, ""));
-    let is = match role.split_once(" of ").unwrap_or((role, "")) {
-        ("master", "") => Is::Master,
-        ("replica", node) => Is::Follows(intern(node)?),
-        ("sentinel", "") => Is::Sentinel,
-        ("client", node) => Is::ClientOf(intern(node)?),
-        ("cluster master", "") => Is::Owner,
-        ("cluster replica", master) => Is::CopyOf(intern(master)?),
-        ("cluster client", "") => Is::Shopper,
-        ("operator", "") => Is::Operator,
-        _ => return Err(format!("{} is not a name and a role, such as \"b: replica of a\".", quoted(text))),
-    };
-    Ok((intern(name)?, is))
-}
-
-fn one_line(text: &str) -> Result<&str, Wrong> {
+fn one_line(text: &str) -> Result<&str, Invalid> {
     if text.len() > LONGEST_LINE || text.contains(['\r', '\n']) {
         return Err(format!("a text is one line of at most {LONGEST_LINE} bytes."));
     }
@@ -123,7 +110,7 @@ fn one_line(text: &str) -> Result<&str, Wrong> {
 }
 
 /// Keeps each host's name once and for ever, because every recorded state refers to it.
-fn intern(name: &str) -> Result<&'static str, Wrong> {
+fn intern(name: &str) -> Result<&'static str, Invalid> {
     thread_local! {
         static NAMES: RefCell<Vec<&'static str>> = const { RefCell::new(Vec::new()) };
     }

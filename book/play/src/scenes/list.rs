@@ -2,7 +2,12 @@
 
 use core_types::Millis;
 
-use super::{Is, Place, Scene, Setting};
+use super::{Place, Preset, Setting};
+use crate::hosts::Role;
+
+/// A master with one replica and a client.
+const PAIR: &[(&str, Role)] =
+    &[("master", Role::Master), ("replica", Role::ReplicaOf("master")), ("client", Role::ClientOf("master"))];
 
 /// Nodes write to their disks before they answer. So a write is only ever lost by the failure that the scene shows.
 const SAFE: [&str; 2] = ["appendonly yes", "appendfsync always"];
@@ -50,17 +55,13 @@ const FULL_COVERAGE: Setting = Setting {
     place: Place::Nodes,
 };
 
-pub(super) const ALL: &[Scene] = &[
-    Scene {
+pub(super) const ALL: &[Preset] = &[
+    Preset {
         name: "empty-restart",
         title: "A restart that erases everything",
         about: "A master keeps its data in memory only; its replica also writes to disk. Let the client write, kill the master, \
                 and start it again. What does the replica hold afterwards?",
-        hosts: &[
-            ("master", Is::Master),
-            ("replica", Is::Follows("master")),
-            ("client", Is::ClientOf("master")),
-        ],
+        hosts: PAIR,
         settings: &[Setting {
             name: "appendonly",
             label: "The master writes its data to disk, too",
@@ -72,31 +73,23 @@ pub(super) const ALL: &[Scene] = &[
         length: Millis(30_000),
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "full-sync",
         title: "Ten seconds without a cable",
         about: "A client writes 4 KB at a time, and a replica follows the master. Cut the link between the two for ten seconds. \
                 Does the replica receive only what it has missed, or everything?",
-        hosts: &[
-            ("master", Is::Master),
-            ("replica", Is::Follows("master")),
-            ("client", Is::ClientOf("master")),
-        ],
+        hosts: PAIR,
         nodes: &SHORT_SILENCE,
         settings: &[BACKLOG],
         keys: ("page:", 4096),
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "endless-sync",
         title: "A replica that never catches up",
         about: "The line to the replica is slow, and a client writes all the time. Kill the replica and start it again: it needs \
                 a complete copy, and new writes have to wait at the master until it has one. How much may wait?",
-        hosts: &[
-            ("master", Is::Master),
-            ("replica", Is::Follows("master")),
-            ("client", Is::ClientOf("master")),
-        ],
+        hosts: PAIR,
         // A limit for replicas takes effect only above the size of the backlog.
         nodes: &["repl-backlog-size 16kb"],
         settings: &[Setting {
@@ -107,72 +100,72 @@ pub(super) const ALL: &[Scene] = &[
             place: Place::Nodes,
         }],
         keys: ("page:", 4096),
-        line: Some(("master", 32 * 1024)),
-        data: 256 * 1024,
+        rate: Some(("master", 32 * 1024)),
+        data_bytes: 256 * 1024,
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "promotion",
         title: "A new master, by hand",
         about: "A master has two replicas and no sentinels. Kill the master, make replica-1 the new one with REPLICAOF NO ONE, and \
                 let replica-2 follow it. Does replica-2 have to copy everything again?",
         hosts: &[
-            ("master", Is::Master),
-            ("replica-1", Is::Follows("master")),
-            ("replica-2", Is::Follows("master")),
-            ("client", Is::ClientOf("master")),
+            ("master", Role::Master),
+            ("replica-1", Role::ReplicaOf("master")),
+            ("replica-2", Role::ReplicaOf("master")),
+            ("client", Role::ClientOf("master")),
         ],
         nodes: &SHORT_SILENCE,
         settings: &[BACKLOG],
         keys: ("page:", 4096),
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "dead-or-slow",
         title: "Dead, or only slow?",
         about: "Three sentinels send a PING to a master once a second. Freeze the master for a while, and then let it go on. How \
                 long may it be frozen before the sentinels replace it?",
         hosts: &[
-            ("master", Is::Master),
-            ("replica", Is::Follows("master")),
-            ("s1", Is::Sentinel),
-            ("s2", Is::Sentinel),
-            ("s3", Is::Sentinel),
-            ("client", Is::ClientOf("master")),
+            ("master", Role::Master),
+            ("replica", Role::ReplicaOf("master")),
+            ("s1", Role::Sentinel),
+            ("s2", Role::Sentinel),
+            ("s3", Role::Sentinel),
+            ("client", Role::ClientOf("master")),
         ],
         nodes: &SAFE,
         settings: &[DOWN_AFTER],
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "lost-write",
         title: "OK, and gone",
         about: "A client writes to a master with two replicas, and three sentinels watch over them. Cut the master and its client \
                 off from all other hosts, go on writing, and repair the network. What becomes of those writes?",
         hosts: &[
-            ("master", Is::Master),
-            ("replica-1", Is::Follows("master")),
-            ("replica-2", Is::Follows("master")),
-            ("s1", Is::Sentinel),
-            ("s2", Is::Sentinel),
-            ("s3", Is::Sentinel),
-            ("client", Is::ClientOf("master")),
+            ("master", Role::Master),
+            ("replica-1", Role::ReplicaOf("master")),
+            ("replica-2", Role::ReplicaOf("master")),
+            ("s1", Role::Sentinel),
+            ("s2", Role::Sentinel),
+            ("s3", Role::Sentinel),
+            ("client", Role::ClientOf("master")),
         ],
         nodes: &SAFE,
         settings: &[MIN_REPLICAS, DOWN_AFTER],
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "quorum",
         title: "A quorum, but no majority",
         about: "Three sentinels watch a master. The quorum is 1: one sentinel is enough to declare the master down. Kill the master \
                 and two of the sentinels. May the third one replace the master?",
         hosts: &[
-            ("master", Is::Master),
-            ("replica", Is::Follows("master")),
-            ("s1", Is::Sentinel),
-            ("s2", Is::Sentinel),
-            ("s3", Is::Sentinel),
+            ("master", Role::Master),
+            ("replica", Role::ReplicaOf("master")),
+            ("s1", Role::Sentinel),
+            ("s2", Role::Sentinel),
+            ("s3", Role::Sentinel),
         ],
         nodes: &SAFE,
         settings: &[
@@ -187,23 +180,34 @@ pub(super) const ALL: &[Scene] = &[
         ],
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "gossip",
         title: "How bad news travels",
         about: "Five masters share the slots of a cluster, and there are no sentinels. Kill E. Which node suspects it first, and \
                 when do all others know?",
-        hosts: &[("A", Is::Owner), ("B", Is::Owner), ("C", Is::Owner), ("D", Is::Owner), ("E", Is::Owner)],
+        hosts: &[
+            ("A", Role::ClusterMaster),
+            ("B", Role::ClusterMaster),
+            ("C", Role::ClusterMaster),
+            ("D", Role::ClusterMaster),
+            ("E", Role::ClusterMaster),
+        ],
         nodes: &["cluster-require-full-coverage no"],
         settings: &[NODE_TIMEOUT],
         length: Millis(20_000),
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "moving-slot",
         title: "A slot on its way",
         about: "An operator moves one slot from A to B, step by step, while a client writes keys of that slot. Which node takes \
                 the writes at each step?",
-        hosts: &[("A", Is::Owner), ("B", Is::Owner), ("client", Is::Shopper), ("operator", Is::Operator)],
+        hosts: &[
+            ("A", Role::ClusterMaster),
+            ("B", Role::ClusterMaster),
+            ("client", Role::ClusterClient),
+            ("operator", Role::Operator),
+        ],
         settings: &[Setting {
             name: "cluster-preferred-endpoint-type",
             label: "How a node names another one when it redirects a client",
@@ -215,29 +219,34 @@ pub(super) const ALL: &[Scene] = &[
         length: Millis(20_000),
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "two-candidates",
         title: "Two replicas, one place",
         about: "Master C has two replicas, c1 and c2. Kill C. Both replicas may take its slots, and only one of them should. Who \
                 decides?",
         hosts: &[
-            ("A", Is::Owner),
-            ("B", Is::Owner),
-            ("C", Is::Owner),
-            ("c1", Is::CopyOf("C")),
-            ("c2", Is::CopyOf("C")),
-            ("client", Is::Shopper),
+            ("A", Role::ClusterMaster),
+            ("B", Role::ClusterMaster),
+            ("C", Role::ClusterMaster),
+            ("c1", Role::ClusterReplicaOf("C")),
+            ("c2", Role::ClusterReplicaOf("C")),
+            ("client", Role::ClusterClient),
         ],
         settings: &[NODE_TIMEOUT],
         length: Millis(30_000),
         ..PLAIN
     },
-    Scene {
+    Preset {
         name: "lone-majority",
         title: "A majority that stops",
         about: "Three masters share the slots, and none has a replica. Cut C off. A and B are a majority, and they are well. Do \
                 they go on serving their own slots?",
-        hosts: &[("A", Is::Owner), ("B", Is::Owner), ("C", Is::Owner), ("client", Is::Shopper)],
+        hosts: &[
+            ("A", Role::ClusterMaster),
+            ("B", Role::ClusterMaster),
+            ("C", Role::ClusterMaster),
+            ("client", Role::ClusterClient),
+        ],
         settings: &[FULL_COVERAGE, NODE_TIMEOUT],
         length: Millis(30_000),
         ..PLAIN
@@ -245,7 +254,7 @@ pub(super) const ALL: &[Scene] = &[
 ];
 
 /// What most scenes have in common.
-const PLAIN: Scene = Scene {
+const PLAIN: Preset = Preset {
     name: "",
     title: "",
     about: "",
@@ -254,7 +263,7 @@ const PLAIN: Scene = Scene {
     sentinels: &["sentinel failover-timeout shop 60000"],
     settings: &[],
     keys: ("order:", 0),
-    line: None,
-    data: 0,
+    rate: None,
+    data_bytes: 0,
     length: Millis(60_000),
 };

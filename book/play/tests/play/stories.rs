@@ -188,13 +188,13 @@ fn every_scene_tells_what_it_is_for() {
         let moments = run["moments"].as_array().expect("a list").iter();
         let moments: Vec<String> =
             moments.map(|moment| format!("{} {}", text(moment, "name"), text(moment, "host"))).collect();
-        let is = |told: &String, name: &str| told == name || told.split(' ').next() == Some(name);
+        let is = |moment: &String, name: &str| moment == name || moment.split(' ').next() == Some(name);
         let mut rest = moments.iter();
         for name in *tells {
-            assert!(rest.any(|told| is(told, name)), "{name} is missing in {moments:?}\nof {request}");
+            assert!(rest.any(|moment| is(moment, name)), "{name} is missing in {moments:?}\nof {request}");
         }
         for name in *never {
-            assert!(!moments.iter().any(|told| is(told, name)), "{name} in {moments:?}\nof {request}");
+            assert!(!moments.iter().any(|moment| is(moment, name)), "{name} in {moments:?}\nof {request}");
         }
     }
     for scene in scenes() {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use core_types::Millis;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use sim::Trace;
 use sim::trace::Kind;
 
@@ -81,7 +81,7 @@ fn played(scene: &Scene) -> Trace {
                 + MOMENT;
         }
         now += step.after;
-        acts.extend(step.acts.iter().map(|act| act.at(now, &hosts)));
+        acts.extend(step.acts.iter().map(|act| timed(act, now, &hosts)));
     }
     let run = ask(scene, &acts, LONGEST);
     let end = match scene.settled.as_str() {
@@ -91,7 +91,18 @@ fn played(scene: &Scene) -> Trace {
             .unwrap_or_else(|| panic!("`{settled}` never comes in the scene {:?}", scene.scene)),
     };
     check_second_run(scene, &acts, end);
-    told(scene, &run, &acts, end.max(now) + 1)
+    to_trace(scene, &run, &acts, end.max(now) + 1)
+}
+
+/// A step's act as a request has it: with its time, and with the names of all other hosts in place of an empty `to`.
+fn timed(act: &Map<String, Value>, at: u64, hosts: &[String]) -> Value {
+    assert_eq!(play::Act::unknown_field(act), None, "an act has an unknown field");
+    let mut act = Value::Object(act.clone());
+    act["at"] = at.into();
+    if let Some(from) = act["from"].as_array().filter(|_| act["to"] == json!([])) {
+        act["to"] = hosts.iter().map(|host| json!(host)).filter(|host| !from.contains(host)).collect();
+    }
+    act
 }
 
 /// The second run repeats the acts before the answer. It must come to its own result, and not to that of the first run.
@@ -107,7 +118,7 @@ fn check_second_run(scene: &Scene, acts: &[Value], answered: u64) {
 }
 
 /// The run as a trace: what is done, what comes of it, and the first word of the client after each.
-fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
+fn to_trace(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
     let list = |name: &str| run[name].as_array().into_iter().flatten();
     let asked = acts.iter().filter(|act| act["do"] == "ask").map(|act| (0, act));
     let all =
@@ -118,7 +129,7 @@ fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
     all.sort_by_key(|(at, order, _)| (*at, *order));
 
     let mut trace = Trace::new(format!("The scene {}, played", scene.scene.as_deref().unwrap_or_default()));
-    let mut talk = Talk::Due;
+    let mut exchange = Exchange::Due;
     let mut shown = BTreeSet::new();
     for (at, order, what) in all {
         let at = Millis(at);
@@ -135,12 +146,14 @@ fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
             (_, "down") => trace.down(at, text("host")),
             (_, "up") => trace.up(at, text("host")),
             (_, "send") => {
-                let next = match talk {
-                    Talk::Due if text("from") == CLIENT && text("label").starts_with("SET ") => Talk::Asked,
-                    Talk::Asked if text("to") == CLIENT => Talk::Done,
+                let next = match exchange {
+                    Exchange::Due if text("from") == CLIENT && text("label").starts_with("SET ") => {
+                        Exchange::Asked
+                    }
+                    Exchange::Asked if text("to") == CLIENT => Exchange::Done,
                     _ => continue,
                 };
-                talk = next;
+                exchange = next;
                 let (from, to, label) = (text("from").into(), text("to").into(), text("label").into());
                 let id = what["id"].as_u64().unwrap_or_default();
                 shown.insert(id);
@@ -159,7 +172,7 @@ fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
             }
             _ => continue,
         }
-        talk = Talk::Due;
+        exchange = Exchange::Due;
     }
     let is_there = |host: &String| {
         trace.events.iter().any(|event| match &event.kind {
@@ -176,7 +189,7 @@ fn told(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
 
 /// How far the client's next exchange with its node is.
 #[derive(Clone, Copy)]
-enum Talk {
+enum Exchange {
     /// Something has happened: what the client hears next is worth showing.
     Due,
     Asked,

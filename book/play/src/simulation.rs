@@ -1,4 +1,4 @@
-//! A run on the stage: time passes, and what the reader does happens at its time.
+//! A run in the simulator: time passes, and what the reader does happens at its time.
 
 use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
@@ -10,11 +10,12 @@ use sim::nodes::clusters::{ClusterClient, Mover};
 use sim::nodes::drills::{Customer, Drill};
 use sim::{Trace, World};
 
-use crate::cast::Cast;
-use crate::request::{Act, Deed, Play};
+use crate::act::Act;
+use crate::observer::Observer;
+use crate::request::{RunRequest, TimedAct};
+use crate::roster::Roster;
 use crate::scenes::Setup;
 use crate::terminal;
-use crate::watch::Watch;
 
 /// How many events a run may have at once, and how many more for each second. Correct nodes stay far below that.
 const BURST_OF_EVENTS: u64 = 20_000;
@@ -34,29 +35,29 @@ fn limit_events(world: &World<'static>) -> Result<(), Broken> {
 }
 
 /// A scene that is being played.
-pub(crate) struct Stage {
+pub(crate) struct Simulation {
     pub(crate) setup: Setup,
     /// The reader's actions so far.
-    pub(crate) acts: Vec<Act>,
+    pub(crate) acts: Vec<TimedAct>,
     /// How far the run has been played.
     now: Millis,
     pub(crate) drill: Drill<'static>,
-    watch: Rc<RefCell<Watch>>,
+    observer: Rc<RefCell<Observer>>,
     /// The clients that write steadily: how often each does, and when next.
     loads: BTreeMap<String, (Millis, Millis)>,
     writes: u64,
 }
 
-impl Stage {
-    /// Sets the scene. The trace is an empty one; [`Stage::end`] gives it back.
-    pub(crate) fn set(setup: &Setup, trace: &'static mut Trace) -> Result<Stage, Broken> {
-        let mut drill = setup.set(trace)?;
-        let mut watch = Watch::new(drill.begin(), Cast::of(setup, &drill), &drill.world);
-        watch.moments.slots_move = setup.moves_slots();
-        let watch = Rc::new(RefCell::new(watch));
-        let eyes = Rc::clone(&watch);
+impl Simulation {
+    /// Starts the scene. The trace is an empty one; [`Simulation::end`] gives it back.
+    pub(crate) fn start(setup: &Setup, trace: &'static mut Trace) -> Result<Simulation, Broken> {
+        let mut drill = setup.start(trace)?;
+        let mut observer = Observer::new(drill.begin(), Roster::of(setup, &drill), &drill.world);
+        observer.moments.slots_move = setup.moves_slots();
+        let observer = Rc::new(RefCell::new(observer));
+        let shared = Rc::clone(&observer);
         drill.world.always(move |world| {
-            eyes.borrow_mut().look(world, world.last_stepped());
+            shared.borrow_mut().look(world, world.last_stepped());
             Ok(())
         });
         for (host, mistakes) in &setup.mistakes {
@@ -65,12 +66,12 @@ impl Stage {
         if !setup.mistakes.is_empty() {
             drill.world.always(limit_events);
         }
-        Ok(Stage {
+        Ok(Simulation {
             setup: setup.clone(),
             acts: Vec::new(),
             now: Millis::ZERO,
             drill,
-            watch,
+            observer,
             loads: BTreeMap::new(),
             writes: 0,
         })
@@ -82,8 +83,8 @@ impl Stage {
     }
 
     /// True if the wanted run is a part of this one, or if this one only has to go on.
-    pub(crate) fn leads_to(&self, play: &Play) -> bool {
-        let by = |acts: &[Act], until: Millis| acts.iter().take_while(|act| act.at <= until).count();
+    pub(crate) fn leads_to(&self, play: &RunRequest) -> bool {
+        let by = |acts: &[TimedAct], until: Millis| acts.iter().take_while(|act| act.at <= until).count();
         let known = by(&self.acts, play.until);
         let same = play.acts.get(..known) == Some(&self.acts[..known]);
         let next = play.acts.get(known).filter(|next| next.at <= play.until);
@@ -93,7 +94,7 @@ impl Stage {
     }
 
     /// Plays on until the end of the wanted run.
-    pub(crate) fn play(&mut self, play: &Play) -> Result<(), Broken> {
+    pub(crate) fn play(&mut self, play: &RunRequest) -> Result<(), Broken> {
         while let Some(act) = play.acts.get(self.acts.len()).filter(|act| act.at <= play.until) {
             self.apply(act)?;
         }
@@ -101,11 +102,11 @@ impl Stage {
     }
 
     /// Plays on until an act, and does it.
-    pub(crate) fn apply(&mut self, act: &Act) -> Result<(), Broken> {
-        self.pass(act.at)?;
-        self.acts.push(act.clone());
-        self.act(self.acts.len() - 1, &act.deed)?;
-        self.watch.borrow_mut().look_at_all(&self.drill.world);
+    pub(crate) fn apply(&mut self, timed: &TimedAct) -> Result<(), Broken> {
+        self.pass(timed.at)?;
+        self.acts.push(timed.clone());
+        self.act(self.acts.len() - 1, &timed.act)?;
+        self.observer.borrow_mut().look_at_all(&self.drill.world);
         Ok(())
     }
 
@@ -115,8 +116,8 @@ impl Stage {
         self.loads.values().map(|(_, next)| *next).chain(in_world).min()
     }
 
-    pub(crate) fn seen(&self) -> Ref<'_, Watch> {
-        self.watch.borrow()
+    pub(crate) fn seen(&self) -> Ref<'_, Observer> {
+        self.observer.borrow()
     }
 
     /// The trace, and when the scene was set by its clock.
@@ -135,8 +136,8 @@ impl Stage {
                 *next += *every;
             }
             // In a cluster a client waits for one answer before it writes again.
-            let shopper = self.drill.world.get::<ClusterClient>(self.drill.id(&client));
-            if shopper.is_none_or(ClusterClient::is_idle) {
+            let in_cluster = self.drill.world.get::<ClusterClient>(self.drill.id(&client));
+            if in_cluster.is_none_or(ClusterClient::is_idle) {
                 self.write(&client)?;
             }
         }
@@ -145,34 +146,34 @@ impl Stage {
         Ok(())
     }
 
-    fn act(&mut self, place: usize, deed: &Deed) -> Result<(), Broken> {
-        match deed {
-            Deed::Event(event) => {
+    fn act(&mut self, place: usize, act: &Act) -> Result<(), Broken> {
+        match act {
+            Act::Fault(event) => {
                 if let drill::Event::Kill(host) = event {
-                    self.watch.borrow_mut().before_death(&self.drill.world, host);
+                    self.observer.borrow_mut().before_death(&self.drill.world, host);
                 }
                 self.drill.happen(event)
             }
-            Deed::FillDisk(host, full) => {
+            Act::FillDisk(host, full) => {
                 self.change_disk(host, if *full { "is full" } else { "has room again" }, &|node| {
                     node.fill_disk(*full);
                 })
             }
-            Deed::SlowDisk(host, each) => {
+            Act::SlowDisk(host, each) => {
                 self.change_disk(host, &format!("takes {} ms to sync", each.0), &|node| {
                     node.slow_syncs(*each);
                 })
             }
-            Deed::Write(client) => self.write(client),
-            Deed::Load(client, None) => {
+            Act::Write(client) => self.write(client),
+            Act::Load(client, None) => {
                 self.loads.remove(client);
                 Ok(())
             }
-            Deed::Load(client, Some(every)) => {
+            Act::Load(client, Some(every)) => {
                 self.loads.insert(client.clone(), (*every, self.now));
                 Ok(())
             }
-            Deed::Ask(host, command, words) => self.ask(place, host, command, words),
+            Act::Ask(host, command, words) => self.ask(place, host, command, words),
         }
     }
 
@@ -196,7 +197,7 @@ impl Stage {
         let value = if bytes > 0 { "x".repeat(bytes) } else { number.clone() };
         self.say(client, &format!("SET {key} {number}"), ArgsBuf::from_parts(["SET", &key, &value]))?;
         let value = if bytes > 0 { format!("{bytes} bytes") } else { number };
-        self.watch.borrow_mut().expect_write(self.now, &self.drill.world, id, &key, &value);
+        self.observer.borrow_mut().expect_write(self.now, &self.drill.world, id, &key, &value);
         Ok(())
     }
 
@@ -212,15 +213,15 @@ impl Stage {
 
     fn ask(&mut self, place: usize, host: &str, command: &str, words: &ArgsBuf) -> Result<(), Broken> {
         let id = self.drill.id(host);
-        let is_client = self.setup.is_client(host);
-        if let Some(text) = terminal::objection(command, words, is_client) {
-            self.watch.borrow_mut().answer(self.now, place, text.into());
+        let is_client = self.setup.hosts.is_client(host);
+        if let Some(text) = terminal::refusal(command, words, is_client) {
+            self.observer.borrow_mut().answer(self.now, place, text.into());
             return Ok(());
         }
-        self.watch.borrow_mut().ledger.withdraw(words);
+        self.observer.borrow_mut().ledger.withdraw(words);
         if is_client {
             self.say(host, command, words.clone())?;
-            self.watch.borrow_mut().expect_answer(self.now, &self.drill.world, id, place);
+            self.observer.borrow_mut().expect_answer(self.now, &self.drill.world, id, place);
             return Ok(());
         }
         let text = if !self.drill.world.is_up(id) {
@@ -231,7 +232,7 @@ impl Stage {
             let said = self.drill.world.act(id, |node: &mut NodeHost, io| node.order_words(io, words))?;
             terminal::show(words, &said.unwrap_or_default())
         };
-        self.watch.borrow_mut().answer(self.now, place, text);
+        self.observer.borrow_mut().answer(self.now, place, text);
         Ok(())
     }
 }

@@ -10,11 +10,11 @@ use sim::trace::Kind as Happened;
 use sim::{HostId, World};
 use switch::wire::split_inline;
 
-use crate::cast::Cast;
-use crate::ledger::{Kept, Ledger};
+use crate::ledger::{Ledger, OnDisk};
 use crate::links::Links;
 use crate::messages::Messages;
 use crate::moments::Moments;
+use crate::roster::Roster;
 use crate::state::State;
 use crate::terminal;
 
@@ -27,16 +27,16 @@ pub(crate) struct Answer {
 }
 
 /// See the [module](self).
-pub(crate) struct Watch {
+pub(crate) struct Observer {
     begin: Millis,
-    pub(crate) cast: Cast,
+    pub(crate) roster: Roster,
     pub(crate) messages: Messages,
     pub(crate) states: Vec<State>,
     pub(crate) links: Links,
     pub(crate) ledger: Ledger,
     pub(crate) answers: Vec<Answer>,
     pub(crate) moments: Moments,
-    /// The last state of each host, by its place in the cast.
+    /// The last state of each host, by its place in the roster.
     pub(crate) last: Vec<Option<State>>,
     /// The answers that clients wait for: the client, the place among its commands, and what the answer is about.
     open: Vec<(HostId, usize, Waits)>,
@@ -54,13 +54,13 @@ enum Waits {
 /// An offset that grows is recorded four times a second at most.
 const OFFSETS: u64 = 250;
 
-impl Watch {
+impl Observer {
     /// The scene is set.
-    pub(crate) fn new(begin: Millis, cast: Cast, world: &World<'_>) -> Watch {
-        let mut watch = Watch {
+    pub(crate) fn new(begin: Millis, roster: Roster, world: &World<'_>) -> Observer {
+        let mut observer = Observer {
             begin,
-            last: cast.0.iter().map(|_| None).collect(),
-            cast,
+            last: roster.0.iter().map(|_| None).collect(),
+            roster,
             messages: Messages::default(),
             states: Vec::new(),
             links: Links::default(),
@@ -69,24 +69,24 @@ impl Watch {
             moments: Moments::default(),
             open: Vec::new(),
         };
-        watch.look_at_all(world);
-        watch
+        observer.look_at_all(world);
+        observer
     }
 
     /// Looks at all hosts and links, after the reader has done something to them.
     pub(crate) fn look_at_all(&mut self, world: &World<'_>) {
         world.hosts().for_each(|id| self.look(world, id));
-        self.links.look(world.now().since(self.begin), world, &self.cast);
+        self.links.look(world.now().since(self.begin), world, &self.roster);
     }
 
     /// Looks at one host, after something has happened to it.
     pub(crate) fn look(&mut self, world: &World<'_>, id: HostId) {
         let now = world.now().since(self.begin);
         self.read_trace(world);
-        self.hear_answers(now, world, id);
-        let Some(place) = self.cast.place_of(id) else { return };
+        self.collect_answers(now, world, id);
+        let Some(place) = self.roster.place_of(id) else { return };
         let last = self.last[place].as_ref();
-        let state = State::of(now, world, &self.cast, &self.cast.0[place], last);
+        let state = State::of(now, world, &self.roster, &self.roster.0[place], last);
         let is_news = last.is_none_or(|last| {
             !state.is_like(last) || state.offset != last.offset && state.at >= last.at + OFFSETS
         });
@@ -106,10 +106,10 @@ impl Watch {
             self.messages.sort(now, &event.kind, begun);
             match &event.kind {
                 Happened::Note { host: Some(host), label } if begun => {
-                    self.moments.logged(now, &self.cast, host, label);
+                    self.moments.logged(now, &self.roster, host, label);
                 }
                 Happened::Send { from, to, label, .. } if begun => {
-                    self.moments.redirected(now, &self.cast, from, to, label);
+                    self.moments.redirected(now, &self.roster, from, to, label);
                 }
                 _ => {}
             }
@@ -117,32 +117,33 @@ impl Watch {
     }
 
     fn look_for_losses(&mut self, now: Millis, world: &World<'_>, place: usize) {
-        let actor = &mut self.cast.0[place];
-        let holds = Cast::holds(world, actor.id);
-        let before = std::mem::replace(&mut actor.holds, holds);
-        if before == holds {
+        let host = &mut self.roster.0[place];
+        let data_set = Roster::data_set(world, host.id);
+        let before = std::mem::replace(&mut host.data_set, data_set);
+        if before == data_set {
             return;
         }
-        if holds.history.is_some() && !holds.loading {
-            actor.kept = Kept::Nothing;
-        } else if holds.history.is_none() && before.persists && matches!(actor.kept, Kept::Nothing) {
-            actor.kept = Kept::Unknown;
+        if data_set.history.is_some() && !data_set.loading {
+            host.on_disk = OnDisk::Nothing;
+        } else if data_set.history.is_none() && before.persists && matches!(host.on_disk, OnDisk::Nothing) {
+            host.on_disk = OnDisk::Unknown;
         }
-        let only_grows =
-            before.history == holds.history && before.loading == holds.loading && before.keys <= holds.keys;
+        let only_grows = before.history == data_set.history
+            && before.loading == data_set.loading
+            && before.keys <= data_set.keys;
         if !only_grows {
             let all = 0..self.ledger.writes.len();
-            let lost = self.ledger.take_stock(now, all, world, &self.cast);
+            let lost = self.ledger.find_lost(now, all, world, &self.roster);
             self.moments.lost(now, &lost);
         }
     }
 
     /// Records what a process has on its disk before it dies: that comes back when it starts again.
     pub(crate) fn before_death(&mut self, world: &World<'_>, name: &str) {
-        let Some(place) = self.cast.place(name) else { return };
-        let holds = Cast::holds(world, self.cast.0[place].id);
-        if holds.persists && !holds.loading {
-            self.cast.0[place].kept = Kept::Keys(self.ledger.held_by(world, self.cast.0[place].id));
+        let Some(place) = self.roster.place(name) else { return };
+        let data_set = Roster::data_set(world, self.roster.0[place].id);
+        if data_set.persists && !data_set.loading {
+            self.roster.0[place].on_disk = OnDisk::Keys(self.ledger.held_by(world, self.roster.0[place].id));
         }
     }
 
@@ -152,7 +153,7 @@ impl Watch {
 }
 
 /// Clients.
-impl Watch {
+impl Observer {
     /// A client has just been told to write this.
     pub(crate) fn expect_write(
         &mut self,
@@ -163,8 +164,8 @@ impl Watch {
         value: &str,
     ) {
         let said = said(world, id);
-        let (Some(last), Some(place)) = (said.last(), self.cast.place_of(id)) else { return };
-        let (client, node) = (self.cast.0[place].name, self.cast.host_at(&last.to.host));
+        let (Some(last), Some(place)) = (said.last(), self.roster.place_of(id)) else { return };
+        let (client, node) = (self.roster.0[place].name, self.roster.host_at(&last.to.host));
         let write = self.ledger.begin(now, client, node, key, value, last.sent);
         if last.sent {
             self.open.push((id, said.len() - 1, Waits::Write(write)));
@@ -182,7 +183,7 @@ impl Watch {
         }
     }
 
-    fn hear_answers(&mut self, now: Millis, world: &World<'_>, id: HostId) {
+    fn collect_answers(&mut self, now: Millis, world: &World<'_>, id: HostId) {
         if !self.open.iter().any(|(client, ..)| *client == id) {
             return;
         }
@@ -205,11 +206,11 @@ impl Watch {
                     self.answer(now, act, terminal::show_frame(&words, answer));
                 }
                 Waits::Write(write) => {
-                    let by = self.cast.host_at(&said.to.host);
+                    let by = self.roster.host_at(&said.to.host);
                     let refusal = self.ledger.answered(write, now, by.clone(), answer);
                     self.moments.answered(now, &by, refusal);
                     // The node may have died after this answer, and the write with it.
-                    let lost = self.ledger.take_stock(now, write..write + 1, world, &self.cast);
+                    let lost = self.ledger.find_lost(now, write..write + 1, world, &self.roster);
                     self.moments.lost(now, &lost);
                 }
             }

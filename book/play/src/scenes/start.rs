@@ -1,4 +1,4 @@
-//! Sets a scene: starts complete nodes with their configuration, and waits until all of them know each other.
+//! Starts the hosts of a scene with their configuration, and waits until all of them know each other.
 
 use core_types::{Broken, Endpoint, Millis};
 use drill::{Map, Settings, Shard};
@@ -10,29 +10,30 @@ use sim::nodes::rules;
 use sim::{HostId, Trace};
 use switch::sharding::key_slot;
 
-use super::{Is, Kind, Setup};
+use super::Setup;
+use crate::hosts::{Kind, Role};
 
 impl Setup {
     /// Does a slot move in this scene?
     pub(crate) fn moves_slots(&self) -> bool {
-        self.count(Is::Operator) > 0
+        self.hosts.count(Role::Operator) > 0
     }
 
     /// Starts all hosts, and returns when they know each other.
-    pub(crate) fn set(&self, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
-        let quorum = self.quorum.unwrap_or(self.count(Is::Sentinel) / 2 + 1);
+    pub(crate) fn start(&self, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
+        let quorum = self.quorum.unwrap_or(self.hosts.count(Role::Sentinel) / 2 + 1);
         // A reader can type a command that makes a large value, and a page has little memory.
         let mut lines = Settings::new().nodes("save \"\"").nodes("proto-max-bulk-len 1mb");
         lines = lines.nodes("cluster-preferred-endpoint-type hostname").and(&self.config);
-        if self.count(Is::Owner) > 0 {
-            return self.form(lines, trace);
+        if self.hosts.count(Role::ClusterMaster) > 0 {
+            return self.start_cluster(lines, trace);
         }
         let mut scene = drills::Scene::new(Millis(5)).given(|_| lines);
-        for (name, is) in &self.hosts {
-            let part = match is {
-                Is::Follows(other) => Part::Node { follows: Some((*other).into()) },
-                Is::Sentinel => Part::Sentinel { quorum },
-                Is::ClientOf(node) => Part::Client { of: (*node).into() },
+        for (name, role) in &self.hosts.0 {
+            let part = match role {
+                Role::ReplicaOf(other) => Part::Node { follows: Some((*other).into()) },
+                Role::Sentinel => Part::Sentinel { quorum },
+                Role::ClientOf(node) => Part::Client { of: (*node).into() },
                 _ => Part::Node { follows: None },
             };
             scene = scene.part(name, part);
@@ -43,11 +44,11 @@ impl Setup {
             return Drill::set(&scene, self.seed, Some(trace));
         }
         let mut drill = Drill::set(&scene.from_the_start(), self.seed, Some(trace))?;
-        let pair = |(name, is): &(&str, Is)| match is {
-            Is::Follows(master) => Some((drill.id(master), drill.id(name))),
+        let pair = |(name, role): &(&str, Role)| match role {
+            Role::ReplicaOf(master) => Some((drill.id(master), drill.id(name))),
             _ => None,
         };
-        let pairs: Vec<_> = self.hosts.iter().filter_map(pair).collect();
+        let pairs: Vec<_> = self.hosts.0.iter().filter_map(pair).collect();
         drill.world.run_to(Millis::from_secs(60), "Each replica catches up with its master.", |world| {
             pairs.iter().all(|(master, replica)| rules::is_level(world, *master, *replica))
         })?;
@@ -59,21 +60,27 @@ impl Setup {
 
     /// True if all nodes but the host `master` follow that host.
     pub(super) fn is_star(&self) -> bool {
-        let nodes = self.hosts().filter(|(_, kind)| *kind == Kind::Node).count();
-        self.hosts.contains(&("master", Is::Master)) && self.count(Is::Follows("master")) + 1 == nodes
+        let nodes = self.hosts.kinds().filter(|(_, kind)| *kind == Kind::Node).count();
+        self.hosts.0.contains(&("master", Role::Master))
+            && self.hosts.count(Role::ReplicaOf("master")) + 1 == nodes
     }
 
     /// Starts a cluster, and returns when it has formed.
-    fn form(&self, mut lines: Settings, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
-        let hosts = &self.hosts;
-        let names = |wanted: &dyn Fn(&Is) -> bool| -> Vec<String> {
-            hosts.iter().filter(|(_, is)| wanted(is)).map(|(name, _)| (*name).to_string()).collect()
+    fn start_cluster(
+        &self,
+        mut lines: Settings,
+        trace: &'static mut Trace,
+    ) -> Result<Drill<'static>, Broken> {
+        let hosts = &self.hosts.0;
+        let names = |wanted: &dyn Fn(&Role) -> bool| -> Vec<String> {
+            hosts.iter().filter(|(_, role)| wanted(role)).map(|(name, _)| (*name).to_string()).collect()
         };
         let shard = |master: String| Shard {
-            replicas: names(&|is| matches!(is, Is::CopyOf(of) if *of == master)),
+            replicas: names(&|role| matches!(role, Role::ClusterReplicaOf(of) if *of == master)),
             master,
         };
-        let map = Map { shards: names(&|is| matches!(is, Is::Owner)).into_iter().map(shard).collect() };
+        let map =
+            Map { shards: names(&|role| *role == Role::ClusterMaster).into_iter().map(shard).collect() };
         let nodes: Vec<Endpoint> = map.nodes().iter().map(|name| Endpoint::new(*name, PORT)).collect();
         lines = nodes.iter().fold(lines, |lines, node| {
             lines.of(&node.host, format!("cluster-announce-hostname {}", node.host))
@@ -81,17 +88,17 @@ impl Setup {
         let plan = Plan { settings: lines, ..Plan::new(map) };
         let mut cluster = Cluster::new(&plan, self.seed, Some(trace))?;
         let mut operator = None;
-        for (name, is) in hosts {
+        for (name, role) in hosts {
             let (name, seeds) = (*name, nodes.clone());
             let world = &mut cluster.drill.world;
-            let id = match is {
-                Is::Shopper => {
+            let id = match role {
+                Role::ClusterClient => {
                     world.add(name, &[], move |boot| ClusterClient::by_hand(name, seeds.clone(), boot))
                 }
-                Is::Operator => world.add(name, &[], move |boot| Mover::by_hand(seeds.clone(), boot)),
+                Role::Operator => world.add(name, &[], move |boot| Mover::by_hand(seeds.clone(), boot)),
                 _ => continue,
             };
-            operator = operator.or(matches!(is, Is::Operator).then_some(id));
+            operator = operator.or(matches!(role, Role::Operator).then_some(id));
             cluster.drill.join(name, id, Part::Client { of: nodes[0].host.clone() });
         }
         cluster.form()?;
@@ -100,13 +107,18 @@ impl Setup {
         }
         if let Some(operator) = operator {
             let masters = [cluster.host(&nodes[0].host), cluster.host(&nodes[1].host)];
-            self.employ(&mut cluster.drill, operator, masters)?;
+            self.assign_slot(&mut cluster.drill, operator, masters)?;
         }
         Ok(cluster.drill)
     }
 
     /// Tells an operator which slot to move, from the first of two masters to the second.
-    fn employ(&self, drill: &mut Drill<'_>, operator: HostId, masters: [HostId; 2]) -> Result<(), Broken> {
+    fn assign_slot(
+        &self,
+        drill: &mut Drill<'_>,
+        operator: HostId,
+        masters: [HostId; 2],
+    ) -> Result<(), Broken> {
         let id = |host| rules::node(&drill.world, host).and_then(|node| Some(node.cluster_view()?.me()));
         let [Some(source), Some(target)] = masters.map(id) else { return Ok(()) };
         let transfer = Transfer::new(key_slot(self.keys.as_bytes()), 0, 1, Vec::new());
