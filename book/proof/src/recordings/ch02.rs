@@ -1,247 +1,126 @@
-//! Recordings for chapter 2: offsets, the backlog, partial resynchronisation, WAIT and the write gate.
-
-mod numbers;
+//! Plots and tables of chapter 2.
 
 use core_types::Millis;
-use sim::{Fault, HostId, Trace};
+use sim::nodes::experiments::{self, KIB, MIB};
 
-use super::edit::{leave_out, leave_out_handshake, leave_out_states, only_from, only_hosts};
-use super::scene::Scene;
-use chapters::data::Recording;
+use chapters::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
-/// The recordings of this chapter, by the name a page shows them under.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
-    let mut all: Vec<(&'static str, Recording)> = vec![
-        ("ch02-one-second", broken_link("One second without a link", 16 * 1024).into()),
-        ("ch02-cut-short", broken_link("The same second, with a larger backlog", 1024 * 1024).into()),
-        ("ch02-half-command", half_a_command().into()),
-        ("ch02-silence", silence().into()),
-        ("ch02-restart-with-rdb", restart_with_rdb().into()),
-        ("ch02-wait", wait().into()),
-        ("ch02-acknowledged-lost", acknowledged_and_lost().into()),
-        ("ch02-gate-closes", gate_closes().into()),
-        ("ch02-wait-and-lost", wait_and_lost().into()),
-    ];
-    all.extend(numbers::all());
-    all
+    let [bytes, time] = full_or_partial();
+    vec![
+        ("ch02-full-or-partial", bytes.into()),
+        ("ch02-full-or-partial-time", time.into()),
+        ("ch02-sync-parts", sync_parts().into()),
+        ("ch02-backlog-size", backlog_size().into()),
+        ("ch02-rules-of-thumb", rules_of_thumb().into()),
+    ]
 }
 
-/// The link breaks, and meanwhile three pages of 16 KiB are written.
-fn broken_link(title: &str, backlog: usize) -> Trace {
-    let mut trace = Trace::new(title);
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, move |config| config.repl_backlog_size = backlog);
-    let replica = scene.node("replica", Some("master"), |_| {});
-    scene.start(&[master, writer], 5);
-    let page = |number: usize| format!("SET page:{number} {}", "p".repeat(16 * 1024));
-    for number in 1..=20 {
-        scene.say(writer, &page(number));
-    }
-    scene.start(&[replica], 1300);
-    let begin = scene.now();
-    scene.cut(master, replica);
-    for number in [3, 8, 11] {
-        scene.wait(100);
-        scene.say(writer, &page(number));
-    }
-    scene.wait(500);
-    scene.inflict(Fault::Heal(master, replica));
-    let missed = scene.offset(master) - scene.offset(replica);
-    scene.world.note(&format!("the replica has missed {missed} bytes"));
-    scene.wait(1000);
-    scene.end();
-    only_from(&mut trace, begin);
-    let acks = ["REPLCONF ACK", "REPLCONF listening", "REPLCONF capa", "+OK", "+PONG", "PING", "(reset)"];
-    leave_out(&mut trace, ["replica", "master"], &acks);
-    leave_out_states(&mut trace, &["Handshake(Ping)", "Handshake(Port)", "Waiting", "Connecting"]);
-    trace
+/// What a second without a link costs, against the size of the data set: bytes, and time.
+fn full_or_partial() -> [Plot; 2] {
+    let sizes = [64 * KIB, 256 * KIB, MIB, 4 * MIB, 16 * MIB];
+    let costs: Vec<_> = sizes.map(|size| (size, experiments::full(size), experiments::partial(size))).into();
+    let x = || Axis::log("data set", Unit::Bytes);
+    let points = |value: fn(&experiments::Cost) -> u64| {
+        let full = costs.iter().map(move |(size, full, _)| (*size as f64, value(full) as f64));
+        let partial = costs.iter().map(move |(size, _, partial)| (*size as f64, value(partial) as f64));
+        (full, partial)
+    };
+    let (full, partial) = points(|cost| cost.bytes);
+    let bytes = Plot::new(
+        "What one lost second costs in bytes",
+        Shape::Lines,
+        x(),
+        Axis::log("bytes from master to replica", Unit::Bytes),
+    )
+    .series("full", full)
+    .series("partial", partial);
+    let (full, partial) = points(|cost| cost.time.0.max(1));
+    let time = Plot::new(
+        "What one lost second costs in time",
+        Shape::Lines,
+        x(),
+        Axis::log("time from the first word to in sync", Unit::Millis),
+    )
+    .series("full", full)
+    .series("partial", partial);
+    [bytes, time]
 }
 
-/// The link breaks while a long command is under way.
-fn half_a_command() -> Trace {
-    let mut trace = Trace::new("Half a command");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let replica = scene.node("replica", Some("master"), |_| {});
-    let reader = scene.client("reader", "replica");
-    scene.start(&[master, writer, replica, reader], 1200);
-    scene.say(writer, "SET title draft");
-    let begin = scene.now();
-    scene.world.set_bandwidth(master, Some(64 * 1024));
-    scene.say(writer, &format!("SET text {}", "t".repeat(48 * 1024)));
-    scene.wait(400);
-    let (written, applied) = (scene.offset(master), scene.offset(replica));
-    scene.world.note(&format!("written: {written}, applied: {applied}; part of the command has arrived"));
-    scene.inflict(Fault::Reset(master, replica));
-    scene.wait(10);
-    scene.say(reader, "STRLEN text");
-    scene.wait(2500);
-    scene.say(reader, "STRLEN text");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out_handshake(&mut trace, "master", "replica");
-    leave_out(&mut trace, ["replica", "master"], &["REPLCONF ACK"]);
-    leave_out_states(&mut trace, &["Waiting", "Connecting"]);
-    trace
+/// What crosses the wire in a full synchronisation, while a mebibyte is written every second.
+fn sync_parts() -> Plot {
+    let sizes = [4 * MIB, 8 * MIB, 16 * MIB];
+    let parts = sizes.map(|size| experiments::parts(size, MIB));
+    Plot::bars(
+        "What crosses the wire in a full synchronisation",
+        Shape::Stacked,
+        "data set",
+        sizes.map(|size| format!("data set of {}", Unit::Bytes.show(size as f64))),
+        Axis::new("bytes from master to replica", Unit::Bytes),
+    )
+    .bar("snapshot", parts.map(|parts| parts.snapshot as f64))
+    .bar("written meanwhile", parts.map(|parts| parts.stream as f64))
 }
 
-/// Nothing gets from the master to the replica, and no connection breaks: somebody has to notice.
-fn silence() -> Trace {
-    let mut trace = Trace::new("Silence");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |config| config.repl_ping_replica_period = Millis(1000));
-    let replica = scene.talking_node("replica", Some("master"), |config| config.repl_timeout = Millis(3000));
-    scene.start(&[master, writer, replica], 2600);
-    let begin = scene.now();
-    scene.inflict(Fault::OneWay(master, replica));
-    scene.say(writer, "SET x 1");
-    scene.wait(5500);
-    scene.inflict(Fault::Heal(master, replica));
-    scene.wait(2600);
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(
-        &mut trace,
-        ["replica", "master"],
-        &["REPLCONF ACK", "REPLCONF l", "REPLCONF c", "+OK", "+PONG"],
+/// The smallest backlog that healed an outage, for two rates of writing.
+fn backlog_size() -> Plot {
+    // Close to both sides of each of TCP's attempts, after one, three, seven and fifteen seconds.
+    let outages = [500, 950, 1050, 2000, 2950, 3050, 5000, 6950, 7050, 10_000, 14_950];
+    let mut plot = Plot::new(
+        "How large a backlog must be",
+        Shape::Lines,
+        Axis::new("how long nothing got through", Unit::Millis),
+        Axis::new("smallest backlog that led to a partial sync", Unit::Bytes),
     );
-    leave_out_states(&mut trace, &["Handshake(Ping)", "Handshake(Port)", "Waiting", "Connecting"]);
-    trace
-}
-
-/// A replica is stopped, and starts again from the file it has saved.
-fn restart_with_rdb() -> Trace {
-    let mut trace = Trace::new("A restart that keeps its place");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let replica = scene.node_with_files("replica", Some("master"), |_| {});
-    let operator = scene.client("operator", "replica");
-    scene.start(&[master, writer, replica, operator], 600);
-    scene.say(writer, "SET visits 7");
-    scene.wait(600);
-    let begin = scene.now();
-    scene.say_at_once(operator, "SHUTDOWN SAVE");
-    scene.wait(300);
-    scene.say(writer, "INCR visits");
-    scene.wait(200);
-    scene.inflict(Fault::Restart(replica));
-    scene.wait(1500);
-    scene.say(operator, "GET visits");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(
-        &mut trace,
-        ["replica", "master"],
-        &["REPLCONF ACK", "REPLCONF l", "REPLCONF c", "+OK", "+PONG", "PING"],
-    );
-    leave_out(&mut trace, ["operator", "replica"], &["(connect"]);
-    leave_out_states(&mut trace, &["Handshake(Ping)", "Handshake(Port)", "Waiting", "Connecting"]);
-    trace
-}
-
-/// A client that waits for its write to be copied: in vain the second time.
-fn wait() -> Trace {
-    let mut trace = Trace::new("WAIT");
-    let mut scene = Scene::new(&mut trace);
-    let [writer, master, replica, _] = pair(&mut scene, |_| {});
-    let begin = scene.now();
-    scene.say_at_once(writer, "SET x 1");
-    scene.say(writer, "WAIT 1 0");
-    scene.wait(20);
-    scene.inflict(Fault::Partition(master, replica));
-    scene.say_at_once(writer, "SET x 2");
-    scene.say(writer, "WAIT 1 500");
-    scene.wait(600);
-    scene.say(writer, "GET x");
-    scene.end();
-    only_from(&mut trace, begin);
-    only_hosts(&mut trace, &["writer", "master", "replica"]);
-    trace
-}
-
-/// The gate is open, the write is acknowledged, and lost.
-fn acknowledged_and_lost() -> Trace {
-    let mut trace = Trace::new("Through an open gate, and lost");
-    let mut scene = Scene::new(&mut trace);
-    let [writer, master, replica, reader] = pair(&mut scene, |config| config.min_replicas_to_write = 1);
-    scene.say(writer, "SET balance 100");
-    scene.wait(1200);
-    let begin = scene.now();
-    scene.inflict(Fault::Partition(master, replica));
-    scene.say(writer, "SET balance 250");
-    scene.wait(20);
-    scene.inflict(Fault::Crash(master));
-    scene.wait(5);
-    scene.say(reader, "REPLICAOF NO ONE");
-    scene.say(reader, "GET balance");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(&mut trace, ["replica", "master"], &["REPLCONF ACK", "(reset)"]);
-    leave_out(&mut trace, ["writer", "master"], &["(reset)"]);
-    trace
-}
-
-/// The same cut, and nobody crashes: after a while the master refuses writes.
-fn gate_closes() -> Trace {
-    let mut trace = Trace::new("The gate closes");
-    let mut scene = Scene::new(&mut trace);
-    let [writer, master, replica, _] = pair(&mut scene, |config| config.min_replicas_to_write = 1);
-    let begin = scene.now();
-    scene.say(writer, "INCR orders");
-    scene.inflict(Fault::Partition(master, replica));
-    for _ in 0..4 {
-        scene.wait(3600);
-        scene.say(writer, "INCR orders");
+    for rate in [128 * KIB, 32 * KIB] {
+        let name = Unit::BytesPerSecond.show(rate as f64);
+        let found =
+            outages.map(|millis| (millis as f64, experiments::outage(Millis(millis), rate).smallest as f64));
+        plot = plot.series(&format!("{name} written"), found);
+        let by_formula = [0, 15_000].map(|millis| (millis as f64, (millis * rate / 1000) as f64));
+        plot = plot.formula(&format!("{name} × outage"), by_formula);
     }
-    scene.inflict(Fault::Heal(master, replica));
-    scene.wait(1000);
-    scene.say(writer, "INCR orders");
-    scene.wait(5);
-    scene.end();
-    only_from(&mut trace, begin);
-    only_hosts(&mut trace, &["writer", "master", "replica"]);
-    leave_out(&mut trace, ["replica", "master"], &["PING", "REPLCONF ACK"]);
-    trace
+    plot
 }
 
-/// `WAIT` says that one replica has the write, and another one is promoted.
-fn wait_and_lost() -> Trace {
-    let mut trace = Trace::new("WAIT said 1");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let a = scene.node("a", Some("master"), |_| {});
-    let b = scene.node("b", Some("master"), |_| {});
-    let reader = scene.client("reader", "b");
-    scene.start(&[master, writer, a, b, reader], 1200);
-    scene.say(writer, "SET balance 100");
-    scene.wait(20);
-    let begin = scene.now();
-    scene.inflict(Fault::Partition(master, b));
-    scene.say_at_once(writer, "SET balance 250");
-    scene.say(writer, "WAIT 1 0");
-    scene.inflict(Fault::Crash(master));
-    scene.wait(5);
-    scene.say(reader, "REPLICAOF NO ONE");
-    scene.say(reader, "GET balance");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(&mut trace, ["master", "a"], &["(reset)", "(connect"]);
-    leave_out(&mut trace, ["master", "b"], &["(reset)", "(connect", "REPLCONF"]);
-    leave_out(&mut trace, ["writer", "master"], &["(reset)"]);
-    trace
-}
-
-/// A writer, a master, a replica in sync, and a reader. `tune` changes the master's configuration.
-fn pair(scene: &mut Scene<'_>, tune: impl Fn(&mut node::config::Config) + 'static) -> [HostId; 4] {
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, tune);
-    let replica = scene.node("replica", Some("master"), |_| {});
-    let reader = scene.client("reader", "replica");
-    scene.start(&[master, writer, replica, reader], 1200);
-    [writer, master, replica, reader]
+/// Four rules in circulation, each with a run where it fails.
+fn rules_of_thumb() -> Table {
+    let size = |bytes: u64| Unit::Bytes.show(bytes as f64);
+    let seconds = Millis::from_secs;
+    let busy = experiments::heals(2 * MIB, 5, seconds(5), 64 * KIB);
+    let quiet = experiments::heals(1024 * MIB, 5, seconds(5), 8 * KIB);
+    let flaps = experiments::flapping(Millis(50), seconds(1));
+    // The whole data set is 8 MiB; a tenth and a fifth of it.
+    let [data, ..] = experiments::SETTING;
+    let struggle = experiments::struggle(data / 20, seconds(60), seconds(1));
+    let healed = |healed: bool| if healed { "partial sync" } else { "full sync" };
+    Table::new(
+        "Rules of thumb, and a run where each fails",
+        &[("rule", Unit::Number), ("run", Unit::Number), ("what happens", Unit::Number)],
+    )
+    .row([
+        "backlog: 5 % of memory".into(),
+        format!("2 MiB of data, 64 KiB/s written, link down for 5 s: {} of backlog", size(busy.size)).into(),
+        format!("{}; it would have taken {}", healed(busy.healed), size(busy.smallest)).into(),
+    ])
+    .row([
+        "backlog: 5 % of memory".into(),
+        format!("1 GiB of data, 8 KiB/s written, link down for 5 s: {} of backlog", size(quiet.size)).into(),
+        format!("{}; {} would have been enough", healed(quiet.healed), size(quiet.smallest)).into(),
+    ])
+    .row([
+        "timeout: twice the network delay".into(),
+        "delay 50 ms, so `repl-timeout 1`, the least there is; nobody writes for a minute".into(),
+        format!("nothing is broken, and the replica gives up its link {flaps} times").into(),
+    ])
+    .row([
+        "replica buffer: below 20 % of memory".into(),
+        format!("{} of data, 1 MiB/s of wire, 64 KiB/s written, limit at 5 %", size(data)).into(),
+        match struggle.in_sync {
+            Some(at) => format!("in sync after {}", Unit::Millis.show(at.0 as f64)).into(),
+            None => {
+                format!("{} full syncs in a minute, and none is ever finished", struggle.full_syncs).into()
+            }
+        },
+    ])
 }

@@ -1,214 +1,107 @@
-//! Recordings for chapter 3: many replicas, trees, and a history that outlives its master.
-
-mod numbers;
+//! Plots of chapter 3.
 
 use core_types::Millis;
-use sim::{Fault, Trace};
+use sim::nodes::experiments::{self, KIB, MIB, Struggle, Tree};
 
-use super::edit::{leave_out, leave_out_handshake, leave_out_states, only_from, only_hosts};
-use super::scene::Scene;
-use chapters::data::Recording;
+use chapters::data::{Axis, Plot, Recording, Shape, Unit, Which};
 
-/// The recordings of this chapter, by the name a page shows them under.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
-    let mut all: Vec<(&'static str, Recording)> = vec![
-        ("ch03-one-snapshot", one_snapshot().into()),
-        ("ch03-relay", relay().into()),
-        ("ch03-second-id", second_id().into()),
-        ("ch03-lost-in-promotion", lost_in_promotion().into()),
-        ("ch03-middle-dies", middle_dies().into()),
-        ("ch03-top-dies", top_dies().into()),
-    ];
-    all.extend(numbers::all());
-    all
+    let limits = [256 * KIB, MIB];
+    let struggles =
+        limits.map(|limit| (limit, experiments::struggle(limit, Millis::from_secs(30), Millis(200))));
+    vec![
+        ("ch03-outgoing", outgoing().into()),
+        ("ch03-spread", spread().into()),
+        ("ch03-delay", delay().into()),
+        ("ch03-small-buffer", small_buffer(&struggles).into()),
+        ("ch03-small-buffer-sent", small_buffer_sent(&struggles).into()),
+    ]
 }
 
-/// What every handshake says, and nobody wants to read twice.
-const SMALL_TALK: [&str; 7] =
-    ["(connect", "PING", "+PONG", "+OK", "REPLCONF l", "REPLCONF c", "REPLCONF ACK"];
-const STEPS: [&str; 4] = ["Waiting", "Connecting", "Handshake(Ping)", "Handshake(Port)"];
+/// How many replicas the plots go up to.
+const REPLICAS: [usize; 7] = [1, 2, 3, 4, 6, 9, 12];
 
-/// Three replicas ask within the delay and share a snapshot; a fourth comes while it is on its way.
-fn one_snapshot() -> Trace {
-    let mut trace = Trace::new("One snapshot for three");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |config| config.repl_diskless_sync_delay = Millis(2000));
-    let replicas = ["a", "b", "c", "late"].map(|name| scene.node(name, Some("master"), |_| {}));
-    scene.start(&[master, writer], 5);
-    for number in 1..=8 {
-        scene.say(writer, &format!("SET page:{number} {}", "p".repeat(8 * 1024)));
-    }
-    // The wire is thin, so that the transfer takes a while.
-    scene.world.set_bandwidth(master, Some(256 * 1024));
-    scene.wait(500);
-    let begin = scene.now();
-    for (replica, gap) in replicas.into_iter().zip([600, 700, 800, 0]) {
-        scene.start(&[replica], gap);
-    }
-    scene.wait(4500);
-    scene.end();
-    only_from(&mut trace, begin);
-    for replica in ["a", "b", "c", "late"] {
-        leave_out(&mut trace, ["master", replica], &SMALL_TALK);
-    }
-    leave_out_states(&mut trace, &STEPS);
-    only_hosts(&mut trace, &["master", "a", "b", "c", "late"]);
-    trace
+/// What leaves the master for each mebibyte written.
+fn outgoing() -> Plot {
+    let counted =
+        |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::outgoing(tree, replicas, MIB) as f64));
+    Plot::new(
+        "What each mebibyte written costs the master",
+        Shape::Lines,
+        Axis::new("replicas", Unit::Number),
+        Axis::new("bytes that leave the master", Unit::Bytes),
+    )
+    .series("star", counted(Tree::Star))
+    .series("tree, 3 replicas each", counted(Tree::Layers(3)))
 }
 
-/// A transaction on its way through a middle node, which passes on what it has received, unchanged.
-fn relay() -> Trace {
-    let mut trace = Trace::new("A transaction through a middle node");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let middle = scene.node("middle", Some("master"), |_| {});
-    let leaf = scene.node("leaf", Some("middle"), |_| {});
-    scene.start(&[master, writer, middle], 1200);
-    scene.start(&[leaf], 1300);
-    let begin = scene.now();
-    for command in ["MULTI", "INCR a", "INCR b"] {
-        scene.say(writer, command);
-    }
-    scene.say(writer, "EXEC");
-    scene.wait(10);
-    for (name, host) in [("master", master), ("middle", middle), ("leaf", leaf)] {
-        let offset = scene.offset(host);
-        let at = scene.now();
-        scene.world.trace().expect("it is recorded").note(at, Some(name), format!("offset {offset}"));
-    }
-    scene.end();
-    only_from(&mut trace, begin);
-    for hosts in [["master", "middle"], ["middle", "leaf"]] {
-        leave_out(&mut trace, hosts, &["REPLCONF ACK"]);
-    }
-    trace
+/// When the last replica has a burst of one mebibyte.
+fn spread() -> Plot {
+    let counted =
+        |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::spread(tree, replicas, MIB).0 as f64));
+    Plot::new(
+        "When the last replica has a burst of one mebibyte",
+        Shape::Lines,
+        Axis::new("replicas", Unit::Number),
+        Axis::new("time until the last one has it", Unit::Millis),
+    )
+    .series("star", counted(Tree::Star))
+    .series("tree, 3 replicas each", counted(Tree::Layers(3)))
+    .series("chain", counted(Tree::Layers(1)))
 }
 
-/// A master dies, one of its replicas is promoted, and the other one goes on without a new snapshot. So does the old
-/// master's successor in turn: nobody starts again.
-fn second_id() -> Trace {
-    let mut trace = Trace::new("The history continues with a new replication ID");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let a = scene.node("a", Some("master"), |_| {});
-    let b = scene.node("b", Some("master"), |_| {});
-    let at_a = scene.client("operator of a", "a");
-    let at_b = scene.client("operator of b", "b");
-    scene.start(&[master, writer, a, b, at_a, at_b], 1200);
-    scene.say(writer, "SET balance 100");
-    scene.wait(1000);
-    let begin = scene.now();
-    scene.inflict(Fault::Crash(master));
-    scene.wait(10);
-    scene.say(at_a, "REPLICAOF NO ONE");
-    scene.say(at_a, "SET balance 250");
-    scene.say(at_b, "REPLICAOF a 7000");
-    scene.wait(30);
-    scene.say(at_b, "GET balance");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(&mut trace, ["a", "b"], &SMALL_TALK);
-    for replica in ["a", "b"] {
-        leave_out(&mut trace, ["master", replica], &["(connect", "(reset)", "(close)", "REPLCONF"]);
-    }
-    leave_out_states(&mut trace, &STEPS);
-    only_hosts(&mut trace, &["master", "a", "operator of a", "b", "operator of b"]);
-    trace
+/// How long a small write takes to each layer.
+fn delay() -> Plot {
+    let layers = experiments::layers(5, 300);
+    let points = |value: fn(&experiments::Layer) -> Millis| {
+        let numbered = layers.iter().enumerate();
+        let points: Vec<_> =
+            numbered.map(|(index, layer)| ((index + 1) as f64, value(layer).0 as f64)).collect();
+        points
+    };
+    Plot::new(
+        "How far behind each layer is",
+        Shape::Lines,
+        Axis::new("layers below the master", Unit::Number),
+        Axis::new("time until a write arrives", Unit::Millis),
+    )
+    .series("half of the writes", points(|layer| layer.median))
+    .series("99 of 100", points(|layer| layer.slow))
 }
 
-/// The replica that is behind is promoted. The other one holds an acknowledged write that the new history lacks, and
-/// has to give it up.
-fn lost_in_promotion() -> Trace {
-    let mut trace = Trace::new("The wrong replica is promoted");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let a = scene.talking_node("a", Some("master"), |_| {});
-    let b = scene.node("b", Some("master"), |_| {});
-    let operator = scene.client("operator", "a");
-    let at_b = scene.client("operator of b", "b");
-    scene.start(&[master, writer, a, b, operator, at_b], 1200);
-    scene.say(writer, "SET balance 100");
-    scene.wait(1000);
-    let begin = scene.now();
-    scene.inflict(Fault::Partition(master, a));
-    scene.say_at_once(writer, "SET balance 250");
-    scene.say(writer, "WAIT 1 0");
-    scene.inflict(Fault::Crash(master));
-    scene.wait(10);
-    scene.say(at_b, "GET balance");
-    scene.say(operator, "REPLICAOF NO ONE");
-    scene.say(at_b, "REPLICAOF a 7000");
-    scene.wait(30);
-    scene.say(at_b, "GET balance");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(&mut trace, ["a", "b"], &SMALL_TALK);
-    for replica in ["a", "b"] {
-        leave_out(&mut trace, ["master", replica], &["(connect", "(reset)", "(close)", "REPLCONF ACK"]);
-    }
-    leave_out(&mut trace, ["writer", "master"], &["(reset)"]);
-    leave_out_states(&mut trace, &STEPS);
-    leave_out_states(&mut trace, &["Diskless rdb transfer"]);
-    trace
+/// What waits at the master for a replica in its first synchronisation, with two limits.
+fn small_buffer(struggles: &[(u64, Struggle)]) -> Plot {
+    let plot = Plot::new(
+        "A limit that is too small, and one that is not",
+        Shape::Lines,
+        Axis::new("time since the replica was started", Unit::Millis),
+        Axis::new("stream that waits for the replica", Unit::Bytes),
+    );
+    let plot = struggles.iter().fold(plot, |plot, (limit, struggle)| {
+        let points = struggle.samples.iter().map(|sample| (sample.at.0 as f64, sample.waiting as f64));
+        plot.series(&named(*limit, struggle), points)
+    });
+    plot.mark(Which::Y, struggles[0].0 as f64, "the small limit")
 }
 
-/// In a chain of three the middle dies. The leaf answers with old data until it is told whom to follow instead.
-fn middle_dies() -> Trace {
-    let mut trace = Trace::new("The middle node dies");
-    let mut scene = Scene::new(&mut trace);
-    let writer = scene.client("writer", "master");
-    let master = scene.node("master", None, |_| {});
-    let middle = scene.node("middle", Some("master"), |_| {});
-    let leaf = scene.node("leaf", Some("middle"), |_| {});
-    let reader = scene.client("reader", "leaf");
-    scene.start(&[master, writer, middle], 1200);
-    scene.start(&[leaf, reader], 1200);
-    scene.say(writer, "SET balance 100");
-    scene.wait(1000);
-    let begin = scene.now();
-    scene.inflict(Fault::Crash(middle));
-    scene.wait(10);
-    scene.say(writer, "SET balance 250");
-    scene.wait(1500);
-    scene.say(reader, "GET balance");
-    scene.say(reader, "REPLICAOF master 7000");
-    scene.wait(30);
-    scene.say(reader, "GET balance");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(&mut trace, ["master", "middle"], &["(reset)", "(connect", "REPLCONF ACK"]);
-    leave_out(&mut trace, ["middle", "leaf"], &["(reset)", "REPLCONF ACK"]);
-    leave_out_handshake(&mut trace, "master", "leaf");
-    leave_out(&mut trace, ["master", "leaf"], &["REPLCONF ACK"]);
-    leave_out_states(&mut trace, &STEPS);
-    trace
+/// What the master has sent for it.
+fn small_buffer_sent(struggles: &[(u64, Struggle)]) -> Plot {
+    let plot = Plot::new(
+        "What the master sends with a limit that is too small, and with one that is not",
+        Shape::Lines,
+        Axis::new("time since the replica was started", Unit::Millis),
+        Axis::new("bytes that the master has sent", Unit::Bytes),
+    );
+    struggles.iter().fold(plot, |plot, (limit, struggle)| {
+        let points = struggle.samples.iter().map(|sample| (sample.at.0 as f64, sample.sent as f64));
+        plot.series(&named(*limit, struggle), points)
+    })
 }
 
-/// In a chain of three the top dies. Nothing changes for the leaf until it has to connect again.
-fn top_dies() -> Trace {
-    let mut trace = Trace::new("The top node dies");
-    let mut scene = Scene::new(&mut trace);
-    let master = scene.node("master", None, |_| {});
-    let middle = scene.node("middle", Some("master"), |_| {});
-    let leaf = scene.node("leaf", Some("middle"), |_| {});
-    let reader = scene.client("reader", "leaf");
-    scene.start(&[master, middle], 1200);
-    scene.start(&[leaf, reader], 1200);
-    let begin = scene.now();
-    scene.inflict(Fault::Crash(master));
-    scene.wait(1500);
-    scene.say(reader, "ROLE");
-    scene.inflict(Fault::Reset(middle, leaf));
-    scene.wait(1300);
-    scene.say(reader, "ROLE");
-    scene.end();
-    only_from(&mut trace, begin);
-    leave_out(&mut trace, ["master", "middle"], &["(reset)", "REPLCONF ACK"]);
-    leave_out(&mut trace, ["middle", "leaf"], &SMALL_TALK);
-    leave_out_states(&mut trace, &STEPS);
-    trace
+fn named(limit: u64, struggle: &Struggle) -> String {
+    let syncs = match struggle.full_syncs {
+        1 => "1 full sync".to_string(),
+        count => format!("{count} full syncs"),
+    };
+    format!("limit {}: {syncs}", Unit::Bytes.show(limit as f64))
 }

@@ -1,99 +1,37 @@
-//! Recordings for chapter 5: electing a leader and failing over.
+//! What chapter 5 counts: votes, and orders that a partition loses.
 
-mod split;
-
+use anyhow::{Context, Result};
 use core_types::Millis;
-use sim::nodes::experiments::{self, Group, Partition};
-use sim::trace::{Event, Kind};
-use sim::{Fault, Profile, Trace};
+use sim::Trace;
+use sim::nodes::experiments::{self, Partition};
+use sim::trace::Kind;
 use solution_5::{losses_survived, votes_needed};
 
-use super::edit::{leave_out_states, only_from, only_hosts};
-use super::watchers::{
-    QUICK, is_answer, is_question, leave_out_events, only, until_event_of, when_said, who_says,
-};
-use chapters::data::{Cell, Recording, Table, Unit};
+use super::{Recorded, Scripts};
+use chapters::data::{Cell, Table, Unit};
 
-/// The recordings of this chapter, by the name a page shows them under.
-pub(super) fn all() -> Vec<(&'static str, Recording)> {
-    vec![
+pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
+    Ok(vec![
         ("ch05-quorums", quorums().into()),
-        ("ch05-split-in-halves", split::in_halves().into()),
-        ("ch05-split-vote", split::vote().into()),
-        ("ch05-failover", failover().into()),
-        ("ch05-partitioned-master", partitioned().into()),
+        ("ch05-partitioned-master", partitioned(scripts)?.into()),
         ("ch05-losses", losses().into()),
-    ]
+    ])
 }
 
-/// A master, two replicas and three sentinels: from the last heartbeat to the new master.
-fn failover() -> Trace {
-    let mut trace = Trace::new("A failover, from the last heartbeat to the new master");
-    let mut group = Group::new(Profile::calm(), Some(&mut trace));
-    let s = ["s1", "s2", "s3"].map(|name| group.sentinel(name, 2, &QUICK));
-    let nodes = [("master", None), ("a", Some("master")), ("b", Some("master"))]
-        .map(|(name, follows)| group.node(name, follows, |_| {}));
-    group.start_all(&nodes, &s, 370);
-    let begin = group.world.now();
-    group.wait(700);
-    group.inflict(Fault::Crash(nodes[0]));
-    group.wait(8000);
-    drop(group);
-    only_from(&mut trace, begin);
-    let leader = who_says(&trace, "+elected-leader");
-    let elected = when_said(&trace, "+elected-leader");
-    until_event_of(&mut trace, &leader, "+switch-master");
-    let is_sentinel = |host: &str| host.starts_with('s');
-    only(&mut trace, |at, from, to, label| {
-        let heartbeat = [from, to].contains(&"master") && ["PING", "+PONG"].contains(&label);
-        // Opinions go on to be asked for; the votes are counted by then.
-        let opinion = is_sentinel(from) && is_sentinel(to) && (is_question(label) || is_answer(label));
-        let led =
-            (from == leader || to == leader) && (label.contains("INFO") || label.starts_with("SLAVEOF"));
-        let hello = from == leader && is_sentinel(to) && label.contains(",1,shop,");
-        heartbeat || (opinion && at < elected) || led || hello
-    });
-    leave_out_events(&mut trace, &["+slave ", "+sdown slave", "-sdown slave", "-odown"]);
-    leave_out_states(&mut trace, &["Online", "Connecting", "Handshake", "Waiting ⇨ Connecting"]);
-    only_hosts(&mut trace, &["s1", "s2", "s3", "master", "a", "b"]);
-    trace
-}
-
-/// The master is cut off, with a client beside it.
-fn partitioned() -> Trace {
-    const LASTS: Millis = Millis::from_secs(8);
+/// The master is cut off, with a client beside it: one run of the experiment that [`losses`] counts.
+fn partitioned(scripts: &Scripts) -> Result<Trace> {
     let mut trace = Trace::new("The old master behind a partition");
-    let every = Millis::from_secs(2);
-    let setting = Partition { gate: None, lasts: LASTS, every, replica_beside: false };
+    let [lasts, every] = [8, 2].map(Millis::from_secs);
+    let setting = Partition { gate: None, lasts, every, replica_beside: false };
     let loss = experiments::partition(setting, Some(&mut trace));
-    let broken = |event: &Event| matches!(event.kind, Kind::Fault { .. });
-    let begin = trace.events.iter().find(|event| broken(event)).expect("the cable breaks").at;
-    let end = trace.now();
-    only_from(&mut trace, begin);
-    let watcher = who_says(&trace, "+convert-to-slave");
-    only(&mut trace, |at, from, to, label| {
-        // How B goes on can be imagined.
-        let shown = |host: &str| host == "client A" || (host == "client B" && at < LASTS);
-        let client = shown(from) || shown(to);
-        let converts = from == watcher && to == "master" && label.starts_with("SLAVEOF");
-        converts || (client && !label.contains("EXISTS") && !label.starts_with(['(', ':']))
-    });
-    trace.note(
-        end.since(begin),
-        None,
-        format!(
-            "A was told OK {} times after the cut, and {} of these orders are lost",
-            loss.acknowledged, loss.lost
-        ),
-    );
-    let told = ["+switch-master", "+convert-to-slave"];
-    trace.events.retain(|event| match &event.kind {
-        Kind::Note { host: Some(_), label } => told.iter().any(|start| label.starts_with(start)),
-        _ => true,
-    });
-    leave_out_states(&mut trace, &["Online", "Connecting", "Handshake", "Waiting ⇨ Connecting"]);
-    only_hosts(&mut trace, &["client A", "master", &watcher, "a", "client B"]);
-    trace
+    let cut = trace.events.iter().find(|event| matches!(event.kind, Kind::Fault { .. }));
+    trace.begin_at(cut.context("the cable breaks")?.at);
+    let (acknowledged, lost) = (loss.acknowledged, loss.lost);
+    let outcome =
+        format!("A was told OK {acknowledged} times after the cut, and {lost} of these orders are lost");
+    trace.note(trace.now(), None, outcome);
+    scripts.get("partitioned-master")?.view.apply(&mut trace)?;
+    Ok(trace)
 }
 
 /// Orders lost by partitions of several lengths, without the write gate and with it.

@@ -152,13 +152,13 @@ fn heartbeat() -> Table {
     );
     for nodes in [3, 6, 30, 200, 1000] {
         // A tenth of the nodes, at least three, but not oneself and not whom one talks to.
-        let told = (nodes / 10).max(3).min(nodes - 2);
-        let length = ping(told);
+        let entries = (nodes / 10).max(3).min(nodes - 2);
+        let length = ping(entries);
         let longer = length - WIRE_LEN + MORE_SLOTS;
         let part = |slots: usize, of: usize| (100.0 * slots as f64 / of as f64).round();
         table = table.row([
             (nodes as u64).into(),
-            (told as u64).into(),
+            (entries as u64).into(),
             (length as u64).into(),
             part(WIRE_LEN, length).into(),
             (longer as u64).into(),
@@ -168,7 +168,7 @@ fn heartbeat() -> Table {
     table
 }
 
-/// How many bytes a `PING` has that tells of this many others.
+/// How many bytes a `PING` has with this many gossip entries.
 fn ping(others: usize) -> usize {
     let mut rng = Rng::new(6);
     let mut id = || NodeId::parse(&rng.hex40()).expect("forty digits");

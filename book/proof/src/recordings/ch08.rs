@@ -1,6 +1,6 @@
 //! Recordings for chapter 8: a slot that moves while a client is at work, and a rebalance plan.
 //!
-//! The nodes are scripted, their decisions are not: what a node answers, what a mark does, where the client goes and what
+//! The nodes are scripted, their decisions are not: what a node answers, what `SETSLOT` does, where the client goes and what
 //! is sent next all come from the lab's functions.
 
 use std::collections::BTreeMap;
@@ -67,7 +67,7 @@ impl Node {
 }
 
 /// The run as it is being recorded. Each message takes a millisecond.
-struct Stage {
+struct Migration {
     trace: Trace,
     now: u64,
     nodes: [Node; 2],
@@ -75,8 +75,8 @@ struct Stage {
     transfer: Transfer<u16>,
 }
 
-impl Stage {
-    fn new() -> Stage {
+impl Migration {
+    fn new() -> Migration {
         let slot = Slot::new(SLOT).expect("in range");
         let mut trace = Trace::new("Slot 9252 moves from A to B");
         for host in ["client", "A", "B", "director"] {
@@ -88,7 +88,7 @@ impl Stage {
         let range = core_types::SlotRange { first: slot, last: slot };
         let shard = Shard { master: Endpoint::new("", 7001), ranges: vec![range], replicas: Vec::new() };
         cache.learn(&Topology { shards: vec![shard] });
-        Stage { trace, now: 0, nodes, cache, transfer: Transfer::new(slot, 7001, 7002, Vec::new()) }
+        Migration { trace, now: 0, nodes, cache, transfer: Transfer::new(slot, 7001, 7002, Vec::new()) }
     }
 
     fn node(&mut self, port: u16) -> &mut Node {
@@ -104,9 +104,9 @@ impl Stage {
     /// The client reads a key, and goes wherever it is sent.
     fn read(&mut self, key: &'static str) {
         let short = &key[key.len() - 1..];
-        let mut errand = self.cache.send(Slot::new(SLOT)).expect("a node is known");
+        let mut in_flight = self.cache.send(Slot::new(SLOT)).expect("a node is known");
         loop {
-            let InFlightRequest { to, asking, .. } = &errand;
+            let InFlightRequest { to, asking, .. } = &in_flight;
             let (port, asking) = (to.port, *asking);
             let name = self.node(port).name;
             let request = if asking { format!("ASKING, GET {short}") } else { format!("GET {short}") };
@@ -122,7 +122,7 @@ impl Stage {
                 }
             };
             let known = self.cache.masters.clone();
-            let next = self.cache.answered(&mut errand, &answer);
+            let next = self.cache.answered(&mut in_flight, &answer);
             if self.cache.masters != known {
                 self.trace.state(Millis(self.now), "client", "9252 is at A ⇨ 9252 is at B");
             }
@@ -136,10 +136,10 @@ impl Stage {
     /// The director sends its next order, and hears what came of it.
     fn direct(&mut self) -> Progress {
         let order = self.transfer.order().expect("it is not done");
-        let told = match order {
-            Order::Importing { at, from } => self.mark(at, "IMPORTING A", SetSlot::Importing(from)),
-            Order::Migrating { at, to } => self.mark(at, "MIGRATING B", SetSlot::Migrating(to)),
-            Order::Node { at, owner } => self.mark(at, "NODE B", SetSlot::Node(owner)),
+        let reply = match order {
+            Order::Importing { at, from } => self.set_slot(at, "IMPORTING A", SetSlot::Importing(from)),
+            Order::Migrating { at, to } => self.set_slot(at, "MIGRATING B", SetSlot::Migrating(to)),
+            Order::Node { at, owner } => self.set_slot(at, "NODE B", SetSlot::Node(owner)),
             Order::List { at } => {
                 let name = self.node(at).name;
                 self.message("director", name, "GETKEYSINSLOT 1");
@@ -149,20 +149,20 @@ impl Stage {
             }
             Order::Send { at, to, keys, .. } => self.migrate(at, to, &keys),
         };
-        let progress = self.transfer.answered(told);
+        let progress = self.transfer.answered(reply);
         self.now += 1;
         progress
     }
 
-    fn mark(&mut self, at: u16, label: &str, command: SetSlot<u16>) -> Told {
+    fn set_slot(&mut self, at: u16, label: &str, command: SetSlot<u16>) -> Told {
         let name = self.node(at).name;
         self.message("director", name, format!("SETSLOT {label}"));
         let before = state_word(&self.node(at).state);
-        let told = self.node(at).set_slot(command);
+        let reply = self.node(at).set_slot(command);
         let after = state_word(&self.node(at).state);
         self.trace.state(Millis(self.now), name, format!("{before} ⇨ {after}"));
         self.message(name, "director", "OK");
-        told
+        reply
     }
 
     fn migrate(&mut self, at: u16, to: u16, keys: &[Bytes]) -> Told {
@@ -187,21 +187,21 @@ impl Stage {
 /// One slot, two keys, one client. It reads between the director's orders.
 fn one_slot_moves() -> Trace {
     let (a, b) = ("{key:test:2}a", "{key:test:2}b");
-    let mut stage = Stage::new();
-    stage.direct();
-    stage.direct();
-    stage.read(a);
-    stage.direct();
-    stage.direct();
-    stage.read(a);
-    stage.read(b);
-    while stage.transfer.moved < 2 {
-        stage.direct();
+    let mut migration = Migration::new();
+    migration.direct();
+    migration.direct();
+    migration.read(a);
+    migration.direct();
+    migration.direct();
+    migration.read(a);
+    migration.read(b);
+    while migration.transfer.moved < 2 {
+        migration.direct();
     }
-    while stage.direct() != Progress::Done {}
-    stage.read(a);
-    stage.read(b);
-    stage.trace
+    while migration.direct() != Progress::Done {}
+    migration.read(a);
+    migration.read(b);
+    migration.trace
 }
 
 fn state_word(state: &SlotState<u16>) -> &'static str {

@@ -1,6 +1,7 @@
 //! The runs behind the book's transcripts and figures, and the numbers behind its plots and tables.
 //!
-//! Each chapter has a module whose `all()` lists its recordings by name. `cargo book record` writes them to
+//! A chapter's runs are scripts in `book/proof/runs`. What is counted, or calls a chapter's code directly, comes
+//! from the chapter's module, whose `all` lists its recordings by name. `cargo book record` writes them to
 //! `book/src/traces/NAME.json`; a chapter shows one with `{{#transcript NAME}}`, `{{#figure NAME "caption"}}`,
 //! `{{#plot NAME "caption"}}` or `{{#table NAME}}`. `cargo book check` records again and fails if a page would
 //! change.
@@ -8,7 +9,6 @@
 //! A run takes its time and its seed from the simulator, so that it is the same on every machine.
 
 mod ch00;
-mod ch01;
 mod ch02;
 mod ch03;
 mod ch04;
@@ -18,44 +18,45 @@ mod ch07;
 mod ch08;
 mod ch09;
 mod ch10;
-mod cluster;
-mod edit;
 mod played;
-mod scene;
-mod watchers;
+mod script;
 
-use sim::Trace;
+use anyhow::Result;
+use sim::nodes::stories;
 
 use chapters::data::Recording;
 
 use crate::only::Only;
+use script::Scripts;
 
 type Recorded = Vec<(&'static str, Recording)>;
 
-type Record = fn() -> Recorded;
+type Record = fn(&Scripts) -> Result<Recorded>;
 
-/// Who records the runs of a chapter. Their names begin with the chapter's.
+/// What each chapter records besides its scripts. The names of its recordings begin with the chapter's.
 const CHAPTERS: [(&str, Record); 11] = [
-    ("ch00", || runs(ch00::all())),
-    ("ch01", || runs(ch01::all())),
-    ("ch02", ch02::all),
-    ("ch03", ch03::all),
+    ("ch00", |_| Ok(ch00::all().into_iter().map(|(name, trace)| (name, trace.into())).collect())),
+    ("ch01", |_| Ok(vec![("ch01-full-sync", stories::full_synchronisation().into())])),
+    ("ch02", |_| Ok(ch02::all())),
+    ("ch03", |_| Ok(ch03::all())),
     ("ch04", ch04::all),
     ("ch05", ch05::all),
-    ("ch06", ch06::all),
+    ("ch06", |_| Ok(ch06::all())),
     ("ch07", ch07::all),
-    ("ch08", ch08::all),
+    ("ch08", |_| Ok(ch08::all())),
     ("ch09", ch09::all),
     ("ch10", ch10::all),
 ];
 
-fn runs(list: Vec<(&'static str, Trace)>) -> Recorded {
-    list.into_iter().map(|(name, trace)| (name, trace.into())).collect()
-}
-
 /// The recordings that are meant, with their names.
 pub fn all(only: &Only) -> Recorded {
-    let chapters = CHAPTERS.into_iter().filter(|(chapter, _)| only.may_take_of(chapter));
-    let recorded = chapters.flat_map(|(_, record)| record()).filter(|(name, _)| only.takes(name));
-    recorded.chain(played::all(only)).collect()
+    let mut all = Vec::new();
+    for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_take_of(chapter)) {
+        let recorded =
+            Scripts::of(chapter).and_then(|scripts| Ok([scripts.record(only)?, record(&scripts)?]));
+        all.extend(recorded.unwrap_or_else(|error| panic!("{chapter}: {error:#}")).into_iter().flatten());
+    }
+    all.retain(|(name, _)| only.takes(name));
+    all.extend(played::all(only));
+    all
 }

@@ -58,7 +58,7 @@ enum Due {
     Sweep,
     Ask,
     AskArrives(u64),
-    Told(&'static str, u64),
+    AddressArrives(&'static str, u64),
     CallArrives(&'static str, u64),
     Answered(u64),
     OutOfPatience(&'static str),
@@ -108,9 +108,9 @@ pub(super) fn registry() -> Trace {
                 trace.receive(now, id);
                 let name = registry.pick();
                 let id = trace.send(now, "registry", "caller", name);
-                then(WIRE, Due::Told(name, id));
+                then(WIRE, Due::AddressArrives(name, id));
             }
-            Due::Told(name, id) => {
+            Due::AddressArrives(name, id) => {
                 trace.receive(now, id);
                 let id = trace.send(now, "caller", name, "bill 17");
                 then(WIRE, Due::CallArrives(name, id));

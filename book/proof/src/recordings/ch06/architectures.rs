@@ -38,7 +38,7 @@ struct Costs {
     /// those of them that are not found there,
     lost: usize,
     /// the parties that must be given a new configuration,
-    told: usize,
+    reconfigured: usize,
     /// and the requests on the wire for a `GET` of each key.
     after_join: usize,
     /// One of three servers dies: of a `GET` of each key so many fail,
@@ -69,7 +69,7 @@ pub(super) fn table() -> Table {
         ("… that the client must take apart", |costs| costs.refused),
         ("one joins: keys that live elsewhere", |costs| costs.moved),
         ("… and are not found there", |costs| costs.lost),
-        ("… who needs a new configuration", |costs| costs.told),
+        ("… who needs a new configuration", |costs| costs.reconfigured),
         ("… requests for 10,000 `GET` after that", |costs| costs.after_join),
         ("one dies: `GET` that fail", |costs| costs.failed),
         ("… `GET` that miss their key", |costs| costs.not_found),
@@ -125,7 +125,7 @@ fn on_a_ring() -> Costs {
         refused: divided.iter().filter(|parts| **parts > 1).count(),
         moved,
         lost: moved,
-        told: CLIENTS,
+        reconfigured: CLIENTS,
         after_join: KEYS,
         // Nobody has told the clients yet.
         failed: keys().filter(|(_, key)| place(&three, key) == SERVERS - 1).count(),
@@ -159,7 +159,7 @@ fn by_proxy() -> Costs {
         refused: 0,
         moved,
         lost: moved,
-        told: PROXIES,
+        reconfigured: PROXIES,
         after_join: 2 * KEYS,
         failed,
         not_found,
@@ -241,18 +241,18 @@ impl Cluster {
             read.requests += 1;
             cache.learn(&self.topology());
         }
-        let mut errand = cache.send(Some(slot)).expect("a node is known");
+        let mut request = cache.send(Some(slot)).expect("a node is known");
         loop {
             read.requests += 1;
-            let node = usize::from(errand.to.port - 7000);
+            let node = usize::from(request.to.port - 7000);
             let answer = if self.dead == Some(node) {
                 Answer::Broken
             } else {
                 let route = self.ask(node, &Asked::about([slot], false));
                 let text = route.error(slot, |node| endpoint(*node));
-                text.map_or(Answer::Reply, |text| solution_8::read_error(&text, &errand.to))
+                text.map_or(Answer::Reply, |text| solution_8::read_error(&text, &request.to))
             };
-            match cache.answered(&mut errand, &answer) {
+            match cache.answered(&mut request, &answer) {
                 Next::Done => {
                     read.not_found += usize::from(!self.holders[slot.index()].contains(&node));
                     return;
@@ -312,7 +312,7 @@ fn in_a_cluster() -> Costs {
         refused,
         moved,
         lost: joined.not_found,
-        told: 0,
+        reconfigured: 0,
         after_join: joined.requests,
         failed: died.failed,
         not_found: died.not_found,

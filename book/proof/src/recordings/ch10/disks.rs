@@ -1,112 +1,117 @@
-//! Drills with a disk: it becomes slow, or full, and is well again.
+//! What a slow disk costs: the time of a write, and that of an election.
 
-use core_types::{Millis, Role};
+use anyhow::Result;
+use core_types::{Endpoint, Millis, Role};
 use node::config::{Config, Fsync};
-use sim::nodes::NodeHost;
-use sim::{HostId, Trace, World};
+use sim::nodes::stories::{PORT, config};
+use sim::nodes::{Client, NodeHost};
+use sim::{HostId, Profile, World};
 
-use super::SHARDS;
-use super::drills::{Watched, event, of_replication};
-use super::logbook::Logbook;
-use crate::recordings::cluster::Town;
+use crate::recordings::script::{Run, Scripts};
 use chapters::data::{Cell, Table, Unit};
 
-/// Something happens to a host's disk.
-fn disk(world: &mut World<'_>, host: HostId, change: impl FnOnce(&mut NodeHost)) {
-    world.act(host, |node: &mut NodeHost, _| change(node)).expect("no rule is broken");
+/// How long a write waits for its `OK`, by what is promised and what the disk takes.
+pub(super) fn slow_disk() -> Table {
+    let mut table = Table::new(
+        "How long a write waits for its OK",
+        &[
+            ("`appendfsync`", Unit::Number),
+            ("disk: 1 ms", Unit::Millis),
+            ("50 ms", Unit::Millis),
+            ("500 ms", Unit::Millis),
+            ("3 s", Unit::Millis),
+        ],
+    );
+    for (name, fsync) in [("`always`", Fsync::Always), ("`everysec`", Fsync::EverySec), ("`no`", Fsync::No)] {
+        let [a, b, c, d] = PACES.map(|pace| Cell::from(slowest(fsync, Busy::All(Millis(pace)))[0].0));
+        table = table.row([name.into(), a, b, c, d]);
+    }
+    for (name, fsync) in [("`always`", Fsync::Always), ("`everysec`", Fsync::EverySec)] {
+        let [a, b, c, d] = PACES.map(|pace| Cell::from(slowest(fsync, Busy::Syncs(Millis(pace)))[0].0));
+        table = table.row([format!("{name}, if only `fsync` takes so long").into(), a, b, c, d]);
+    }
+    for (place, name) in [(1, "`always`: a `PING` behind a write"), (2, "`always`: a `PING` between two")] {
+        let [a, b, c, d] =
+            PACES.map(|pace| Cell::from(slowest(Fsync::Always, Busy::All(Millis(pace)))[place].0));
+        table = table.row([name.into(), a, b, c, d]);
+    }
+    table
 }
 
-/// Under Sentinel, with `appendfsync always`, each sync takes six seconds: more than the sentinels wait.
-pub(super) fn slow() -> Table {
-    let mut trace = Trace::new("");
-    let Watched { mut group, nodes: [master, a, b], sentinels, client } =
-        Watched::with(&mut trace, |config: &mut Config| {
-            config.appendonly = true;
-            config.appendfsync = Fsync::Always;
-        });
-    let mut book = Logbook::new(&group.world);
-    book.watch(master, "ROLE", &[])
-        .watch(a, "ROLE", &[])
-        .watch(a, "INFO replication", &["master_link_status", "master_last_io_seconds_ago>2"])
-        .watch(b, "ROLE", &[])
-        .watch(sentinels[0], "INFO sentinel", &["status", "address"])
-        .ask(client, |number| format!("SET order:{number} lamp"));
-    book.run(&mut group.world, 1000);
-    book.did(&group.world, "the master's disk becomes slow: six seconds for each `fsync`");
-    disk(&mut group.world, master, |node| node.slow_syncs(Millis(6000)));
-    book.run(&mut group.world, 29_000);
-    book.did(&group.world, "the disk is as fast as ever");
-    disk(&mut group.world, master, |node| node.slow_syncs(Millis::ZERO));
-    book.run(&mut group.world, 15_000);
-    assert_eq!(keys(&mut group.world, a), 10, "all but those of the first second are lost");
-    drop(group);
-    let mut told = Vec::new();
-    book.table("A disk becomes slow", &trace, |who, label| match who {
-        "s1" => event(label),
-        "b" => None,
-        _ => once(&mut told, of_replication(label).or_else(|| of_files(label))),
-    })
+/// What takes so long.
+#[derive(Clone, Copy)]
+enum Busy {
+    /// Whatever the disk is asked for: the system has no memory to spare.
+    All(Millis),
+    /// Only to have it on the disk itself.
+    Syncs(Millis),
 }
 
-/// How many keys a node holds.
-fn keys(world: &mut World<'_>, host: HostId) -> u64 {
-    let said = world.act(host, |node: &mut NodeHost, io| node.order(io, "DBSIZE"));
-    let said = said.expect("no rule is broken").expect("it runs");
-    said.trim().trim_start_matches(':').parse().expect("a number")
-}
+/// How long a disk takes for each thing.
+const PACES: [u64; 4] = [1, 50, 500, 3000];
 
-/// Each line once: what is tried again and again says the same each time. And none that says only what another one says.
-fn once(told: &mut Vec<String>, label: Option<String>) -> Option<String> {
-    let label = label.filter(|label| !told.contains(label) && !label.starts_with("Before turning"))?;
-    told.push(label.clone());
-    Some(label)
-}
-
-/// What nodes say of their files.
-fn of_files(label: &str) -> Option<String> {
-    let told =
-        ["Error writing to the AOF", "Write error saving DB", "Background saving error", "DB saved on disk"];
-    told.iter().any(|start| label.starts_with(start)).then(|| label.to_string())
-}
-
-/// Under Sentinel, with save points, the master's disk is full.
-pub(super) fn full() -> Table {
-    let mut trace = Trace::new("");
-    let Watched { mut group, nodes: [master, a, _], sentinels, client } =
-        Watched::with(&mut trace, |config: &mut Config| config.save = vec![(5, 1)]);
-    let mut book = Logbook::new(&group.world);
-    book.watch(master, "ROLE", &[])
-        .watch(master, "PING", &[])
-        .watch(master, "INFO persistence", &["rdb_last_bgsave_status"])
-        .watch(a, "ROLE", &[])
-        .watch(sentinels[0], "INFO sentinel", &["status", "address"])
-        .ask(client, |number| format!("SET order:{number} lamp"));
-    book.run(&mut group.world, 1000);
-    book.did(&group.world, "the master's disk is full");
-    disk(&mut group.world, master, |node| node.fill_disk(true));
-    book.run(&mut group.world, 39_000);
-    book.did(&group.world, "there is room again");
-    disk(&mut group.world, master, |node| node.fill_disk(false));
-    book.run(&mut group.world, 20_000);
-    // One every tenth of a second until the first is refused.
-    assert_eq!(keys(&mut group.world, a), 61, "none is lost");
-    drop(group);
-    let (mut told, mut refused) = (Vec::new(), false);
-    book.table("A disk is full", &trace, |who, label| match who {
-        "s1" => event(label),
-        // That it saves is worth a line when it could not before.
-        "master" if label == "DB saved on disk" => refused.then(|| label.to_string()),
-        "master" => {
-            refused |= label == "Background saving error";
-            once(&mut told, of_replication(label).or_else(|| of_files(label)))
+/// The longest of twenty writes, one every 700 ms; of twenty pings that somebody else sends behind them; and of twenty that
+/// are sent when no write is under way.
+fn slowest(fsync: Fsync, busy: Busy) -> [Millis; 3] {
+    let mut world = World::new(1, Profile::calm(), None);
+    let settings = Config { appendonly: true, appendfsync: fsync, ..config(None) };
+    let node = world.add("node", &[PORT], move |boot| {
+        let mut host = NodeHost::with_files(settings.clone(), boot);
+        match busy {
+            Busy::All(pace) => host = host.with_slow_disk((pace, pace), 1),
+            Busy::Syncs(pace) => host.slow_syncs(pace),
         }
-        "a" if label.starts_with("MASTER MODE") => Some(label.to_string()),
-        _ => None,
-    })
+        host
+    });
+    let [writer, checker] = ["writer", "checker"]
+        .map(|name| world.add(name, &[], |boot| Client::new(Endpoint::new("node", PORT), boot)));
+    world.start(node).expect("no rule is broken");
+    // It makes its files first, each a matter of some of those times.
+    pass(&mut world, 40_000);
+    for client in [writer, checker] {
+        world.start(client).expect("no rule is broken");
+    }
+    pass(&mut world, 1000);
+    let mut longest = [Millis::ZERO; 3];
+    for number in 0..20 {
+        let begin = world.now();
+        let write = say(&mut world, writer, &format!("SET order:{number} lamp"));
+        let behind = say(&mut world, checker, "PING");
+        let took = [(writer, write), (checker, behind)].map(|(client, answers)| {
+            await_answer(&mut world, client, answers);
+            world.now().since(begin)
+        });
+        let begin = world.now();
+        let between = say(&mut world, checker, "PING");
+        await_answer(&mut world, checker, between);
+        let took = [took[0], took[1], world.now().since(begin)];
+        longest = std::array::from_fn(|place| longest[place].max(took[place]));
+        pass(&mut world, 700);
+    }
+    longest
+}
+
+fn pass(world: &mut World<'_>, millis: u64) {
+    world.run_for(Millis(millis)).expect("no rule is broken");
+}
+
+/// Sends a command, and says how many answers the client has when this one is answered.
+fn say(world: &mut World<'_>, client: HostId, command: &str) -> u64 {
+    let sent = world.act(client, |client: &mut Client, io| client.send(io, command));
+    assert_eq!(sent.expect("no rule is broken"), Some(true), "it is connected");
+    world.get::<Client>(client).expect("it runs").answered + 1
+}
+
+fn await_answer(world: &mut World<'_>, client: HostId, answers: u64) {
+    let begin = world.now();
+    while world.get::<Client>(client).expect("it runs").answered < answers {
+        assert!(world.now().since(begin) < Millis::from_secs(60), "it is answered");
+        pass(world, 1);
+    }
 }
 
 /// How long after its master's death a replica has its place, by whose disk is slow and what it takes for each sync.
-pub(super) fn election() -> Table {
+pub(super) fn election(scripts: &Scripts) -> Result<Table> {
     let mut table = Table::new(
         "How long an election takes",
         &[
@@ -118,47 +123,32 @@ pub(super) fn election() -> Table {
             ("12 s", Unit::Millis),
         ],
     );
+    let script = scripts.get("cluster")?;
     for (name, hosts) in [("the voters': B and C", &["B", "C"][..]), ("the replica's", &["a"])] {
-        let cells = PACES.map(|pace| match elected(hosts, Millis(pace)) {
-            Some(after) => Cell::from(after.0),
-            None => "never".into(),
-        });
-        let [a, b, c, d, e] = cells;
-        table = table.row([name.into(), a, b, c, d, e]);
+        let mut row = vec![name.into()];
+        for sync in [1, 1000, 3000, 6000, 12_000] {
+            let (_, after) = script.play(|run| elected(run, hosts, Millis(sync)))?;
+            row.push(after.map_or("never".into(), |after| Cell::from(after.0)));
+        }
+        table.rows.push(row);
     }
-    table
+    Ok(table)
 }
 
-/// What a sync takes.
-const PACES: [u64; 5] = [1, 1000, 3000, 6000, 12_000];
-
-/// A dies. How long after that its replica is a master; none if it is not within two minutes.
-fn elected(slow: &[&str], each: Millis) -> Option<Millis> {
-    let mut trace = Trace::new("");
-    let mut town = Town::new(&mut trace, &SHARDS, &[1, 2, 3], |config| {
-        config.cluster_node_timeout = Millis::from_secs(5);
-    });
-    town.start();
-    // A process writes its file anew the first time, and over what is there from then on: these have run for a while.
-    for (name, _) in SHARDS {
-        town.order(name, "CLUSTER SAVECONFIG");
+/// A dies. How long after that its replica is a master; `None` if it is not within two minutes.
+fn elected(run: &mut Run<'_>, slow: &[&str], each: Millis) -> Result<Option<Millis>> {
+    // A process writes its file anew the first time, and overwrites it from then on. These have run for a while.
+    for name in ["A", "B", "C", "a", "b", "c"] {
+        run.order(name, "CLUSTER SAVECONFIG")?;
     }
-    for name in slow {
-        let host = town.host(name);
-        disk(&mut town.world, host, |node| node.slow_syncs(each));
-    }
-    town.wait(2000);
-    let death = town.now();
-    town.crash("A");
-    let replica = town.host("a");
-    let is_master = |town: &Town<'_>| {
-        town.world.get::<NodeHost>(replica).is_some_and(|host| *host.node().role() == Role::Master)
-    };
-    while !is_master(&town) {
-        if town.now().since(death) > Millis::from_secs(120) {
-            return None;
+    slow.iter().try_for_each(|name| run.with_node(name, |node| node.slow_syncs(each)))?;
+    run.wait(2000)?;
+    run.drill.happen(&drill::kill("A"))?;
+    for after in 0..=120_000 {
+        if run.drill.node("a").is_some_and(|node| *node.role() == Role::Master) {
+            return Ok(Some(Millis(after)));
         }
-        town.wait(1);
+        run.wait(1)?;
     }
-    Some(town.now().since(death))
+    Ok(None)
 }
