@@ -1,11 +1,11 @@
-//! The exercises of all labs, as `tests/lab-N/catalog.json` tells them.
+//! The exercises of all labs, as `tests/lab-N/catalog.json` lists them.
 //!
 //! The catalogues are there with and without the reference answers, so that a book without solutions still knows what
 //! there is to do.
 
 use std::path::{Path, PathBuf};
 
-use serde::Deserialize;
+pub use formats::catalog::Exercise;
 
 /// All exercises, lab by lab.
 #[derive(Debug, Default)]
@@ -20,28 +20,6 @@ pub struct Catalog {
     pub files: Vec<PathBuf>,
 }
 
-/// One of them.
-#[derive(Clone, Debug, Deserialize)]
-pub struct Exercise {
-    /// `3.2`.
-    pub id: String,
-    /// A few words.
-    pub title: String,
-    /// `ch03-trees.html#who-is-sent-what-next`.
-    pub chapter: String,
-    /// Not an extra.
-    #[serde(default)]
-    pub core: bool,
-}
-
-#[derive(Deserialize)]
-struct File {
-    #[serde(default)]
-    detour: bool,
-    exercises: Vec<Exercise>,
-    task: Option<Exercise>,
-}
-
 impl Catalog {
     /// Reads the catalogues below `root`, the folder of the repository. One that cannot be read is none: the score says so.
     pub fn read(root: &Path) -> Catalog {
@@ -50,7 +28,7 @@ impl Catalog {
         for lab in 0..32 {
             let file = root.join(format!("tests/lab-{lab}/catalog.json"));
             let Ok(text) = std::fs::read_to_string(&file) else { continue };
-            if let Ok(read) = serde_json::from_str::<File>(&text) {
+            if let Ok(read) = formats::catalog::Catalog::parse(&text) {
                 catalog.exercises.extend(read.exercises);
                 catalog.tasks.extend(read.task);
                 catalog.detours.extend(read.detour.then_some(lab));
@@ -68,18 +46,6 @@ impl Catalog {
     /// The exercises of one lab.
     pub fn of_lab(&self, lab: u32) -> impl Iterator<Item = &Exercise> {
         self.exercises.iter().filter(move |exercise| exercise.lab() == Some(lab))
-    }
-}
-
-impl Exercise {
-    /// The number of its lab: 3 for `3.2`.
-    pub fn lab(&self) -> Option<u32> {
-        self.id.split_once('.')?.0.parse().ok()
-    }
-
-    /// Where its section is, from a chapter: `ch03-trees.md#who-is-sent-what-next`.
-    pub fn link(&self) -> String {
-        self.chapter.replacen(".html", ".md", 1)
     }
 }
 

@@ -251,7 +251,7 @@ mod tests {
             id: "2.1".into(),
             title: "Keep".into(),
             chapter: "two.html#the-backlog".into(),
-            core: false,
+            ..Exercise::default()
         };
         let catalog = Catalog { exercises: vec![exercise], ..Catalog::default() };
         show(&Known { contents: &contents, catalog: &catalog });

@@ -170,9 +170,9 @@ mod tests {
     fn catalog() -> Catalog {
         let exercise = |id: &str, page: &str| Exercise {
             id: id.into(),
-            title: String::new(),
             chapter: format!("{page}.html#x"),
             core: id.ends_with(".1"),
+            ..Exercise::default()
         };
         let exercises = vec![exercise("3.1", "ch03"), exercise("3.2", "ch03"), exercise("4.1", "ch04")];
         Catalog { exercises, ..Catalog::default() }

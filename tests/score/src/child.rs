@@ -1,8 +1,8 @@
 //! The child process: scores one exercise and writes the result to a report file.
 //!
 //! The report has a line `run fixed` or `run 7` before each run of the answer, in careful mode a line `event` for
-//! each event of that run, and at the end `outcome {json}`. If the process dies, the lines so far show how far it
-//! came.
+//! each event of that run, and at the end `end` with an [`End`] as JSON. If the process dies, the lines so far show how
+//! far it came.
 
 use std::fs::File;
 use std::io::Write;
@@ -14,9 +14,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
-use serde_json::json;
+use formats::catalog::Catalog;
+use serde::{Deserialize, Serialize};
 
-use crate::catalog::Catalog;
 use crate::compare::Window;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
@@ -29,9 +29,24 @@ const STACK: usize = 2 << 20;
 static EVENTS: AtomicUsize = AtomicUsize::new(0);
 static CAREFUL: OnceLock<Mutex<File>> = OnceLock::new();
 
-enum News {
-    Starting,
-    Outcome(Box<Outcome>),
+/// How a child ends that does not die.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum End {
+    Scored(Outcome),
+    /// One run took more than `limit`, or else all runs together did. The last run had so many `events`.
+    TimedOut {
+        in_one_run: bool,
+        limit: Duration,
+        events: usize,
+    },
+    /// The harness does not work.
+    Error(String),
+}
+
+/// What the answer's thread sends to the thread that watches the clock.
+enum Message {
+    RunStarts,
+    Ended(End),
 }
 
 /// Runs in the child. `id` is the exercise.
@@ -54,7 +69,9 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     }
     sim::trace::watch(count_event);
     panic::set_hook(Box::new(judge::remember_panic));
-    supervise(lab, id, &Arc::new(Mutex::new(report)));
+    let report = Arc::new(Mutex::new(report));
+    let end = supervise(lab, id, &report);
+    line(&report, &format!("end {}", serde_json::to_string(&end).unwrap_or_default()));
     // Not a plain return: the answer's thread may still be busy for ever.
     std::process::exit(0)
 }
@@ -69,15 +86,19 @@ fn count_event() {
 }
 
 /// Lets a thread do the work and watches the clock over it.
-fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) {
-    let (news, inbox) = mpsc::channel();
-    let id = id.to_string();
-    let worker = thread::Builder::new().name("answer".into()).stack_size(STACK);
-    let notes = Arc::clone(report);
-    let spawned = worker.spawn(move || work(&lab, &id, &notes, &news));
+fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
+    let (sender, inbox) = mpsc::channel();
+    let (id, report) = (id.to_string(), Arc::clone(report));
+    let spawned = thread::Builder::new().name("answer".into()).stack_size(STACK).spawn(move || {
+        let begin = |seed: Option<u64>| {
+            EVENTS.store(0, Relaxed);
+            line(&report, &seed.map_or("run fixed".to_string(), |seed| format!("run {seed}")));
+            let _ = sender.send(Message::RunStarts);
+        };
+        let _ = sender.send(Message::Ended(score(&lab, &id, begin).map_or_else(End::Error, End::Scored)));
+    });
     if let Err(error) = spawned {
-        line(report, &format!("fault cannot start a thread: {error}"));
-        return;
+        return End::Error(format!("cannot start a thread: {error}"));
     }
     #[expect(
         clippy::disallowed_methods,
@@ -87,58 +108,38 @@ fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) {
     let (each, all) = (knobs::timeout(), knobs::timeout() * 6);
     // Until the answer's first run nothing of it is at work, and what is will end, however busy the machine.
     let mut patience = all;
+    let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: EVENTS.load(Relaxed) };
     loop {
         match inbox.recv_timeout(patience) {
-            Ok(News::Starting) if begun.elapsed() < all => patience = each,
-            Ok(News::Starting) => return line(report, &stopped("slow", all)),
-            Ok(News::Outcome(outcome)) => return line(report, &format!("outcome {}", outcome.to_json())),
-            Err(RecvTimeoutError::Timeout) => return line(report, &stopped("loop", patience)),
+            Ok(Message::RunStarts) if begun.elapsed() < all => patience = each,
+            Ok(Message::RunStarts) => return timed_out(false, all),
+            Ok(Message::Ended(end)) => return end,
+            Err(RecvTimeoutError::Timeout) => return timed_out(true, patience),
             Err(RecvTimeoutError::Disconnected) => {
-                return line(report, "fault the scoring thread ended without an outcome");
+                return End::Error("the scoring thread ended without an outcome".into());
             }
         }
     }
 }
 
-fn stopped(kind: &str, limit: Duration) -> String {
-    format!(
-        "stopped {}",
-        json!({ "kind": kind, "ms": limit.as_millis() as u64, "events": EVENTS.load(Relaxed) })
-    )
-}
-
-fn work(lab: &Lab, id: &str, report: &Arc<Mutex<File>>, news: &mpsc::Sender<News>) {
-    let catalog = Catalog::parse(lab.catalog);
-    let begin = |seed: Option<u64>| {
-        EVENTS.store(0, Relaxed);
-        line(report, &seed.map_or("run fixed".to_string(), |seed| format!("run {seed}")));
-        let _ = news.send(News::Starting);
-    };
+/// Scores an exercise or the design task. `begin` is called before each run of the answer.
+fn score(lab: &Lab, id: &str, begin: impl Fn(Option<u64>)) -> Result<Outcome, String> {
+    let catalog = Catalog::parse(lab.catalog)?;
     let window = if env::var_os(knobs::FULL).is_some() { Window::FULL } else { Window::SHORT };
-    let only = env::var(knobs::SEED).ok().and_then(|seed| seed.parse().ok());
-    let is_task =
-        catalog.as_ref().is_ok_and(|catalog| catalog.task.as_ref().is_some_and(|task| task.id == id));
-    if let Some(task) = lab.task.as_ref().filter(|_| is_task) {
-        bound::cap_memory(knobs::memory());
+    let only = knobs::number(knobs::SEED);
+    bound::cap_memory(knobs::memory());
+    if let Some(task) = lab.task.as_ref().filter(|_| catalog.task.as_ref().is_some_and(|task| task.id == id))
+    {
         let (stars, verdict) = task::judge(id, task, only, window, &mut |seed| begin(Some(seed)));
-        let _ = news.send(News::Outcome(Box::new(Outcome::Judged(stars, verdict.map(Box::new)))));
-        return;
+        return Ok(Outcome::Judged(stars, verdict.map(Box::new)));
     }
     let subject = lab.subject.iter().find(|check| check.id == id);
     let reference = lab.reference.iter().find(|check| check.id == id);
-    let (Some(subject), Some(reference)) = (subject, reference) else {
-        return line(report, &format!("fault there is no exercise {id} in this suite"));
-    };
-    let snapshots = match snapshot::directory(lab.id) {
-        Ok(directory) => directory,
-        Err(complaint) => return line(report, &format!("fault {complaint}")),
-    };
-    bound::cap_memory(knobs::memory());
-    // A catalogue that cannot be read is the parent's affair.
-    let needs = catalog.ok().and_then(|catalog| catalog.exercise(id).needs);
-    let plan = Plan { subject, reference, needs: needs.as_deref(), snapshots: &snapshots, only, window };
-    let outcome = judge::judge(&plan, begin);
-    let _ = news.send(News::Outcome(Box::new(outcome)));
+    let (subject, reference) =
+        subject.zip(reference).ok_or(format!("there is no exercise {id} in this suite"))?;
+    let snapshots = snapshot::directory(lab.id)?;
+    let needs = catalog.exercise(id).and_then(|exercise| exercise.needs.as_deref());
+    Ok(judge::judge(&Plan { subject, reference, needs, snapshots: &snapshots, only, window }, begin))
 }
 
 fn line(report: &Arc<Mutex<File>>, text: &str) {

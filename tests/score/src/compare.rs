@@ -1,5 +1,6 @@
 //! Where two runs diverge, and the lines around that place.
 
+use serde::{Deserialize, Serialize};
 use sim::trace::Trace;
 
 /// The first line in which two runs differ.
@@ -14,7 +15,7 @@ pub(crate) struct Parting {
 }
 
 /// How a line of a timeline is shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Gutter {
     /// Both runs have it, or there is only one run.
     Plain,

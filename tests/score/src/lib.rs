@@ -21,7 +21,6 @@
 mod args;
 mod begun;
 mod bound;
-mod catalog;
 mod child;
 mod compare;
 mod fingerprint;
@@ -42,6 +41,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 use std::{env, thread};
 
+use formats::catalog::{Catalog, Exercise};
 use libtest_mimic::{Arguments, ColorSetting, FormatSetting};
 
 pub use bound::peak_bytes;
@@ -61,16 +61,24 @@ pub fn main(lab: Lab) -> ExitCode {
     };
     let ids = args::take_ids(&mut rest);
     let request = args::Request { arguments: Arguments::from_iter(rest), ids, seed };
-    let catalog = match catalog::Catalog::parse(lab.catalog) {
+    let catalog = match Catalog::parse(lab.catalog) {
         Ok(catalog) => catalog,
         Err(error) => return refuse(&format!("tests/lab-{}/catalog.json: {error}", lab.id)),
     };
     run(&lab, &catalog, &request)
 }
 
-fn run(lab: &Lab, catalog: &catalog::Catalog, request: &args::Request) -> ExitCode {
+fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     let arguments = &request.arguments;
-    let mut exercises: Vec<_> = lab.subject.iter().map(|check| catalog.exercise(check.id)).collect();
+    let exercise = |check: &Check| {
+        let title = "(not in the catalogue yet)".to_string();
+        catalog.exercise(check.id).cloned().unwrap_or(Exercise {
+            id: check.id.into(),
+            title,
+            ..Exercise::default()
+        })
+    };
+    let mut exercises: Vec<_> = lab.subject.iter().map(exercise).collect();
     exercises.extend(lab.task.as_ref().and(catalog.task.clone()));
     let names: Vec<_> =
         exercises.iter().map(|exercise| (exercise.id.clone(), exercise.title.clone())).collect();
@@ -136,7 +144,7 @@ fn run(lab: &Lab, catalog: &catalog::Catalog, request: &args::Request) -> ExitCo
     }
     // The stars are beside the points: a design decides only where it is all that was asked for.
     let decides = if rows.is_empty() { task.as_slice() } else { &rows };
-    let passed = decides.iter().all(|row| row.outcome.state() == "passed");
+    let passed = decides.iter().all(|row| row.outcome.is_passed());
     if passed { ExitCode::SUCCESS } else { ExitCode::from(101) }
 }
 

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
-use serde_json::Value;
+use formats::catalog::Catalog;
+use formats::report::{Report, State};
 
-use crate::catalog::Catalog;
 use crate::screen::Row;
 use crate::{Lab, knobs, snapshot};
 
@@ -13,11 +13,10 @@ use crate::{Lab, knobs, snapshot};
 pub(crate) fn claim(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
     let Some(folder) = history(lab).filter(|_| lab.package.starts_with("lab-")) else { return false };
     let report = folder.join(format!("lab-{}.json", lab.id));
-    let earlier: Value = serde_json::from_slice(&fs::read(&report).unwrap_or_default()).unwrap_or_default();
-    let earlier = earlier["exercises"].as_array().map_or(&[][..], Vec::as_slice);
+    let earlier = Report::read(&report).unwrap_or_default().exercises;
     let passes = |id: &str| match rows.iter().find(|row| row.exercise.id == id) {
-        Some(row) => row.outcome.state() == "passed",
-        None => earlier.iter().any(|exercise| exercise["id"] == id && exercise["state"] == "passed"),
+        Some(row) => row.outcome.is_passed(),
+        None => earlier.iter().any(|score| score.id == id && score.state == State::Passed),
     };
     catalog.exercises.iter().filter(|exercise| exercise.core).all(|exercise| passes(&exercise.id))
         && fs::create_dir_all(&folder).is_ok()

@@ -1,18 +1,17 @@
 //! The parent process: starts a child for each exercise, and reports why a child has died.
 
-use std::fs::{self, File};
-use std::io::Read;
-use std::path::{Path, PathBuf};
+use std::io::{self, PipeReader, Read};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, mpsc};
-use std::{env, process, thread};
+use std::{env, fs, thread};
 
-use serde_json::Value;
+use formats::report::Stars;
 use sim::trace::Trace;
+use tempfile::NamedTempFile;
 
+use crate::child::End;
 use crate::compare::{self, Window};
-use crate::task::Stars;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, Lab, fingerprint, knobs, snapshot};
 
@@ -41,10 +40,12 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Out
                 loop {
                     let turn = next.fetch_add(1, Relaxed);
                     let Some(id) = ids.get(turn) else { return };
-                    let outcome = match lab.subject.iter().find(|check| check.id == id) {
-                        Some(check) => score_one(lab, check, options),
-                        None => score_task(lab, id, options),
-                    };
+                    let outcome = score(lab, id, options).unwrap_or_else(|complaint| {
+                        Outcome::Failed(Box::new(Verdict::workbook(
+                            "The scoring did not work:",
+                            vec![complaint],
+                        )))
+                    });
                     if let Ok(mut outcomes) = outcomes.lock() {
                         outcomes[turn] = Some(outcome);
                     }
@@ -58,53 +59,45 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Out
     outcomes.into_iter().map(|outcome| outcome.unwrap_or_else(missing)).collect()
 }
 
-fn score_one(lab: &Lab, check: &Check, options: &Options) -> Outcome {
-    let outcome = attempt(lab, check.id, options, false).and_then(|attempt| match attempt.report.outcome {
-        Some(outcome) => Ok(with_printed(outcome, attempt.printed)),
-        None => named_death(lab, check, options, attempt),
-    });
-    outcome.unwrap_or_else(|complaint| {
-        Outcome::Failed(Box::new(Verdict::workbook("The scoring did not work:", vec![complaint])))
-    })
-}
-
-fn score_task(lab: &Lab, id: &str, options: &Options) -> Outcome {
-    let outcome = attempt(lab, id, options, false).and_then(|attempt| match attempt.report.outcome {
-        Some(outcome) => Ok(with_printed(outcome, attempt.printed)),
-        None => named_death_of_design(lab, id, options, attempt),
-    });
-    outcome.unwrap_or_else(|complaint| {
-        Outcome::Failed(Box::new(Verdict::workbook("The scoring did not work:", vec![complaint])))
-    })
-}
-
-/// A design that did not survive its storm: what the group had done up to the call that never came back.
-fn named_death_of_design(lab: &Lab, id: &str, options: &Options, first: Attempt) -> Result<Outcome, String> {
-    if let Some(fault) = first.report.fault {
-        return Err(fault);
-    }
-    let Some(Some(seed)) = first.report.run else {
-        return Err(format!(
-            "the process for {id} ended before its first run. It printed: {}",
-            first.printed
-        ));
+fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
+    let first = attempt(lab, id, options, false)?;
+    let events = match first.report.end {
+        Some(End::Scored(outcome)) => return Ok(with_printed(outcome, &first.printed)),
+        Some(End::Error(complaint)) => return Err(complaint),
+        Some(End::TimedOut { events, .. }) => Some(events),
+        None => None,
     };
-    let options = Options { seed: Some(seed), ..*options };
-    let death = Death::of(&first);
-    let call = match first.report.stopped {
-        Some(_) => first.report.events,
+    let Some(seed) = first.report.run else {
+        return Err(match events {
+            Some(_) => format!(
+                "{id} could not even start, because this machine is too busy. Try again, or allow more time with SCORE_TIMEOUT_MS"
+            ),
+            None => format!("the process for {id} ended before its first run. It printed: {}", first.printed),
+        });
+    };
+    let reference = lab.reference.iter().find(|check| check.id == id);
+    // Of a design's storms, only the fatal one is played again.
+    let options = Options { seed: if reference.is_some() { options.seed } else { seed }, ..*options };
+    // A process that dies takes its trace along. Run it again, with a note for each event.
+    let events = match events {
+        Some(events) => events,
         None => attempt(lab, id, &options, true)?.report.events,
     };
-    let until = attempt(lab, id, &Options { until: Some(call), ..options }, false)?;
-    let mut verdict = match until.report.outcome {
-        Some(Outcome::Judged(_, Some(verdict))) => *verdict,
-        _ => Verdict { seed: Some(seed), ..Verdict::default() },
+    let death = Death::of(&first);
+    let outcome = match reference {
+        Some(reference) => death_of_exercise(reference, &death, seed, events, options.full),
+        None => {
+            // What the group had done up to the call that never came back.
+            let replay = attempt(lab, id, &Options { until: Some(events), ..options }, false)?;
+            let mut verdict = match replay.report.end {
+                Some(End::Scored(Outcome::Judged(_, Some(verdict)))) => verdict,
+                _ => Box::new(Verdict { seed, ..Verdict::default() }),
+            };
+            verdict.happened = death.sentence();
+            Outcome::Judged(Stars::default(), Some(verdict))
+        }
     };
-    verdict.happened = death.sentence();
-    Ok(with_printed(
-        Outcome::Judged(Stars::default(), Some(Box::new(verdict))),
-        printed_by_answer(&first.printed),
-    ))
+    Ok(with_printed(outcome, &printed_by_answer(&first.printed)))
 }
 
 /// One child from start to end.
@@ -120,9 +113,7 @@ struct Report {
     /// The last run that was started: None before the first, Some(None) the fixed scenario.
     run: Option<Option<u64>>,
     events: usize,
-    stopped: Option<Value>,
-    fault: Option<String>,
-    outcome: Option<Outcome>,
+    end: Option<End>,
 }
 
 impl Report {
@@ -136,16 +127,7 @@ impl Report {
                     report.events = 0;
                 }
                 "event" => report.events += 1,
-                "stopped" => {
-                    report.stopped = serde_json::from_str(rest).ok();
-                    let events = report.stopped.as_ref().and_then(|stopped| stopped["events"].as_u64());
-                    report.events = events.unwrap_or(0) as usize;
-                }
-                "fault" => report.fault = Some(rest.to_string()),
-                "outcome" => {
-                    let value = serde_json::from_str(rest).ok();
-                    report.outcome = value.as_ref().and_then(Outcome::from_json);
-                }
+                "end" => report.end = serde_json::from_str(rest).ok(),
                 _ => {}
             }
         }
@@ -154,19 +136,21 @@ impl Report {
 }
 
 fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Attempt, String> {
-    let report = ReportFile::create()?;
+    let complain = |error: io::Error| format!("cannot start a process for {id}: {error}");
+    let report = NamedTempFile::new().map_err(complain)?.into_temp_path();
+    let (output, writer) = io::pipe().map_err(complain)?;
     let program = env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
     let mut command = Command::new(program);
     command
         .env(knobs::CHILD, id)
-        .env(knobs::REPORT, &report.path)
+        .env(knobs::REPORT, &report)
         .env("INSTA_OUTPUT", "none")
         .env("INSTA_FORCE_PASS", "0")
         // The hook prints nothing; what is left is the runtime's own noise before it aborts.
         .env("RUST_BACKTRACE", "0")
         .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
+        .stdout(writer.try_clone().map_err(complain)?)
+        .stderr(writer);
     if let Some(root) = snapshot::root(lab.id) {
         command.env("INSTA_WORKSPACE_ROOT", root);
     }
@@ -185,42 +169,26 @@ fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Atte
     if let Some(seed) = options.seed {
         command.env(knobs::SEED, seed.to_string());
     }
-    let child = command.spawn().map_err(|error| format!("cannot start a process for {id}: {error}"))?;
-    let (status, printed) = wait(child);
-    let text = fs::read_to_string(&report.path).unwrap_or_default();
+    let child = command.spawn().map_err(complain)?;
+    // The command holds the pipe open, and its reader would never see the end.
+    drop(command);
+    let (status, printed) = wait(child, output);
+    let text = fs::read_to_string(&report).unwrap_or_default();
     Ok(Attempt { report: Report::parse(&text), status, printed })
 }
 
 /// Waits for the child, or ends it if it outlives even its own watch (a process that is stopped, say).
-fn wait(mut child: Child) -> (Option<ExitStatus>, String) {
-    let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
-    let (done, ends) = mpsc::channel();
-    let printed = Mutex::new(String::new());
-    thread::scope(|scope| {
-        let pipes = [stdout.map(boxed), stderr.map(boxed)];
-        for pipe in pipes.into_iter().flatten() {
-            let (done, printed) = (done.clone(), &printed);
-            scope.spawn(move || {
-                let tail = read_tail(pipe);
-                if let Ok(mut printed) = printed.lock() {
-                    printed.push_str(&tail);
-                }
-                let _ = done.send(());
-            });
-        }
-        let patience = knobs::timeout() * 8;
-        if ends.recv_timeout(patience).is_err() || ends.recv_timeout(patience).is_err() {
-            let _ = child.kill();
-        }
+fn wait(mut child: Child, output: PipeReader) -> (Option<ExitStatus>, String) {
+    let (sender, tail) = mpsc::channel();
+    thread::spawn(move || sender.send(read_tail(output)));
+    let printed = tail.recv_timeout(knobs::timeout() * 8).or_else(|_| {
+        let _ = child.kill();
+        tail.recv()
     });
-    (child.wait().ok(), printed.into_inner().unwrap_or_default())
+    (child.wait().ok(), printed.unwrap_or_default())
 }
 
-fn boxed(pipe: impl Read + Send + 'static) -> Box<dyn Read + Send> {
-    Box::new(pipe)
-}
-
-fn read_tail(mut pipe: Box<dyn Read + Send>) -> String {
+fn read_tail(mut pipe: PipeReader) -> String {
     let mut tail = Vec::new();
     let mut chunk = [0; 4096];
     while let Ok(count @ 1..) = pipe.read(&mut chunk) {
@@ -232,7 +200,7 @@ fn read_tail(mut pipe: Box<dyn Read + Send>) -> String {
     String::from_utf8_lossy(&tail).into_owned()
 }
 
-fn with_printed(mut outcome: Outcome, printed: String) -> Outcome {
+fn with_printed(mut outcome: Outcome, printed: &str) -> Outcome {
     if let Outcome::Failed(verdict) | Outcome::Judged(_, Some(verdict)) = &mut outcome {
         let lines: Vec<_> = printed.lines().filter(|line| !line.trim().is_empty()).collect();
         let from = lines.len().saturating_sub(PRINTED_LINES);
@@ -241,37 +209,25 @@ fn with_printed(mut outcome: Outcome, printed: String) -> Outcome {
     outcome
 }
 
-/// A child without an outcome: it was stopped, or it died. Finds out where, and says it in words.
-fn named_death(lab: &Lab, check: &Check, options: &Options, first: Attempt) -> Result<Outcome, String> {
-    if let Some(fault) = first.report.fault {
-        return Err(fault);
-    }
-    let Some(seed) = first.report.run else {
-        return Err(if first.report.stopped.is_some() {
-            format!(
-                "{} could not even start, because this machine is too busy. Try again, or allow more time with SCORE_TIMEOUT_MS",
-                check.id
-            )
-        } else {
-            format!("the process for {} ended before its first run. It printed: {}", check.id, first.printed)
-        });
-    };
-    let death = Death::of(&first);
-    // A process that dies takes its trace along. Run it again, with a note for each event.
-    let events = match first.report.stopped {
-        Some(_) => first.report.events,
-        None => attempt(lab, check.id, options, true)?.report.events,
-    };
-    let mut verdict = Verdict { seed, happened: death.sentence(), ..Verdict::default() };
-    let mut next = None;
-    let reference = lab.reference.iter().find(|reference| reference.id == check.id);
-    if let Some(expected) = reference.and_then(|reference| rerun(reference, seed)) {
-        let window = if options.full { Window::FULL } else { Window::SHORT };
-        verdict.timeline = compare::stuck_timeline(&expected, events, window);
-        next = verdict.timeline.last().map(|(_, line)| line.clone());
-    }
-    verdict.fingerprint = fingerprint::of_death(death.kind(), next.as_deref());
-    Ok(with_printed(Outcome::Failed(Box::new(verdict)), printed_by_answer(&first.printed)))
+/// Shows in the reference's run where the answer died: after so many `events` of the run with this seed.
+fn death_of_exercise(
+    reference: &Check,
+    death: &Death,
+    seed: Option<u64>,
+    events: usize,
+    full: bool,
+) -> Outcome {
+    let window = if full { Window::FULL } else { Window::SHORT };
+    let timeline =
+        rerun(reference, seed).map(|run| compare::stuck_timeline(&run, events, window)).unwrap_or_default();
+    let fingerprint = fingerprint::of_death(death.kind(), timeline.last().map(|(_, line)| line.as_str()));
+    Outcome::Failed(Box::new(Verdict {
+        seed,
+        happened: death.sentence(),
+        timeline,
+        fingerprint,
+        ..Verdict::default()
+    }))
 }
 
 fn printed_by_answer(printed: &str) -> String {
@@ -299,9 +255,9 @@ enum Death {
 
 impl Death {
     fn of(attempt: &Attempt) -> Death {
-        if let Some(stopped) = &attempt.report.stopped {
-            let seconds = stopped["ms"].as_f64().unwrap_or(0.0) / 1000.0;
-            return if stopped["kind"] == "slow" { Death::Slow { seconds } } else { Death::Loop { seconds } };
+        if let Some(End::TimedOut { in_one_run, limit, .. }) = attempt.report.end {
+            let seconds = limit.as_secs_f64();
+            return if in_one_run { Death::Loop { seconds } } else { Death::Slow { seconds } };
         }
         // What Rust's runtime prints before it aborts, on every platform.
         if attempt.printed.contains("has overflowed its stack") {
@@ -366,38 +322,6 @@ fn is_runtime_noise(line: &str) -> bool {
     .any(|noise| line.contains(noise))
 }
 
-/// A file in the temporary directory that goes away again.
-struct ReportFile {
-    path: PathBuf,
-}
-
-impl ReportFile {
-    fn create() -> Result<ReportFile, String> {
-        static NUMBER: AtomicUsize = AtomicUsize::new(0);
-        let directory = env::temp_dir();
-        loop {
-            let number = NUMBER.fetch_add(1, Relaxed);
-            let path = directory.join(format!("score-{}-{number}.txt", process::id()));
-            match try_create(&path) {
-                Ok(()) => return Ok(ReportFile { path }),
-                // Left behind by an earlier process with the same number.
-                Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists && number < 10_000 => {}
-                Err(error) => return Err(format!("cannot create {}: {error}", path.display())),
-            }
-        }
-    }
-}
-
-fn try_create(path: &Path) -> std::io::Result<()> {
-    File::options().write(true).create_new(true).open(path).map(|_| ())
-}
-
-impl Drop for ReportFile {
-    fn drop(&mut self) {
-        let _ = fs::remove_file(&self.path);
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -406,10 +330,8 @@ mod tests {
     fn a_report_tells_how_far_a_child_came() {
         let report = Report::parse("run fixed\nevent\nevent\nrun 7\nevent\n");
         assert_eq!((report.run, report.events), (Some(Some(7)), 1));
-        assert!(report.outcome.is_none());
-        let stopped = Report::parse("run fixed\nstopped {\"kind\":\"loop\",\"ms\":100,\"events\":3}\n");
-        assert_eq!((stopped.run, stopped.events), (Some(None), 3));
+        assert_eq!(Report::parse("run fixed\n").run, Some(None));
         // A line that was cut off while the process died counts as nothing.
-        assert!(Report::parse("run 1\noutcome {\"state\":\"pas").outcome.is_none());
+        assert!(Report::parse("run 1\nend {\"Scored\":{\"Pas").end.is_none());
     }
 }

@@ -3,20 +3,19 @@
 use std::path::PathBuf;
 use std::{env, fs};
 
-use serde_json::{Value, json};
+use formats::report::{Design, Diagnosis, Report, Score, Stars};
 
 use crate::screen::{Row, Screen};
-use crate::task::Stars;
 use crate::verdict::Outcome;
 use crate::{knobs, snapshot};
 
 /// Writes the result where `SCORE_JSON` says. Otherwise what is known of a lab is kept in `target/score/lab-N.json`, so that
 /// `cargo workbook` knows what `cargo test` has found.
 pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
-    let report = to_json(screen);
+    let report = Report::new(screen.lab, screen.rows.iter().map(score).collect(), screen.task.map(design));
     if let Some(path) = env::var_os(knobs::JSON) {
         let path = PathBuf::from(path);
-        return fs::write(&path, format!("{report:#}\n"))
+        return fs::write(&path, format!("{:#}\n", report.to_json()))
             .map_err(|error| format!("cannot write {}: {error}", path.display()));
     }
     // A single seed decides nothing.
@@ -28,98 +27,37 @@ pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
         let directory = root.join("target").join("score");
         let _ = fs::create_dir_all(&directory);
         let path = directory.join(format!("lab-{}.json", screen.lab));
-        let earlier = fs::read_to_string(&path).ok().filter(|_| screen.filtered_out > 0);
-        let earlier = earlier.and_then(|text| serde_json::from_str(&text).ok());
-        let report = earlier.map_or(report.clone(), |earlier| merge(earlier, &report));
-        let _ = fs::write(path, format!("{report:#}\n"));
+        let report = report.merged(Report::read(&path).filter(|_| screen.filtered_out > 0));
+        let _ = fs::write(path, format!("{:#}\n", report.to_json()));
     }
     Ok(())
 }
 
-/// An earlier report of the lab with what a run of some of its exercises has found.
-fn merge(mut earlier: Value, news: &Value) -> Value {
-    let number = |exercise: &Value| {
-        let id = exercise["id"].as_str().and_then(|id| id.split_once('.'));
-        id.and_then(|(_, number)| number.parse::<u32>().ok())
+fn score(Row { exercise, outcome }: &Row) -> Score {
+    let mut score = Score {
+        id: exercise.id.clone(),
+        title: exercise.title.clone(),
+        points: if outcome.is_passed() { exercise.points } else { 0 },
+        of: exercise.points,
+        state: outcome.state(),
+        ..Score::default()
     };
-    let mut exercises = earlier["exercises"].as_array().cloned().unwrap_or_default();
-    let new = news["exercises"].as_array().map_or(&[][..], Vec::as_slice);
-    exercises.retain(|exercise| new.iter().all(|other| other["id"] != exercise["id"]));
-    exercises.extend_from_slice(new);
-    exercises.sort_by_key(number);
-    for field in ["points", "of"] {
-        earlier[field] = exercises.iter().filter_map(|exercise| exercise[field].as_u64()).sum::<u64>().into();
-    }
-    earlier["exercises"] = exercises.into();
-    if !news["task"].is_null() {
-        earlier["task"] = news["task"].clone();
-    }
-    earlier
-}
-
-fn to_json(screen: &Screen<'_>) -> Value {
-    let (points, of) = screen.points();
-    let exercises = screen.rows.iter().map(|row| {
-        let exercise = &row.exercise;
-        let (rule, fingerprint) = match &row.outcome {
-            Outcome::Failed(verdict) if verdict.rule.is_empty() => (&*exercise.rule, &*verdict.fingerprint),
-            Outcome::Failed(verdict) => (&*verdict.rule, &*verdict.fingerprint),
-            _ => ("", ""),
-        };
-        let mut value = json!({
-            "id": exercise.id,
-            "title": exercise.title,
-            "points": if row.outcome.state() == "passed" { exercise.points } else { 0 },
-            "of": exercise.points,
-            "state": row.outcome.state(),
-            "rule": if rule.is_empty() { Value::Null } else { rule.into() },
+    if let Outcome::Failed(verdict) = outcome {
+        score.rule = [&verdict.rule, &exercise.rule].into_iter().find(|rule| !rule.is_empty()).cloned();
+        score.happened = Some(verdict.happened.clone());
+        score.details = Some(verdict.details.clone());
+        score.diagnosis = (!verdict.fingerprint.is_empty()).then(|| Diagnosis {
+            fingerprint: verdict.fingerprint.clone(),
+            mistake: exercise.mistake(&verdict.fingerprint).map(|mistake| mistake.name.clone()),
         });
-        if !fingerprint.is_empty() {
-            value["fingerprint"] = fingerprint.into();
-            value["mistake"] = exercise.mistake(fingerprint).map(|mistake| mistake.name.clone()).into();
-        }
-        if let Outcome::Failed(verdict) = &row.outcome {
-            value["happened"] = verdict.happened.clone().into();
-            value["details"] = verdict.details.clone().into();
-        }
-        value
-    });
-    let mut value = json!({
-        "lab": screen.lab,
-        "points": points,
-        "of": of,
-        "exercises": exercises.collect::<Vec<_>>(),
-    });
-    if let Some(task) = screen.task {
-        value["task"] = task_to_json(task);
     }
-    value
+    score
 }
 
-fn task_to_json(row: &Row) -> Value {
-    let stars = match &row.outcome {
+fn design(Row { exercise, outcome }: &Row) -> Design {
+    let stars = match outcome {
         Outcome::Judged(stars, _) => stars.clone(),
         _ => Stars::default(),
     };
-    let mut value = stars.to_json();
-    value["id"] = row.exercise.id.clone().into();
-    value["title"] = row.exercise.title.clone().into();
-    value["state"] = row.outcome.state().into();
-    value
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_run_of_one_exercise_changes_what_is_known_of_it() {
-        let exercise = |id, points| json!({"id": id, "points": points, "of": 10});
-        let earlier = json!({"lab": 2, "points": 10, "of": 30, "task": {"id": "2.11"},
-            "exercises": [exercise("2.1", 0), exercise("2.3", 10), exercise("2.10", 0)]});
-        let news = json!({"lab": 2, "points": 10, "of": 10, "exercises": [exercise("2.1", 10)]});
-        let merged = json!({"lab": 2, "points": 20, "of": 30, "task": {"id": "2.11"},
-            "exercises": [exercise("2.1", 10), exercise("2.3", 10), exercise("2.10", 0)]});
-        assert_eq!(merge(earlier, &news), merged);
-    }
+    Design { id: exercise.id.clone(), title: exercise.title.clone(), state: outcome.state(), stars }
 }

@@ -2,34 +2,32 @@
 
 use std::{env, fs};
 
-use serde_json::{Value, json};
+use formats::run::FailedRun;
+use serde_json::Value;
 use sim::trace::Trace;
 
 use crate::verdict::Verdict;
 use crate::{compare, knobs};
 
-/// Writes both runs where `SCORE_RUNS` says: as lines, and the answer's once more as it was recorded (`trace`, and
-/// the `whole` of it if that is a short story), for the player in the book's pages. `reference`: there is one to
-/// compare with.
+/// Writes the learner's run where `SCORE_RUNS` says, with the reference's if there is one to compare with.
 pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: Option<&Trace>) {
     let Some(path) = env::var_os(knobs::RUNS) else { return };
-    let (ours, theirs) = (yours.text_lines(), reference.map(Trace::text_lines));
     let parting = reference.and_then(|reference| compare::first_parting(&yours.lines(), &reference.lines()));
-    let runs = json!({
-        "exercise": exercise,
-        "title": yours.title,
-        "seed": verdict.seed,
-        "rule": verdict.rule,
-        "happened": verdict.happened,
-        "details": verdict.details,
-        "yours": ours,
-        "reference": theirs,
-        "parting": parting.map(|parting| parting.index),
-        "trace": recorded(yours),
-        "whole": yours.whole.as_deref().map(recorded),
-    });
+    let run = FailedRun {
+        exercise: exercise.to_string(),
+        title: yours.title.clone(),
+        seed: verdict.seed,
+        rule: verdict.rule.clone(),
+        happened: verdict.happened.clone(),
+        details: verdict.details.clone(),
+        yours: yours.text_lines(),
+        reference: reference.map(Trace::text_lines),
+        divergence: parting.map(|parting| parting.index),
+        trace: recorded(yours),
+        whole: yours.whole.as_deref().map(recorded),
+    };
     // Without the file there is nothing to show: the workbook says so.
-    let _ = fs::write(path, runs.to_string());
+    let _ = fs::write(path, run.to_json());
 }
 
 fn recorded(trace: &Trace) -> Value {

@@ -3,10 +3,10 @@
 use std::fmt::Write;
 
 use colored::Colorize;
+use formats::catalog::{Exercise, Promise};
+use formats::report::Cost;
 
-use crate::catalog::Exercise;
 use crate::compare::{Gutter, Timeline};
-use crate::task::Spent;
 use crate::verdict::{Outcome, Verdict};
 
 /// One scored exercise.
@@ -71,17 +71,9 @@ impl Screen<'_> {
         out
     }
 
-    /// Points scored and points there are, of the exercises that were run.
-    pub(crate) fn points(&self) -> (u64, u64) {
-        let of = |passed_only: bool| {
-            let rows = self.rows.iter().filter(|row| !passed_only || passed(row));
-            rows.map(|row| row.exercise.points).sum()
-        };
-        (of(true), of(false))
-    }
-
     fn header(&self, out: &mut String) {
-        let (points, of) = self.points();
+        let points: u64 = self.rows.iter().filter(|row| passed(row)).map(|row| row.exercise.points).sum();
+        let of: u64 = self.rows.iter().map(|row| row.exercise.points).sum();
         let name = match self.title {
             "" => format!("Lab {}", self.lab),
             title => format!("Lab {} · {title}", self.lab),
@@ -120,7 +112,7 @@ impl Screen<'_> {
         if let Some(mistake) = exercise.mistake(&verdict.fingerprint) {
             let known = format!("{}: {}.", mistake.name, mistake.why.trim().trim_end_matches('.'));
             self.paragraph(out, "Mistake", &known.yellow().to_string(), &known);
-            if let Some((name, address)) = &mistake.breaks {
+            if let Some(Promise { name, address }) = &mistake.breaks {
                 let broken = format!("This breaks \"{name}\". See what this leads to:");
                 self.paragraph(out, "Promise", &broken, &broken);
                 field(out, "", &format!("the book, {address}"));
@@ -259,17 +251,17 @@ impl Screen<'_> {
     /// The design: its stars, and what it costs as soon as it does its work.
     fn task_lines(&self, out: &mut String, row: &Row) {
         let exercise = &row.exercise;
-        let (stars, words, spent) = match &row.outcome {
+        let (stars, words, costs) = match &row.outcome {
             Outcome::Judged(stars, _) => {
-                let all = [(stars.safe, "safe"), (stars.live, "live"), (stars.lean, "lean")];
-                let marks = all.map(|(has_it, _)| if has_it { '★' } else { '☆' });
+                let all = stars.named();
+                let marks = all.map(|(_, has_it)| if has_it { '★' } else { '☆' });
                 // Whether a design is lean is a question for one that does its work.
                 let judged = if stars.safe && stars.live { &all[..] } else { &all[..2] };
-                let word = |(has_it, word): &(bool, &str)| {
+                let word = |(word, has_it): &(&str, bool)| {
                     if *has_it { (*word).into() } else { format!("not {word}") }
                 };
                 let words: Vec<String> = judged.iter().map(word).collect();
-                (marks, words.join(", "), &stars.spent[..])
+                (marks, words.join(", "), &stars.costs[..])
             }
             _ => (['☆'; 3], "your own design: not started".to_string(), &[][..]),
         };
@@ -282,7 +274,7 @@ impl Screen<'_> {
             exercise.title,
             words.dimmed()
         );
-        for Spent { name, unit, yours, most, reference } in spent {
+        for Cost { name, unit, yours, most, reference } in costs {
             let unit = if unit.is_empty() { String::new() } else { format!(" {unit}") };
             let line = format!("{name}: {yours}{unit} (lean: up to {most}; the reference: {reference})");
             self.indented(out, "            ", &line);
@@ -348,7 +340,7 @@ impl Screen<'_> {
 }
 
 fn passed(row: &Row) -> bool {
-    row.outcome.state() == "passed"
+    row.outcome.is_passed()
 }
 
 fn common_prefix(a: &str, b: &str) -> usize {

@@ -3,7 +3,7 @@
 use std::env;
 
 use core_types::Broken;
-use serde_json::{Value, json};
+use formats::report::{Cost, Stars};
 use storm::{Figure, Judgement, Request, Shown};
 
 use crate::compare::{self, Gutter, Timeline, Window};
@@ -35,62 +35,6 @@ fn body(text: &str) -> Vec<&str> {
     parts.get(1).cloned().unwrap_or_else(|| parts.concat())
 }
 
-/// What a design has earned.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Stars {
-    pub(crate) safe: bool,
-    pub(crate) live: bool,
-    pub(crate) lean: bool,
-    pub(crate) spent: Vec<Spent>,
-}
-
-/// Something that it costs: beside the most that a lean one may need, and what the reference needs.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Spent {
-    pub(crate) name: String,
-    pub(crate) unit: String,
-    pub(crate) yours: u64,
-    pub(crate) most: u64,
-    pub(crate) reference: u64,
-}
-
-impl Stars {
-    pub(crate) fn all(&self) -> bool {
-        self.safe && self.live && self.lean
-    }
-
-    pub(crate) fn to_json(&self) -> Value {
-        let spent = self.spent.iter().map(|spent| {
-            json!({
-                "name": spent.name,
-                "unit": spent.unit,
-                "yours": spent.yours,
-                "most": spent.most,
-                "reference": spent.reference,
-            })
-        });
-        json!({ "safe": self.safe, "live": self.live, "lean": self.lean, "spent": spent.collect::<Vec<_>>() })
-    }
-
-    pub(crate) fn from_json(value: &Value) -> Option<Stars> {
-        let spent = |spent: &Value| {
-            Some(Spent {
-                name: spent["name"].as_str()?.into(),
-                unit: spent["unit"].as_str()?.into(),
-                yours: spent["yours"].as_u64()?,
-                most: spent["most"].as_u64()?,
-                reference: spent["reference"].as_u64()?,
-            })
-        };
-        Some(Stars {
-            safe: value["safe"].as_bool()?,
-            live: value["live"].as_bool()?,
-            lean: value["lean"].as_bool()?,
-            spent: value["spent"].as_array()?.iter().map(spent).collect::<Option<_>>()?,
-        })
-    }
-}
-
 /// Judges the design, in the child process. The verdict is on the first star that is missing; of a replay that
 /// passes, it is the run alone.
 pub(crate) fn judge(
@@ -103,14 +47,14 @@ pub(crate) fn judge(
     let until = env::var(knobs::UNTIL).ok().and_then(|call| call.parse().ok());
     let request = Request { seeds: knobs::storms(), only, until };
     let Judgement { safe, live, lean, figures, shown } = (task.judge)(request, begin);
-    let spent = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Spent {
+    let costs = figures.into_iter().map(|(Figure { name, unit, most, reference }, yours)| Cost {
         name: name.into(),
         unit: unit.into(),
         yours,
         most,
         reference,
     });
-    let stars = Stars { safe, live, lean, spent: spent.collect() };
+    let stars = Stars { safe, live, lean, costs: costs.collect() };
     let verdict = shown.map(|shown| {
         let verdict = verdict(&shown, window);
         runs::keep(id, &verdict, &shown.story, None);
@@ -163,12 +107,5 @@ mod tests {
         assert!(task("//! Docs.\n// <exercise 5.9>\nstruct A;\n// </exercise>\n").is_untouched());
         assert!(!task("// <exercise 5.9>\nstruct B;\n// </exercise>\n").is_untouched());
         assert!(!task("struct B;\n").is_untouched());
-    }
-
-    #[test]
-    fn stars_survive_the_way_to_the_parent() {
-        let spent = Spent { name: "time".into(), unit: "ms".into(), yours: 3, most: 2, reference: 1 };
-        let stars = Stars { safe: true, live: true, lean: false, spent: vec![spent] };
-        assert_eq!(Stars::from_json(&stars.to_json()), Some(stars));
     }
 }

@@ -1,12 +1,12 @@
 //! The result of one exercise, and how it gets from the child process to the screen.
 
-use serde_json::{Value, json};
+use formats::report::{Stars, State};
+use serde::{Deserialize, Serialize};
 
-use crate::compare::{Gutter, Timeline};
-use crate::task::Stars;
+use crate::compare::Timeline;
 
 /// The result of scoring one exercise.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Outcome {
     /// Full points.
     Passed {
@@ -27,7 +27,7 @@ pub(crate) enum Outcome {
 }
 
 /// Why an exercise failed.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Verdict {
     /// The rule that broke; empty means the exercise's own rule from the catalogue.
     pub(crate) rule: String,
@@ -62,133 +62,19 @@ impl Verdict {
             ..Verdict::default()
         }
     }
-
-    fn to_json(&self) -> Value {
-        json!({
-            "rule": self.rule,
-            "happened": self.happened,
-            "details": self.details,
-            "seed": self.seed,
-            "timeline": timeline_to_json(&self.timeline),
-            "fingerprint": self.fingerprint,
-        })
-    }
-
-    fn from_json(value: &Value) -> Option<Verdict> {
-        let text = |name: &str| value[name].as_str().map(str::to_string);
-        let details = value["details"].as_array()?.iter();
-        Some(Verdict {
-            rule: text("rule")?,
-            happened: text("happened")?,
-            details: details.map(|line| line.as_str().unwrap_or_default().to_string()).collect(),
-            seed: value["seed"].as_u64(),
-            timeline: timeline_from_json(&value["timeline"])?,
-            fingerprint: text("fingerprint")?,
-            printed: Vec::new(),
-        })
-    }
 }
 
 impl Outcome {
-    /// `passed`, `failed` or `not-started`, as in the JSON report.
-    pub(crate) fn state(&self) -> &'static str {
+    pub(crate) fn state(&self) -> State {
         match self {
-            Outcome::Passed { .. } => "passed",
-            Outcome::NotStarted { .. } => "not-started",
-            Outcome::Judged(stars, _) if stars.all() => "passed",
-            Outcome::Failed(_) | Outcome::Judged(..) => "failed",
+            Outcome::Passed { .. } => State::Passed,
+            Outcome::NotStarted { .. } => State::NotStarted,
+            Outcome::Judged(stars, _) if stars.all() => State::Passed,
+            Outcome::Failed(_) | Outcome::Judged(..) => State::Failed,
         }
     }
 
-    pub(crate) fn to_json(&self) -> Value {
-        match self {
-            Outcome::Passed { timeline } => {
-                json!({ "state": "passed", "timeline": timeline_to_json(timeline) })
-            }
-            Outcome::NotStarted { reached, missing } => {
-                json!({ "state": "not-started", "reached": reached, "missing": missing })
-            }
-            Outcome::Failed(verdict) => json!({ "state": "failed", "verdict": verdict.to_json() }),
-            Outcome::Judged(stars, verdict) => json!({
-                "state": "judged",
-                "stars": stars.to_json(),
-                "verdict": verdict.as_ref().map(|verdict| verdict.to_json()),
-            }),
-        }
-    }
-
-    /// Reads [`Outcome::to_json`] back. None if it is something else (a child that died while writing).
-    pub(crate) fn from_json(value: &Value) -> Option<Outcome> {
-        let text = |name: &str| value[name].as_str().map(str::to_string);
-        match value["state"].as_str()? {
-            "passed" => Some(Outcome::Passed { timeline: timeline_from_json(&value["timeline"])? }),
-            "not-started" => {
-                Some(Outcome::NotStarted { reached: text("reached")?, missing: text("missing") })
-            }
-            "failed" => Some(Outcome::Failed(Box::new(Verdict::from_json(&value["verdict"])?))),
-            "judged" => {
-                let verdict = Verdict::from_json(&value["verdict"]).map(Box::new);
-                Some(Outcome::Judged(Stars::from_json(&value["stars"])?, verdict))
-            }
-            _ => None,
-        }
-    }
-}
-
-fn timeline_to_json(timeline: &Timeline) -> Value {
-    let lines = timeline.iter().map(|(gutter, line)| {
-        let mark = match gutter {
-            Gutter::Plain => "",
-            Gutter::Yours => "yours",
-            Gutter::Here => "here",
-            Gutter::Reference => "reference",
-            Gutter::Remark => "remark",
-        };
-        json!([mark, line])
-    });
-    Value::Array(lines.collect())
-}
-
-fn timeline_from_json(value: &Value) -> Option<Timeline> {
-    let line = |line: &Value| {
-        let gutter = match line[0].as_str()? {
-            "yours" => Gutter::Yours,
-            "here" => Gutter::Here,
-            "reference" => Gutter::Reference,
-            "remark" => Gutter::Remark,
-            _ => Gutter::Plain,
-        };
-        Some((gutter, line[1].as_str()?.to_string()))
-    };
-    value.as_array()?.iter().map(line).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn outcomes_survive_the_way_to_the_parent() {
-        let timeline = vec![(Gutter::Plain, "a".to_string()), (Gutter::Yours, "b \"c\"".to_string())];
-        let verdict = Verdict {
-            rule: "r".into(),
-            happened: "h".into(),
-            details: vec!["d".into()],
-            seed: Some(7),
-            timeline: timeline.clone(),
-            fingerprint: "f".into(),
-            printed: Vec::new(),
-        };
-        for outcome in [
-            Outcome::Passed { timeline },
-            Outcome::NotStarted { reached: "1.1".into(), missing: None },
-            Outcome::NotStarted { reached: "2.1".into(), missing: Some("trim".into()) },
-            Outcome::Failed(Box::new(verdict.clone())),
-            Outcome::Judged(Stars::default(), Some(Box::new(verdict))),
-            Outcome::Judged(Stars::default(), None),
-        ] {
-            assert_eq!(Outcome::from_json(&outcome.to_json()), Some(outcome));
-        }
-        assert_eq!(Outcome::from_json(&Value::Null), None);
+    pub(crate) fn is_passed(&self) -> bool {
+        self.state() == State::Passed
     }
 }

@@ -1,10 +1,8 @@
 //! `cargo workbook` without a command: what is written, what is understood, and what comes next.
 
-use std::fs;
-
 use colored::Colorize;
+use formats::report::{Cost, Report};
 use lessons::questions;
-use serde_json::Value;
 
 use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
@@ -100,19 +98,11 @@ fn stars(progress: &Progress, id: &str) -> String {
 
 /// What the design of this lab costs, beside the reference's: two who have one can compare.
 fn costs(repo: &Repo, lab: &Lab) {
-    let report = fs::read_to_string(progress::last_score(repo, lab)).unwrap_or_default();
-    let report: Value = serde_json::from_str(&report).unwrap_or_default();
-    let task = &report["task"];
-    let Some(spent) = task["spent"].as_array().filter(|spent| !spent.is_empty()) else { return };
-    println!(
-        "  Your design {} {}",
-        task["id"].as_str().unwrap_or_default(),
-        task["title"].as_str().unwrap_or_default()
-    );
-    for one in spent {
-        let text = |field: &str| one[field].as_str().unwrap_or_default();
-        let yours = format!("{} {}", one["yours"], text("unit"));
-        println!("        {}: {}, the reference: {}", text("name"), yours.trim_end(), one["reference"]);
+    let task = Report::read(&progress::last_score(repo, lab)).and_then(|report| report.task);
+    let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };
+    println!("  Your design {} {}", task.id, task.title);
+    for Cost { name, unit, yours, reference, .. } in &task.stars.costs {
+        println!("        {name}: {}, the reference: {reference}", format!("{yours} {unit}").trim_end());
     }
     println!();
 }

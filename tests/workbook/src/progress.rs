@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::{fmt, fs, io};
+use std::{fs, io};
 
+use formats::report::{Report, Tally};
 use lessons::questions::{self, Question};
 use lessons::review::Record;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::exercises;
 use crate::repo::{self, Lab, Repo};
@@ -28,25 +28,6 @@ pub(crate) struct Progress {
     pub(crate) questions: BTreeMap<String, Record>,
 }
 
-/// How many of some questions are understood.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Tally {
-    pub(crate) understood: usize,
-    pub(crate) of: usize,
-}
-
-impl Tally {
-    pub(crate) fn is_complete(self) -> bool {
-        self.understood == self.of
-    }
-}
-
-impl fmt::Display for Tally {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&format!("{} of {}", self.understood, self.of))
-    }
-}
-
 /// How one exercise stands.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Exercise {
@@ -60,16 +41,12 @@ pub(crate) struct Exercise {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) stars: Vec<String>,
     /// The answer was looked at before it passed.
-    #[serde(default, skip_serializing_if = "is_false")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) gave_up: bool,
 }
 
 fn is_zero(number: &usize) -> bool {
     *number == 0
-}
-
-fn is_false(flag: &bool) -> bool {
-    !flag
 }
 
 impl Progress {
@@ -82,30 +59,22 @@ impl Progress {
         } else {
             Progress::default()
         };
-        for lab in &repo.labs {
-            let found = last_score(repo, lab);
-            if let Some(report) =
-                fs::read_to_string(found).ok().and_then(|text| serde_json::from_str(&text).ok())
-            {
-                progress.absorb(&report);
-            }
+        for report in repo.labs.iter().filter_map(|lab| Report::read(&last_score(repo, lab))) {
+            progress.absorb(&report);
         }
         Ok(progress)
     }
 
     /// Takes over the states of a score report.
-    pub(crate) fn absorb(&mut self, report: &Value) {
-        for exercise in report["exercises"].as_array().into_iter().flatten() {
-            if let (Some(id), Some(state)) = (exercise["id"].as_str(), exercise["state"].as_str()) {
-                self.exercise(id).state = state.to_string();
-            }
+    pub(crate) fn absorb(&mut self, report: &Report) {
+        for score in &report.exercises {
+            self.exercise(&score.id).state = score.state.to_string();
         }
-        let task = &report["task"];
-        if let (Some(id), Some(state)) = (task["id"].as_str(), task["state"].as_str()) {
-            let has_it = |star: &&str| task[*star] == true;
-            let stars = ["safe", "live", "lean"].into_iter().filter(has_it).map(str::to_string).collect();
-            let entry = self.exercise(id);
-            (entry.state, entry.stars) = (state.to_string(), stars);
+        if let Some(task) = &report.task {
+            let earned = task.stars.named().into_iter().filter(|(_, is_earned)| *is_earned);
+            let entry = self.exercise(&task.id);
+            entry.state = task.state.to_string();
+            entry.stars = earned.map(|(name, _)| name.to_string()).collect();
         }
     }
 
@@ -216,14 +185,21 @@ fn path(repo: &Repo) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
+    use formats::report::{Design, Score, Stars, State};
+
     use super::*;
 
     #[test]
     fn progress_is_readable_and_survives_the_way_to_the_disk() {
         let mut progress = Progress::default();
-        progress.absorb(&serde_json::json!({"exercises": [
-            {"id": "1.10", "state": "failed"}, {"id": "1.9", "state": "passed"}],
-            "task": {"id": "1.11", "state": "failed", "safe": true, "live": true, "lean": false}}));
+        let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };
+        let stars = Stars { safe: true, live: true, ..Stars::default() };
+        let task = Design { id: "1.11".into(), state: State::Failed, stars, ..Design::default() };
+        progress.absorb(&Report::new(
+            1,
+            vec![score("1.10", State::Failed), score("1.9", State::Passed)],
+            Some(task),
+        ));
         progress.exercise("1.10").hints = 2;
         let text = progress.to_text(&[]);
         let expected = "[exercises.\"1.9\"]\nstate = \"passed\"\n\n[exercises.\"1.10\"]\nstate = \"failed\"\nhints = 2\n\n\

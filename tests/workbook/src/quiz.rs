@@ -100,7 +100,7 @@ impl Dialogue<'_> {
         }
         let tally = progress.understanding(&pool);
         (self.print)(&format!("\n  {}  {tally} questions\n", "Understood".bold()));
-        if !tally.is_complete() {
+        if tally.understood < tally.of {
             let name = name.map_or(String::new(), |name| format!(" {name}"));
             let is_open = |question| progress.record(question).priority((self.clock)()) <= Priority::New;
             let when = if pool.iter().any(is_open) { "The rest" } else { "In an hour" };

@@ -1,15 +1,16 @@
 //! `score` and `watch`, and which exercise comes next.
 
 use std::io::{self, IsTerminal};
-use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, SystemTime};
 use std::{env, fs};
 
+use formats::report::{Report, State, Understanding};
 use lessons::questions::{self, Question};
 use notify::{RecursiveMode, Watcher};
-use serde_json::{Value, json};
+use serde_json::Value;
+use tempfile::{NamedTempFile, TempPath};
 
 use crate::exercises::{self, Exercise};
 use crate::name::Name;
@@ -40,20 +41,12 @@ fn scored_at(repo: &Repo, lab: &Lab) -> Option<SystemTime> {
 
 /// Keeps a result in the place of an older one of `cargo test`. The file's time tells where the learner is, and a run of all
 /// labs does not change that. The result is in the progress, too, so a failure does no harm.
-fn keep(repo: &Repo, lab: &Lab, report: &Value, all: bool) {
+fn keep(repo: &Repo, lab: &Lab, report: &Report, all: bool) {
     let before = scored_at(repo, lab).unwrap_or(SystemTime::UNIX_EPOCH);
     let path = progress::last_score(repo, lab);
     // The harness learns from this file whether the core passes, so exercises that were not scored now stay in it.
-    let earlier: Value = serde_json::from_slice(&fs::read(&path).unwrap_or_default()).unwrap_or_default();
-    let mut report = report.clone();
-    if let Some(exercises) = report["exercises"].as_array_mut() {
-        for old in earlier["exercises"].as_array().into_iter().flatten() {
-            if exercises.iter().all(|new| new["id"] != old["id"]) {
-                exercises.push(old.clone());
-            }
-        }
-    }
-    let written = repo::write(&path, &report.to_string());
+    let report = report.clone().merged(Report::read(&path));
+    let written = repo::write(&path, &report.to_json().to_string());
     if written.is_ok() && all {
         let _ = fs::File::options().append(true).open(path).and_then(|file| file.set_modified(before));
     }
@@ -133,13 +126,12 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
         if json {
             add_understanding(&mut report, &Progress::load(repo)?, &questions::load(&repo.root, lab.id)?);
         }
-        let failed = |exercise: &Value| exercise["state"] == "failed";
         let good = match all {
-            true => !report["exercises"].as_array().is_some_and(|exercises| exercises.iter().any(failed)),
-            false => report["points"] == report["of"],
+            true => report.exercises.iter().all(|score| score.state != State::Failed),
+            false => report.points == report.of,
         };
-        passed &= good && report["error"].is_null();
-        reports.push(report);
+        passed &= good && report.error.is_none();
+        reports.push(report.to_json());
     }
     if json {
         let one = if reports.len() == 1 { reports.remove(0) } else { Value::Array(reports) };
@@ -157,12 +149,11 @@ fn require(repo: &Repo, name: Name) -> Result<(), String> {
 }
 
 /// Puts what is understood beside what is written, in the report of a lab.
-fn add_understanding(report: &mut Value, progress: &Progress, questions: &[Question]) {
-    report["questions"] = json!(progress.understanding(questions));
-    for exercise in report["exercises"].as_array_mut().into_iter().flatten() {
-        exercise["written"] = (exercise["state"] == "passed").into();
-        exercise["understood"] =
-            exercise["id"].as_str().and_then(|id| progress.understood(id, questions)).into();
+fn add_understanding(report: &mut Report, progress: &Progress, questions: &[Question]) {
+    report.questions = Some(progress.understanding(questions));
+    for score in &mut report.exercises {
+        let understood = progress.understood(&score.id, questions);
+        score.understanding = Some(Understanding { written: score.state == State::Passed, understood });
     }
 }
 
@@ -174,11 +165,11 @@ fn named_exercises(names: &[Name], lab: u32) -> Vec<String> {
 
 /// Scores one lab, or those of its exercises that are named, and remembers the result. One that comes to no score has an
 /// `error` instead of exercises.
-fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Value, String> {
+fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Result<Report, String> {
     let Some(report) = run_suite(repo, &lab.package(), &named_exercises(names, lab.id), show)? else {
         let of: u64 = exercises::load(repo, lab)?.iter().map(|exercise| exercise.points).sum();
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
-        return Ok(json!({"lab": lab.id, "points": 0, "of": of, "exercises": [], "error": error}));
+        return Ok(Report { lab: lab.id, of, error: Some(error), ..Report::default() });
     };
     Progress::edit(repo, |progress| {
         progress.absorb(&report);
@@ -194,10 +185,10 @@ pub(crate) fn run_suite(
     package: &str,
     only: &[String],
     show: bool,
-) -> Result<Option<Value>, String> {
-    let path = Scratch::new(package);
+) -> Result<Option<Report>, String> {
+    let path = temporary_file()?;
     let mut command = suite(repo, package);
-    command.env("SCORE_JSON", &path.0);
+    command.env("SCORE_JSON", &path);
     if show {
         command.env("SCORE_HISTORY", repo.path("target/score"));
     }
@@ -210,7 +201,7 @@ pub(crate) fn run_suite(
     }
     command.arg("--").args(only);
     let output = command.output().map_err(|error| format!("cannot run cargo: {error}"))?;
-    let report = fs::read_to_string(&path.0).ok().and_then(|text| serde_json::from_str(&text).ok());
+    let report = Report::read(&path);
     if show || report.is_none() {
         for line in String::from_utf8_lossy(&output.stderr).lines() {
             // That it failed is what the screen says.
@@ -233,19 +224,10 @@ pub(crate) fn suite(repo: &Repo, package: &str) -> Command {
     command
 }
 
-/// A file that goes away again.
-pub(crate) struct Scratch(pub(crate) PathBuf);
-
-impl Scratch {
-    pub(crate) fn new(name: &str) -> Scratch {
-        Scratch(env::temp_dir().join(format!("workbook-{}-{name}.json", std::process::id())))
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_file(&self.0);
-    }
+/// An empty file for the harness to write. It is removed when the path is dropped.
+pub(crate) fn temporary_file() -> Result<TempPath, String> {
+    let file = NamedTempFile::with_suffix(".json").map_err(|error| format!("no temporary file: {error}"))?;
+    Ok(file.into_temp_path())
 }
 
 /// Scores at each save, until Ctrl-C.
@@ -278,6 +260,9 @@ pub(crate) fn watch(repo: &Repo, name: Name) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
+    use formats::report::Score;
+    use serde_json::json;
+
     use super::*;
 
     fn after(here: Option<usize>, done: &[&str]) -> String {
@@ -292,11 +277,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let real = Repo::open(&std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
         let repo = Repo { root: folder.path().to_path_buf(), labs: real.labs };
-        let score_all = || repo.labs.iter().for_each(|lab| keep(&repo, lab, &json!({}), true));
+        let score_all = || repo.labs.iter().for_each(|lab| keep(&repo, lab, &Report::default(), true));
         let here = || current(&repo, &Progress::default());
         score_all();
         assert_eq!(here(), None, "nothing has begun");
-        keep(&repo, &repo.labs[2], &json!({}), false);
+        keep(&repo, &repo.labs[2], &Report::default(), false);
         score_all();
         assert_eq!(here(), Some(2));
     }
@@ -322,12 +307,13 @@ mod tests {
         let (_folder, repo) = crate::fixture::small_workbook();
         let mut progress = Progress::default();
         progress.questions.entry("first".into()).or_default().streak = 1;
-        let mut report =
-            json!({"exercises": [{"id": "0.1", "state": "passed"}, {"id": "0.2", "state": "failed"}]});
+        let score = |id: &str, state| Score { id: id.into(), state, ..Score::default() };
+        let mut report = Report::new(0, vec![score("0.1", State::Passed), score("0.2", State::Failed)], None);
         add_understanding(&mut report, &progress, &questions::load(&repo.root, 0).unwrap());
-        let expected = json!({"questions": {"understood": 1, "of": 2}, "exercises": [
-            {"id": "0.1", "state": "passed", "written": true, "understood": false},
-            {"id": "0.2", "state": "failed", "written": false, "understood": null}]});
-        assert_eq!(report, expected);
+        let json = report.to_json();
+        let pair = |index: usize| ["written", "understood"].map(|name| json["exercises"][index].get(name));
+        assert_eq!(json["questions"], json!({"understood": 1, "of": 2}));
+        assert_eq!(pair(0), [Some(&json!(true)), Some(&json!(false))]);
+        assert_eq!(pair(1), [Some(&json!(false)), Some(&Value::Null)]);
     }
 }

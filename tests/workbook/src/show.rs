@@ -3,19 +3,19 @@
 //! Lab 10 has no reference to compare with, because any answer with the right outcome passes. Its runs are runs of
 //! whole nodes, and the player in the book's pages shows them.
 
+use std::env;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::{env, fs};
 
 use colored::Colorize;
-use serde_json::Value;
+use formats::run::FailedRun;
 
 use crate::exercises;
 use crate::name::Name;
 use crate::nodes::start;
 use crate::repo::Repo;
-use crate::scoring::{self, Scratch};
+use crate::scoring;
 use crate::terminal;
 
 /// Lines that are shown around the place where two runs part, unless all are wanted.
@@ -32,46 +32,34 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         }
     };
     let lab = repo.lab(exercises::number(&exercise.id).0)?;
-    let file = Scratch::new("runs");
+    let file = scoring::temporary_file()?;
     let mut suite = scoring::suite(repo, &lab.package());
-    suite.env("SCORE_RUNS", &file.0).args(["--", &exercise.id]);
+    suite.env("SCORE_RUNS", &file).args(["--", &exercise.id]);
     let output = suite.output().map_err(|error| format!("cannot run cargo: {error}"))?;
-    let runs: Option<Value> =
-        fs::read_to_string(&file.0).ok().and_then(|text| serde_json::from_str(&text).ok());
-    let Some(runs) = runs else {
+    let Some(run) = FailedRun::read(&file) else {
         // It passes, is not written yet, has died or does not compile: cargo and the score say which.
         eprint!("{}", String::from_utf8_lossy(&output.stderr));
         print!("{}", String::from_utf8_lossy(&output.stdout));
         return Ok(());
     };
-    let seed = runs["seed"].as_u64().map_or(String::new(), |seed| format!(", seed {seed}"));
+    let seed = run.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
     println!("\n  {} {}{seed}", exercise.id.bold(), exercise.title);
-    if let Some(title) = runs["title"].as_str().filter(|title| !title.is_empty() && *title != exercise.title)
-    {
-        println!("  {title}");
+    if !run.title.is_empty() && run.title != exercise.title {
+        println!("  {}", run.title);
     }
     println!();
-    let lines = |of: &str| -> Vec<String> {
-        let lines = runs[of].as_array().into_iter().flatten();
-        lines.filter_map(|line| line.as_str().map(str::to_owned)).collect()
-    };
-    let (yours, reference) = (lines("yours"), lines("reference"));
     let width = terminal::columns().unwrap_or(120).max(40);
-    if runs["reference"].is_null() {
-        for line in &yours {
-            println!("  {line}");
-        }
-    } else {
-        let parting = runs["parting"].as_u64().map(|index| index as usize);
-        for line in side_by_side(&yours, &reference, parting, width, all) {
+    if let Some(reference) = &run.reference {
+        for line in side_by_side(&run.yours, reference, run.divergence, width, all) {
             println!("{line}");
         }
-    }
-    if runs["reference"].is_null() {
-        let text = |name: &str| runs[name].as_str().unwrap_or_default();
+    } else {
+        for line in &run.yours {
+            println!("  {line}");
+        }
         // A panic breaks no rule of its own.
-        let rule = Some(text("rule")).filter(|rule| !rule.is_empty()).map(|rule| format!("Rule: {rule}"));
-        let seen = format!("{} {}", text("happened"), lines("details").join("\n"));
+        let rule = (!run.rule.is_empty()).then(|| format!("Rule: {}", run.rule));
+        let seen = format!("{} {}", run.happened, run.details.join("\n"));
         println!();
         for line in rule.iter().chain([&seen]).flat_map(|text| text.lines()) {
             broken(line, width - 2).iter().for_each(|piece| println!("  {piece}"));
@@ -79,7 +67,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
     }
     println!("\n  Why it fails    cargo test -p {} -- {}", lab.package(), exercise.id);
     println!("  One more hint   cargo workbook hint {}\n", exercise.id);
-    if !can_be_watched(&runs) {
+    if !can_be_watched(&run) {
         return Ok(());
     }
     // Whoever reads this through a pipe waits for its end.
@@ -87,15 +75,15 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         println!("  Watch the run   cargo workbook show {} --open\n", exercise.id);
         return Ok(());
     }
-    watch(repo, &file.0, open)
+    watch(repo, &file, open)
 }
 
 /// Is there a run with hosts and times? An answer that panicked at once has none, and some exercises only fill in a
 /// table.
-fn can_be_watched(runs: &Value) -> bool {
-    let trace = if runs["whole"].is_null() { &runs["trace"] } else { &runs["whole"] };
+fn can_be_watched(run: &FailedRun) -> bool {
+    let trace = run.whole.as_ref().unwrap_or(&run.trace);
     let has_hosts = trace["hosts"].as_array().is_some_and(|hosts| !hosts.is_empty());
-    runs["reference"].is_null() && has_hosts && trace["timeless"] == false
+    run.reference.is_none() && has_hosts && trace["timeless"] == false
 }
 
 /// Serves the book with a page for this run until Ctrl-C.

@@ -24,7 +24,7 @@ impl Recording {
     pub fn from_json(text: &str) -> Result<Recording, String> {
         let value: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
         match value.get("kind").and_then(Value::as_str) {
-            None => Trace::from_json(text).map(Recording::Run).map_err(|error| error.to_string()),
+            None => Trace::from_json(text).map(Recording::Run),
             Some("plot") => {
                 let plot: Plot = read(value)?;
                 plot.check()?;

@@ -14,14 +14,13 @@ mod text;
 mod watch;
 
 use core_types::Millis;
+use serde::{Deserialize, Serialize};
 
-#[cfg(feature = "json")]
-pub use json::JsonError;
 pub use svg::SvgOptions;
 pub use watch::{happened, watch};
 
 /// One run, as somebody watching all hosts at once would tell it.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Debug, PartialEq, Eq, Default, Deserialize)]
 pub struct Trace {
     /// What this run shows, in a few words.
     pub title: String,
@@ -33,20 +32,23 @@ pub struct Trace {
     /// What happened, in order; `at` never decreases.
     pub events: Vec<Event>,
     /// Of a story that was shortened: the run that it tells of, with the same clock.
+    #[serde(skip)]
     pub whole: Option<Box<Trace>>,
 }
 
 /// One thing that happened.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
     /// When, in virtual time since the start of the run.
     pub at: Millis,
     /// What.
+    #[serde(flatten)]
     pub kind: Kind,
 }
 
 /// What can happen.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "lowercase")]
 pub enum Kind {
     /// A message leaves `from`. What becomes of it is told by a later `Receive` or `Drop`.
     Send {

@@ -1,80 +1,11 @@
-//! `tests/lab-N/catalog.json`: what the score harness knows about the exercises.
+//! Makes `tests/lab-N/catalog.json` from the declared exercises.
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use formats::catalog::{self, Catalog, Mistake, Promise};
 
 use crate::exercises::{self, Exercise};
 use crate::repo::{self, Lab, Repo};
-
-/// The file.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Catalog {
-    #[serde(default)]
-    lab: u32,
-    #[serde(default)]
-    title: String,
-    /// Whether a node can run the answers, as the screen proposes when all pass.
-    #[serde(default)]
-    layer: bool,
-    /// In order.
-    #[serde(default)]
-    pub(crate) exercises: Vec<Entry>,
-    /// The shortest way through the book leaves this lab out.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    detour: bool,
-    /// The design task.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    task: Option<Task>,
-}
-
-/// A design task.
-#[derive(Debug, Serialize, Deserialize)]
-struct Task {
-    id: String,
-    title: String,
-    chapter: String,
-    file: String,
-}
-
-/// An exercise.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Entry {
-    /// `0.3`.
-    pub(crate) id: String,
-    title: String,
-    points: u64,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    core: bool,
-    rule: String,
-    chapter: String,
-    file: String,
-    /// The other exercises that the reference comes through when this one is scored. Recorded by `author mistakes --record`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) needs: Option<Vec<String>>,
-    /// Known wrong answers.
-    pub(crate) mistakes: Vec<Known>,
-}
-
-/// A known wrong answer and how the harness recognises it.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Known {
-    /// As in the exercise's toml.
-    pub(crate) name: String,
-    why: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    breaks: Option<Promise>,
-    /// Recorded by `author mistakes --record`; empty until then.
-    pub(crate) fingerprint: String,
-}
-
-/// The promise that a wrong answer breaks.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct Promise {
-    name: String,
-    /// Where the book takes it away.
-    address: String,
-}
 
 /// The promises that the wrong answers of a lab break, by the names of these. A promise may be another chapter's.
 fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<String, Promise>, String> {
@@ -103,22 +34,11 @@ fn promises(repo: &Repo, lab: &Lab, exercises: &[Exercise]) -> Result<BTreeMap<S
     Ok(broken)
 }
 
-impl Catalog {
-    fn entry(&self, id: &str) -> Option<&Entry> {
-        self.exercises.iter().find(|entry| entry.id == id)
-    }
-
-    /// What an exercise needs, if that is recorded.
-    pub(crate) fn needs(&self, id: &str) -> Option<Vec<String>> {
-        self.entry(id)?.needs.clone()
-    }
-
-    /// The recorded fingerprint of a mistake, or nothing.
-    pub(crate) fn fingerprint(&self, id: &str, mistake: &str) -> &str {
-        let known =
-            self.entry(id).and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
-        known.map_or("", |known| &known.fingerprint)
-    }
+/// The recorded fingerprint of a mistake, or nothing.
+pub(crate) fn fingerprint<'a>(catalog: &'a Catalog, id: &str, mistake: &str) -> &'a str {
+    let known =
+        catalog.exercise(id).and_then(|entry| entry.mistakes.iter().find(|known| known.name == mistake));
+    known.map_or("", |known| &known.fingerprint)
 }
 
 /// Reads what is there; a missing file is an empty catalogue.
@@ -127,13 +47,18 @@ pub(crate) fn read(repo: &Repo, lab: &Lab) -> Result<Catalog, String> {
     if !path.exists() {
         return Ok(Catalog::default());
     }
-    serde_json::from_str(&repo::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))
+    Catalog::parse(&repo::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 /// What the file should hold: everything from the exercises, and what is recorded.
 pub(crate) fn text(repo: &Repo, lab: &Lab) -> Result<String, String> {
     let old = read(repo, lab)?;
-    text_with(repo, lab, |id| old.needs(id), |id, mistake| old.fingerprint(id, mistake).to_string())
+    text_with(
+        repo,
+        lab,
+        |id| old.exercise(id)?.needs.clone(),
+        |id, name| fingerprint(&old, id, name).to_string(),
+    )
 }
 
 /// The same with records from elsewhere.
@@ -148,13 +73,14 @@ pub(crate) fn text_with(
     let file = |exercise: &Exercise| format!("{}/{}", repo::slashes(&lab.lab), exercise.file);
     let (tasks, exercises): (Vec<&Exercise>, Vec<&Exercise>) =
         exercises.iter().partition(|exercise| exercise.world.is_some());
-    let task = tasks.first().map(|task| Task {
+    let task = tasks.first().map(|task| catalog::Exercise {
         id: task.id.clone(),
         title: task.title.clone(),
         chapter: task.chapter.clone(),
         file: file(task),
+        ..catalog::Exercise::default()
     });
-    let entries = exercises.iter().map(|exercise| Entry {
+    let entries = exercises.iter().map(|exercise| catalog::Exercise {
         id: exercise.id.clone(),
         title: exercise.title.clone(),
         points: exercise.points,
@@ -166,7 +92,7 @@ pub(crate) fn text_with(
         mistakes: exercise
             .mistakes
             .iter()
-            .map(|mistake| Known {
+            .map(|mistake| Mistake {
                 name: mistake.name.clone(),
                 why: mistake.why.clone(),
                 breaks: promises.get(&format!("{}/{}", exercise.id, mistake.name)).cloned(),

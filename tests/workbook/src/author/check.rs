@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use formats::report::State;
+
 use crate::author::{book, generate, questions};
 use crate::exercises::{self, Exercise};
 use crate::handout::Handout;
@@ -156,22 +158,17 @@ fn untouched_is_red(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Resu
         complaints.push(format!("`cargo test -p {package}` gives no score"));
         return Ok(());
     };
-    if report["points"] != 0 {
-        complaints.push(format!("untouched, {package} scores {} points", report["points"]));
+    if report.points != 0 {
+        complaints.push(format!("untouched, {package} scores {} points", report.points));
     }
-    for exercise in report["exercises"].as_array().into_iter().flatten() {
-        if exercise["state"] != "not-started" {
-            complaints.push(format!(
-                "untouched, {} is {} instead of not-started",
-                exercise["id"], exercise["state"]
-            ));
+    let states = report.exercises.iter().map(|score| (&score.id, score.state));
+    for (id, state) in states.chain(report.task.iter().map(|task| (&task.id, task.state))) {
+        if state != State::NotStarted {
+            complaints.push(format!("untouched, {id} is {state} instead of not-started"));
         }
     }
-    if report.get("task").is_some_and(|task| task["state"] != "not-started") {
-        complaints.push(format!("untouched, the design task of {package} is {}", report["task"]["state"]));
-    }
     let declared = exercises::load(repo, lab)?;
-    let scored = report["exercises"].as_array().map_or(0, Vec::len);
+    let scored = report.exercises.len();
     if scored != declared.len() {
         complaints.push(format!("{package} scores {scored} exercises, but {} are declared", declared.len()));
     }
@@ -184,16 +181,9 @@ fn solution_is_green(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Res
         complaints.push(format!("`cargo test -p {package}` gives no score"));
         return Ok(());
     };
-    for exercise in report["exercises"].as_array().into_iter().flatten() {
-        if exercise["state"] != "passed" {
-            complaints.push(format!(
-                "{package}: {} is {}: {}",
-                exercise["id"], exercise["state"], exercise["happened"]
-            ));
-        }
-    }
-    if report.get("task").is_some_and(|task| task["lean"] != true) {
-        complaints.push(format!("{package} does not earn all stars: {}", report["task"]));
+    complaints.extend(report.open().map(|score| format!("{package}: {score}")));
+    if let Some(task) = report.task.filter(|task| !task.stars.all()) {
+        complaints.push(format!("{package} does not earn all stars: {:?}", task.stars));
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
+use formats::report::Report;
 use regions::copy::{self, CHOSEN, Choice, Generator, Source, Usual};
 use regions::files::write_if_changed;
 use serde_json::Value;
@@ -31,7 +32,7 @@ impl Runner {
     pub(crate) fn run_as_it_is(
         &self,
         exercises: &[Exercise],
-    ) -> Result<(Value, BTreeSet<(String, String)>), String> {
+    ) -> Result<(Report, BTreeSet<(String, String)>), String> {
         let marks = self.crate_dir.join("reached");
         let _ = fs::remove_dir_all(&marks);
         fs::create_dir_all(&marks).map_err(|error| format!("{}: {error}", marks.display()))?;
@@ -48,7 +49,7 @@ impl Runner {
         &self,
         choice: &str,
         without: impl Iterator<Item = &'a str>,
-    ) -> Result<Value, String> {
+    ) -> Result<Report, String> {
         let mut command = self.command();
         command.env(CHOSEN, choice);
         let _ = fs::remove_file(self.failed_run());
@@ -74,11 +75,11 @@ impl Runner {
         command
     }
 
-    fn run(&self, command: &mut Command) -> Result<Value, String> {
+    fn run(&self, command: &mut Command) -> Result<Report, String> {
         let json = self.report();
         let _ = fs::remove_file(&json);
         command.status().map_err(|error| format!("cannot run {}: {error}", self.program.display()))?;
-        serde_json::from_str(&repo::read(&json)?).map_err(|error| format!("{}: {error}", json.display()))
+        Report::read(&json).ok_or_else(|| format!("the suite has left no score in {}", json.display()))
     }
 
     fn report(&self) -> PathBuf {

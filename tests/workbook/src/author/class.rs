@@ -3,61 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use formats::report::{Design, Report, Score, State};
 use serde::Deserialize;
 
-use crate::progress::Tally;
 use crate::{exercises, repo, source};
-
-/// What `cargo workbook score --json` prints of one lab. Fields that are not needed here are left alone.
-#[derive(Debug, Deserialize)]
-struct Report {
-    lab: u32,
-    points: u64,
-    of: u64,
-    #[serde(default)]
-    exercises: Vec<Exercise>,
-    /// The scores of an older release have none.
-    questions: Option<Tally>,
-    /// The design task.
-    #[serde(default)]
-    task: Option<Design>,
-    /// The lab came to no score, usually because it does not compile.
-    #[serde(default)]
-    error: Option<String>,
-}
-
-#[derive(Debug, Deserialize)]
-struct Exercise {
-    id: String,
-    title: String,
-    points: u64,
-    of: u64,
-    /// `passed`, `failed`, `not-started`.
-    state: String,
-    /// None if it has no questions.
-    understood: Option<bool>,
-    /// The known wrong answer that it is.
-    #[serde(default)]
-    mistake: Option<String>,
-}
-
-#[derive(Debug, Deserialize)]
-struct Design {
-    id: String,
-    title: String,
-    #[serde(default)]
-    safe: bool,
-    #[serde(default)]
-    live: bool,
-    #[serde(default)]
-    lean: bool,
-}
-
-impl Design {
-    fn stars(&self) -> usize {
-        [self.safe, self.live, self.lean].into_iter().filter(|star| *star).count()
-    }
-}
 
 /// The file of a learner: several labs, or one.
 #[derive(Debug, Deserialize)]
@@ -136,9 +85,19 @@ impl Learner {
         self.labs.values().filter_map(|report| report.task.as_ref())
     }
 
-    fn exercises(&self) -> impl Iterator<Item = &Exercise> {
+    fn exercises(&self) -> impl Iterator<Item = &Score> {
         self.labs.values().flat_map(|report| &report.exercises)
     }
+}
+
+/// The name of the known mistake that an answer makes.
+fn mistake(score: &Score) -> Option<&str> {
+    score.diagnosis.as_ref()?.mistake.as_deref()
+}
+
+/// None if the exercise has no questions, or the score is from a release without them.
+fn is_understood(score: &Score) -> Option<bool> {
+    score.understanding?.understood
 }
 
 /// Learners by labs, then where the class is stuck.
@@ -162,7 +121,9 @@ fn tables(learners: &[Learner]) -> Vec<String> {
             .map(|lab| match learner.labs.get(lab) {
                 None => format!("{:>6}", ""),
                 Some(Report { error: Some(_), .. }) => format!("{:>6}", "✗"),
-                Some(report) if report.exercises.iter().all(|exercise| exercise.state == "not-started") => {
+                Some(report)
+                    if report.exercises.iter().all(|exercise| exercise.state == State::NotStarted) =>
+                {
                     format!("{:>6}", "·")
                 }
                 Some(report) => format!("{:>6}", report.points),
@@ -206,7 +167,9 @@ fn understood(learners: &[Learner], labs: &[u32], width: usize) -> Vec<String> {
 fn only_written(learners: &[Learner]) -> Vec<String> {
     let mut open: BTreeMap<(u32, u32), String> = BTreeMap::new();
     for learner in learners {
-        for one in learner.exercises().filter(|one| one.state == "passed" && one.understood == Some(false)) {
+        for one in
+            learner.exercises().filter(|one| one.state == State::Passed && is_understood(one) == Some(false))
+        {
             open.entry(exercises::number(&one.id))
                 .and_modify(|line| line.push_str(", "))
                 .or_insert_with(|| format!("  {:<5} {}: ", one.id, one.title))
@@ -221,10 +184,10 @@ fn only_written(learners: &[Learner]) -> Vec<String> {
 fn designs(learners: &[Learner]) -> Vec<String> {
     let mut tasks: BTreeMap<(u32, u32), (&Design, Vec<String>)> = BTreeMap::new();
     for learner in learners {
-        for design in learner.designs().filter(|design| design.stars() > 0) {
+        for design in learner.designs().filter(|design| design.stars.count() > 0) {
             let (_, earned) =
                 tasks.entry(exercises::number(&design.id)).or_insert_with(|| (design, Vec::new()));
-            earned.push(format!("{} {}", learner.name, "★".repeat(design.stars())));
+            earned.push(format!("{} {}", learner.name, "★".repeat(design.stars.count())));
         }
     }
     let mut lines: Vec<String> = tasks
@@ -239,16 +202,17 @@ fn designs(learners: &[Learner]) -> Vec<String> {
 
 /// The exercises that somebody tries and does not pass, with the known mistakes that they make.
 fn stuck(learners: &[Learner]) -> Vec<String> {
-    let mut tries: BTreeMap<(u32, u32), Vec<&Exercise>> = BTreeMap::new();
-    for exercise in learners.iter().flat_map(Learner::exercises).filter(|one| one.state != "not-started") {
+    let mut tries: BTreeMap<(u32, u32), Vec<&Score>> = BTreeMap::new();
+    for exercise in learners.iter().flat_map(Learner::exercises).filter(|one| one.state != State::NotStarted)
+    {
         tries.entry(exercises::number(&exercise.id)).or_default().push(exercise);
     }
     let mut lines = Vec::new();
     for tried in tries.values() {
-        let failed: Vec<_> = tried.iter().filter(|exercise| exercise.state != "passed").collect();
+        let failed: Vec<_> = tried.iter().filter(|exercise| exercise.state != State::Passed).collect();
         let Some(first) = failed.first() else { continue };
         let mut mistakes: BTreeMap<&str, usize> = BTreeMap::new();
-        for mistake in failed.iter().filter_map(|exercise| exercise.mistake.as_deref()) {
+        for mistake in failed.iter().filter_map(|exercise| mistake(exercise)) {
             *mistakes.entry(mistake).or_default() += 1;
         }
         let mut mistakes: Vec<_> = mistakes.into_iter().collect();
@@ -277,13 +241,13 @@ fn rows(learners: &[Learner]) -> Vec<String> {
                 lines.push(format!("{name},{lab},,does not compile,0,{},,,", report.of));
             }
             for exercise in &report.exercises {
-                let Exercise { id, points, of, state, mistake, .. } = exercise;
-                let mistake = mistake.as_deref().unwrap_or_default();
-                let understood = exercise.understood.map_or(String::new(), |is| is.to_string());
+                let Score { id, points, of, state, .. } = exercise;
+                let mistake = mistake(exercise).unwrap_or_default();
+                let understood = is_understood(exercise).map_or(String::new(), |is| is.to_string());
                 lines.push(format!("{name},{lab},{id},{state},{points},{of},{mistake},,{understood}"));
             }
             if let Some(design) = &report.task {
-                lines.push(format!("{name},{lab},{},design,,,,{},", design.id, design.stars()));
+                lines.push(format!("{name},{lab},{},design,,,,{},", design.id, design.stars.count()));
             }
         }
     }
@@ -307,11 +271,13 @@ mod tests {
             .zip(states)
             .map(|(number, (state, mistake))| {
                 serde_json::json!({"id": format!("0.{number}"), "title": format!("Number {number}"), "of": 10,
-                    "points": if state == "passed" { 10 } else { 0 }, "state": state, "understood": name == "anna", "mistake": mistake})
+                    "points": if state == "passed" { 10 } else { 0 }, "state": state, "written": state == "passed",
+                    "understood": name == "anna", "fingerprint": mistake, "mistake": mistake})
             })
             .collect();
         let points = states.iter().filter(|(state, _)| *state == "passed").count() * 10;
-        let task = serde_json::json!({"id": "0.10", "title": "A design", "safe": points > 0, "live": false, "lean": false});
+        let task = serde_json::json!({"id": "0.10", "title": "A design", "state": "failed",
+            "safe": points > 0, "live": false, "lean": false, "spent": []});
         let report = serde_json::json!([
             {"lab": 0, "points": points, "of": 20, "exercises": exercises, "task": task,
                 "questions": {"understood": if name == "anna" { 6 } else { 1 }, "of": 6}},

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use formats::report::{Report, State};
 
 use crate::author::catalog;
 use crate::author::choices::{self, Runner};
@@ -29,14 +29,9 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
     let runner = build(repo, lab)?;
     let (clean, reached) = runner.run_as_it_is(&exercises)?;
     let mut good = true;
-    for exercise in clean["exercises"].as_array().into_iter().flatten() {
-        if exercise["state"] != "passed" {
-            println!(
-                "  ✗ without a mistake, {} is {}: {}",
-                exercise["id"], exercise["state"], exercise["happened"]
-            );
-            good = false;
-        }
+    for score in clean.open() {
+        println!("  ✗ without a mistake, {score}");
+        good = false;
     }
     let recorded = catalog::read(repo, lab)?;
     let needs = |id: &str| -> Option<Vec<String>> {
@@ -44,7 +39,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
         Some(others.filter(|other| reached.contains(&(id.to_string(), (*other).clone()))).cloned().collect())
     };
     for id in exercises.iter().map(|exercise| &exercise.id) {
-        let was = recorded.needs(id);
+        let was = recorded.exercise(id).and_then(|exercise| exercise.needs.clone());
         if !record && was.is_some() && was != needs(id) {
             println!("  ✗ {id} now needs other exercises, {:?}; record again", needs(id).unwrap_or_default());
             good = false;
@@ -59,7 +54,7 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
                 *other != exercise.id && !reached.contains(&((*other).to_string(), exercise.id.clone()))
             });
             let outcome = caught(&runner.run_with(&name, untouched)?, &exercise.id);
-            let expected = recorded.fingerprint(&exercise.id, &mistake.name);
+            let expected = catalog::fingerprint(&recorded, &exercise.id, &mistake.name);
             let complaint = match &outcome {
                 Err(complaint) => Some(complaint.clone()),
                 Ok(print) => twin(&found, &exercise.id, print)
@@ -91,24 +86,17 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
 }
 
 /// The fingerprint of the failure, if exactly this exercise failed.
-fn caught(report: &Value, id: &str) -> Result<String, String> {
-    let mut print = Err("the exercise is not in the suite".to_string());
-    for exercise in report["exercises"].as_array().into_iter().flatten() {
-        let other = exercise["id"].as_str().unwrap_or_default();
-        let state = exercise["state"].as_str().unwrap_or_default();
-        match (other == id, state) {
-            (true, "passed") => return Err("is not caught: the exercise passes".to_string()),
-            (true, "failed") => print = Ok(exercise["fingerprint"].as_str().unwrap_or_default().to_string()),
-            (true, _) => return Err(format!("the exercise is {state} instead of failed")),
-            (false, "passed") => {}
-            (false, _) => return Err(format!("also turns {other} red ({state})")),
-        }
+fn caught(report: &Report, id: &str) -> Result<String, String> {
+    let own =
+        report.exercises.iter().find(|score| score.id == id).ok_or("the exercise is not in the suite")?;
+    if let Some(other) = report.open().find(|score| score.id != id) {
+        return Err(format!("also turns {} red ({})", other.id, other.state));
     }
-    match print {
-        Ok(print) if print.is_empty() => {
-            Err("fails without a fingerprint: a fault of the suite?".to_string())
-        }
-        other => other,
+    match (own.state, &own.diagnosis) {
+        (State::Failed, Some(diagnosis)) => Ok(diagnosis.fingerprint.clone()),
+        (State::Failed, None) => Err("fails without a fingerprint: a fault of the suite?".to_string()),
+        (State::Passed, _) => Err("is not caught: the exercise passes".to_string()),
+        (state, _) => Err(format!("the exercise is {state} instead of failed")),
     }
 }
 
@@ -138,19 +126,20 @@ fn build(repo: &Repo, lab: &Lab) -> Result<Runner, String> {
 
 #[cfg(test)]
 mod tests {
+    use formats::report::{Diagnosis, Score};
+
     use super::*;
 
     #[test]
     fn exactly_the_exercise_of_the_mistake_may_fail() {
-        let report = |a: &str, b: &str| {
-            serde_json::json!({"exercises": [
-                {"id": "0.1", "state": a, "fingerprint": "f"}, {"id": "0.2", "state": b, "fingerprint": "g"}]})
+        let score = |id: &str, state| {
+            let diagnosis = Some(Diagnosis { fingerprint: format!("of {id}"), mistake: None });
+            Score { id: id.into(), state, diagnosis, ..Score::default() }
         };
-        assert_eq!(caught(&report("failed", "passed"), "0.1"), Ok("f".into()));
-        assert_eq!(
-            caught(&report("passed", "passed"), "0.1"),
-            Err("is not caught: the exercise passes".into())
-        );
-        assert_eq!(caught(&report("failed", "failed"), "0.1"), Err("also turns 0.2 red (failed)".into()));
+        let caught =
+            |own, other| caught(&Report::new(0, vec![score("0.1", own), score("0.2", other)], None), "0.1");
+        assert_eq!(caught(State::Failed, State::Passed), Ok("of 0.1".into()));
+        assert_eq!(caught(State::Passed, State::Passed), Err("is not caught: the exercise passes".into()));
+        assert_eq!(caught(State::Failed, State::Failed), Err("also turns 0.2 red (failed)".into()));
     }
 }

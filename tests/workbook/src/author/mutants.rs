@@ -6,7 +6,6 @@
 
 use regions::copy::{self, Choice, Source};
 use serde::Deserialize;
-use serde_json::Value;
 
 use crate::author::choices::{self, Runner};
 use crate::copies::Purpose;
@@ -51,7 +50,7 @@ pub(crate) fn mutants(repo: &Repo, lab: &Lab, only: Option<&str>) -> Result<(), 
     let (runner, built) = build(repo, lab, &all, only)?;
     let ids: Vec<&str> = exercises.iter().map(|exercise| exercise.id.as_str()).collect();
     let (clean, reached) = runner.run_as_it_is(&exercises)?;
-    if fails(&clean) {
+    if clean.open().next().is_some() {
         return Err("the solution itself does not pass, so nothing can be said about its mutants".into());
     }
     let mut left = 0;
@@ -82,11 +81,9 @@ fn is_noticed(
     ids: &[&str],
     is_asked: impl Fn(&str) -> bool,
 ) -> Result<bool, String> {
-    runner.run_with(choice, ids.iter().copied().filter(|id| !is_asked(id))).map(|report| fails(&report))
-}
-
-fn fails(report: &Value) -> bool {
-    report["exercises"].as_array().into_iter().flatten().any(|row| row["state"] != "passed")
+    runner
+        .run_with(choice, ids.iter().copied().filter(|id| !is_asked(id)))
+        .map(|report| report.open().next().is_some())
 }
 
 fn list(repo: &Repo, lab: &Lab) -> Result<Vec<Mutant>, String> {

@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use formats::report::{Score, State};
+
 use crate::repo::{self, Repo};
 use crate::update::releases::{Base, FOLDER, Release, Releases, is_learners};
 use crate::update::tree::{File, Tree};
@@ -174,14 +176,13 @@ fn score(
             continue;
         }
         let report = scoring::run_suite(copy, &lab.package(), &[], false)?;
-        let exercises = report.as_ref().and_then(|report| report["exercises"].as_array().cloned());
-        let fails = |exercise: &&serde_json::Value| {
-            let id = exercise["id"].as_str().unwrap_or_default();
-            let is_new = exercise["state"] == "not-started" && !had.contains(id);
-            exercise["state"] != "passed" && !is_new && !changed(id)
-        };
-        let failed: Option<Vec<String>> = exercises.map(|all| {
-            all.iter().filter(fails).map(|one| format!("{} {}", one["id"], one["happened"])).collect()
+        let is_new = |score: &Score| score.state == State::NotStarted && !had.contains(&score.id);
+        let failed: Option<Vec<String>> = report.map(|report| {
+            report
+                .open()
+                .filter(|score| !is_new(score) && !changed(&score.id))
+                .map(Score::to_string)
+                .collect()
         });
         let word = match &failed {
             None => "does not compile".to_string(),

@@ -3,11 +3,10 @@
 //! The proof needs no runs of its own. The reference's transcript is the exercise's snapshot, which every score compares
 //! with a real run. A mistake's transcript comes from the run in which `author mistakes` takes its fingerprint.
 
-use std::fs;
 use std::path::Path;
 
+use formats::run::FailedRun;
 use lessons::questions::{Choice, Question};
-use serde::Deserialize;
 
 use crate::author::check::Complaints;
 use crate::repo::{self, Lab, Repo};
@@ -15,15 +14,6 @@ use crate::repo::{self, Lab, Repo};
 /// Proves the wrong choices of a lab's questions.
 pub(crate) struct Proof {
     questions: Vec<Question>,
-}
-
-/// What the score harness writes to `SCORE_RUNS` when an exercise fails.
-#[derive(Deserialize)]
-struct FailedRun {
-    /// None in the fixed scenario.
-    seed: Option<u64>,
-    yours: Vec<String>,
-    details: Vec<String>,
 }
 
 impl Proof {
@@ -60,9 +50,7 @@ impl Transcript {
     }
 
     fn of_mistake(path: &Path) -> Result<Transcript, String> {
-        let text = fs::read_to_string(path).map_err(|error| format!("the mistake left no run: {error}"))?;
-        let run: FailedRun =
-            serde_json::from_str(&text).map_err(|error| format!("{}: {error}", path.display()))?;
+        let run = FailedRun::read(path).ok_or("the mistake left no run")?;
         if run.seed.is_some() {
             return Err("the mistake passes the fixed scenario; add the case to it".into());
         }
@@ -97,16 +85,15 @@ impl Transcript {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
     use crate::author::questions::tests::question;
 
     /// What the proof says if the mistake `half` leaves this run.
     fn complaints(question: Question, lines: &[&str], seed: Option<u64>) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();
-        fs::write(&file, json!({ "seed": seed, "yours": lines, "details": ["two lead"] }).to_string())
-            .unwrap();
+        let yours = lines.iter().map(|line| line.to_string()).collect();
+        let run = FailedRun { seed, yours, details: vec!["two lead".into()], ..FailedRun::default() };
+        repo::write(file.path(), &run.to_json()).unwrap();
         Proof { questions: vec![question] }.check("5.2", "half", file.path()).concat()
     }
 

@@ -1,0 +1,229 @@
+//! The score of a lab. The harness writes it to `SCORE_JSON` or `target/score/lab-N.json`, `cargo workbook score --json`
+//! prints it, and `cargo workbook author class` reads it.
+
+use std::path::Path;
+use std::{fmt, fs};
+
+use serde::{Deserialize, Serialize};
+
+/// The score of a lab, or of those exercises that were run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Report {
+    /// The chapter's number.
+    pub lab: u32,
+    /// The points of the exercises that pass.
+    pub points: u64,
+    /// The points of all exercises.
+    pub of: u64,
+    /// In order.
+    #[serde(default)]
+    pub exercises: Vec<Score>,
+    /// The design task.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub task: Option<Design>,
+    /// Added by `score --json`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub questions: Option<Tally>,
+    /// Why the lab has no score. Usually it does not compile.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// The score of one exercise.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Score {
+    /// `0.3`.
+    pub id: String,
+    /// A few words.
+    pub title: String,
+    /// All of its points, or none.
+    pub points: u64,
+    /// What it is worth.
+    pub of: u64,
+    /// Whether it passes.
+    pub state: State,
+    /// The rule that is broken.
+    pub rule: Option<String>,
+    /// What happened, if it fails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub happened: Option<String>,
+    /// The lines that follow `happened`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub details: Option<Vec<String>>,
+    /// None unless it fails in a way that a known mistake could.
+    #[serde(flatten)]
+    pub diagnosis: Option<Diagnosis>,
+    /// Added by `score --json`.
+    #[serde(flatten)]
+    pub understanding: Option<Understanding>,
+}
+
+/// How an exercise stands.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum State {
+    /// Its run has reached a `todo!()`.
+    #[default]
+    NotStarted,
+    /// It is written, and wrong.
+    Failed,
+    /// Full points, or all stars.
+    Passed,
+}
+
+/// Which mistake a failure is.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Diagnosis {
+    /// The first thing that went wrong.
+    pub fingerprint: String,
+    /// The name of the known mistake with this fingerprint.
+    pub mistake: Option<String>,
+}
+
+/// An exercise's code and its questions, side by side.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Understanding {
+    /// The exercise passes.
+    pub written: bool,
+    /// All its questions are understood. None if it has no questions.
+    pub understood: Option<bool>,
+}
+
+/// How many of some questions are understood.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    /// Those whose last answer was right.
+    pub understood: usize,
+    /// All of them.
+    pub of: usize,
+}
+
+/// The score of a design task.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Design {
+    /// `5.9`.
+    pub id: String,
+    /// A few words.
+    pub title: String,
+    /// It passes with all stars.
+    pub state: State,
+    /// What it has earned.
+    #[serde(flatten)]
+    pub stars: Stars,
+}
+
+/// What a design has earned.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stars {
+    /// The promise never breaks.
+    pub safe: bool,
+    /// The group recovers soon after the storm.
+    pub live: bool,
+    /// No cost is above its limit.
+    pub lean: bool,
+    /// What it spends, on average over the storms.
+    #[serde(rename = "spent")]
+    pub costs: Vec<Cost>,
+}
+
+/// Something that a design spends.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cost {
+    /// What is counted.
+    pub name: String,
+    /// `ms`, or empty.
+    pub unit: String,
+    /// What the learner's design spends.
+    pub yours: u64,
+    /// The limit for a lean design.
+    pub most: u64,
+    /// What the reference spends.
+    pub reference: u64,
+}
+
+impl Report {
+    /// The report of these scores.
+    pub fn new(lab: u32, exercises: Vec<Score>, task: Option<Design>) -> Report {
+        let points = exercises.iter().map(|score| score.points).sum();
+        let of = exercises.iter().map(|score| score.of).sum();
+        Report { lab, points, of, exercises, task, ..Report::default() }
+    }
+
+    /// None if the file is missing, or has no report.
+    pub fn read(path: &Path) -> Option<Report> {
+        serde_json::from_str(&fs::read_to_string(path).ok()?).ok()
+    }
+
+    /// As it is written and printed.
+    pub fn to_json(&self) -> serde_json::Value {
+        crate::sorted(self)
+    }
+
+    /// This report, with the earlier scores of what was not run this time.
+    #[must_use]
+    pub fn merged(self, earlier: Option<Report>) -> Report {
+        let Report { mut exercises, task, .. } = earlier.unwrap_or_default();
+        exercises.retain(|old| self.exercises.iter().all(|new| new.id != old.id));
+        exercises.extend(self.exercises);
+        exercises.sort_by_key(|score| score.id.split_once('.')?.1.parse::<u32>().ok());
+        Report::new(self.lab, exercises, self.task.or(task))
+    }
+
+    /// The exercises that do not pass.
+    pub fn open(&self) -> impl Iterator<Item = &Score> {
+        self.exercises.iter().filter(|score| score.state != State::Passed)
+    }
+}
+
+impl Stars {
+    /// The names of the stars, each with whether it is earned.
+    pub fn named(&self) -> [(&'static str, bool); 3] {
+        [("safe", self.safe), ("live", self.live), ("lean", self.lean)]
+    }
+
+    /// How many are earned.
+    pub fn count(&self) -> usize {
+        self.named().iter().filter(|(_, is_earned)| *is_earned).count()
+    }
+
+    /// True if all are earned.
+    pub fn all(&self) -> bool {
+        self.safe && self.live && self.lean
+    }
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+/// `5.2 is failed: Your code panicked at …`
+impl fmt::Display for Score {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} is {}", self.id, self.state)?;
+        self.happened.iter().try_for_each(|happened| write!(f, ": {happened}"))
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&format!("{} of {}", self.understood, self.of))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_of_one_exercise_changes_what_is_known_of_it() {
+        let score = |id: &str, points| Score { id: id.into(), points, of: 10, ..Score::default() };
+        let report = |points| {
+            let scores = vec![score("2.1", points), score("2.3", 10), score("2.10", 0)];
+            Report::new(2, scores, Some(Design::default()))
+        };
+        let merged = Report::new(2, vec![score("2.1", 10)], None).merged(Some(report(0)));
+        assert_eq!((merged.points, merged.of, merged.to_json()), (20, 30, report(10).to_json()));
+    }
+}
