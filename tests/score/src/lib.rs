@@ -93,9 +93,7 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     match arguments.color {
         Some(ColorSetting::Always) => colored::control::set_override(true),
         Some(ColorSetting::Never) => colored::control::set_override(false),
-        // `colored` heeds `NO_COLOR` and its like, but not this.
-        Some(ColorSetting::Auto) | None if is_dumb_terminal() => colored::control::set_override(false),
-        Some(ColorSetting::Auto) | None => {}
+        Some(ColorSetting::Auto) | None => terminal::init_colors(),
     }
     #[expect(clippy::disallowed_methods, reason = "only for `finished in 0.21s`")]
     let begun = Instant::now();
@@ -148,16 +146,13 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     if passed { ExitCode::SUCCESS } else { ExitCode::from(101) }
 }
 
-fn is_dumb_terminal() -> bool {
-    env::var_os("TERM").is_some_and(|name| name == "dumb") && env::var_os("CLICOLOR_FORCE").is_none()
-}
-
 /// How wide the window is: as `COLUMNS` says, which `cargo workbook` sets, or the terminal itself.
 fn columns() -> usize {
     let said = env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok());
-    let seen = || terminal_size::terminal_size_of(std::io::stdout()).map(|(width, _)| usize::from(width.0));
     // A width of 0 means that nobody knows; and no words fit in a few columns.
-    said.or_else(seen).filter(|&columns| columns > 0).map_or(usize::MAX, |columns| columns.max(40))
+    said.or_else(terminal::columns)
+        .filter(|&columns| columns > 0)
+        .map_or(usize::MAX, |columns| columns.max(40))
 }
 
 /// The shape that IDEs and nextest expect.

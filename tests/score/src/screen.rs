@@ -37,6 +37,9 @@ pub(crate) struct Screen<'a> {
 /// Longer lines of a timeline are cut: the screen stays readable.
 const WIDEST: usize = 150;
 
+/// With fewer columns than this, titles take only the space that they need.
+const NARROW: usize = 90;
+
 impl Screen<'_> {
     pub(crate) fn render(&self) -> String {
         let mut out = String::new();
@@ -67,6 +70,8 @@ impl Screen<'_> {
             let _ =
                 writeln!(out, "  The core is written. Check what you have understood:  {}\n", quiz.bold());
         }
+        // Tools look for the last line, so it is never broken.
+        let mut out = terminal::fit(&out, Some(self.columns));
         self.result_line(&mut out);
         out
     }
@@ -98,15 +103,15 @@ impl Screen<'_> {
             self.paragraph(out, name, &rule.bold().to_string(), rule);
         }
         out.push('\n');
-        self.indented(out, "  ", &verdict.happened);
-        verdict.details.iter().take(12).for_each(|detail| self.indented(out, "      ", &cut(detail)));
+        indented(out, "  ", &verdict.happened);
+        verdict.details.iter().take(12).for_each(|detail| indented(out, "      ", &cut(detail)));
         if !verdict.timeline.is_empty() {
             out.push('\n');
             self.timeline(out, &verdict.timeline);
         }
         if !verdict.printed.is_empty() {
             let _ = writeln!(out, "\n  {}", "The last lines that your code printed:".dimmed());
-            verdict.printed.iter().for_each(|line| self.indented(out, "      ", &cut(line)));
+            verdict.printed.iter().for_each(|line| indented(out, "      ", &cut(line)));
         }
         out.push('\n');
         if let Some(mistake) = exercise.mistake(&verdict.fingerprint) {
@@ -156,7 +161,7 @@ impl Screen<'_> {
                 return;
             }
             if self.rows.is_empty() {
-                self.indented(out, "  ", "No exercise of this lab matches. `-- --list` names them all.\n");
+                indented(out, "  ", "No exercise of this lab matches. `-- --list` names them all.\n");
             } else if self.filtered_out == 0 && self.seed.is_none() {
                 let all = format!("All {} exercises pass.", self.rows.len());
                 let _ = writeln!(out, "  {}", all.green().bold());
@@ -182,8 +187,11 @@ impl Screen<'_> {
         let untouched = |row: &Row| matches!(row.outcome, Outcome::NotStarted { missing: None, .. });
         if self.rows.iter().all(untouched) {
             let text = "Nothing is broken: every lab starts like this. Each · is a function whose body is still a \
-                        todo!(), and you will write it.\n";
-            fold(text, (self.columns - 2).min(78)).for_each(|line| self.indented(out, "  ", line));
+                        todo!(), and you will write it.";
+            terminal::wrap(text, (self.columns - 2).min(78))
+                .iter()
+                .for_each(|line| indented(out, "  ", line));
+            out.push('\n');
         }
         let id = match &next.outcome {
             Outcome::NotStarted { reached, .. } => reached,
@@ -236,9 +244,9 @@ impl Screen<'_> {
             Outcome::NotStarted { .. } => "not started".to_string(),
             _ => String::new(),
         };
-        // In a narrow window titles take what they need, and the mark says enough.
+        // In a narrow window the mark says enough.
         let titles = self.rows.iter().map(|row| row.exercise.title.chars().count());
-        let is_narrow = self.columns < 90;
+        let is_narrow = self.columns < NARROW;
         let width = if is_narrow { titles.max().unwrap_or(0).min(44) } else { 44 };
         let title = format!("{:<width$}", exercise.title);
         let points = format!("{:>3}", exercise.points);
@@ -266,9 +274,10 @@ impl Screen<'_> {
             _ => (['☆'; 3], "your own design: not started".to_string(), &[][..]),
         };
         let stars: String = stars.iter().collect();
+        let width = if self.columns < NARROW { exercise.title.chars().count() + 1 } else { 42 };
         let _ = writeln!(
             out,
-            "  {} {:<5} {:<42} {}",
+            "  {} {:<5} {:<width$} {}",
             stars.yellow().bold(),
             exercise.id,
             exercise.title,
@@ -277,7 +286,7 @@ impl Screen<'_> {
         for Cost { name, unit, yours, most, reference } in costs {
             let unit = if unit.is_empty() { String::new() } else { format!(" {unit}") };
             let line = format!("{name}: {yours}{unit} (lean: up to {most}; the reference: {reference})");
-            self.indented(out, "            ", &line);
+            indented(out, "            ", &line);
         }
     }
 
@@ -296,7 +305,9 @@ impl Screen<'_> {
                 Gutter::Reference => ("reference  ▷ ".green().bold(), around(line, parts).green()),
             };
             let room = self.columns.saturating_sub(15);
-            for (index, part) in text.split('\n').flat_map(|part| fold(part, room)).enumerate() {
+            for (index, part) in
+                text.split('\n').flat_map(|part| terminal::break_line(part, 0, room)).enumerate()
+            {
                 let label = if index == 0 { label.clone() } else { "           │ ".dimmed() };
                 let mut part = colored::ColoredString::from(part);
                 part.fgcolor = text.fgcolor;
@@ -306,19 +317,12 @@ impl Screen<'_> {
         }
     }
 
-    /// Lines that all begin with `indent`.
-    fn indented(&self, out: &mut String, indent: &str, text: &str) {
-        for line in fold(text, self.columns.saturating_sub(indent.len())) {
-            let _ = writeln!(out, "{indent}{line}");
-        }
-    }
-
     /// A field whose text may need several lines. `plain` is the text without colours.
     fn paragraph(&self, out: &mut String, name: &str, coloured: &str, plain: &str) {
         // Words keep the colour of the whole: it is switched on again on each line.
         let (on, off) = coloured.split_once(plain).unwrap_or(("", ""));
-        let text = plain.split_whitespace().collect::<Vec<_>>().join(" ");
-        for (index, line) in fold(&text, self.columns.saturating_sub(12).min(84)).enumerate() {
+        for (index, line) in terminal::wrap(plain, self.columns.saturating_sub(12).min(84)).iter().enumerate()
+        {
             field(out, if index == 0 { name } else { "" }, &format!("{on}{line}{off}"));
         }
     }
@@ -370,37 +374,13 @@ fn field(out: &mut String, name: &str, text: &str) {
     let _ = writeln!(out, "  {:<9} {text}", name.dimmed());
 }
 
-/// Breaks a text at spaces, so that each line has at most `width` characters if its words allow it.
-fn fold(text: &str, width: usize) -> impl Iterator<Item = &str> {
-    let mut rest = Some(text);
-    std::iter::from_fn(move || {
-        let line = rest?;
-        let Some((limit, _)) = line.char_indices().nth(width) else { return rest.take() };
-        // A space right behind the limit is a good place, too. Leading ones are an indentation.
-        let start = line.len() - line.trim_start().len();
-        let space =
-            line[start..].char_indices().filter(|(_, letter)| *letter == ' ').map(|(at, _)| start + at);
-        let (mut before, mut after) = (space.clone().take_while(|at| *at <= limit), space);
-        let Some(at) = before.by_ref().last().or_else(|| after.next()) else { return rest.take() };
-        rest = Some(&line[at + 1..]);
-        Some(&line[..at])
-    })
+fn indented(out: &mut String, indent: &str, text: &str) {
+    let _ = writeln!(out, "{indent}{text}");
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn lines_break_at_spaces() {
-        let folded = |text, width| fold(text, width).collect::<Vec<_>>();
-        assert_eq!(folded("a few words", 100), ["a few words"]);
-        assert_eq!(folded("a few words", 5), ["a few", "words"]);
-        assert_eq!(folded("a few words", 4), ["a", "few", "words"]);
-        assert_eq!(folded("  an indented line", 8), ["  an", "indented", "line"]);
-        assert_eq!(folded("unbreakable, é", 5), ["unbreakable,", "é"]);
-        assert_eq!(folded("", 5), [""]);
-    }
 
     #[test]
     fn a_long_line_is_shown_around_its_difference() {

@@ -5,6 +5,7 @@ use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
 
 use colored::Colorize;
+use terminal::say;
 
 use crate::author::generate;
 use crate::exercises::{self, Exercise};
@@ -13,7 +14,7 @@ use crate::name::Name;
 use crate::progress::{self, Progress};
 use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
-use crate::{source, terminal};
+use crate::source;
 
 const RUNGS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 /// A design task has no rule but its promise: its hints are questions.
@@ -40,27 +41,27 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
         entry.hints = if all { rungs } else { (entry.hints + 1).min(rungs) };
     })?;
     let shown = progress.exercises[id].hints;
-    println!("\n  {}\n", format!("{} {}", exercise.id, exercise.title).bold());
+    say!("\n  {}\n", format!("{} {}", exercise.id, exercise.title).bold());
     let names = if exercise.world.is_some() { QUESTIONS } else { RUNGS };
     for (number, text) in exercise.hints.iter().take(shown).enumerate() {
         let name = names.get(number).unwrap_or(&"More");
-        println!("  {}", name.dimmed());
+        say!("  {}", name.dimmed());
         for line in text.trim().lines().flat_map(laid_out) {
-            println!("      {line}");
+            say!("      {line}");
         }
         println!();
     }
     if shown < rungs {
-        println!("  {} more. Try first, then: cargo workbook hint {id}\n", rungs - shown);
+        say!("  {} more. Try first, then: cargo workbook hint {id}\n", rungs - shown);
     } else {
-        println!("  That was the last hint. The book explains the rest: {}\n", exercise.chapter);
+        say!("  That was the last hint. The book explains the rest: {}\n", exercise.chapter);
     }
     Ok(())
 }
 
 /// Prose in lines that fit; a sketch, which is indented, stays as it is.
 fn laid_out(line: &str) -> Vec<String> {
-    if line.starts_with(' ') { vec![line.to_string()] } else { terminal::wrapped(line, 6) }
+    if line.starts_with(' ') { vec![line.to_string()] } else { terminal::paragraph(line, 6) }
 }
 
 /// Puts back one exercise (`0.3`) or a whole lab (`0`).
@@ -109,14 +110,14 @@ fn put_back(
     };
     let changed: Vec<_> = files.into_iter().filter(|(path, text)| !is_as_it_was(path, text)).collect();
     if changed.is_empty() {
-        println!("  {what} is still as it was at the start. There is nothing to reset.");
+        say!("  {what} is still as it was at the start. There is nothing to reset.");
         return Ok(());
     }
     for (path, _) in &changed {
-        println!("  {}", repo::slashes(path));
+        say!("  {}", repo::slashes(path));
     }
     if !yes && !confirm(&format!("Reset {what}? A copy of your code is kept. [y/N] "))? {
-        println!("  Nothing was changed.");
+        say!("  Nothing was changed.");
         return Ok(());
     }
     let backup = backup(repo, changed.iter().map(|(path, _)| path.as_path()))?;
@@ -130,7 +131,7 @@ fn put_back(
         // What was scored last holds no more, but the learner is in this lab.
         let _ = repo::write(&progress::last_score(repo, lab), "{}");
     })?;
-    println!("  Reset {what}. Your code is in {}", backup.display());
+    say!("  Reset {what}. Your code is in {}", backup.display());
     Ok(())
 }
 
@@ -179,7 +180,7 @@ pub(crate) fn solution(repo: &Repo, name: Name, gives_up: GivesUp<'_>) -> Result
         Progress::edit(repo, |progress| progress.exercise(id).gave_up = true)?;
     }
     let path = lab.solution.join(&exercise.file);
-    println!("\n  {} {}, {}\n", exercise.id, exercise.title, repo::slashes(&path));
+    say!("\n  {} {}, {}\n", exercise.id, exercise.title, repo::slashes(&path));
     for (_, body) in regions_of(repo, &path, id)? {
         println!("{}", region::reindent(&body, "      "));
     }
@@ -219,10 +220,10 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), Stri
     for exercise in exercises {
         let heading = format!("{} {}", exercise.id, exercise.title);
         if matches!(other, Other::Reference(None)) && !progress.passed(&exercise.id) {
-            println!("  {}  (does not pass yet; the reference stays hidden)", heading.dimmed());
+            say!("  {}  (does not pass yet; the reference stays hidden)", heading.dimmed());
             continue;
         }
-        println!("  {}", heading.bold());
+        say!("  {}", heading.bold());
         let others = if starter {
             starter_bodies(repo, &lab, &exercise)?
         } else {
@@ -241,7 +242,7 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), Stri
         println!();
     }
     let other = if starter { "the starter" } else { "the reference" };
-    println!("  {} {other}   {} yours", "-".red(), "+".green());
+    say!("  {} {other}   {} yours", "-".red(), "+".green());
     Ok(())
 }
 

@@ -6,6 +6,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use terminal::say;
+
 use crate::name::Name;
 use crate::repo::{self, Repo};
 use crate::{answers, exercises, region, source};
@@ -23,10 +25,10 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
     answers::regions_of(repo, &path, id)?;
     let copy = answers::backup(repo, [path.as_path()].into_iter())?.join(&path);
     if let Ok(earlier) = fs::read_to_string(pointer(repo, id)) {
-        println!("  Your earlier checkpoint of {id} stays in {earlier}");
+        say!("  Your earlier checkpoint of {id} stays in {earlier}");
     }
     repo::write(&pointer(repo, id), &repo::slashes(&copy))?;
-    println!("  Your answer to {id} is saved. To get it back after an experiment: cargo workbook undo {id}");
+    say!("  Your answer to {id} is saved. To get it back after an experiment: cargo workbook undo {id}");
     Ok(())
 }
 
@@ -44,9 +46,9 @@ pub(crate) fn undo(repo: &Repo, name: Name) -> Result<(), String> {
     repo::write(&repo.path(&path), &text)?;
     fs::remove_file(pointer(repo, id))
         .map_err(|error| format!("cannot end the checkpoint of {id}: {error}"))?;
-    println!("  Your answer to {id} is back. The experiment is in {}", repo::slashes(&experiment));
+    say!("  Your answer to {id} is back. The experiment is in {}", repo::slashes(&experiment));
     if !is_whole {
-        println!("  Changes outside of {id} were kept. The whole file from before is {copy}");
+        say!("  Changes outside of {id} were kept. The whole file from before is {copy}");
     }
     Ok(())
 }

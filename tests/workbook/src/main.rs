@@ -19,7 +19,6 @@ mod repo;
 mod scoring;
 mod show;
 mod source;
-mod terminal;
 mod update;
 
 use std::path::PathBuf;
@@ -182,8 +181,8 @@ fn main() -> ExitCode {
         return copies::compile(copies.as_ref(), &args);
     }
     quiet_when_nobody_reads();
-    terminal::heed_a_dumb_one();
-    let cli = Cli::parse();
+    terminal::init_colors();
+    let cli = Cli::try_parse().unwrap_or_else(|error| exit_with_help(&error));
     let done = match cli.command {
         Some(Task::New { folder }) => update::new(&folder).map(|()| true),
         command => Repo::find().and_then(|repo| run(&repo, command)),
@@ -192,10 +191,21 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(complaint) => {
-            eprintln!("error: {complaint}");
+            eprintln!("{}", terminal::fit(&format!("error: {complaint}"), terminal::columns()));
             ExitCode::from(2)
         }
     }
+}
+
+/// As [`clap::Error::exit`], but the help fits the terminal.
+fn exit_with_help(error: &clap::Error) -> ! {
+    if error.use_stderr() || terminal::columns().is_none() {
+        error.exit();
+    }
+    let help = error.render();
+    let has_colors = colored::control::SHOULD_COLORIZE.should_colorize();
+    terminal::say!("{}", if has_colors { help.ansi().to_string() } else { help.to_string() }.trim_end());
+    std::process::exit(0)
 }
 
 /// `cargo workbook diff 0 | head` closes the pipe early. That is no reason for a backtrace.

@@ -3,24 +3,25 @@
 use colored::Colorize;
 use formats::report::{Cost, Report};
 use lessons::questions;
+use terminal::say;
 
+use crate::exercises;
 use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::{current, is_through, next};
-use crate::{exercises, terminal};
 
 /// Prints the overview.
 pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
     // This saves what `cargo test` has found since the last time.
     let progress = Progress::edit(repo, |_| ())?;
-    println!("\n  {}\n", "Redis High Availability by Hand".bold());
+    say!("\n  {}\n", "Redis High Availability by Hand".bold());
     labs(repo, &progress)?;
     println!();
     let here = &repo.labs[current(repo, &progress).unwrap_or(0)];
     costs(repo, here);
     if here.layer && is_through(repo, here, &progress)? {
-        println!("  {}  with lab {}: the core and the design", "Done".green().bold(), here.id);
-        println!(
+        say!("  {}  with lab {}: the core and the design", "Done".green().bold(), here.id);
+        say!(
             "        run      cargo workbook drill {}    your code in real nodes, one of which crashes\n",
             here.id
         );
@@ -29,27 +30,22 @@ pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
     let watch = format!("cargo workbook watch {}", next.as_ref().map_or(1, |(lab, _)| lab.id));
     match next {
         Some((lab, exercise)) => {
-            println!("  {}  {} {}", "Next".bold(), exercise.id, exercise.title);
-            println!("        read the book, {}", exercise.chapter);
-            println!("        write    {}/{}", repo::slashes(&lab.lab), exercise.file);
-            println!("        score    cargo test -p {}", lab.package());
-            println!("        stuck?   cargo workbook hint {}\n", exercise.id);
+            say!("  {}  {} {}", "Next".bold(), exercise.id, exercise.title);
+            say!("        read the book, {}", exercise.chapter);
+            say!("        write    {}/{}", repo::slashes(&lab.lab), exercise.file);
+            say!("        score    cargo test -p {}", lab.package());
+            say!("        stuck?   cargo workbook hint {}\n", exercise.id);
         }
-        None => println!("  Every exercise so far passes.\n"),
+        None => say!("  Every exercise so far passes.\n"),
     }
-    println!("  Ways in");
+    say!("  Ways in");
     for (way, command, what) in [
         ("read", "cargo workbook start", "the book, and the nodes it talks about"),
         ("write", watch.as_str(), "a score at each save"),
         ("run", "cargo workbook cluster up", "the reference nodes, for redis-cli or ha-cli"),
         ("check", "cargo workbook quiz", "what you have understood, without code"),
     ] {
-        let line = format!("        {way:<8} {command:<26}");
-        if terminal::columns().is_some_and(|columns| columns < line.len() + 1 + what.len()) {
-            println!("{}\n{:17}{what}", line.trim_end(), "");
-        } else {
-            println!("{line} {what}");
-        }
+        say!("        {way:<8} {command:<26} {what}");
     }
     println!();
     Ok(())
@@ -100,9 +96,9 @@ fn stars(progress: &Progress, id: &str) -> String {
 fn costs(repo: &Repo, lab: &Lab) {
     let task = Report::read(&progress::last_score(repo, lab)).and_then(|report| report.task);
     let Some(task) = task.filter(|task| !task.stars.costs.is_empty()) else { return };
-    println!("  Your design {} {}", task.id, task.title);
+    say!("  Your design {} {}", task.id, task.title);
     for Cost { name, unit, yours, reference, .. } in &task.stars.costs {
-        println!("        {name}: {}, the reference: {reference}", format!("{yours} {unit}").trim_end());
+        say!("        {name}: {}, the reference: {reference}", format!("{yours} {unit}").trim_end());
     }
     println!();
 }

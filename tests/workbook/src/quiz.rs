@@ -8,10 +8,10 @@ use colored::Colorize;
 use lessons::questions::{self, Question};
 use lessons::review::{Priority, ROUND};
 
+use crate::exercises;
 use crate::name::Name;
 use crate::progress::Progress;
 use crate::repo::Repo;
-use crate::{exercises, terminal};
 
 /// Choices have letters, because many of them are numbers themselves.
 const LETTERS: [&str; 4] = ["a", "b", "c", "d"];
@@ -21,7 +21,7 @@ pub(crate) fn quiz(repo: &Repo, name: Option<Name>) -> Result<(), String> {
     #[expect(clippy::disallowed_methods, reason = "questions come back after hours of real time")]
     let clock = || SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
     let print = &mut |text: &str| {
-        print!("{text}");
+        print!("{}", terminal::fit(text, terminal::columns()));
         let _ = io::stdout().flush();
     };
     Dialogue { input: &mut io::stdin().lock(), print, clock: &clock }.run(repo, name)
@@ -151,7 +151,7 @@ impl Dialogue<'_> {
 
     /// Prints `text` after `label`, with further lines indented as far.
     fn paragraph(&mut self, label: &str, text: &str) {
-        let lines = terminal::wrapped(text, label.len()).join(&format!("\n{}", " ".repeat(label.len())));
+        let lines = terminal::paragraph(text, label.len()).join(&format!("\n{}", " ".repeat(label.len())));
         (self.print)(&format!("{label}{lines}\n"));
     }
 }

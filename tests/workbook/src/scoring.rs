@@ -11,12 +11,12 @@ use lessons::questions::{self, Question};
 use notify::{RecursiveMode, Watcher};
 use serde_json::Value;
 use tempfile::{NamedTempFile, TempPath};
+use terminal::say;
 
 use crate::exercises::{self, Exercise};
 use crate::name::Name;
 use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
-use crate::terminal;
 
 /// An editor saves in several steps; wait until it is quiet for this long.
 const QUIET: Duration = Duration::from_millis(40);
@@ -250,7 +250,7 @@ pub(crate) fn watch(repo: &Repo, name: Name) -> Result<(), String> {
             print!("\x1b[2J\x1b[H");
         }
         score(repo, lab, &[name], false, true)?;
-        println!("  Watching {}. Save a file to score again; Ctrl-C ends.", lab.lab.display());
+        say!("  Watching {}. Save a file to score again; Ctrl-C ends.", lab.lab.display());
         if saves.recv().is_err() {
             return Ok(());
         }

@@ -10,13 +10,13 @@ use std::process::{Command, Stdio};
 
 use colored::Colorize;
 use formats::run::FailedRun;
+use terminal::say;
 
 use crate::exercises;
 use crate::name::Name;
 use crate::nodes::start;
 use crate::repo::Repo;
 use crate::scoring;
-use crate::terminal;
 
 /// Lines that are shown around the place where two runs part, unless all are wanted.
 const BEFORE: usize = 12;
@@ -43,9 +43,9 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         return Ok(());
     };
     let seed = run.seed.map_or(String::new(), |seed| format!(", seed {seed}"));
-    println!("\n  {} {}{seed}", exercise.id.bold(), exercise.title);
+    say!("\n  {} {}{seed}", exercise.id.bold(), exercise.title);
     if !run.title.is_empty() && run.title != exercise.title {
-        println!("  {}", run.title);
+        say!("  {}", run.title);
     }
     println!();
     let width = terminal::columns().unwrap_or(120).max(40);
@@ -65,14 +65,14 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
             broken(line, width - 2).iter().for_each(|piece| println!("  {piece}"));
         }
     }
-    println!("\n  Why it fails    cargo test -p {} -- {}", lab.package(), exercise.id);
-    println!("  One more hint   cargo workbook hint {}\n", exercise.id);
+    say!("\n  Why it fails    cargo test -p {} -- {}", lab.package(), exercise.id);
+    say!("  One more hint   cargo workbook hint {}\n", exercise.id);
     if !can_be_watched(&run) {
         return Ok(());
     }
     // Whoever reads this through a pipe waits for its end.
     if !open && !io::stdout().is_terminal() {
-        println!("  Watch the run   cargo workbook show {} --open\n", exercise.id);
+        say!("  Watch the run   cargo workbook show {} --open\n", exercise.id);
         return Ok(());
     }
     watch(repo, &file, open)

@@ -16,6 +16,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use terminal::say;
+
 use crate::author::{check, generate, leaks, releases};
 use crate::exercises;
 use crate::handout::{self, Handout};
@@ -41,23 +43,23 @@ pub(crate) struct Count {
 pub(crate) fn handout(repo: &Repo, target: &Path, key: Option<&str>, try_it: bool) -> Result<bool, String> {
     let target = std::path::absolute(target).map_err(|error| format!("{}: {error}", target.display()))?;
     let count = make(repo, &tracked(repo)?, &target, &Handout::with_key(key))?;
-    println!("\n  A handout of {} files is in {}", count.files, target.display());
-    println!("  {} bodies are sealed, the code of {} known mistakes is gone.", count.sealed, count.removed);
+    say!("\n  A handout of {} files is in {}", count.files, target.display());
+    say!("  {} bodies are sealed, the code of {} known mistakes is gone.", count.sealed, count.removed);
     if !leaks::report(repo, &target)? {
         return Ok(false);
     }
-    println!("  `solution` and `diff` show the answers of exercises that pass.");
+    say!("  `solution` and `diff` show the answers of exercises that pass.");
     match key {
         Some(key) => {
-            println!("  To give up, a learner needs this word, which is written down nowhere: {key}");
+            say!("  To give up, a learner needs this word, which is written down nowhere: {key}");
         }
-        None => println!("  Nobody can give up (see --key)."),
+        None => say!("  Nobody can give up (see --key)."),
     }
     if !try_it {
-        println!("  Not tried: add --try to build it and to score every lab and solution in it.\n");
+        say!("  Not tried: add --try to build it and to score every lab and solution in it.\n");
         return Ok(true);
     }
-    println!("  Building it and scoring every lab and solution in it:");
+    say!("  Building it and scoring every lab and solution in it:");
     check::check(&Repo::open(&target)?, false)
 }
 
@@ -258,7 +260,7 @@ mod tests {
         let repo = Repo::open(root).expect("a repository");
         let files = tracked(&repo).unwrap_or_default();
         if Handout::load(&repo).expect("readable").is_some() || files.is_empty() {
-            println!("skipped: a handout is made of the full repository, in git");
+            say!("skipped: a handout is made of the full repository, in git");
             return;
         }
         let folder = tempfile::tempdir().expect("a temporary folder");

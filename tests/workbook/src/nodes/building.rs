@@ -7,10 +7,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use terminal::say;
 
 use crate::repo::Repo;
 use crate::scoring::cargo;
-use crate::terminal;
 
 /// Programs of one package.
 #[derive(Clone, Copy, Default)]
@@ -148,7 +148,7 @@ impl Show {
 
     fn work(&mut self, what: &str) {
         if !self.works && !self.moves {
-            println!("  {} {} …", self.verbs[0], self.what);
+            say!("  {} {} …", self.verbs[0], self.what);
         }
         self.works = true;
         if what != "Compiling" {
@@ -172,7 +172,7 @@ impl Show {
             print!("\r\x1b[K");
         }
         if self.works {
-            println!("  {} {} in {}.", self.verbs[1], self.what, shown(now() - self.began));
+            say!("  {} {} in {}.", self.verbs[1], self.what, shown(now() - self.began));
         }
     }
 }
@@ -212,7 +212,7 @@ fn pieces(mut from: impl Read) -> impl Iterator<Item = String> {
 }
 
 fn said(line: &str) -> Said {
-    let plain = plain(line);
+    let plain = terminal::plain(line);
     let first = plain.split_whitespace().next().unwrap_or_default();
     match first {
         "" => Said::Noise,
@@ -230,21 +230,6 @@ fn said(line: &str) -> Said {
         "Finished" | "Executable" | "Locking" | "Adding" | "Dirty" | "Fresh" => Said::Noise,
         _ => Said::Words,
     }
-}
-
-/// Without colours and other commands to the terminal.
-fn plain(line: &str) -> String {
-    let mut out = String::new();
-    let mut letters = line.chars();
-    while let Some(letter) = letters.next() {
-        if letter == '\x1b' {
-            // Up to the letter that ends it.
-            letters.by_ref().find(char::is_ascii_alphabetic);
-        } else {
-            out.push(letter);
-        }
-    }
-    out
 }
 
 #[cfg(test)]

@@ -5,15 +5,16 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use clap::{Args, Subcommand};
+use terminal::say;
 
+use super::picture::{Facts, Picture};
 use super::programs::{self, Programs};
 use super::shape::{Node, Plan, Shape, Wish};
 use super::talk::Who;
-use super::watch::{self, Facts, Picture};
 use super::without::Without;
 use super::{
     command, credit, drawing, log_path, members, partition, pause, ports, process, room, sentinels, status,
-    talk, wait_until_ready,
+    talk, wait_until_ready, watch,
 };
 use crate::repo::{self, Repo};
 
@@ -97,7 +98,7 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
         Task::Up(wish) => up(repo, wish),
         Task::Down => match down(repo) {
             0 => {
-                println!("  No node that `cargo workbook cluster up` has started is running.");
+                say!("  No node that `cargo workbook cluster up` has started is running.");
                 Ok(())
             }
             _ => Ok(()),
@@ -128,7 +129,7 @@ fn and_then(repo: &Repo, then: Then) -> Result<(), String> {
     match then.watch {
         true => watch(repo),
         false => {
-            println!("  Look at it: cargo workbook cluster status, or status --watch\n");
+            say!("  Look at it: cargo workbook cluster status, or status --watch\n");
             Ok(())
         }
     }
@@ -136,7 +137,7 @@ fn and_then(repo: &Repo, then: Then) -> Result<(), String> {
 
 fn watch(repo: &Repo) -> Result<(), String> {
     // Whoever cuts or heals in another terminal writes it down.
-    watch::watch(|| Ok(picture(repo, &plan(repo))))
+    watch::watch(|| picture(repo, &plan(repo)))
 }
 
 /// Makes the nodes that run keep to the plan's partition, and remembers it.
@@ -149,7 +150,7 @@ fn divide(repo: &Repo, plan: &Plan) -> Result<(), String> {
     plan.save(repo)?;
     println!();
     for line in partition::describe(&plan.nodes(), &plan.partition).into_iter().chain(notes) {
-        println!("  {line}");
+        say!("  {line}");
     }
     println!();
     Ok(())
@@ -186,10 +187,10 @@ fn suggest(repo: &Repo, plan: &Plan) -> Result<(), String> {
     let missing = without.load(repo)?;
     let is_usual = plan.shape == Shape::of_chapter(missing.chapter) && plan.mine_in == missing.nodes();
     if missing.experiment.is_some() && is_usual && !plan.with_redis {
-        println!("  Try this:\n");
+        say!("  Try this:\n");
         missing.print_experiment(plan.port);
     }
-    println!("  See what this leads to: the book, {}\n", missing.address(repo)?);
+    say!("  See what this leads to: the book, {}\n", missing.address(repo)?);
     Ok(())
 }
 
@@ -264,12 +265,12 @@ pub(super) fn down(repo: &Repo) -> usize {
             }
             if !gone(pid, if same { 40 } else { 0 }) {
                 if let Err(complaint) = process::kill(pid) {
-                    println!("  {}: {complaint}", node.name);
+                    say!("  {}: {complaint}", node.name);
                     continue;
                 }
                 gone(pid, 40);
             }
-            println!("  stopped {} (process {pid})", node.name);
+            say!("  stopped {} (process {pid})", node.name);
             stopped += 1;
         }
         let _ = fs::remove_file(pid_path(repo, &node.name));
@@ -298,9 +299,9 @@ pub(super) fn kill(repo: &Repo, node: &Node) -> Result<(), String> {
     process::kill(pid)?;
     gone(pid, 40);
     let _ = fs::remove_file(pid_path(repo, &node.name));
-    println!("  {} (process {pid}) has crashed. Start it again: cargo workbook cluster up", node.name);
+    say!("  {} (process {pid}) has crashed. Start it again: cargo workbook cluster up", node.name);
     if let Who::Web(found) = talk::who(node.port) {
-        println!("  Until then {} answers on port {}.", found.name(), node.port);
+        say!("  Until then {} answers on port {}.", found.name(), node.port);
     }
     Ok(())
 }
@@ -314,9 +315,7 @@ pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
     }
     let (watchers, data) = watchers_and_data(&nodes);
     let mut picture = status::look(&data, running);
-    let watching = sentinels::look(&watchers, &data, running);
-    picture.lines.extend(watching.lines);
-    picture.facts.extend(watching.facts);
+    picture.extend(sentinels::look(&watchers, &data, running));
     picture
 }
 
@@ -327,7 +326,7 @@ fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
         |node: &&Node| facts.get(&(node.name.clone(), "it".to_owned())).is_some_and(|it| it == "down");
     for node in nodes.iter().filter(is_down) {
         if let Who::Web(found) = talk::who(node.port) {
-            picture.lines.push(format!("{}: {found}. {}.", node.name, found.advice()));
+            picture.notes.push(format!("{}: {found}. {}.", node.name, found.advice()));
             picture.facts.insert((node.name.clone(), "its port".to_owned()), found.to_string());
         }
     }
@@ -338,16 +337,14 @@ fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
 pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
-    for more in [substitutes(&nodes, &picture.facts), credit::look(&nodes)] {
-        picture.lines.extend(more.lines);
-        picture.facts.extend(more.facts);
-    }
+    picture.extend(substitutes(&nodes, &picture.facts));
+    picture.extend(credit::look(&nodes));
     if plan.without.is_some() {
-        picture.lines.extend([String::new(), format!("This is {}.", plan.describe())]);
+        picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
     }
     if !plan.partition.is_empty() {
-        picture.lines.push(String::new());
-        picture.lines.extend(partition::describe(&nodes, &plan.partition));
+        picture.notes.push(String::new());
+        picture.notes.extend(partition::describe(&nodes, &plan.partition));
     }
     picture
 }
@@ -360,18 +357,16 @@ fn show(repo: &Repo, plan: &Plan) {
     let nodes = plan.nodes();
     let (watchers, _) = watchers_and_data(&nodes);
     println!();
-    for line in picture(repo, plan).lines {
-        println!("  {line}");
-    }
-    println!("\n  Logs: {}", room(repo).display());
+    picture(repo, plan).print();
+    say!("\n  Logs: {}", room(repo).display());
     if let Some(sentinel) = watchers.first() {
         let (port, name) = (sentinel.port, sentinels::WATCHED);
-        println!("  Where is the master? ha-cli -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}");
+        say!("  Where is the master? ha-cli -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}");
     }
     let flag = if nodes[0].in_cluster { "-c " } else { "" };
     let port = plan.port;
-    println!("  Talk to them with redis-cli, or with ours:\n");
-    println!("      cargo run -q -p server --bin ha-cli -- {flag}-p {port}\n");
+    say!("  Talk to them with redis-cli, or with ours:\n");
+    say!("      cargo run -q -p server --bin ha-cli -- {flag}-p {port}\n");
 }
 
 fn pid_path(repo: &Repo, name: &str) -> PathBuf {

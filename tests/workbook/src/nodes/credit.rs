@@ -2,8 +2,8 @@
 
 use colored::Colorize;
 
+use super::picture::Picture;
 use super::shape::Node;
-use super::watch::Picture;
 use super::{mine, talk};
 
 /// A line for each node in which code of the learner's has run, and how often each exercise did.
@@ -20,13 +20,13 @@ pub(super) fn look(nodes: &[Node]) -> Picture {
         let counts: Vec<_> =
             runs.iter().map(|((lab, number), times)| format!("{lab}.{number} ×{times}")).collect();
         let pad = " ".repeat(width - node.name.len());
-        picture.lines.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
+        picture.notes.push(format!("{}{pad}  {}", node.name.bold(), counts.join(", ")));
         let ids: Vec<_> = runs.iter().map(|(id, _)| *id).collect();
         let fact = format!("has run your {}", mine::listed(&ids));
         picture.facts.insert((node.name.clone(), "your code".to_string()), fact);
     }
-    if !picture.lines.is_empty() {
-        picture.lines.splice(0..0, [String::new(), "Your code has run in:".to_string()]);
+    if !picture.notes.is_empty() {
+        picture.notes.splice(0..0, [String::new(), "Your code has run in:".to_string()]);
     }
     picture
 }

@@ -9,11 +9,12 @@ use std::collections::BTreeMap;
 use colored::{Color, ColoredString, Colorize};
 
 use super::members::{NO_LINK, Row, View};
+use super::picture::{self, Facts, Picture, padded};
 use super::shape::Node;
 use super::talk;
-use super::watch::{Facts, Picture, WELL};
+use super::watch::WELL;
 
-/// How many characters show all slots.
+/// How many characters show all slots. A narrow terminal gets half as many.
 const BAR: usize = 64;
 const SLOTS: u16 = 16384;
 
@@ -50,7 +51,7 @@ pub(super) fn look(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync
         let asked: Vec<_> = nodes.iter().map(|node| scope.spawn(|| ask(node))).collect();
         asked.into_iter().filter_map(|answer| answer.join().ok()).collect()
     });
-    Drawing::new(&seen).picture()
+    Drawing::new(&seen).picture(terminal::columns())
 }
 
 struct Drawing<'s> {
@@ -59,10 +60,10 @@ struct Drawing<'s> {
     best: Option<&'s View>,
 }
 
-/// A cell of the table: its text, and how it looks.
-type Cell = (String, Option<Color>);
-
 const HEAD: [&str; 8] = ["", "port", "role", "slots", "epoch", "data", "cluster", "program"];
+
+/// The cells of a row, as [`HEAD`] names them.
+type Cells = [String; HEAD.len()];
 
 impl<'s> Drawing<'s> {
     fn new(seen: &'s [Seen<'s>]) -> Drawing<'s> {
@@ -89,37 +90,32 @@ impl<'s> Drawing<'s> {
         self.by_id(self.row(one)?.master.as_deref()?)
     }
 
-    fn picture(&self) -> Picture {
-        let mut table: Vec<Vec<Cell>> =
-            vec![HEAD.map(|word| (word.to_owned(), Some(Color::BrightBlack))).into()];
+    fn picture(&self, columns: Option<usize>) -> Picture {
+        let mut table = vec![("", HEAD.map(|word| painted(word, Some(Color::BrightBlack))))];
         let mut facts = Facts::new();
         let masters = self.seen.iter().filter(|one| self.master_of(one).is_none());
         for master in masters {
-            table.push(self.line(master, "", &mut facts));
+            table.push(("", self.cells(master, &mut facts)));
             let port = master.node.port;
             let follows = |one: &&Seen<'_>| self.master_of(one).is_some_and(|other| other.node.port == port);
             let replicas: Vec<_> = self.seen.iter().filter(follows).collect();
             for (index, replica) in replicas.iter().enumerate() {
                 let branch = if index + 1 == replicas.len() { "└─ " } else { "├─ " };
-                table.push(self.line(replica, branch, &mut facts));
+                table.push((branch, self.cells(replica, &mut facts)));
             }
         }
         // Who is left follows somebody who follows it, or who is a replica itself.
         for one in self.seen {
             if !facts.contains_key(&(one.node.name.clone(), "it".to_owned())) {
-                table.push(self.line(one, "", &mut facts));
+                table.push(("", self.cells(one, &mut facts)));
             }
         }
-        let mut lines = aligned(&table);
-        lines.extend(self.strangers());
-        lines.push(String::new());
-        lines.extend(self.bar());
-        Picture { lines, facts }
+        let notes = [self.strangers(), vec![String::new()], self.bar(columns)].concat();
+        Picture { rows: aligned(&table), notes, facts }
     }
 
-    fn line(&self, one: &'s Seen<'s>, branch: &str, facts: &mut Facts) -> Vec<Cell> {
+    fn cells(&self, one: &'s Seen<'s>, facts: &mut Facts) -> Cells {
         let node = one.node;
-        let label = format!("{branch}{}", node.name);
         let process = match one.pid {
             Some(pid) => format!("{} (process {pid})", node.program()),
             None if one.view.is_some() => format!("{} (not started here)", node.program()),
@@ -132,15 +128,19 @@ impl<'s> Drawing<'s> {
         let (Some(view), Some(row)) = (&one.view, row) else {
             let state = if one.pid.is_some() { "does not answer" } else { "down" };
             fact("it", state);
-            let mut cells: Vec<Cell> = vec![
-                (label, Some(Color::Red)),
-                (node.port.to_string(), None),
-                (state.to_owned(), Some(Color::Red)),
-                (row.map(|row| ranges(&row.slots)).unwrap_or_default(), Some(Color::Red)),
+            let slots = row.map(|row| ranges(&row.slots)).unwrap_or_default();
+            let [name, state, slots] =
+                [&node.name, state, &slots].map(|text| painted(text, Some(Color::Red)));
+            return [
+                name,
+                node.port.to_string(),
+                state,
+                slots,
+                String::new(),
+                String::new(),
+                String::new(),
+                process,
             ];
-            cells.extend([("", None), ("", None), ("", None)].map(|(text, color)| (text.to_owned(), color)));
-            cells.push((process, None));
-            return cells;
         };
         fact("it", "runs");
         let is_master = row.has("master");
@@ -168,25 +168,23 @@ impl<'s> Drawing<'s> {
         if row.moving > 0 {
             slots += &format!(" ({} on the move)", row.moving);
         }
-        let own = color_of(node);
-        let (cluster, mood) = match (view.serves, sees) {
-            (true, None) => ("serves".to_owned(), Color::Green),
-            (true, Some(sees)) => (format!("serves; sees {sees}"), Color::Yellow),
-            (false, None) => ("does not serve".to_owned(), Color::Red),
-            (false, Some(sees)) => (format!("does not serve; sees {sees}"), Color::Red),
+        let own = is_master.then_some(color_of(node));
+        let (cluster, color) = match (view.serves, sees) {
+            (true, None) => (state.to_owned(), Color::Green),
+            (false, None) => (state.to_owned(), Color::Red),
+            (serves, Some(sees)) => {
+                (format!("{state}; sees {sees}"), if serves { Color::Yellow } else { Color::Red })
+            }
         };
-        vec![
-            (
-                label,
-                if is_master { Some(own) } else { self.master_of(one).map(|master| color_of(master.node)) },
-            ),
-            (node.port.to_string(), None),
-            (if is_master { "master" } else { "replica" }.to_owned(), is_master.then_some(own)),
-            (slots, is_master.then_some(own)),
-            (row.epoch.to_string(), None),
-            (data, if linked { None } else { Some(Color::Red) }),
-            (cluster, Some(mood)),
-            (process, None),
+        [
+            painted(&node.name, own.or_else(|| Some(color_of(self.master_of(one)?.node)))),
+            node.port.to_string(),
+            painted(if is_master { "master" } else { "replica" }, own),
+            painted(&slots, own),
+            row.epoch.to_string(),
+            painted(&data, (!linked).then_some(Color::Red)),
+            painted(&cluster, Some(color)),
+            process,
         ]
     }
 
@@ -253,12 +251,14 @@ impl<'s> Drawing<'s> {
         rows.iter().filter(is_stranger).map(line).collect()
     }
 
-    /// Whose the slots are: the last digit of the owner's number for each 256 of them.
-    fn bar(&self) -> Vec<String> {
+    /// Whose the slots are: the last digit of the owner's number for each 256 or 512 of them.
+    fn bar(&self, columns: Option<usize>) -> Vec<String> {
         let Some(best) = self.best else { return vec!["No node answers.".red().to_string()] };
         let mut bar = String::new();
-        let each = usize::from(SLOTS) / BAR;
-        for cell in 0..BAR {
+        let length =
+            if columns.is_some_and(|columns| columns < "  Slots  ".len() + BAR) { BAR / 2 } else { BAR };
+        let each = usize::from(SLOTS) / length;
+        for cell in 0..length {
             let slot = (cell * each) as u16;
             let owner = best
                 .rows
@@ -312,25 +312,22 @@ fn ranges(slots: &[(u16, u16)]) -> String {
     text
 }
 
-/// Columns of equal width, then colours.
-fn aligned(table: &[Vec<Cell>]) -> Vec<String> {
-    let width = |column: usize| {
-        table
-            .iter()
-            .filter_map(|row| row.get(column))
-            .map(|(text, _)| text.chars().count())
-            .max()
-            .unwrap_or(0)
+/// An empty cell gets no colour, so that it can be recognised as empty.
+fn painted(text: &str, color: Option<Color>) -> String {
+    color.filter(|_| !text.is_empty()).map_or(text.to_owned(), |color| text.color(color).to_string())
+}
+
+/// Rows with columns of equal width, from branches and cells.
+fn aligned(table: &[(&str, Cells)]) -> Vec<picture::Row> {
+    let width =
+        |column: usize| table.iter().map(|(_, cells)| terminal::width(&cells[column])).max().unwrap_or(0);
+    let row = |(branch, cells): &(&str, Cells)| {
+        let [_, summary @ .., data, cluster, program]: Cells =
+            std::array::from_fn(|at| padded(&cells[at], width(at)));
+        let (branch, name) = (branch.to_string(), cells[0].clone());
+        picture::Row { branch, name, summary: summary.join("  "), details: vec![data, cluster, program] }
     };
-    let widths: Vec<usize> = (0..HEAD.len()).map(width).collect();
-    let line = |row: &Vec<Cell>| {
-        let cells = row.iter().zip(&widths).map(|((text, color), width)| {
-            let padded = format!("{text:<width$}");
-            color.map_or_else(|| padded.clone(), |color| padded.as_str().color(color).to_string())
-        });
-        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
-    };
-    table.iter().map(line).collect()
+    table.iter().map(row).collect()
 }
 
 #[cfg(test)]
@@ -379,7 +376,7 @@ mod tests {
         (0..6).map(|number| if number == 1 { None } else { view(number) }).collect()
     }
 
-    fn picture(views: Vec<Option<View>>) -> Picture {
+    fn drawn(views: Vec<Option<View>>, columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Cluster, ..Plan::default() }.nodes();
         let seen: Vec<Seen<'_>> = nodes
@@ -387,31 +384,43 @@ mod tests {
             .zip(views)
             .map(|(node, view)| Seen { node, pid: view.is_some().then_some(1), view })
             .collect();
-        Drawing::new(&seen).picture()
+        Drawing::new(&seen).picture(columns).lines(columns).join("\n")
     }
 
     #[test]
     fn replicas_stand_below_their_masters_and_the_dead_alone() {
-        let text = picture(views()).lines.join("\n");
-        assert_eq!(
-            text,
-            "           \
-port  role     slots        epoch  data                                                 cluster                       program
-node-0     7000  master   0-5460       1      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
-└─ node-4  7004  replica               5      1 key, offset 90, link down                          serves; sees node-1 (failed)  ha-server (process 1)
-node-1     7001  down                                                                                                            ha-server
-node-2     7002  master   10923-16383  3      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
-└─ node-3  7003  replica               4      1 key, offset 90, link up, 10 bytes behind, lag 1 s  serves; sees node-1 (failed)  ha-server (process 1)
-node-5     7005  master   5461-10922   7      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
+        let in_a_pipe = "
+             port  role     slots        epoch  data                                                 cluster                       program
+  node-0     7000  master   0-5460       1      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
+  └─ node-4  7004  replica               5      1 key, offset 90, link down                          serves; sees node-1 (failed)  ha-server (process 1)
+  node-1     7001  down                                                                                                            ha-server
+  node-2     7002  master   10923-16383  3      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
+  └─ node-3  7003  replica               4      1 key, offset 90, link up, 10 bytes behind, lag 1 s  serves; sees node-1 (failed)  ha-server (process 1)
+  node-5     7005  master   5461-10922   7      1 key, offset 100                                    serves; sees node-1 (failed)  ha-server (process 1)
+\x20 
+  Slots  0000000000000000000000555555555555555555555222222222222222222222  16384 of 16384 have an owner
+  Epoch  7";
+        assert_eq!(drawn(views(), None), in_a_pipe[1..]);
+    }
 
-Slots  0000000000000000000000555555555555555555555222222222222222222222  16384 of 16384 have an owner
-Epoch  7"
-        );
+    #[test]
+    fn a_narrow_terminal_gets_the_same_facts_in_more_lines() {
+        let words = |text: &str| {
+            text.split_whitespace().filter(|word| word.len() < BAR / 2).map(String::from).collect::<Vec<_>>()
+        };
+        let mut wide = words(&drawn(views(), None));
+        // The columns that move below the names lose their heads.
+        wide.drain(4..7);
+        for columns in [60, 80] {
+            let text = drawn(views(), Some(columns));
+            assert!(text.lines().all(|line| terminal::width(line) <= columns), "{text}");
+            assert_eq!(words(&text.replace('│', "")), wide, "{text}");
+        }
     }
 
     #[test]
     fn whoever_answers_nothing_leaves_the_others_as_they_are() {
-        assert!(picture((0..6).map(|_| None).collect()).lines.join("\n").contains("No node answers."));
+        assert!(drawn((0..6).map(|_| None).collect(), None).contains("No node answers."));
         // Two that take each other for their master are drawn all the same.
         let mut odd = views();
         for (teller, master) in [(3, 4), (4, 3)] {
@@ -420,7 +429,7 @@ Epoch  7"
             odd[teller] =
                 View::parse("cluster_state:ok\r\ncluster_current_epoch:1\r\n", &table, String::new(), ":0");
         }
-        let text = picture(odd).lines.join("\n");
+        let text = drawn(odd, None);
         for number in 0..6 {
             assert_eq!(text.matches(&format!("node-{number}  ")).count(), 1, "{text}");
         }

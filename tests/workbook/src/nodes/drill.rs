@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::time::Duration;
 
+use terminal::say;
+
 use super::cluster;
+use super::picture::{Facts, Picture};
 use super::shape::{Shape, Wish};
-use super::watch::{self, Facts, Picture};
-use super::{pause, room, talk};
+use super::{pause, room, talk, watch};
 use crate::repo::Repo;
 
 /// How long to look at most; and how long nothing may change before it is over.
@@ -82,7 +84,7 @@ fn play(repo: &Repo, drill: &Drill, before: &BTreeSet<Credit>) -> Result<(), Str
     let nodes = plan.nodes();
     let picture = || cluster::picture(repo, &plan);
     let mut facts = picture().facts;
-    println!("  {}\n", drill.story);
+    say!("  {}\n", drill.story);
     match drill.fault {
         Fault::Crash(name) => cluster::kill(repo, &plan.find(name)?)?,
         Fault::Restart(name) => {
@@ -98,8 +100,8 @@ fn play(repo: &Repo, drill: &Drill, before: &BTreeSet<Credit>) -> Result<(), Str
         looked += super::PAUSE;
         quiet = if tell(&mut facts, &picture()) { Duration::ZERO } else { quiet + super::PAUSE };
     }
-    println!("\n  How it ends:\n");
-    cluster::state(repo, &plan).lines.iter().for_each(|line| println!("  {line}"));
+    say!("\n  How it ends:\n");
+    cluster::state(repo, &plan).print();
     if plan.shape == Shape::Cluster {
         // Where a key belongs is decided only when a client asks for one.
         for (node, key) in nodes.iter().zip(["lamp", "table", "chair", "{shop}:stock", "bed", "shelf"]) {
@@ -123,12 +125,12 @@ fn credit(repo: &Repo, before: &BTreeSet<Credit>) {
             None => decisions.push((said, BTreeSet::from([&**node]))),
         }
     }
-    println!("\n  Decided by your code, as the nodes' logs say:\n");
+    say!("\n  Decided by your code, as the nodes' logs say:\n");
     if decisions.is_empty() {
-        println!("      nothing: the reference stood in for what is not written yet");
+        say!("      nothing: the reference stood in for what is not written yet");
     }
     for (said, nodes) in decisions {
-        println!("      {}: {said}", Vec::from_iter(nodes).join(", "));
+        say!("      {}: {said}", Vec::from_iter(nodes).join(", "));
     }
 }
 
@@ -136,7 +138,7 @@ fn credit(repo: &Repo, before: &BTreeSet<Credit>) {
 fn tell(facts: &mut Facts, now: &Picture) -> bool {
     // How often an exercise has run changes all the time.
     let news = watch::changes(facts, &now.facts);
-    news.iter().for_each(|change| println!("      {change}"));
+    news.iter().for_each(|change| say!("      {change}"));
     facts.clone_from(&now.facts);
     !news.is_empty()
 }

@@ -8,6 +8,7 @@ pub(crate) mod drill;
 mod members;
 mod mine;
 mod partition;
+mod picture;
 mod ports;
 pub(crate) mod prepare;
 mod process;

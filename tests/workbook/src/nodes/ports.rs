@@ -2,6 +2,8 @@
 
 use std::net::TcpListener;
 
+use terminal::say;
+
 use super::shape::Node;
 use super::talk::{self, Who};
 
@@ -45,7 +47,7 @@ pub(super) fn for_book(wished: Option<u16>) -> Result<u16, String> {
     let other = (first..=u16::MAX).skip(1).take(TRIES.into()).find(|port| self::holder(*port).is_none());
     match other {
         Some(port) if wished.is_none() => {
-            println!("\n  Port {first} is taken: {holder}. The book gets port {port}.");
+            say!("\n  Port {first} is taken: {holder}. The book gets port {port}.");
             Ok(port)
         }
         other => {

@@ -1,5 +1,7 @@
 //! `cargo workbook prepare`: builds all that learners run, so that a class neither waits nor needs the network.
 
+use terminal::say;
+
 use super::building::{BUILD, follow};
 use super::{programs, start};
 use crate::repo::{Lab, Repo};
@@ -8,7 +10,7 @@ use crate::scoring::cargo;
 /// Prepares these labs; without any, those on the way through.
 pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
     let labs = chosen(repo, labs)?;
-    println!("\n  This takes some minutes the first time. What is there already is not built again.\n");
+    say!("\n  This takes some minutes the first time. What is there already is not built again.\n");
     let run = |arguments: &[&str]| {
         let mut command = cargo();
         command.current_dir(&repo.root).args(arguments);
@@ -25,7 +27,7 @@ pub(crate) fn prepare(repo: &Repo, labs: &[u32]) -> Result<(), String> {
         follow(tests, BUILD, &format!("the tests of lab {}", lab.id), &[])?;
     }
     let labs: Vec<String> = labs.iter().map(|lab| lab.id.to_string()).collect();
-    println!(
+    say!(
         "\n  Ready, also without a network: the book, the nodes, all drills and riddles, and the tests of lab {}.\n",
         labs.join(", ")
     );

@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use terminal::say;
+
 use super::building::{Wanted, build, ways_to_end};
 use super::shape::Node;
 use super::{mine, room};
@@ -42,7 +44,7 @@ impl Programs {
         // The book says `target/debug`, where cargo puts them unless it is told otherwise.
         let folder = programs.client.as_deref().and_then(Path::parent);
         if let Some(folder) = folder.filter(|folder| *folder != repo.path("target/debug")) {
-            println!("  ha-server and ha-cli are in {}.", folder.display());
+            say!("  ha-server and ha-cli are in {}.", folder.display());
         }
         Ok(programs)
     }
@@ -96,7 +98,7 @@ pub(super) fn build_mine(
 ) -> Result<(PathBuf, PathBuf), String> {
     for lab in repo.labs.iter().filter(|lab| lab.layer) {
         match mine.contains(&lab.id) {
-            true => mine::copy(repo, lab, mistakes)?.iter().for_each(|line| println!("  {line}.")),
+            true => mine::copy(repo, lab, mistakes)?.iter().for_each(|line| say!("  {line}.")),
             false => mine::copy_reference(repo, lab)?,
         }
     }

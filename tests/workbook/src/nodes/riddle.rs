@@ -8,6 +8,7 @@ use clap::Args;
 use colored::Colorize;
 use core_types::Rng;
 use serde::{Deserialize, Serialize};
+use terminal::say;
 
 use super::shape::{Plan, Shape, Wish};
 use super::without::{self, Missing, Without};
@@ -107,23 +108,23 @@ pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
     let is_right = named.promise.id == answer.promise.id;
     let name = named.name().bold();
     match (is_right, options.give_up) {
-        (true, true) => println!("\n  The missing promise is \"{name}\"."),
-        (true, false) => println!("\n  {} The missing promise is \"{name}\".", "Right.".green()),
-        (false, _) => println!("\n  {} These nodes keep the promise \"{name}\".", "Not quite.".yellow()),
+        (true, true) => say!("\n  The missing promise is \"{name}\"."),
+        (true, false) => say!("\n  {} The missing promise is \"{name}\".", "Right.".green()),
+        (false, _) => say!("\n  {} These nodes keep the promise \"{name}\".", "Not quite.".yellow()),
     }
     if named.experiment.as_ref().is_some_and(|experiment| experiment.spoiled_by.contains(&answer.promise.id))
     {
-        println!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
+        say!("  But you are close: the missing promise makes it look broken. Try a simpler failure.\n");
     } else {
-        println!("  This experiment shows it, on new nodes:\n\n      {}", riddle.command());
+        say!("  This experiment shows it, on new nodes:\n\n      {}", riddle.command());
         named.print_experiment(cluster::plan(repo).port);
     }
     if is_right {
-        println!("  See what this leads to:  the book, {}", answer.address(repo)?);
-        println!("  Another riddle:          cargo workbook riddle {chapter}");
-        println!("  Stop the nodes:          cargo workbook cluster down\n");
+        say!("  See what this leads to:  the book, {}", answer.address(repo)?);
+        say!("  Another riddle:          cargo workbook riddle {chapter}");
+        say!("  Stop the nodes:          cargo workbook cluster down\n");
     } else {
-        println!("  Guess again, or see the answer: cargo workbook riddle {chapter} --give-up\n");
+        say!("  Guess again, or see the answer: cargo workbook riddle {chapter} --give-up\n");
     }
     Ok(is_right)
 }
@@ -140,15 +141,12 @@ fn start(repo: &Repo, riddle: Riddle, port: Option<u16>) -> Result<(), String> {
 
 fn introduce(riddle: Riddle, candidates: &[Missing]) {
     let Riddle { chapter, number } = riddle;
-    println!(
-        "  {} These nodes break one of these promises. Which one?\n",
-        format!("Riddle {number}.").bold()
-    );
+    say!("  {} These nodes break one of these promises. Which one?\n", format!("Riddle {number}.").bold());
     for (letter, missing) in ('a'..).zip(candidates) {
-        println!("    {letter}  {}\n       {}", missing.name().bold(), plain(&missing.promise.says));
+        say!("    {letter}  {}\n       {}", missing.name().bold(), plain(&missing.promise.says));
     }
     let node = if Shape::of_chapter(chapter) == Shape::Cluster { "node-0" } else { "master" };
-    println!(
+    say!(
         "\n  Think of a situation in which a promise matters, and bring it about. Send commands, and read the logs.\n"
     );
     for (what, command) in [
@@ -160,7 +158,7 @@ fn introduce(riddle: Riddle, candidates: &[Missing]) {
         ("Begin again", riddle.command()),
         ("Answer", format!("cargo workbook riddle {chapter} --guess LETTER")),
     ] {
-        println!("    {what:<20}{command}");
+        say!("    {what:<20}{command}");
     }
     println!();
 }

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use colored::Colorize;
 
+use super::picture::Picture;
 use super::shape::Node;
-use super::watch::Picture;
-use super::{READY_TRIES, pause, talk};
+use super::{READY_TRIES, pause, status, talk};
 
 /// The name under which they watch the master; clients ask for it.
 pub(super) const WATCHED: &str = "mymaster";
@@ -65,12 +65,8 @@ pub(super) fn forget(directory: &Path) {
 
 /// One line for each sentinel: whom it watches, and what it thinks of it.
 pub(super) fn look(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
-    // The nodes with data stand above as a tree, most of them behind a branch of three characters.
-    let names = sentinels.iter().map(|node| node.name.len());
-    let width = names.chain(data.iter().map(|node| node.name.len() + 3)).max().unwrap_or(0) + 2;
     let mut picture = Picture::default();
     for node in sentinels {
-        let place = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
         let answer = talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}"));
         let mut fact = |aspect: &str, text: &str| {
             picture.facts.insert((node.name.clone(), aspect.to_owned()), text.to_owned());
@@ -87,7 +83,7 @@ pub(super) fn look(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) ->
             (Err(_), Some(pid)) => format!("does not answer (process {pid})").red().to_string(),
             (Err(_), None) => "down".red().to_string(),
         };
-        picture.lines.push(format!("{:<width$}{place}  {text}", node.name));
+        picture.rows.push(status::row("", node, text));
     }
     picture
 }

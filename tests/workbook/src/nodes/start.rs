@@ -15,6 +15,7 @@ use std::{env, fs, thread};
 
 use clap::Args;
 use colored::Colorize;
+use terminal::say;
 
 use super::building::{Wanted, build};
 use super::programs::{self, Programs};
@@ -90,7 +91,7 @@ pub(crate) fn start(repo: &Repo, wish: &Wishes) -> Result<(), String> {
     let served = serve(repo, &plan, book_port, &mut parts, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
     if was_stopped {
-        println!("\n  Stopping the nodes and the book.");
+        say!("\n  Stopping the nodes and the book.");
     }
     drop(parts);
     // And the nodes that `cluster up` has started again meanwhile.
@@ -107,17 +108,17 @@ fn serve(
     parts: &mut Parts,
     stopped: &Receiver<()>,
 ) -> Result<(), String> {
-    println!("\n  First the book, then {} beside it.", plan.describe());
-    println!("  Missing parts are built first. That takes minutes the first time, and a moment later on.\n");
+    say!("\n  First the book, then {} beside it.", plan.describe());
+    say!("  Missing parts are built first. That takes minutes the first time, and a moment later on.\n");
     parts.0.push(serve_book(repo, &press(repo)?, book_port)?);
-    println!("  Drawing the pages …");
+    say!("  Drawing the pages …");
     if !wait_for_book(book_port, parts, stopped)? {
         return Ok(());
     }
-    println!("  {}   http://127.0.0.1:{book_port}   the nodes start while you read", "Read".bold());
+    say!("  {}   http://127.0.0.1:{book_port}   the nodes start while you read", "Read".bold());
     let nodes = plan.nodes();
     let programs = Programs::make(repo, &nodes.iter().collect::<Vec<_>>())?;
-    println!("  Starting {} nodes …", nodes.len());
+    say!("  Starting {} nodes …", nodes.len());
     // From now on the other commands know these nodes.
     plan.save(repo)?;
     cluster::forget_logs(repo, &nodes);
@@ -217,7 +218,7 @@ fn look_after(parts: &mut Parts) -> Result<(), String> {
         let log =
             if status.code().is_some_and(|code| code != 0) { log_tail(&part.log) } else { String::new() };
         match part.is_node {
-            true => println!("\n  {what} Start it again: cargo workbook cluster up\n{log}"),
+            true => say!("\n  {what} Start it again: cargo workbook cluster up\n{log}"),
             false => complaint = Some(format!("{what}\n{}", log_tail(&part.log))),
         }
         false
@@ -230,16 +231,16 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
     let nodes = plan.nodes();
     let flag = if nodes[0].in_cluster { "-c " } else { "" };
     let last = nodes.iter().rfind(|node| node.watches.is_none()).map_or(first, |node| node.port);
-    println!("\n  {}   http://127.0.0.1:{book_port}", "Read".bold());
-    println!("  {}   in a second terminal:\n", "Type".bold());
-    println!("      cargo run -q -p server --bin ha-cli -- {flag}-p {first} SET greeting hello");
-    println!("      cargo run -q -p server --bin ha-cli -- {flag}-p {last} GET greeting");
-    println!("      cargo workbook cluster status --watch\n");
-    println!("  {}   in a third one, kill what you like, and then score your first lab:\n", "Type".bold());
-    println!("      cargo workbook cluster kill {}", nodes.get(1).map_or(0, |node| node.number));
-    println!("      cargo test -p lab-1\n");
-    println!("  {}", described(plan, last));
-    println!("  Logs are in {}. Ctrl-C stops everything.", room(repo).display());
+    say!("\n  {}   http://127.0.0.1:{book_port}", "Read".bold());
+    say!("  {}   in a second terminal:\n", "Type".bold());
+    say!("      cargo run -q -p server --bin ha-cli -- {flag}-p {first} SET greeting hello");
+    say!("      cargo run -q -p server --bin ha-cli -- {flag}-p {last} GET greeting");
+    say!("      cargo workbook cluster status --watch\n");
+    say!("  {}   in a third one, kill what you like, and then score your first lab:\n", "Type".bold());
+    say!("      cargo workbook cluster kill {}", nodes.get(1).map_or(0, |node| node.number));
+    say!("      cargo test -p lab-1\n");
+    say!("  {}", described(plan, last));
+    say!("  Logs are in {}. Ctrl-C stops everything.", room(repo).display());
 }
 
 /// Who listens where.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use colored::Colorize;
 
+use super::picture::{Facts, Picture, Row};
 use super::shape::Node;
 use super::talk;
-use super::watch::{Facts, Picture};
 
 /// A node, and what it says of itself if it answers.
 struct Seen<'n> {
@@ -40,7 +40,7 @@ pub(super) fn look(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Pi
         |node: &Node| Some(talk::ask_all(node.port, ["INFO replication", "INFO stats"]).ok()?.concat());
     let look = |node| Seen { node, pid: running(node), info: info(node) };
     let seen: Vec<Seen<'_>> = nodes.iter().map(look).collect();
-    Picture { lines: tree(&seen), facts: facts(&seen) }
+    Picture { rows: tree(&seen), notes: Vec::new(), facts: facts(&seen) }
 }
 
 fn facts(seen: &[Seen<'_>]) -> Facts {
@@ -72,7 +72,7 @@ fn facts(seen: &[Seen<'_>]) -> Facts {
     facts
 }
 
-fn tree(seen: &[Seen<'_>]) -> Vec<String> {
+fn tree(seen: &[Seen<'_>]) -> Vec<Row> {
     let ports: BTreeSet<u16> = seen.iter().map(|one| one.node.port).collect();
     let mut drawing = Drawing { seen, drawn: BTreeSet::new(), rows: Vec::new() };
     for one in seen.iter().filter(|one| one.master().is_none_or(|master| !ports.contains(&master))) {
@@ -82,15 +82,13 @@ fn tree(seen: &[Seen<'_>]) -> Vec<String> {
     for one in seen {
         drawing.add(one, one.offset(), "", "");
     }
-    let width = drawing.rows.iter().map(|(label, _)| label.chars().count()).max().unwrap_or(0);
-    let pad = |label: &str| " ".repeat(width - label.chars().count());
-    drawing.rows.iter().map(|(label, text)| format!("{}{}  {text}", label.bold(), pad(label))).collect()
+    drawing.rows
 }
 
 struct Drawing<'s> {
     seen: &'s [Seen<'s>],
     drawn: BTreeSet<u16>,
-    rows: Vec<(String, String)>,
+    rows: Vec<Row>,
 }
 
 impl Drawing<'_> {
@@ -101,8 +99,7 @@ impl Drawing<'_> {
             return;
         }
         let master = one.master().and_then(|master| self.seen.iter().find(|other| other.node.port == master));
-        let text = describe(one, master, top);
-        self.rows.push((format!("{branch}{}", one.node.name), text));
+        self.rows.push(row(branch, one.node, describe(one, master, top)));
         let children: Vec<&Seen<'_>> =
             self.seen.iter().filter(|other| other.master() == Some(port)).collect();
         for (index, child) in children.iter().enumerate() {
@@ -113,15 +110,19 @@ impl Drawing<'_> {
     }
 }
 
+/// The row of a node outside of a cluster.
+pub(super) fn row(branch: &str, node: &Node, details: String) -> Row {
+    let summary = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
+    Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details: vec![details] }
+}
+
 fn describe(one: &Seen<'_>, master: Option<&Seen<'_>>, top: Option<u64>) -> String {
-    let node = one.node;
-    let place = format!("127.0.0.1:{}  {:<12}", node.port, node.program());
     let Some(offset) = one.offset() else {
         let state = match one.pid {
             Some(pid) => format!("does not answer (process {pid})"),
             None => "down".to_string(),
         };
-        return format!("{place}  {}", state.red());
+        return state.red().to_string();
     };
     let process = match one.pid {
         Some(pid) => format!("process {pid}"),
@@ -132,7 +133,7 @@ fn describe(one: &Seen<'_>, master: Option<&Seen<'_>>, top: Option<u64>) -> Stri
             "1" => "1 replica".to_string(),
             number => format!("{number} replicas"),
         };
-        return format!("{place}  {}, {replicas}, offset {offset}  ({process})", "master".green());
+        return format!("{}, {replicas}, offset {offset}  ({process})", "master".green());
     }
     let of = master.map_or_else(
         || format!("127.0.0.1:{}", one.field("master_port").unwrap_or("?")),
@@ -140,16 +141,16 @@ fn describe(one: &Seen<'_>, master: Option<&Seen<'_>>, top: Option<u64>) -> Stri
     );
     let role = format!("{} of {of}", "replica".green());
     if one.field("master_link_status") != Some("up") {
-        return format!("{place}  {role}, link {}, offset {offset}  ({process})", "down".red());
+        return format!("{role}, link {}, offset {offset}  ({process})", "down".red());
     }
     let behind = match top.map(|top| top.saturating_sub(offset)) {
         Some(0) => "has everything".to_string(),
         Some(behind) => format!("{behind} bytes behind"),
         None => "its master does not answer".to_string(),
     };
-    let lag = master.and_then(|master| talk::lag(master.info.as_deref()?, node.port));
+    let lag = master.and_then(|master| talk::lag(master.info.as_deref()?, one.node.port));
     let lag = lag.map_or_else(String::new, |lag| format!(", lag {lag} s"));
-    format!("{place}  {role}, link {}, offset {offset}, {behind}{lag}  ({process})", "up".green())
+    format!("{role}, link {}, offset {offset}, {behind}{lag}  ({process})", "up".green())
 }
 
 #[cfg(test)]
@@ -163,12 +164,12 @@ mod tests {
         ))
     }
 
-    fn drawn(infos: [Option<String>; 5]) -> String {
+    fn drawn(infos: [Option<String>; 5], columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Tree, ..Plan::default() }.nodes();
         let seen: Vec<Seen<'_>> =
             nodes.iter().zip(infos).map(|(node, info)| Seen { node, pid: Some(1), info }).collect();
-        tree(&seen).iter().map(|line| line.trim_end().to_owned() + "\n").collect()
+        Picture { rows: tree(&seen), ..Picture::default() }.lines(columns).join("\n")
     }
 
     #[test]
@@ -182,22 +183,36 @@ mod tests {
             replica(7001, 90),
             replica(7002, 40),
         ];
-        assert_eq!(
-            drawn(infos),
-            "\
-master           127.0.0.1:7000  ha-server     master, 2 replicas, offset 100  (process 1)
-├─ replica-1     127.0.0.1:7001  ha-server     replica of master, link up, offset 90, 10 bytes behind, lag 1 s  (process 1)
-│  └─ replica-3  127.0.0.1:7003  ha-server     replica of replica-1, link up, offset 90, 10 bytes behind  (process 1)
-└─ replica-2     127.0.0.1:7002  ha-server     replica of master, link up, offset 100, has everything  (process 1)
-   └─ replica-4  127.0.0.1:7004  ha-server     replica of replica-2, link up, offset 40, 60 bytes behind  (process 1)
-"
-        );
+        let in_a_pipe = "
+  master           127.0.0.1:7000  ha-server     master, 2 replicas, offset 100  (process 1)
+  ├─ replica-1     127.0.0.1:7001  ha-server     replica of master, link up, offset 90, 10 bytes behind, lag 1 s  (process 1)
+  │  └─ replica-3  127.0.0.1:7003  ha-server     replica of replica-1, link up, offset 90, 10 bytes behind  (process 1)
+  └─ replica-2     127.0.0.1:7002  ha-server     replica of master, link up, offset 100, has everything  (process 1)
+     └─ replica-4  127.0.0.1:7004  ha-server     replica of replica-2, link up, offset 40, 60 bytes behind  (process 1)";
+        let in_60_columns = "
+  master           127.0.0.1:7000  ha-server
+  │       master, 2 replicas, offset 100  (process 1)
+  ├─ replica-1     127.0.0.1:7001  ha-server
+  │  │    replica of master, link up, offset 90,
+  │  │    10 bytes behind, lag 1 s  (process 1)
+  │  └─ replica-3  127.0.0.1:7003  ha-server
+  │       replica of replica-1, link up, offset 90,
+  │       10 bytes behind  (process 1)
+  └─ replica-2     127.0.0.1:7002  ha-server
+     │    replica of master, link up, offset 100,
+     │    has everything  (process 1)
+     └─ replica-4  127.0.0.1:7004  ha-server
+          replica of replica-2, link up, offset 40,
+          60 bytes behind  (process 1)";
+        for (columns, expected) in [(None, in_a_pipe), (Some(130), in_a_pipe), (Some(60), in_60_columns)] {
+            assert_eq!(drawn(infos.clone(), columns), expected[1..]);
+        }
     }
 
     #[test]
     fn everybody_is_drawn_once_even_in_a_loop() {
         let infos = [replica(7001, 1), replica(7000, 1), None, replica(7001, 1), replica(9999, 1)];
-        let text = drawn(infos);
+        let text = drawn(infos, None);
         for name in ["master", "replica-1", "replica-2", "replica-3", "replica-4"] {
             let begins_so =
                 |line: &&str| line.trim_start_matches(['│', '├', '└', '─', ' ']).starts_with(name);

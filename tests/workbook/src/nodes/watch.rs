@@ -1,70 +1,72 @@
 //! `cluster status --watch`: the drawing again and again, and below it what has changed.
 
-use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, IsTerminal, Write};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
+use super::picture::{Facts, Picture};
+
 /// How often it is looked.
 const EVERY: Duration = Duration::from_millis(250);
 
-/// How many changes stay on the screen.
-const REMEMBERED: usize = 12;
-
-/// What is so at the moment: of a node, in some respect. Whatever changes here is told.
-pub(super) type Facts = BTreeMap<(String, String), String>;
+/// How many lines of changes the screen shows at most, and at least: in a low terminal they cover the end of the drawing.
+const MOST_CHANGES: usize = 12;
+const FEWEST_CHANGES: usize = 3;
 
 /// How a node is seen that has no trouble.
 pub(super) const WELL: &str = "well";
 
-/// The nodes at one moment.
-#[derive(Debug, Default)]
-pub(super) struct Picture {
-    pub(super) lines: Vec<String>,
-    pub(super) facts: Facts,
-}
-
 /// Looks until Ctrl-C. On a terminal the drawing stays in its place; elsewhere it comes once, and then the changes.
-pub(super) fn watch(mut look: impl FnMut() -> Result<Picture, String>) -> Result<(), String> {
+pub(super) fn watch(mut look: impl FnMut() -> Picture) -> Result<(), String> {
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
         let _ = stop.send(());
     })
     .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
-    let redraws = io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
+    let screen = (io::stdout().is_terminal() && !terminal::is_dumb()).then(Screen::open);
     let began = now();
-    let mut before: Option<Facts> = None;
-    let mut told: VecDeque<String> = VecDeque::new();
-    let screen = redraws.then(Screen::open);
-    let result = loop {
-        let picture = match look() {
-            Ok(picture) => picture,
-            Err(why) => break Err(why),
-        };
-        let since = now().duration_since(began).as_secs_f32();
-        let news: Vec<String> =
-            before.as_ref().map_or_else(Vec::new, |before| changes(before, &picture.facts));
-        let news = news.iter().map(|change| format!("{since:7.1} s  {change}"));
-        match &screen {
-            Some(screen) => {
-                told.extend(news);
-                told.drain(..told.len().saturating_sub(REMEMBERED));
-                screen.draw(&picture.lines, &told);
-            }
-            None => {
-                if before.is_none() {
-                    picture.lines.iter().for_each(|line| println!("  {line}"));
-                }
-                news.for_each(|change| println!("  {change}"));
-            }
+    let mut picture = look();
+    if screen.is_none() {
+        picture.print();
+    }
+    let mut history: Vec<String> = Vec::new();
+    loop {
+        if let Some(screen) = &screen {
+            screen.draw(&screen_lines(&picture, &history, terminal::columns(), terminal::rows()));
         }
-        before = Some(picture.facts);
         if stopped.recv_timeout(EVERY) != Err(mpsc::RecvTimeoutError::Timeout) {
-            break Ok(());
+            return Ok(());
         }
-    };
-    drop(screen);
-    result
+        let before = std::mem::replace(&mut picture, look()).facts;
+        let since = now().duration_since(began).as_secs_f32();
+        let news =
+            changes(&before, &picture.facts).into_iter().map(|change| format!("  {since:7.1} s  {change}"));
+        match screen {
+            Some(_) => history.extend(news),
+            None => news.for_each(|change| println!("{change}")),
+        }
+        history.drain(..history.len().saturating_sub(MOST_CHANGES));
+    }
+}
+
+/// The drawing, and below it the latest changes, for a terminal of this size.
+fn screen_lines(
+    picture: &Picture,
+    history: &[String],
+    columns: Option<usize>,
+    rows: Option<usize>,
+) -> Vec<String> {
+    let heading =
+        if history.is_empty() { "  Ctrl-C ends this." } else { "  What has changed (Ctrl-C ends this):" };
+    let history = terminal::fit(&history.join("\n"), columns);
+    let history: Vec<&str> = history.lines().collect();
+    // The heading and an empty line take two rows, and the cursor rests in a third.
+    let room = rows.unwrap_or(usize::MAX).saturating_sub(3);
+    let mut lines = picture.lines(columns);
+    let shown = room.saturating_sub(lines.len()).clamp(FEWEST_CHANGES, MOST_CHANGES).min(history.len());
+    lines.truncate(room.saturating_sub(shown));
+    lines.extend(["", heading].iter().chain(&history[history.len() - shown..]).map(|line| line.to_string()));
+    lines
 }
 
 #[expect(clippy::disallowed_methods, reason = "the time that a person sees")]
@@ -113,17 +115,10 @@ impl Screen {
         Screen
     }
 
-    fn draw(&self, lines: &[String], told: &VecDeque<String>) {
-        let mut text = String::from("\x1b[H\x1b[K\n");
-        let heading =
-            if told.is_empty() { "Ctrl-C ends this." } else { "What has changed (Ctrl-C ends this):" };
-        let all = lines.iter().map(String::as_str).chain(["", heading, ""]);
-        for line in all.chain(told.iter().map(String::as_str)) {
-            // Each line clears what is left of the one before it: nothing flickers.
-            text += &format!("  {line}\x1b[K\n");
-        }
-        text += "\x1b[J";
-        print!("{text}");
+    fn draw(&self, lines: &[String]) {
+        // Each line clears what is left of the one before it: nothing flickers.
+        let text: String = lines.iter().map(|line| format!("\x1b[K{line}\n")).collect();
+        print!("\x1b[H{text}\x1b[J");
         let _ = io::stdout().flush();
     }
 }
@@ -138,6 +133,16 @@ impl Drop for Screen {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_low_terminal_shows_the_top_of_the_drawing_and_the_latest_changes() {
+        let numbered = |name: &str| (1..=9).map(|number| format!("{name} {number}")).collect::<Vec<_>>();
+        let picture = Picture { notes: numbered("node"), ..Picture::default() };
+        let lines = |rows| screen_lines(&picture, &numbered("change"), Some(60), Some(rows));
+        assert_eq!(lines(40).len(), 20);
+        assert_eq!(lines(8)[..2], ["  node 1", "  node 2"]);
+        assert_eq!(lines(8)[4..], ["change 7", "change 8", "change 9"]);
+    }
 
     #[test]
     fn what_changed_is_told_and_nothing_else() {

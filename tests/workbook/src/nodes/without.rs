@@ -2,8 +2,9 @@
 //! answers that take it away.
 
 use lessons::promises::{self, Promise};
-use lessons::terminal::{self, Experiment};
+use lessons::terminal::Experiment;
 use serde::{Deserialize, Serialize};
+use terminal::say;
 
 use super::riddle::Riddle;
 use super::shape::Shape;
@@ -111,14 +112,14 @@ impl Missing {
     pub(super) fn print_experiment(&self, port: u16) {
         let Some(experiment) = &self.experiment else { return };
         experiment.commands(port).iter().for_each(|command| println!("      {command}"));
-        println!("\n  With the promise:  {}", experiment.with.says);
-        println!("  Without it:        {}\n", experiment.without.says);
+        say!("\n  With the promise:  {}", experiment.with.says);
+        say!("  Without it:        {}\n", experiment.without.says);
     }
 }
 
 /// All promises of a chapter, in the order of its table.
 pub(super) fn of_chapter(repo: &Repo, chapter: u32) -> Result<Vec<Missing>, String> {
-    let experiments = terminal::load(&repo.root, chapter)?;
+    let experiments = lessons::terminal::load(&repo.root, chapter)?;
     let complete = |promise: Promise| {
         let experiment = experiments.iter().find(|experiment| experiment.promise == promise.id).cloned();
         Missing { chapter, promise, experiment }
@@ -160,7 +161,7 @@ pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) 
         return Err(format!("\"{name}\" (chapter {chapter}) needs a {needed}. Leave out --shape to get one"));
     }
     if is_open {
-        println!(
+        say!(
             "  Two chapters make this promise. This is chapter {chapter}; choose with --shape sentinel or --shape cluster."
         );
     }

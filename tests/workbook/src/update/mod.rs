@@ -22,6 +22,7 @@ use std::path::Path;
 
 use colored::Colorize;
 pub(crate) use new::new;
+use terminal::say;
 
 use self::copies::Copies;
 use self::git::Git;
@@ -65,12 +66,12 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
     };
     let plan = plan::plan(&files, &base, handout.is_some(), &read)?;
     if plan.write.0.is_empty() && plan.remove.is_empty() && unfinished.is_none() {
-        println!("  You have the newest release.");
+        say!("  You have the newest release.");
         return Ok(());
     }
     tell(&base, &since, &plan, check);
     if check {
-        println!("  Nothing was changed. To update: cargo workbook update\n");
+        say!("  Nothing was changed. To update: cargo workbook update\n");
         return Ok(());
     }
     // A progress file that cannot be read stops the update before any file is changed.
@@ -88,9 +89,9 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
         git.record(commit, |head| committed(&git.tree(head)?, &files, &base))?;
     }
     if let Some(folder) = copies.finish()? {
-        println!("  {}     your old files are in {}", "Copy".bold(), folder.display());
+        say!("  {}     your old files are in {}", "Copy".bold(), folder.display());
     }
-    println!("  {}     cargo workbook\n", "Next".bold());
+    say!("  {}     cargo workbook\n", "Next".bold());
     Ok(())
 }
 
@@ -136,21 +137,21 @@ fn committed(head: &Tree, release: &Tree, base: &Base) -> Result<Tree, String> {
 }
 
 fn tell(base: &Base, since: &Releases, plan: &Plan, check: bool) {
-    println!(
+    say!(
         "\n  {} from {}\n",
         if check { "An update is available. It would start" } else { "Updating" },
         base.name
     );
     for (number, line) in since.all.iter().flat_map(|release| &release.news).enumerate() {
-        println!("  {}      {line}", if number == 0 { "New".bold() } else { "   ".normal() });
+        say!("  {}      {line}", if number == 0 { "New".bold() } else { "   ".normal() });
     }
     let answers = match plan.answers {
         1 => "1 answer".to_string(),
         number => format!("{number} answers"),
     };
-    println!("  {}     {answers}, your progress, and the hints that you have used", "Kept".bold());
+    say!("  {}     {answers}, your progress, and the hints that you have used", "Kept".bold());
     for (number, line) in plan.notes.iter().enumerate() {
-        println!("  {}     {line}", if number == 0 { "Note".bold() } else { "    ".normal() });
+        say!("  {}     {line}", if number == 0 { "Note".bold() } else { "    ".normal() });
     }
 }
 

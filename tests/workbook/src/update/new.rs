@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use terminal::say;
+
 use super::carried;
 use super::tree::Tree;
 use crate::author::handout::make as seal_all;
@@ -18,13 +20,13 @@ pub(crate) fn new(folder: &Path) -> Result<(), String> {
         None => carried::around(&Repo::find()?)?,
     };
     tree.write(folder)?;
-    println!(
+    say!(
         "\n  Your workbook is in {}. In there, this shows the book and starts nodes to talk to:\n",
         folder.display()
     );
-    println!("      cargo workbook start\n");
-    println!("  And this gives your first score:\n");
-    println!("      cargo test -p lab-1\n");
+    say!("      cargo workbook start\n");
+    say!("  And this gives your first score:\n");
+    say!("      cargo test -p lab-1\n");
     Ok(())
 }
 

@@ -1,0 +1,81 @@
+//! The nodes at one moment, as `cluster status` shows them: one row for each node, in a terminal of any width.
+
+use std::collections::BTreeMap;
+
+/// What is true of each node at the moment, by its name and an aspect such as "role". `--watch` reports changes of these.
+pub(super) type Facts = BTreeMap<(String, String), String>;
+
+/// The nodes at one moment.
+#[derive(Debug, Default)]
+pub(super) struct Picture {
+    pub(super) rows: Vec<Row>,
+    /// The lines below the rows.
+    pub(super) notes: Vec<String>,
+    pub(super) facts: Facts,
+}
+
+/// One node, or the heads of the columns. Texts may have colours.
+#[derive(Debug, Default)]
+pub(super) struct Row {
+    /// Its place in the tree: `│  └─ `.
+    pub(super) branch: String,
+    /// Empty in the row of heads.
+    pub(super) name: String,
+    /// The columns that always stand beside the name.
+    pub(super) summary: String,
+    /// The columns that move below the name in a narrow terminal. They must be clear without their heads.
+    pub(super) details: Vec<String>,
+}
+
+impl Picture {
+    /// Adds the rows, notes and facts of another picture.
+    pub(super) fn extend(&mut self, more: Picture) {
+        self.rows.extend(more.rows);
+        self.notes.extend(more.notes);
+        self.facts.extend(more.facts);
+    }
+
+    pub(super) fn print(&self) {
+        println!("{}", self.lines(terminal::columns()).join("\n"));
+    }
+
+    /// The indented lines for a terminal of this width. In a pipe (None) each node has one line, so that `grep` finds it.
+    pub(super) fn lines(&self, columns: Option<usize>) -> Vec<String> {
+        let label = |row: &Row| format!("{}{}", row.branch, row.name);
+        let widest = self.rows.iter().map(|row| terminal::width(&label(row))).max().unwrap_or(0);
+        let head = |row: &Row| format!("  {}  {}", padded(&label(row), widest), row.summary);
+        let whole = |row: &Row| format!("{}  {}", head(row), row.details.join("  ")).trim_end().to_string();
+        let mut lines: Vec<String> = self.rows.iter().map(whole).collect();
+        if let Some(columns) =
+            columns.filter(|columns| lines.iter().any(|line| terminal::width(line) > *columns))
+        {
+            lines.clear();
+            for (index, row) in self.rows.iter().enumerate() {
+                lines.push(head(row).trim_end().to_string());
+                lines.extend(self.details(index, columns));
+            }
+        }
+        lines.extend(self.notes.iter().map(|note| format!("  {note}")));
+        terminal::fit(&lines.join("\n"), columns).split('\n').map(str::to_string).collect()
+    }
+
+    /// The lines below a node's name. The branches that lead to the next node pass at their left.
+    fn details(&self, index: usize, columns: usize) -> Vec<String> {
+        let row = &self.rows[index];
+        let cells: Vec<&str> =
+            row.details.iter().map(|cell| cell.trim_end()).filter(|cell| !cell.is_empty()).collect();
+        if row.name.is_empty() || cells.is_empty() {
+            return Vec::new();
+        }
+        let indent = self.rows.iter().map(|row| terminal::width(&row.branch)).max().unwrap_or(0) + 2;
+        let next = self.rows.get(index + 1).map_or("", |next| &next.branch);
+        let branches = next.replace(['├', '└'], "│").replace('─', " ");
+        let lines = terminal::break_line(&cells.join("  "), 0, columns.saturating_sub(indent + 2));
+        lines.iter().map(|line| format!("  {branches:indent$}{line}")).collect()
+    }
+}
+
+/// The text with spaces after it, so that it takes `columns`. Unlike `format!`, this does not count colours.
+pub(super) fn padded(text: &str, columns: usize) -> String {
+    format!("{text}{}", " ".repeat(columns.saturating_sub(terminal::width(text))))
+}
