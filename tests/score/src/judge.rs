@@ -155,28 +155,20 @@ fn compare_runs(
                     verdict.fingerprint = fingerprint::of_panic(&message);
                 }
             }
-            verdict.timeline = match parting {
-                Some((_, timeline)) => timeline,
-                None => compare::last_timeline(yours, last),
-            };
         }
         End::Ended(Err(broken)) => {
             verdict.happened = "What happened:".to_string();
             verdict.details = broken.detail.lines().map(str::to_string).collect();
             verdict.fingerprint = fingerprint::of_broken(&broken);
             verdict.rule = broken.rule;
-            verdict.timeline = match parting {
-                Some((_, timeline)) => timeline,
-                None => compare::last_timeline(yours, last),
-            };
         }
         End::Ended(Ok(())) => {
-            let (parting, timeline) = parting?;
+            let (parting, _) = parting.as_ref()?;
             verdict.happened = "Your run and the reference's run diverge here:".to_string();
-            verdict.fingerprint = fingerprint::of_parting(&parting);
-            verdict.timeline = timeline;
+            verdict.fingerprint = fingerprint::of_parting(parting);
         }
     }
+    verdict.timeline = parting.map_or_else(|| compare::last_timeline(yours, last), |(_, timeline)| timeline);
     // What the run is about, and often in which unit its numbers are.
     if !yours.title.is_empty() && !verdict.timeline.is_empty() {
         verdict.timeline.insert(0, (Gutter::Remark, format!("# {}", yours.title)));

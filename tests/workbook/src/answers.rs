@@ -1,20 +1,20 @@
 //! `hint`, `reset`, `solution` and `diff`: they compare or replace the learner's answers.
 
-use std::fs;
 use std::io::{self, BufRead, Write};
 use std::path::{Path, PathBuf};
 
 use colored::Colorize;
+use diffy::{DiffOptions, Line};
 use terminal::say;
 
 use crate::author::generate;
-use crate::exercises::{self, Exercise};
+use crate::exercises;
 use crate::handout::{self, Handout};
 use crate::name::Name;
 use crate::progress::{self, Progress};
 use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
-use crate::source;
+use crate::{backup, source};
 
 const RUNGS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 /// A design task has no rule but its promise: its hints are questions.
@@ -104,11 +104,8 @@ fn put_back(
     files: Vec<(PathBuf, String)>,
     yes: bool,
 ) -> Result<(), String> {
-    // Other line ends are no change. Another encoding is: the compiler reads UTF-8 only.
-    let is_as_it_was = |path: &Path, text: &str| {
-        fs::read_to_string(repo.path(path)).is_ok_and(|old| old.replace("\r\n", "\n") == text)
-    };
-    let changed: Vec<_> = files.into_iter().filter(|(path, text)| !is_as_it_was(path, text)).collect();
+    let changed: Vec<_> =
+        files.into_iter().filter(|(path, text)| !source::has_text(&repo.path(path), text)).collect();
     if changed.is_empty() {
         say!("  {what} is still as it was at the start. There is nothing to reset.");
         return Ok(());
@@ -120,7 +117,7 @@ fn put_back(
         say!("  Nothing was changed.");
         return Ok(());
     }
-    let backup = backup(repo, changed.iter().map(|(path, _)| path.as_path()))?;
+    let backup = backup::make(repo, changed.iter().map(|(path, _)| path))?;
     for (path, text) in &changed {
         repo::write(&repo.path(path), text)?;
     }
@@ -141,25 +138,6 @@ fn confirm(question: &str) -> Result<bool, String> {
     let mut answer = String::new();
     io::stdin().lock().read_line(&mut answer).map_err(|error| format!("cannot read your answer: {error}"))?;
     Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
-}
-
-/// Copies files to `progress-backup/N`, the first number that is free.
-pub(crate) fn backup<'a>(repo: &Repo, files: impl Iterator<Item = &'a Path>) -> Result<PathBuf, String> {
-    let all = Path::new("progress-backup");
-    // Git need not know about it, whatever its own settings are.
-    repo::write(&repo.path(all).join(".gitignore"), "*\n")?;
-    let free = (1..).map(|number| all.join(format!("{number:03}"))).find(|path| !repo.path(path).exists());
-    let directory = free.ok_or("no free number in progress-backup")?;
-    for file in files {
-        let (from, to) = (repo.path(file), repo.path(&directory).join(file));
-        if !from.exists() {
-            continue;
-        }
-        // Byte for byte, whatever the encoding.
-        let copied = to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::copy(&from, &to));
-        copied.map_err(|error| format!("cannot copy {} to {}: {error}", from.display(), to.display()))?;
-    }
-    Ok(directory)
 }
 
 /// Someone gives up, perhaps with the key of a handout.
@@ -202,15 +180,10 @@ pub(crate) enum Other<'a> {
 
 /// Compares the learner's regions with others, of one exercise or of all.
 pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), String> {
-    let (lab, exercises) = match name.exercise {
-        Some(_) => {
-            let (lab, exercise) = exercises::find(repo, &name.to_string())?;
-            (lab, vec![exercise])
-        }
-        None => {
-            let lab = repo.lab(name.lab)?;
-            (lab.clone(), exercises::load(repo, lab)?)
-        }
+    let lab = repo.lab(name.lab)?;
+    let exercises = match name.exercise {
+        Some(_) => vec![exercises::find(repo, &name.to_string())?.1],
+        None => exercises::load(repo, lab)?,
     };
     let progress = Progress::load(repo)?;
     if let Other::Reference(Some(key)) = other {
@@ -224,19 +197,13 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), Stri
             continue;
         }
         say!("  {}", heading.bold());
-        let others = if starter {
-            starter_bodies(repo, &lab, &exercise)?
-        } else {
-            reference_bodies(repo, &lab, &exercise)?
-        };
+        let reference = regions_of(repo, &lab.solution.join(&exercise.file), &exercise.id)?;
+        let unwritten = generate::unwritten(&exercise);
         for (name, yours) in regions_of(repo, &lab.lab.join(&exercise.file), &exercise.id)? {
-            let other = others.iter().find(|(other, _)| *other == name).map_or("", |(_, body)| body);
-            for (mark, line) in line_diff(&region::reindent(other, ""), &region::reindent(&yours, "")) {
-                match mark {
-                    '-' => println!("    {}", format!("- {line}").red()),
-                    '+' => println!("    {}", format!("+ {line}").green()),
-                    _ => println!("      {line}"),
-                }
+            let other = reference.iter().find(|(other, _)| *other == name);
+            let other = other.map_or("", |(_, body)| if starter { &unwritten } else { body });
+            for line in line_diff(&region::reindent(other, ""), &region::reindent(&yours, "")) {
+                println!("    {line}");
             }
         }
         println!();
@@ -247,15 +214,6 @@ pub(crate) fn diff(repo: &Repo, name: Name, other: Other<'_>) -> Result<(), Stri
 }
 
 type Bodies = Vec<(String, String)>;
-
-fn reference_bodies(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Result<Bodies, String> {
-    regions_of(repo, &lab.solution.join(&exercise.file), &exercise.id)
-}
-
-fn starter_bodies(repo: &Repo, lab: &Lab, exercise: &Exercise) -> Result<Bodies, String> {
-    let names = reference_bodies(repo, lab, exercise)?;
-    Ok(names.into_iter().map(|(name, _)| (name, generate::unwritten(exercise))).collect())
-}
 
 /// The bodies of an exercise in a file, by the names of their regions.
 pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, String> {
@@ -270,38 +228,24 @@ pub(crate) fn regions_of(repo: &Repo, path: &Path, id: &str) -> Result<Bodies, S
     if bodies.is_empty() { Err(missing_marker(path, id)) } else { Ok(bodies) }
 }
 
-/// Line by line, by the longest common subsequence: bodies are short.
-fn line_diff<'a>(old: &'a str, new: &'a str) -> Vec<(char, &'a str)> {
-    let (old, new): (Vec<_>, Vec<_>) = (old.lines().collect(), new.lines().collect());
-    let mut longest = vec![vec![0usize; new.len() + 1]; old.len() + 1];
-    for a in (0..old.len()).rev() {
-        for b in (0..new.len()).rev() {
-            longest[a][b] = if old[a] == new[b] {
-                longest[a + 1][b + 1] + 1
-            } else {
-                longest[a + 1][b].max(longest[a][b + 1])
-            };
-        }
+/// All lines of both texts. Those of `old` alone are red and begin with `-`, those of `new` alone green and with `+`.
+fn line_diff(old: &str, new: &str) -> Vec<String> {
+    if old == new {
+        return old.lines().map(|line| format!("  {line}")).collect();
     }
-    let (mut a, mut b) = (0, 0);
-    let mut lines = Vec::new();
-    while a < old.len() || b < new.len() {
-        if a < old.len() && b < new.len() && old[a] == new[b] {
-            lines.push((' ', old[a]));
-            (a, b) = (a + 1, b + 1);
-        } else if b == new.len() || (a < old.len() && longest[a + 1][b] >= longest[a][b + 1]) {
-            lines.push(('-', old[a]));
-            a += 1;
-        } else {
-            lines.push(('+', new[b]));
-            b += 1;
-        }
-    }
-    lines
+    let patch = DiffOptions::new().set_context_len(old.len()).create_patch(old, new);
+    let marked = |line: &Line<'_, str>| match line {
+        Line::Context(text) => format!("  {}", text.trim_end()),
+        Line::Delete(text) => format!("- {}", text.trim_end()).red().to_string(),
+        Line::Insert(text) => format!("+ {}", text.trim_end()).green().to_string(),
+    };
+    patch.hunks().iter().flat_map(|hunk| hunk.lines()).map(marked).collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::fixture::small_workbook;
 
@@ -365,8 +309,8 @@ mod tests {
 
     #[test]
     fn a_difference_keeps_what_both_have() {
-        let lines = line_diff("a\nb\nc\n", "a\nx\nc\nd\n");
-        assert_eq!(lines, [(' ', "a"), ('-', "b"), ('+', "x"), (' ', "c"), ('+', "d")]);
-        assert!(line_diff("", "").is_empty());
+        colored::control::set_override(false);
+        assert_eq!(line_diff("a\nb\nc\n", "a\nx\nc\nd\n"), ["  a", "- b", "+ x", "  c", "+ d"]);
+        assert_eq!(line_diff("a\n", "a\n"), ["  a"]);
     }
 }

@@ -10,11 +10,11 @@ use terminal::say;
 
 use crate::name::Name;
 use crate::repo::{self, Repo};
-use crate::{answers, exercises, region, source};
+use crate::{answers, backup, exercises, region, source};
 
 /// The file that names the copy with an exercise's checkpoint.
 fn pointer(repo: &Repo, id: &str) -> PathBuf {
-    repo.path(format!("progress-backup/checkpoint-{id}"))
+    repo.path(backup::FOLDER).join(format!("checkpoint-{id}"))
 }
 
 /// Remembers the learner's answer to an exercise.
@@ -23,7 +23,7 @@ pub(crate) fn checkpoint(repo: &Repo, name: Name) -> Result<(), String> {
     let (id, path) = (&exercise.id, lab.lab.join(&exercise.file));
     // Without its markers the answer could not be restored, and the learner should know that before the experiment.
     answers::regions_of(repo, &path, id)?;
-    let copy = answers::backup(repo, [path.as_path()].into_iter())?.join(&path);
+    let copy = backup::make(repo, [&path])?.join(&path);
     if let Ok(earlier) = fs::read_to_string(pointer(repo, id)) {
         say!("  Your earlier checkpoint of {id} stays in {earlier}");
     }
@@ -42,7 +42,7 @@ pub(crate) fn undo(repo: &Repo, name: Name) -> Result<(), String> {
     let text = restored(repo, &path, Path::new(&copy), id)
         .map_err(|why| format!("{why}\nNothing was changed. Your checkpoint is {copy}"))?;
     let is_whole = text.lines().eq(source::read(&repo.path(&copy))?.lines());
-    let experiment = answers::backup(repo, [path.as_path()].into_iter())?;
+    let experiment = backup::make(repo, [&path])?;
     repo::write(&repo.path(&path), &text)?;
     fs::remove_file(pointer(repo, id))
         .map_err(|error| format!("cannot end the checkpoint of {id}: {error}"))?;

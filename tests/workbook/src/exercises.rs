@@ -10,7 +10,7 @@ use crate::region;
 use crate::repo::{self, Lab, Repo};
 
 /// One exercise.
-#[derive(Clone, Debug, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Exercise {
     /// `0.3`.
@@ -79,7 +79,7 @@ pub(crate) fn load_all(repo: &Repo, lab: &Lab) -> Result<Vec<Exercise>, String> 
         if path.extension().is_none_or(|extension| extension != "toml") {
             continue;
         }
-        let mut exercise = read(&path)?;
+        let mut exercise: Exercise = repo::read_toml(&path)?;
         let expected = format!("{}.toml", exercise.id);
         if repo::file_name(&path) != expected {
             return Err(format!(
@@ -120,12 +120,9 @@ pub(crate) fn find(repo: &Repo, id: &str) -> Result<(Lab, Exercise), String> {
 
 /// The address at which a lab's chapter takes a promise away. The lab's first exercise knows the page.
 pub(crate) fn address_without(repo: &Repo, lab: &Lab, promise: &str) -> Result<String, String> {
-    let first = read(&repo.path(&lab.solution).join(format!("exercises/{}.1.toml", lab.id)))?;
+    let first: Exercise =
+        repo::read_toml(&repo.path(&lab.solution).join(format!("exercises/{}.1.toml", lab.id)))?;
     Ok(format!("{}#without-{promise}", first.chapter.split('#').next().unwrap_or_default()))
-}
-
-fn read(path: &Path) -> Result<Exercise, String> {
-    toml::from_str(&repo::read(path)?).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 /// `1.10` comes after `1.9`.

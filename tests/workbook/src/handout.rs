@@ -9,14 +9,13 @@
 //! does not stop anyone who wants to see it, because what the compiler can open, its user can open, too. The same
 //! is true of a handout's key: it is an agreement between a teacher and a class, and `cargo workbook` keeps to it.
 
-use std::fs;
 use std::hash::{BuildHasher, Hasher, RandomState};
 
 use regions::seals::sum;
 pub(crate) use regions::seals::{sealed, unsealed};
 use serde::{Deserialize, Serialize};
 
-use crate::repo::Repo;
+use crate::repo::{self, Repo};
 
 /// What makes a copy a handout, at its root.
 pub(crate) const FILE: &str = "handout.toml";
@@ -42,12 +41,7 @@ impl Handout {
     /// None: this is the full repository.
     pub(crate) fn load(repo: &Repo) -> Result<Option<Handout>, String> {
         let path = repo.path(FILE);
-        match fs::read_to_string(&path) {
-            Err(_) => Ok(None),
-            Ok(text) => {
-                toml::from_str(&text).map(Some).map_err(|error| format!("{}: {error}", path.display()))
-            }
-        }
+        path.is_file().then(|| repo::read_toml(&path)).transpose()
     }
 
     /// A handout whose answers open before they are earned to whoever says this word; to nobody, if there is none.

@@ -4,6 +4,7 @@
 
 mod answers;
 mod author;
+mod backup;
 mod checkpoint;
 mod copies;
 mod exercises;

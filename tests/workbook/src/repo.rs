@@ -1,8 +1,10 @@
 //! Where things are in the repository.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
 pub(crate) use regions::files::{read, rust_files, slashes, sorted_entries, write};
+use serde::de::DeserializeOwned;
 
 /// The repository and its labs.
 pub(crate) struct Repo {
@@ -13,7 +15,7 @@ pub(crate) struct Repo {
 }
 
 /// The rooms of one chapter.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Lab {
     /// The chapter's number.
     pub(crate) id: u32,
@@ -76,7 +78,7 @@ impl Repo {
             if !root.join(&solution).is_dir() {
                 return Err(format!("labs/{name} has no counterpart {}", solution.display()));
             }
-            let manifest = table(&root.join(&solution).join("Cargo.toml"))?;
+            let manifest = read_toml(&root.join(&solution).join("Cargo.toml"))?;
             let (title, detour) = (title(&manifest), is_detour(&manifest));
             let lab = Path::new("labs").join(&name);
             let layer = layers.contains(&format!("lab-{id}"));
@@ -106,13 +108,9 @@ fn layers(root: &Path) -> Result<Vec<String>, String> {
     if !manifest.exists() {
         return Ok(Vec::new());
     }
-    let value = table(&manifest)?;
+    let value: toml::Table = read_toml(&manifest)?;
     let features = value.get("features").and_then(|features| features.as_table());
     Ok(features.map_or(Vec::new(), |features| features.keys().cloned().collect()))
-}
-
-fn table(manifest: &Path) -> Result<toml::Table, String> {
-    read(manifest)?.parse().map_err(|error| format!("{}: {error}", manifest.display()))
 }
 
 /// "Chapter 0, the wire: reference answers" is about "The wire".
@@ -129,6 +127,17 @@ fn title(manifest: &toml::Table) -> String {
 fn is_detour(manifest: &toml::Table) -> bool {
     let field = || manifest.get("package")?.get("metadata")?.get("workbook")?.get("detour")?.as_bool();
     field().unwrap_or(false)
+}
+
+/// Copies a file with its permissions, and makes the directories above the copy.
+pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), String> {
+    let copied = to.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::copy(from, to));
+    copied.map(drop).map_err(|error| format!("cannot copy {} to {}: {error}", from.display(), to.display()))
+}
+
+/// Reads a TOML file; the error names it.
+pub(crate) fn read_toml<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
+    toml::from_str(&read(path)?).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 /// The last part of a path.

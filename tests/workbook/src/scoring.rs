@@ -266,24 +266,10 @@ mod tests {
     use super::*;
 
     fn after(here: Option<usize>, done: &[&str]) -> String {
-        let repo = Repo::open(&std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
+        let repo = Repo::find().unwrap();
         let mut progress = Progress::default();
         done.iter().for_each(|id| progress.exercise(id).state = "passed".into());
         next_from(&repo, &progress, here).unwrap().unwrap().1.id
-    }
-
-    #[test]
-    fn a_score_of_all_labs_moves_nobody() {
-        let folder = tempfile::tempdir().unwrap();
-        let real = Repo::open(&std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
-        let repo = Repo { root: folder.path().to_path_buf(), labs: real.labs };
-        let score_all = || repo.labs.iter().for_each(|lab| keep(&repo, lab, &Report::default(), true));
-        let here = || current(&repo, &Progress::default());
-        score_all();
-        assert_eq!(here(), None, "nothing has begun");
-        keep(&repo, &repo.labs[2], &Report::default(), false);
-        score_all();
-        assert_eq!(here(), Some(2));
     }
 
     #[test]

@@ -22,6 +22,11 @@ pub(crate) fn read(path: &Path) -> Result<String, String> {
     Ok(text(&bytes))
 }
 
+/// True if the file has this text. Other line ends are no difference. Another encoding is: the compiler reads UTF-8 only.
+pub(crate) fn has_text(path: &Path, text: &str) -> bool {
+    fs::read_to_string(path).is_ok_and(|found| found.replace("\r\n", "\n") == text)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

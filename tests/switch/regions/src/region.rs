@@ -239,7 +239,7 @@ impl X {
     }
 
     #[test]
-    fn faults_name_file_and_line() {
+    fn errors_name_file_and_line() {
         for (text, expected) in [
             ("a\n// <exercise 0.1>\n", "src/x.rs:2: the region 0.1 has no end: `// </exercise>` is missing"),
             ("// </exercise>\n", "src/x.rs:1: a region closes here, but none is open"),

@@ -9,13 +9,12 @@ const TIMES: &str = "book/src/times.toml";
 
 /// The minutes that the book counts for each exercise.
 pub(super) fn minutes(repo: &Repo) -> Result<toml::Table, String> {
-    let text = repo::read(&repo.path(TIMES))?;
-    let times: toml::Table = toml::from_str(&text).map_err(|error| format!("{TIMES}: {error}"))?;
+    let times: toml::Table = repo::read_toml(&repo.path(TIMES))?;
     Ok(times.get("exercises").and_then(|exercises| exercises.as_table()).cloned().unwrap_or_default())
 }
 
 /// Compares the book with what an exercise declares. A design task has no box: its section is its own.
-pub(super) fn told(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, complaints: &mut Complaints) {
+pub(super) fn check(repo: &Repo, exercise: &Exercise, minutes: &toml::Table, complaints: &mut Complaints) {
     if !minutes.contains_key(&exercise.id) {
         complaints.push(format!("{TIMES}: exercise {} has no minutes", exercise.id));
     }

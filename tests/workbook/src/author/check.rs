@@ -26,7 +26,7 @@ pub(crate) fn check(repo: &Repo, only_files: bool) -> Result<bool, String> {
             declared_task(&task, lab, &mut complaints);
         }
         for exercise in exercises::load_all(repo, lab)? {
-            book::told(repo, &exercise, &minutes, &mut complaints);
+            book::check(repo, &exercise, &minutes, &mut complaints);
         }
     }
     questions::check(repo, &mut complaints)?;
@@ -72,22 +72,11 @@ fn generated(repo: &Repo, lab: &Lab, complaints: &mut Complaints) -> Result<(), 
 }
 
 /// The first line (from 1) in which two texts differ, with both lines.
-fn first_difference(found: &str, expected: &str) -> Option<(usize, String, String)> {
-    if found == expected {
-        return None;
-    }
-    let (mut a, mut b) = (found.lines(), expected.lines());
-    for number in 1.. {
-        match (a.next(), b.next()) {
-            (None, None) => return Some((number, "(the line breaks at the end)".into(), String::new())),
-            (a, b) if a != b => {
-                let text = |line: Option<&str>| line.unwrap_or("(end of file)").to_string();
-                return Some((number, text(a), text(b)));
-            }
-            _ => {}
-        }
-    }
-    None
+fn first_difference<'a>(found: &'a str, expected: &'a str) -> Option<(usize, &'a str, &'a str)> {
+    let lines = |text| str::split(text, '\n').chain(["(end of file)"]);
+    let (number, (found, expected)) =
+        (1..).zip(lines(found).zip(lines(expected))).find(|(_, (a, b))| a != b)?;
+    Some((number, found, expected))
 }
 
 /// Everything that a learner will see is there.
@@ -195,8 +184,8 @@ mod tests {
     #[test]
     fn a_difference_is_named_by_its_line() {
         assert_eq!(first_difference("a\nb\n", "a\nb\n"), None);
-        assert_eq!(first_difference("a\nb\n", "a\nc\n"), Some((2, "b".into(), "c".into())));
-        assert_eq!(first_difference("a\n", "a\nc\n"), Some((2, "(end of file)".into(), "c".into())));
+        assert_eq!(first_difference("a\nb\n", "a\nc\n"), Some((2, "b", "c")));
+        assert_eq!(first_difference("a", "a\nc\n"), Some((2, "(end of file)", "c")));
         assert_eq!(first_difference("a", "a\n").map(|found| found.0), Some(2));
     }
 }

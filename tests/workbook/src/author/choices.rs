@@ -15,6 +15,7 @@ use serde_json::Value;
 use crate::author::generate;
 use crate::copies::Purpose;
 use crate::exercises::Exercise;
+use crate::nodes::building;
 use crate::repo::{self, Lab, Repo};
 use crate::scoring::cargo;
 
@@ -124,23 +125,19 @@ pub(crate) fn build(
     command.args(["--message-format", "json", "--package", &package, &purpose.option(lab)]);
     command.envs(purpose.environment(repo));
     let output = command.output().map_err(|error| format!("cannot run cargo: {error}"))?;
-    let messages: Vec<Value> = String::from_utf8_lossy(&output.stdout)
-        .lines()
-        .filter_map(|line| serde_json::from_str(line).ok())
-        .collect();
+    let messages = String::from_utf8_lossy(&output.stdout);
     if !output.status.success() {
-        let errors: Vec<_> = messages.iter().filter_map(compile_error).collect();
+        let errors: Vec<_> = messages.lines().filter_map(compile_error).collect();
         let said = || String::from_utf8_lossy(&output.stderr).into_owned();
         return if errors.is_empty() { Err(said()) } else { Ok(Err(errors)) };
     }
-    let mut suites = messages.iter().filter(|message| message["target"]["name"] == "score");
-    let program =
-        suites.find_map(|message| message["executable"].as_str()).ok_or("cargo built no test program")?;
+    let program = building::executable(&messages, "score")?;
     let snapshots = repo.path(lab.suite()).join("snapshots");
-    Ok(Ok(Runner { program: program.into(), crate_dir, snapshots, timeout_ms }))
+    Ok(Ok(Runner { program, crate_dir, snapshots, timeout_ms }))
 }
 
-fn compile_error(message: &Value) -> Option<CompileError> {
+fn compile_error(line: &str) -> Option<CompileError> {
+    let message: Value = serde_json::from_str(line).ok()?;
     let message = Some(&message["message"]).filter(|message| message["level"] == "error")?;
     let mut spans = message["spans"].as_array()?.iter().filter(|span| span["is_primary"] == true);
     let choice = spans.find_map(|span| copy::choice_in(span["file_name"].as_str()?.as_ref()));

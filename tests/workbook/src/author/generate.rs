@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use crate::author::catalog;
 use crate::exercises::{self, Exercise};
-use crate::region;
 use crate::repo::{self, Lab, Repo};
+use crate::{region, source};
 
 /// Files by their path from the root, with what they should hold.
 pub(crate) type Files = BTreeMap<PathBuf, String>;
@@ -19,7 +19,7 @@ pub(crate) fn generate(repo: &Repo) -> Result<(), String> {
     for lab in &repo.labs {
         for (path, text) in files(repo, lab)? {
             let absolute = repo.path(&path);
-            if fs::read_to_string(&absolute).is_ok_and(|old| old.replace("\r\n", "\n") == text) {
+            if source::has_text(&absolute, &text) {
                 continue;
             }
             repo::write(&absolute, &text)?;
@@ -237,34 +237,6 @@ fn formatted(repo: &Repo, lab: &Lab) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    fn lab() -> Lab {
-        Lab {
-            id: 0,
-            lab: "labs/lab-0-wire".into(),
-            solution: "solutions/wire".into(),
-            title: "The wire".into(),
-            layer: true,
-            detour: false,
-        }
-    }
-
-    fn exercise(id: &str, title: &str) -> Exercise {
-        Exercise {
-            id: id.into(),
-            title: title.into(),
-            points: 10,
-            core: false,
-            file: "src/lib.rs".into(),
-            chapter: "ch.html#a".into(),
-            rule: "r".into(),
-            hints: Vec::new(),
-            credit: None,
-            mistakes: Vec::new(),
-            world: None,
-            starter: None,
-        }
-    }
-
     #[test]
     fn a_starter_keeps_everything_but_the_answers_and_the_tests() {
         let solution = "\
@@ -290,8 +262,9 @@ mod tests {
     }
 }
 ";
-        let exercises = [exercise("0.1", "Say \"twice\"")];
-        let text = starter(&lab(), Path::new("solutions/wire/src/lib.rs"), solution, &exercises).unwrap();
+        let exercises = [Exercise { id: "0.1".into(), title: "Say \"twice\"".into(), ..Exercise::default() }];
+        let text =
+            starter(&Lab::default(), Path::new("solutions/wire/src/lib.rs"), solution, &exercises).unwrap();
         let expected = "\
 //! Chapter 0: your answers
 
@@ -312,14 +285,19 @@ pub fn twice(n: u8) -> u8 {
 ";
         assert_eq!(text, expected);
         let module =
-            starter(&lab(), Path::new("solutions/wire/src/a.rs"), "use std::fmt;\n", &exercises).unwrap();
+            starter(&Lab::default(), Path::new("solutions/wire/src/a.rs"), "use std::fmt;\n", &exercises)
+                .unwrap();
         assert_eq!(module, "use std::fmt;\n");
     }
 
     #[test]
     fn a_broken_marker_is_named_by_file_and_line() {
-        let error =
-            starter(&lab(), Path::new("solutions/wire/src/a.rs"), "fn f() {\n// <exercise 0.1>\n}\n", &[]);
+        let error = starter(
+            &Lab::default(),
+            Path::new("solutions/wire/src/a.rs"),
+            "fn f() {\n// <exercise 0.1>\n}\n",
+            &[],
+        );
         assert_eq!(
             error,
             Err("solutions/wire/src/a.rs:2: the region 0.1 has no end: `// </exercise>` is missing".into())

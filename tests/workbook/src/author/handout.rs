@@ -12,7 +12,6 @@
 //! - What only authors need is left out.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -24,6 +23,7 @@ use crate::handout::{self, Handout};
 use crate::nodes::without;
 use crate::region;
 use crate::repo::{self, Lab, Repo};
+use crate::update::git;
 
 /// Checks for authors, which build each wrong answer, what runs them on each push, and answers of earlier releases.
 const LEFT_OUT: [&str; 3] = [".ci", ".github", releases::ANSWERS];
@@ -87,7 +87,7 @@ pub(crate) fn make(
         let is_left_out = LEFT_OUT.iter().any(|room| path.starts_with(room));
         // What git tracks may be gone all the same.
         if !is_left_out && !changes.contains_key(path) && from.is_file() {
-            copy(&from, &target.join(path))?;
+            repo::copy(&from, &target.join(path))?;
             count.files += 1;
         }
     }
@@ -103,25 +103,9 @@ pub(crate) fn make(
 
 /// What git tracks, from the root.
 fn tracked(repo: &Repo) -> Result<Vec<PathBuf>, String> {
-    let output =
-        Command::new("git").args(["ls-files", "-z"]).current_dir(&repo.root).output().map_err(|error| {
-            format!("a handout is a copy of what git tracks, and git does not run: {error}")
-        })?;
-    if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        return Err(format!("a handout is a copy of what git tracks: {}", said.trim()));
-    }
-    let names = String::from_utf8_lossy(&output.stdout);
-    Ok(names.split('\0').filter(|name| !name.is_empty()).map(PathBuf::from).collect())
-}
-
-/// Keeps the permissions.
-fn copy(from: &Path, to: &Path) -> Result<(), String> {
-    let complain = |error: std::io::Error| format!("cannot copy {}: {error}", from.display());
-    if let Some(parent) = to.parent() {
-        fs::create_dir_all(parent).map_err(complain)?;
-    }
-    fs::copy(from, to).map(|_| ()).map_err(complain)
+    let names = git::run(Command::new("git").args(["ls-files", "-z"]).current_dir(&repo.root))
+        .map_err(|why| format!("a handout is a copy of what git tracks: {why}"))?;
+    Ok(String::from_utf8_lossy(&names).split_terminator('\0').map(PathBuf::from).collect())
 }
 
 /// One room of answers.
@@ -206,18 +190,6 @@ fn with_seals(lock: &str, labs: &[Lab]) -> String {
 mod tests {
     use super::*;
 
-    fn lab(id: u32) -> Lab {
-        let room = |name: &str| PathBuf::from(name);
-        Lab {
-            id,
-            lab: room("labs/lab-0-wire"),
-            solution: room("solutions/wire"),
-            title: "The wire".into(),
-            layer: true,
-            detour: false,
-        }
-    }
-
     #[test]
     fn the_lock_file_knows_the_macro_in_its_place() {
         let lock = "version = 4\n\n[[package]]\nname = \"solution-0\"\nversion = \"0.1.0\"\ndependencies = [\n \"bytes\",\n \
@@ -226,7 +198,10 @@ mod tests {
             "solution-1\"\nversion = \"0.1.0\"\n",
             "solution-1\"\nversion = \"0.1.0\"\ndependencies = [\n \"seal\",\n]",
         );
-        assert_eq!(with_seals(lock, &[lab(0), lab(1), lab(7)]).trim_end(), expected.trim_end());
+        assert_eq!(
+            with_seals(lock, &[0, 1, 7].map(|id| Lab { id, ..Lab::default() })).trim_end(),
+            expected.trim_end()
+        );
     }
 
     #[test]
@@ -256,8 +231,7 @@ mod tests {
     /// The whole repository, as a class would get it. Where there is no git, or in a handout, there is none to make.
     #[test]
     fn a_handout_of_this_repository_gives_no_answer_away() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the repository");
-        let repo = Repo::open(root).expect("a repository");
+        let repo = Repo::find().expect("a repository");
         let files = tracked(&repo).unwrap_or_default();
         if Handout::load(&repo).expect("readable").is_some() || files.is_empty() {
             say!("skipped: a handout is made of the full repository, in git");

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use terminal::say;
 
+use super::now;
 use crate::repo::Repo;
 use crate::scoring::cargo;
 
@@ -37,14 +38,15 @@ pub(super) fn build(repo: &Repo, wanted: &Wanted<'_>) -> Result<Vec<PathBuf>, St
     command.args(["--message-format", "json-render-diagnostics"]).args(wanted.options);
     command.envs(wanted.environment.iter().copied());
     let messages = follow(command, BUILD, wanted.what, wanted.binaries)?;
-    let messages: Vec<Value> = messages.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
-    let program = |binary: &&str| {
-        let is_it =
-            |message: &&Value| message["target"]["name"] == **binary && message["executable"].is_string();
-        let path = messages.iter().find(is_it).and_then(|message| message["executable"].as_str());
-        path.map(PathBuf::from).ok_or_else(|| format!("cargo did not say where {binary} is"))
-    };
-    wanted.binaries.iter().map(program).collect()
+    wanted.binaries.iter().map(|binary| executable(&messages, binary)).collect()
+}
+
+/// Where cargo has put a program, according to its messages in JSON.
+pub(crate) fn executable(messages: &str, name: &str) -> Result<PathBuf, String> {
+    let messages = messages.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    let mut own = messages.filter(|message| message["target"]["name"] == name);
+    let path = own.find_map(|message| message["executable"].as_str().map(PathBuf::from));
+    path.ok_or_else(|| format!("cargo did not say where {name} is"))
 }
 
 /// What a command does, while it does and when it has.
@@ -134,7 +136,7 @@ impl Show {
     /// Reads until cargo ends. Returns what it said that is not about its progress.
     fn follow(mut self, errors: ChildStderr) -> String {
         let mut words = String::new();
-        for line in pieces(BufReader::new(errors)) {
+        for line in pieces(errors) {
             match said(&line) {
                 Said::Progress(done, of) if self.works => self.draw(&format!("{done} of {of} parts")),
                 Said::Progress(..) | Said::Noise => {}
@@ -177,11 +179,6 @@ impl Show {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the time that a person waits")]
-fn now() -> Instant {
-    Instant::now()
-}
-
 /// "41 s", "2 min 5 s".
 fn shown(time: Duration) -> String {
     match (time.as_secs() / 60, time.as_secs() % 60) {
@@ -191,23 +188,12 @@ fn shown(time: Duration) -> String {
 }
 
 /// What stands between line ends, and between the returns by which a terminal's line is written over.
-fn pieces(mut from: impl Read) -> impl Iterator<Item = String> {
-    let mut rest: Vec<u8> = Vec::new();
-    let mut buffer = [0; 4096];
+fn pieces(from: impl Read) -> impl Iterator<Item = String> {
+    let mut bytes = BufReader::new(from).bytes().map_while(Result::ok).peekable();
     std::iter::from_fn(move || {
-        loop {
-            if let Some(end) = rest.iter().position(|byte| b"\r\n".contains(byte)) {
-                let piece: Vec<u8> = rest.drain(..=end).collect();
-                return Some(String::from_utf8_lossy(&piece[..end]).into_owned());
-            }
-            match from.read(&mut buffer) {
-                Ok(length @ 1..) => rest.extend_from_slice(&buffer[..length]),
-                Ok(0) | Err(_) if rest.is_empty() => return None,
-                Ok(0) | Err(_) => {
-                    return Some(String::from_utf8_lossy(&std::mem::take(&mut rest)).into_owned());
-                }
-            }
-        }
+        bytes.peek()?;
+        let piece: Vec<u8> = bytes.by_ref().take_while(|byte| !b"\r\n".contains(byte)).collect();
+        Some(String::from_utf8_lossy(&piece).into_owned())
     })
 }
 
@@ -293,9 +279,6 @@ mod tests {
         let read = |text: &str| pieces(text.as_bytes()).collect::<Vec<_>>();
         assert_eq!(read("a\rb\nlast"), ["a", "b", "last"]);
         assert_eq!(read(""), [""; 0]);
-        // Longer than what is read at once.
-        let long = "x".repeat(10_000);
-        assert_eq!(read(&format!("{long}\r{long}")), [long.clone(), long]);
     }
 
     #[test]

@@ -13,8 +13,8 @@ use super::shape::{Node, Plan, Shape, Wish};
 use super::talk::Who;
 use super::without::Without;
 use super::{
-    command, credit, drawing, log_path, members, partition, pause, ports, process, room, sentinels, status,
-    talk, wait_until_ready, watch,
+    command, credit, drawing, log_path, members, partition, ports, process, room, sentinels, status, talk,
+    wait_until, wait_until_ready, watch,
 };
 use crate::repo::{self, Repo};
 
@@ -201,6 +201,13 @@ pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
     }
 }
 
+/// Removes the files that a node keeps between its runs, so that the next `up` begins without the old group and its keys.
+pub(super) fn forget_state(repo: &Repo, node: &Node) {
+    for file in [sentinels::FILE, "nodes.conf", "dump.rdb"] {
+        let _ = fs::remove_file(room(repo).join(&node.name).join(file));
+    }
+}
+
 /// Starts the nodes of the plan that do not run.
 pub(super) fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
     let nodes = plan.nodes();
@@ -274,8 +281,7 @@ pub(super) fn down(repo: &Repo) -> usize {
             stopped += 1;
         }
         let _ = fs::remove_file(pid_path(repo, &node.name));
-        sentinels::forget(&room(repo).join(&node.name));
-        members::forget(&room(repo).join(&node.name));
+        forget_state(repo, node);
     }
     Plan::forget(repo);
     stopped
@@ -283,13 +289,7 @@ pub(super) fn down(repo: &Repo) -> usize {
 
 /// Waits until a process has ended, up to so many pauses.
 fn gone(pid: u32, pauses: u32) -> bool {
-    for _ in 0..pauses {
-        if !process::is_ours(pid) {
-            return true;
-        }
-        pause();
-    }
-    !process::is_ours(pid)
+    wait_until(pauses, || !process::is_ours(pid))
 }
 
 pub(super) fn kill(repo: &Repo, node: &Node) -> Result<(), String> {

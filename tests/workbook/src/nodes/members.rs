@@ -1,19 +1,14 @@
 //! The members of `cluster up --shape cluster`: how they form a cluster, and what each of them reports.
 
-use std::fs;
-use std::path::Path;
 use std::process::Command;
 
 use super::programs::Programs;
 use super::shape::Node;
-use super::{READY_TRIES, log_path, log_tail, pause, talk};
+use super::{READY_TRIES, log_path, log_tail, talk, wait_until};
 use crate::repo::Repo;
 
 /// The timeout is short enough to watch what follows from it.
 pub(super) const FLAGS: [&str; 4] = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000"];
-
-/// What a member remembers of its cluster, in its directory.
-const FILE: &str = "nodes.conf";
 
 /// Makes a cluster of nodes that are none yet, and waits until each of them serves and is connected to all others, if
 /// it comes to that. Nodes that have been started again find the others by themselves.
@@ -41,25 +36,13 @@ pub(super) fn make_cluster(repo: &Repo, programs: &Programs, nodes: &[Node]) -> 
         let linked = |row: &Row| row.trouble() != Some(NO_LINK);
         View::of(node.port).is_some_and(|view| view.serves && view.rows.iter().all(linked))
     };
-    for _ in 0..READY_TRIES {
-        if nodes.iter().all(is_ready) {
-            break;
-        }
-        pause();
-    }
+    wait_until(READY_TRIES, || nodes.iter().all(is_ready));
     Ok(())
 }
 
 fn info(port: u16, field: &str) -> Option<String> {
     let text = talk::ask(port, "CLUSTER INFO").ok()?;
     talk::field(&text, field).map(str::to_owned)
-}
-
-/// The next `up` begins anew: without the old cluster, and without its keys.
-pub(super) fn forget(directory: &Path) {
-    for file in [FILE, "dump.rdb"] {
-        let _ = fs::remove_file(directory.join(file));
-    }
 }
 
 /// No connection of the bus leads there.

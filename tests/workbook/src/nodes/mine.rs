@@ -191,6 +191,14 @@ pub fn three() -> u8 {
 }
 ";
 
+    /// As a handout has it.
+    fn sealed_solution() -> String {
+        let regions = region::parse(Path::new(""), SOLUTION).expect("good regions");
+        region::replace(SOLUTION, &regions, |region| {
+            Some(handout::sealed(&region.body(SOLUTION).join("\n"), &region.indent))
+        })
+    }
+
     struct Sandbox {
         _folder: tempfile::TempDir,
         repo: Repo,
@@ -280,11 +288,7 @@ pub fn three() -> u8 {
     #[test]
     fn an_answer_that_a_handout_has_sealed_stands_in_too() {
         let sandbox = Sandbox::new(["    todo!(\"lab 5.1: T\")", "2", "3"]);
-        let regions = region::parse(Path::new(""), SOLUTION).expect("good regions");
-        let shut = region::replace(SOLUTION, &regions, |region| {
-            Some(handout::sealed(&region.body(SOLUTION).join("\n"), &region.indent))
-        });
-        repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &shut).expect("a file");
+        repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &sealed_solution()).expect("a file");
         sandbox.copy().expect("a copy");
         let stand_in = room(&sandbox.repo).join("reference/5.1.rs");
         assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    let one = 1;\n    one\n}\n"));
@@ -295,11 +299,7 @@ pub fn three() -> u8 {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         repo::write(&sandbox.lab(), "does not compile").expect("a file");
         repo::write(&room(&sandbox.repo).join("src/removed.rs"), "").expect("a file");
-        let regions = region::parse(Path::new(""), SOLUTION).expect("good regions");
-        let shut = region::replace(SOLUTION, &regions, |region| {
-            Some(handout::sealed(&region.body(SOLUTION).join("\n"), &region.indent))
-        });
-        for solution in [SOLUTION, &shut] {
+        for solution in [SOLUTION, &sealed_solution()] {
             repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), solution).expect("a file");
             copy_reference(&sandbox.repo, &sandbox.repo.labs[0]).expect("a copy");
             assert_eq!(sandbox.copied(), SOLUTION.lines().collect::<Vec<_>>());
@@ -345,8 +345,7 @@ pub fn three() -> u8 {
 
     #[test]
     fn every_line_that_gives_credit_is_one_that_the_node_writes() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the repository");
-        let repo = Repo::open(root).expect("a repository");
+        let repo = Repo::find().expect("a repository");
         let node = repo.path("solutions/node/src");
         let files = repo::rust_files(&node).expect("sources");
         let sources: String =

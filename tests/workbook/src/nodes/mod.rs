@@ -1,6 +1,6 @@
 //! The reference nodes: `cargo workbook cluster …` and `cargo workbook start`.
 
-mod building;
+pub(crate) mod building;
 pub(crate) mod cluster;
 mod credit;
 mod drawing;
@@ -26,7 +26,7 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use shape::Node;
 pub(crate) use shape::first_port;
@@ -56,13 +56,13 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
     let log = File::options().create(true).append(true).open(log_path(repo, node)).map_err(complain)?;
     let mut command = Command::new(program);
     command.current_dir(&directory).env(regions::copy::CHOSEN, node.mistakes(repo)?.join(","));
+    command.stdout(log.try_clone().map_err(complain)?).stderr(log.try_clone().map_err(complain)?);
     if let Some(without) = &node.without {
         writeln!(&log, "This node runs {}.", without.describe()).map_err(complain)?;
     }
     if let Some(master) = node.watches {
         let file = sentinels::prepare(&directory, node, master).map_err(complain)?;
         command.arg(file).arg("--sentinel");
-        command.stdout(log.try_clone().map_err(complain)?).stderr(log);
         return Ok(command);
     }
     command.args(["--port", &node.port.to_string(), "--bind", "127.0.0.1"]);
@@ -77,7 +77,6 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
     if let Some(master) = node.replica_of {
         command.args(["--replicaof", "127.0.0.1", &master.to_string()]);
     }
-    command.stdout(log.try_clone().map_err(complain)?).stderr(log);
     Ok(command)
 }
 
@@ -102,6 +101,22 @@ fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), S
         }
     }
     Err(format!("{} does not answer on port {}.\n{}", node.name, node.port, log_tail(&log_path(repo, node))))
+}
+
+/// Asks until `is_done` is true, with up to so many pauses in between. False if it never was.
+fn wait_until(pauses: u32, mut is_done: impl FnMut() -> bool) -> bool {
+    for _ in 0..pauses {
+        if is_done() {
+            return true;
+        }
+        pause();
+    }
+    is_done()
+}
+
+#[expect(clippy::disallowed_methods, reason = "the time that a person waits or sees")]
+fn now() -> Instant {
+    Instant::now()
 }
 
 fn pause() {

@@ -155,34 +155,18 @@ fn find_redis() -> Result<PathBuf, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::repo;
 
     #[test]
     fn only_a_lab_with_a_layer_runs_in_a_node() {
-        let root = tempfile::tempdir().expect("a temporary folder");
-        for (path, text) in [
-            ("labs/lab-3-trees/Cargo.toml", ""),
-            ("labs/lab-10-running-it/Cargo.toml", ""),
-            (
-                "solutions/trees/Cargo.toml",
-                "[package]\ndescription = \"Chapter 3, trees: reference answers\"\n",
-            ),
-            (
-                "solutions/running-it/Cargo.toml",
-                "[package]\ndescription = \"Chapter 10, running it: answers\"\n",
-            ),
-            ("solutions/server/Cargo.toml", "[features]\nlab-3 = [\"node/lab-3\"]\n"),
-        ] {
-            repo::write(&root.path().join(path), text).expect("a file");
-        }
-        let repo = Repo::open(root.path()).expect("a repository");
+        let repo = Repo::find().expect("the repository");
         assert_eq!(require_layers(&repo, &[]), Ok(()));
         assert_eq!(require_layers(&repo, &[3]), Ok(()));
         let refusal = require_layers(&repo, &[3, 10]).expect_err("no layer");
         assert!(
-            refusal.starts_with("lab 10 is not part of a node") && refusal.ends_with("--mine accepts 3"),
+            refusal.starts_with("lab 10 is not part of a node")
+                && refusal.ends_with("--mine accepts 0, 1, 2, 3, 4, 5, 6, 7, 8, 9"),
             "{refusal}"
         );
-        assert!(require_layers(&repo, &[4]).is_err_and(|refusal| refusal.contains("there is no lab 4")));
+        assert!(require_layers(&repo, &[11]).is_err_and(|refusal| refusal.contains("there is no lab 11")));
     }
 }

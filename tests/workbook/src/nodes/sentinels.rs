@@ -8,7 +8,7 @@ use colored::Colorize;
 
 use super::picture::Picture;
 use super::shape::Node;
-use super::{READY_TRIES, pause, status, talk};
+use super::{READY_TRIES, status, talk, wait_until};
 
 /// The name under which they watch the master; clients ask for it.
 pub(super) const WATCHED: &str = "mymaster";
@@ -22,13 +22,12 @@ const DOWN_AFTER: u32 = 3000;
 /// How long a failover may take, in milliseconds.
 const FAILOVER_TIMEOUT: u32 = 20_000;
 
-fn file(directory: &Path) -> PathBuf {
-    directory.join("sentinel.conf")
-}
+/// A sentinel's configuration, in its directory.
+pub(super) const FILE: &str = "sentinel.conf";
 
 /// Writes the sentinel's file, unless it has one already: then it goes on with what it has learnt.
 pub(super) fn prepare(directory: &Path, node: &Node, master: u16) -> io::Result<PathBuf> {
-    let file = file(directory);
+    let file = directory.join(FILE);
     if !file.exists() {
         let ours = if node.is_redis { "" } else { "enable-test-partition yes\n" };
         let text = format!(
@@ -50,17 +49,7 @@ pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
         let count = |name: &str| talk::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
         count("num-other-sentinels") >= Some(sentinels.len() - 1) && count("num-slaves") >= Some(replicas)
     };
-    for _ in 0..READY_TRIES {
-        if sentinels.iter().all(knows_all) {
-            return;
-        }
-        pause();
-    }
-}
-
-/// The next `up` begins anew.
-pub(super) fn forget(directory: &Path) {
-    let _ = fs::remove_file(file(directory));
+    wait_until(READY_TRIES, || sentinels.iter().all(knows_all));
 }
 
 /// One line for each sentinel: whom it watches, and what it thinks of it.
@@ -170,25 +159,9 @@ mod tests {
     #[test]
     fn it_is_told_whom_a_sentinel_watches_and_how_that_is() {
         colored::control::set_override(false);
-        let fields = [
-            "port",
-            "7001",
-            "ip",
-            "127.0.0.1",
-            "flags",
-            "s_down,o_down,master,failover_in_progress",
-            "failover-state",
-            "wait_start",
-            "config-epoch",
-            "3",
-            "num-slaves",
-            "2",
-            "num-other-sentinels",
-            "2",
-            "quorum",
-            "2",
-        ];
-        let fields: Vec<String> = fields.map(String::from).into();
+        let reply = "port 7001 ip 127.0.0.1 flags s_down,o_down,master,failover_in_progress failover-state wait_start \
+                     config-epoch 3 num-slaves 2 num-other-sentinels 2 quorum 2";
+        let fields: Vec<String> = reply.split(' ').map(String::from).collect();
         assert_eq!(
             Thinks::of(&fields, Some("4".into()), &[]).line(),
             "watches 127.0.0.1:7001 (objectively down, failover: wait_start), epoch 4, configuration of epoch 3, 2 replicas, \

@@ -20,7 +20,7 @@ use terminal::say;
 use super::building::{Wanted, build};
 use super::programs::{self, Programs};
 use super::shape::{Plan, Shape, Wish};
-use super::{cluster, command, log_path, log_tail, members, pause, ports, room, sentinels, wait_until_ready};
+use super::{cluster, command, log_path, log_tail, ports, room, wait_until, wait_until_ready};
 use crate::repo::Repo;
 
 /// Set to end a node, or this program, when standard input ends.
@@ -47,11 +47,7 @@ impl Drop for Parts {
             drop(part.child.stdin.take());
         }
         for part in self.0.iter_mut().rev() {
-            let mut patience = 40;
-            while patience > 0 && matches!(part.child.try_wait(), Ok(None)) {
-                pause();
-                patience -= 1;
-            }
+            wait_until(40, || !matches!(part.child.try_wait(), Ok(None)));
             let _ = part.child.kill();
             let _ = part.child.wait();
         }
@@ -124,9 +120,7 @@ fn serve(
     cluster::forget_logs(repo, &nodes);
     for node in &nodes {
         // What an earlier run has left, if it was ended by force.
-        let directory = room(repo).join(&node.name);
-        members::forget(&directory);
-        sentinels::forget(&directory);
+        cluster::forget_state(repo, node);
         let program = programs.of(node)?;
         let child = command(repo, program, node)?
             .env(EXIT_WITH_PARENT, "1")

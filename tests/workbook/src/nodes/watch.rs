@@ -2,8 +2,9 @@
 
 use std::io::{self, IsTerminal, Write};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use super::now;
 use super::picture::{Facts, Picture};
 
 /// How often it is looked.
@@ -67,11 +68,6 @@ fn screen_lines(
     lines.truncate(room.saturating_sub(shown));
     lines.extend(["", heading].iter().chain(&history[history.len() - shown..]).map(|line| line.to_string()));
     lines
-}
-
-#[expect(clippy::disallowed_methods, reason = "the time that a person sees")]
-fn now() -> Instant {
-    Instant::now()
 }
 
 /// What is different. What happened to several nodes alike is said once.

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use super::releases::Base;
 use super::tree::Tree;
+use crate::backup;
 use crate::repo::{self, Repo};
 
-const ROOM: &str = "progress-backup";
 /// What the learner's folder came from, from the first step of an update to its last.
 const BASE: &str = "base.tar.gz";
 /// Where new files lie until all of them are there: from here each takes one step that needs no space.
@@ -21,12 +21,11 @@ pub(super) struct Lock(#[expect(dead_code, reason = "the lock lasts as long as t
 
 /// Makes sure that nobody else updates this folder, and that it can be written.
 pub(super) fn lock(repo: &Repo) -> Result<Lock, String> {
-    let room = repo.path(ROOM);
+    let room = repo.path(backup::FOLDER);
     let complain = |error: &dyn std::fmt::Display| {
         format!("cannot write in {}: {error}. Nothing was changed", room.display())
     };
-    // Git need not know about it, whatever its own settings are.
-    repo::write(&room.join(".gitignore"), "*\n").map_err(|error| complain(&error))?;
+    backup::prepare(repo).map_err(|error| complain(&error))?;
     let file = File::create(room.join("update.lock")).map_err(|error| complain(&error))?;
     match file.try_lock() {
         Ok(()) => Ok(Lock(file)),
@@ -44,10 +43,10 @@ pub(super) struct Copies {
 impl Copies {
     /// What an update left that was stopped, with what the copy came from.
     pub(super) fn unfinished(repo: &Repo) -> Result<Option<(Copies, Base)>, String> {
-        if !repo.path(ROOM).is_dir() {
+        if !repo.path(backup::FOLDER).is_dir() {
             return Ok(None);
         }
-        for folder in repo::sorted_entries(&repo.path(ROOM))? {
+        for folder in repo::sorted_entries(&repo.path(backup::FOLDER))? {
             if let Ok(record) = fs::read(folder.join(BASE)) {
                 let base = Base::of_record("an update that was stopped".into(), Tree::unpacked(&record)?);
                 return Ok(Some((Copies { root: repo.root.clone(), folder }, base)));
@@ -58,21 +57,7 @@ impl Copies {
 
     /// Copies files to the first number that is free.
     pub(super) fn make(repo: &Repo, files: &BTreeSet<PathBuf>) -> Result<Copies, String> {
-        let free =
-            (1..).map(|number| repo.path(ROOM).join(format!("{number:03}"))).find(|path| !path.exists());
-        let folder = free.ok_or("no free number in progress-backup")?;
-        let copies = Copies { root: repo.root.clone(), folder };
-        let copy = |path: &PathBuf| {
-            let to = copies.folder.join(path);
-            fs::create_dir_all(to.parent().unwrap_or(&copies.folder))?;
-            fs::copy(repo.path(path), to).map(drop)
-        };
-        let done = fs::create_dir_all(&copies.folder)
-            .and_then(|()| files.iter().filter(|path| repo.path(path).is_file()).try_for_each(copy));
-        match done {
-            Ok(()) => Ok(copies),
-            Err(error) => Err(copies.given_up(&format!("cannot keep a copy of your files: {error}"))),
-        }
+        Ok(Copies { root: repo.root.clone(), folder: repo.path(backup::make(repo, files)?) })
     }
 
     /// Nothing has been touched yet, and nothing is left of the attempt.

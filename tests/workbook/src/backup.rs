@@ -1,0 +1,32 @@
+//! `progress-backup/N`: copies of a learner's files, made before `reset`, `undo` or `update` changes them.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::repo::{self, Repo};
+
+/// From the root.
+pub(crate) const FOLDER: &str = "progress-backup";
+
+/// Makes the folder. Git need not know about it, whatever its own settings are.
+pub(crate) fn prepare(repo: &Repo) -> Result<(), String> {
+    repo::write(&repo.path(FOLDER).join(".gitignore"), "*\n")
+}
+
+/// Copies those of the files that exist, byte for byte, to the first number that is free. Returns that folder, from the
+/// root. After a failure nothing is left of it.
+pub(crate) fn make<'a>(repo: &Repo, files: impl IntoIterator<Item = &'a PathBuf>) -> Result<PathBuf, String> {
+    prepare(repo)?;
+    let mut numbered = (1..).map(|number| Path::new(FOLDER).join(format!("{number:03}")));
+    let folder =
+        numbered.find(|path| !repo.path(path).exists()).ok_or("no free number in progress-backup")?;
+    let target = repo.path(&folder);
+    let mut files = files.into_iter().filter(|file| repo.path(file).is_file());
+    let copied = fs::create_dir(&target)
+        .map_err(|error| error.to_string())
+        .and_then(|()| files.try_for_each(|file| repo::copy(&repo.path(file), &target.join(file))));
+    copied.map(|()| folder).map_err(|why| {
+        let _ = fs::remove_dir_all(&target);
+        format!("cannot keep a copy of your files: {why}. Nothing was changed")
+    })
+}
