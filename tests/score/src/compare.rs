@@ -5,7 +5,7 @@ use sim::trace::Trace;
 
 /// The first line in which two runs differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Parting {
+pub(crate) struct Divergence {
     /// Counts lines from 0.
     pub(crate) index: usize,
     /// The learner's line, or nothing if that run has ended.
@@ -19,9 +19,9 @@ pub(crate) struct Parting {
 pub(crate) enum Gutter {
     /// Both runs have it, or there is only one run.
     Plain,
-    /// The learner's run, where it parts.
+    /// The learner's run, where it diverges.
     Yours,
-    /// The reference's run, where it parts.
+    /// The reference's run, where it diverges.
     Reference,
     /// The end of a run that is shown by itself.
     Here,
@@ -45,24 +45,24 @@ impl Window {
     /// For a replay of one exercise.
     pub(crate) const FULL: Window = Window { before: 400, after: 100 };
 
-    /// As much of a run that is a story of its own: there is nothing beside it to compare.
-    pub(crate) fn of_a_story(self) -> Window {
+    /// A larger window, for a run that has no reference to be compared with.
+    pub(crate) fn without_reference(self) -> Window {
         Window { before: self.before.max(18), ..self }
     }
 }
 
 /// Compares line by line. Equal runs give nothing.
-pub(crate) fn first_parting(yours: &[String], reference: &[String]) -> Option<Parting> {
+pub(crate) fn first_divergence(yours: &[String], reference: &[String]) -> Option<Divergence> {
     let index = yours.iter().zip(reference).take_while(|(yours, reference)| yours == reference).count();
     if index == yours.len() && index == reference.len() {
         return None;
     }
-    Some(Parting { index, yours: yours.get(index).cloned(), reference: reference.get(index).cloned() })
+    Some(Divergence { index, yours: yours.get(index).cloned(), reference: reference.get(index).cloned() })
 }
 
-/// Both runs up to where they part, then that line of each, then how the learner's goes on. `ended` says why the
+/// Both runs up to where they diverge, then that line of each, then how the learner's goes on. `ended` says why the
 /// learner's run has no more lines, if it has none.
-pub(crate) fn parted_timeline(
+pub(crate) fn diverged_timeline(
     yours: &Trace,
     reference: &Trace,
     index: usize,
@@ -136,8 +136,8 @@ fn after(timeline: &mut Timeline, lines: &[String], from: usize, window: Window)
     }
 }
 
-fn count(number: usize, what: &str, wher: &str) -> String {
-    format!("{number} {what}{} {wher}", if number == 1 { "" } else { "s" })
+fn count(number: usize, what: &str, side: &str) -> String {
+    format!("{number} {what}{} {side}", if number == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]
@@ -157,32 +157,32 @@ mod tests {
     }
 
     #[test]
-    fn equal_runs_do_not_part() {
-        assert_eq!(first_parting(&lines("a b"), &lines("a b")), None);
-        assert_eq!(first_parting(&[], &[]), None);
+    fn equal_runs_do_not_diverge() {
+        assert_eq!(first_divergence(&lines("a b"), &lines("a b")), None);
+        assert_eq!(first_divergence(&[], &[]), None);
     }
 
     #[test]
     fn the_first_difference_counts() {
-        let parting = first_parting(&lines("a x c"), &lines("a b d")).unwrap();
-        assert_eq!(parting, Parting { index: 1, yours: Some("x".into()), reference: Some("b".into()) });
+        let divergence = first_divergence(&lines("a x c"), &lines("a b d")).unwrap();
+        assert_eq!(divergence, Divergence { index: 1, yours: Some("x".into()), reference: Some("b".into()) });
     }
 
     #[test]
-    fn a_run_that_is_too_short_or_too_long_parts_at_the_end() {
-        let short = first_parting(&lines("a"), &lines("a b")).unwrap();
+    fn a_run_that_is_too_short_or_too_long_diverges_at_the_end() {
+        let short = first_divergence(&lines("a"), &lines("a b")).unwrap();
         assert_eq!((short.index, short.yours, short.reference), (1, None, Some("b".into())));
-        let long = first_parting(&lines("a b"), &lines("a")).unwrap();
+        let long = first_divergence(&lines("a b"), &lines("a")).unwrap();
         assert_eq!((long.index, long.yours, long.reference), (1, Some("b".into()), None));
     }
 
     #[test]
-    fn a_timeline_keeps_a_few_lines_around_the_parting() {
+    fn a_timeline_keeps_a_few_lines_around_the_divergence() {
         let good: Vec<_> = (0..9).map(|n| (["0", "1", "2", "3", "4", "5", "6", "7", "8"][n], "ok")).collect();
         let mut bad = good.clone();
         bad[5].1 = "bad";
         let window = Window { before: 2, after: 1 };
-        let timeline = parted_timeline(&table(&bad), &table(&good), 5, "", window);
+        let timeline = diverged_timeline(&table(&bad), &table(&good), 5, "", window);
         let shown: Vec<_> = timeline.iter().map(|(gutter, line)| (*gutter, line.as_str())).collect();
         assert_eq!(
             shown,

@@ -5,7 +5,7 @@
 
 use core_types::Broken;
 
-use crate::compare::Parting;
+use crate::compare::Divergence;
 
 /// Longer ones are cut here and get a checksum of the whole: catalogues stay readable.
 const LONGEST: usize = 240;
@@ -15,10 +15,10 @@ pub(crate) fn of_broken(broken: &Broken) -> String {
     shorten(format!("broken | {} | {}", broken.rule, broken.detail))
 }
 
-/// Two runs part.
-pub(crate) fn of_parting(parting: &Parting) -> String {
+/// Two runs diverge.
+pub(crate) fn of_divergence(divergence: &Divergence) -> String {
     let line = |line: &Option<String>| line.clone().unwrap_or_else(|| "(end)".to_string());
-    shorten(format!("parts | {} | {}", line(&parting.yours), line(&parting.reference)))
+    shorten(format!("parts | {} | {}", line(&divergence.yours), line(&divergence.reference)))
 }
 
 /// A panic. Where it happened does not count: it differs from answer to answer.
@@ -53,9 +53,9 @@ mod tests {
 
     #[test]
     fn the_same_difference_elsewhere_has_the_same_fingerprint() {
-        let parting = |index| Parting { index, yours: Some("f 1  ⇒ 2".into()), reference: None };
-        assert_eq!(of_parting(&parting(3)), "parts | f 1 ⇒ 2 | (end)");
-        assert_eq!(of_parting(&parting(3)), of_parting(&parting(4)));
+        let divergence = |index| Divergence { index, yours: Some("f 1  ⇒ 2".into()), reference: None };
+        assert_eq!(of_divergence(&divergence(3)), "parts | f 1 ⇒ 2 | (end)");
+        assert_eq!(of_divergence(&divergence(3)), of_divergence(&divergence(4)));
     }
 
     #[test]

@@ -73,7 +73,7 @@ pub(crate) fn judge(plan: &Plan<'_>, mut starting: impl FnMut(Seed)) -> Outcome 
 
 fn judge_fixed(plan: &Plan<'_>, starting: &mut impl FnMut(Seed)) -> Option<Outcome> {
     let (expected, end) = run(plan.reference.scenario);
-    if let Some(outcome) = fault_of_reference(end, None) {
+    if let Some(outcome) = failure_of_reference(end, None) {
         return Some(outcome);
     }
     if let Err(complaint) = snapshot::check(plan.snapshots, plan.reference.id, &expected.to_text()) {
@@ -94,7 +94,7 @@ fn judge_seed(plan: &Plan<'_>, seed: u64, starting: &mut impl FnMut(Seed)) -> (T
     let mut expected = None;
     if theirs.agree {
         let (trace, end) = run(|trace| (theirs.run)(seed, trace));
-        if let Some(outcome) = fault_of_reference(end, Some(seed)) {
+        if let Some(outcome) = failure_of_reference(end, Some(seed)) {
             return (trace, Some(outcome));
         }
         expected = Some(trace);
@@ -114,17 +114,17 @@ fn compare_runs(
     expected: Option<&Trace>,
     agree: bool,
 ) -> Option<Outcome> {
-    let parting = expected.filter(|_| agree).and_then(|expected| {
-        let parting = compare::first_parting(&yours.lines(), &expected.lines())?;
+    let divergence = expected.filter(|_| agree).and_then(|expected| {
+        let divergence = compare::first_divergence(&yours.lines(), &expected.lines())?;
         let ended = match end {
             End::Panicked { .. } => "(panicked here)",
             End::Ended(_) => "(nothing more)",
         };
-        let timeline = compare::parted_timeline(yours, expected, parting.index, ended, plan.window);
-        Some((parting, timeline))
+        let timeline = compare::diverged_timeline(yours, expected, divergence.index, ended, plan.window);
+        Some((divergence, timeline))
     });
     // A run that is judged by itself is shown by itself.
-    let last = if agree { plan.window } else { plan.window.of_a_story() };
+    let last = if agree { plan.window } else { plan.window.without_reference() };
     let mut verdict = Verdict { seed, ..Verdict::default() };
     match end {
         End::Panicked { message, place } => {
@@ -132,14 +132,14 @@ fn compare_runs(
                 Some(reached) if plan.may_come_to(reached) => {
                     let missing = begun::missing(reached, &place);
                     // What is written must be right up to there.
-                    let wrong = parting.as_ref().filter(|(parting, _)| parting.yours.is_some());
-                    let (Some(function), Some((parting, _))) = (&missing, wrong) else {
+                    let wrong = divergence.as_ref().filter(|(divergence, _)| divergence.yours.is_some());
+                    let (Some(function), Some((divergence, _))) = (&missing, wrong) else {
                         return Some(Outcome::NotStarted { reached: reached.to_string(), missing });
                     };
                     verdict.happened = format!(
                         "`{function}` is not written yet. Before your run comes to it, the two runs diverge:"
                     );
-                    verdict.fingerprint = fingerprint::of_parting(parting);
+                    verdict.fingerprint = fingerprint::of_divergence(divergence);
                 }
                 // What is unwritten there is not the reason.
                 Some(reached) => {
@@ -163,12 +163,13 @@ fn compare_runs(
             verdict.rule = broken.rule;
         }
         End::Ended(Ok(())) => {
-            let (parting, _) = parting.as_ref()?;
+            let (divergence, _) = divergence.as_ref()?;
             verdict.happened = "Your run and the reference's run diverge here:".to_string();
-            verdict.fingerprint = fingerprint::of_parting(parting);
+            verdict.fingerprint = fingerprint::of_divergence(divergence);
         }
     }
-    verdict.timeline = parting.map_or_else(|| compare::last_timeline(yours, last), |(_, timeline)| timeline);
+    verdict.timeline =
+        divergence.map_or_else(|| compare::last_timeline(yours, last), |(_, timeline)| timeline);
     // What the run is about, and often in which unit its numbers are.
     if !yours.title.is_empty() && !verdict.timeline.is_empty() {
         verdict.timeline.insert(0, (Gutter::Remark, format!("# {}", yours.title)));
@@ -178,7 +179,7 @@ fn compare_runs(
 }
 
 /// The reference must never fail. If it does, say so instead of blaming the learner.
-fn fault_of_reference(end: End, seed: Seed) -> Option<Outcome> {
+fn failure_of_reference(end: End, seed: Seed) -> Option<Outcome> {
     let during = seed.map_or("the fixed scenario".to_string(), |seed| format!("seed {seed}"));
     let details = match end {
         End::Ended(Ok(())) => return None,

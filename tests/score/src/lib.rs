@@ -129,7 +129,7 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
         layer: catalog.layer,
         rows: &rows,
         task: task.as_ref(),
-        offers_quiz: request.seed.is_none() && offer::claim(lab, catalog, &rows),
+        offers_quiz: request.seed.is_none() && offer::make_once(lab, catalog, &rows),
         filtered_out: exercises.len() - chosen.len(),
         seed: request.seed,
         seconds: begun.elapsed().as_secs_f64(),

@@ -10,7 +10,7 @@ use crate::screen::Row;
 use crate::{Lab, knobs, snapshot};
 
 /// True if this run makes the offer. A file notes that, so that no later run repeats it.
-pub(crate) fn claim(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
+pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
     let Some(folder) = history(lab).filter(|_| lab.package.starts_with("lab-")) else { return false };
     let report = folder.join(format!("lab-{}.json", lab.id));
     let earlier = Report::read(&report).unwrap_or_default().exercises;

@@ -12,7 +12,8 @@ use crate::{compare, knobs};
 /// Writes the learner's run where `SCORE_RUNS` says, with the reference's if there is one to compare with.
 pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: Option<&Trace>) {
     let Some(path) = env::var_os(knobs::RUNS) else { return };
-    let parting = reference.and_then(|reference| compare::first_parting(&yours.lines(), &reference.lines()));
+    let divergence =
+        reference.and_then(|reference| compare::first_divergence(&yours.lines(), &reference.lines()));
     let run = FailedRun {
         exercise: exercise.to_string(),
         title: yours.title.clone(),
@@ -22,7 +23,7 @@ pub(crate) fn keep(exercise: &str, verdict: &Verdict, yours: &Trace, reference: 
         details: verdict.details.clone(),
         yours: yours.text_lines(),
         reference: reference.map(Trace::text_lines),
-        divergence: parting.map(|parting| parting.index),
+        divergence: divergence.map(|divergence| divergence.index),
         trace: recorded(yours),
         whole: yours.whole.as_deref().map(recorded),
     };

@@ -291,7 +291,7 @@ impl Screen<'_> {
     }
 
     fn timeline(&self, out: &mut String, lines: &Timeline) {
-        let parts = lines.iter().position(|(gutter, _)| *gutter == Gutter::Reference).and_then(|at| {
+        let common = lines.iter().position(|(gutter, _)| *gutter == Gutter::Reference).and_then(|at| {
             let (_, reference) = &lines[at];
             let (gutter, yours) = &lines[at.checked_sub(1)?];
             (*gutter == Gutter::Yours).then(|| common_prefix(yours, reference))
@@ -300,9 +300,9 @@ impl Screen<'_> {
             let (label, text) = match gutter {
                 Gutter::Plain => ("           │ ".dimmed(), cut(line).normal()),
                 Gutter::Remark => ("           │ ".dimmed(), line.dimmed()),
-                Gutter::Yours => ("    yours  ▶ ".red().bold(), around(line, parts).red()),
+                Gutter::Yours => ("    yours  ▶ ".red().bold(), around(line, common).red()),
                 Gutter::Here => ("           ▶ ".red().bold(), cut(line).red()),
-                Gutter::Reference => ("reference  ▷ ".green().bold(), around(line, parts).green()),
+                Gutter::Reference => ("reference  ▷ ".green().bold(), around(line, common).green()),
             };
             let room = self.columns.saturating_sub(15);
             for (index, part) in
@@ -352,8 +352,8 @@ fn common_prefix(a: &str, b: &str) -> usize {
 }
 
 /// A long line that differs far to the right: the part around the difference.
-fn around(line: &str, parts: Option<usize>) -> String {
-    match parts {
+fn around(line: &str, common: Option<usize>) -> String {
+    match common {
         Some(at) if at + 20 > WIDEST => {
             let skipped: String = line.chars().skip(at - 60).collect();
             cut(&format!("… {skipped}"))
@@ -385,9 +385,9 @@ mod tests {
     #[test]
     fn a_long_line_is_shown_around_its_difference() {
         let (yours, reference) = (format!("{}a", "x".repeat(300)), format!("{}b", "x".repeat(300)));
-        let parts = Some(common_prefix(&yours, &reference));
-        assert!(around(&yours, parts).ends_with("xa"));
-        assert!(around(&reference, parts).ends_with("xb"));
+        let common = Some(common_prefix(&yours, &reference));
+        assert!(around(&yours, common).ends_with("xa"));
+        assert!(around(&reference, common).ends_with("xb"));
         assert!(around(&yours, None).ends_with(" …"));
         assert_eq!(around("short", Some(2)), "short");
     }

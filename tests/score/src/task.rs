@@ -66,7 +66,7 @@ pub(crate) fn judge(
 fn verdict(shown: &Shown, window: Window) -> Verdict {
     let mut timeline = match shown.story.events.is_empty() {
         true => Timeline::new(),
-        false => compare::last_timeline(&shown.story, window.of_a_story()),
+        false => compare::last_timeline(&shown.story, window.without_reference()),
     };
     let is_shorter =
         shown.story.whole.as_ref().is_some_and(|whole| whole.events.len() > shown.story.events.len());

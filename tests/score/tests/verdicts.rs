@@ -193,7 +193,7 @@ fn conversation<A: Answer>(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// A design, and what goes wrong with it when member 3 has been called a few times.
-struct Design<const FAULT: u8> {
+struct Design<const BUG: u8> {
     calls: u32,
 }
 
@@ -204,7 +204,7 @@ const HOARDS: u8 = 3;
 const REMEMBERS: u8 = 4;
 const DIVES: u8 = 5;
 
-impl<const FAULT: u8> Member for Design<FAULT> {
+impl<const BUG: u8> Member for Design<BUG> {
     type Task = OneLeader;
     type Message = u32;
     type Disk = Vec<u8>;
@@ -224,7 +224,7 @@ impl<const FAULT: u8> Member for Design<FAULT> {
         if io.me() != 3 || self.calls < 3 {
             return;
         }
-        match FAULT {
+        match BUG {
             PANICS => panic!("{} calls are too many", self.calls),
             LOOPS => while hint::black_box(self.calls) > 0 {},
             TALKS => loop {
@@ -237,9 +237,9 @@ impl<const FAULT: u8> Member for Design<FAULT> {
     }
 }
 
-fn task<const FAULT: u8>() -> Option<score::Task> {
+fn task<const BUG: u8>() -> Option<score::Task> {
     let judge = |request, begin: &mut dyn FnMut(u64)| {
-        score::storm::judge::<score::storm::tasks::Sentinels>(launch::<Design<FAULT>>, request, begin)
+        score::storm::judge::<score::storm::tasks::Sentinels>(launch::<Design<BUG>>, request, begin)
     };
     Some(score::Task { judge, yours: "mine", starter: "given" })
 }

@@ -16,11 +16,11 @@ use crate::region::{self, Region};
 use crate::repo::{self, Lab, Repo};
 use crate::{backup, source};
 
-const RUNGS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
+const HINTS: [&str; 3] = ["A nudge", "The rule", "A sketch"];
 /// A design task has no rule but its promise: its hints are questions.
 const QUESTIONS: [&str; 3] = ["A question", "A second question", "A third question"];
 
-/// One more rung each time; `all` shows every rung. Of a lab, those of the exercise that is next.
+/// One more hint each time, or `all` of them. Of a lab, those of the exercise that is next.
 pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
     let progress = Progress::load(repo)?;
     let exercise = match name.exercise {
@@ -35,14 +35,14 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
         }
     };
     let id = &exercise.id;
-    let rungs = exercise.hints.len();
+    let count = exercise.hints.len();
     let progress = Progress::edit(repo, |progress| {
         let entry = progress.exercise(id);
-        entry.hints = if all { rungs } else { (entry.hints + 1).min(rungs) };
+        entry.hints = if all { count } else { (entry.hints + 1).min(count) };
     })?;
     let shown = progress.exercises[id].hints;
     say!("\n  {}\n", format!("{} {}", exercise.id, exercise.title).bold());
-    let names = if exercise.world.is_some() { QUESTIONS } else { RUNGS };
+    let names = if exercise.world.is_some() { QUESTIONS } else { HINTS };
     for (number, text) in exercise.hints.iter().take(shown).enumerate() {
         let name = names.get(number).unwrap_or(&"More");
         say!("  {}", name.dimmed());
@@ -51,8 +51,8 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
         }
         println!();
     }
-    if shown < rungs {
-        say!("  {} more. Try first, then: cargo workbook hint {id}\n", rungs - shown);
+    if shown < count {
+        say!("  {} more. Try first, then: cargo workbook hint {id}\n", count - shown);
     } else {
         say!("  That was the last hint. The book explains the rest: {}\n", exercise.chapter);
     }
@@ -71,7 +71,7 @@ pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<(), String> {
         let files = generate::files(repo, lab)?;
         let sources = files.into_iter().filter(|(path, _)| path.starts_with(lab.lab.join("src"))).collect();
         let ids = exercises::load(repo, lab)?.into_iter().map(|exercise| exercise.id).collect();
-        return put_back(repo, &format!("lab {name}"), lab, ids, sources, yes);
+        return restore_starter(repo, &format!("lab {name}"), lab, ids, sources, yes);
     }
     let what = &name.to_string();
     let (lab, exercise) = exercises::find(repo, what)?;
@@ -84,7 +84,7 @@ pub(crate) fn reset(repo: &Repo, name: Name, yes: bool) -> Result<(), String> {
     let text = region::replace(&text, &regions, |region| {
         (region.id == *what).then(|| format!("{}{}\n", region.indent, generate::unwritten(&exercise)))
     });
-    put_back(repo, &format!("exercise {what}"), &lab, vec![exercise.id], vec![(path, text)], yes)
+    restore_starter(repo, &format!("exercise {what}"), &lab, vec![exercise.id], vec![(path, text)], yes)
 }
 
 fn missing_marker(path: &Path, id: &str) -> String {
@@ -96,7 +96,7 @@ fn missing_marker(path: &Path, id: &str) -> String {
     )
 }
 
-fn put_back(
+fn restore_starter(
     repo: &Repo,
     what: &str,
     lab: &Lab,

@@ -25,7 +25,7 @@ pub(crate) enum Purpose {
 }
 
 impl Purpose {
-    fn room(self, repo: &Repo) -> PathBuf {
+    fn all_copies(self, repo: &Repo) -> PathBuf {
         repo.path("target").join(match self {
             Purpose::Nodes => "mine",
             Purpose::Mistakes => "mistakes",
@@ -35,7 +35,7 @@ impl Purpose {
 
     /// The folder of a lab's copy.
     pub(crate) fn folder(self, repo: &Repo, lab: &Lab) -> PathBuf {
-        self.room(repo).join(lab.package())
+        self.all_copies(repo).join(lab.package())
     }
 
     /// Cargo's option for each lab that has a copy. The setting itself does not matter: it keeps what is built from
@@ -46,7 +46,7 @@ impl Purpose {
 
     /// Cargo's environment.
     pub(crate) fn environment(self, repo: &Repo) -> [(&'static str, PathBuf); 2] {
-        [(COPIES, self.room(repo)), ("RUSTC_WRAPPER", env::current_exe().unwrap_or_default())]
+        [(COPIES, self.all_copies(repo)), ("RUSTC_WRAPPER", env::current_exe().unwrap_or_default())]
     }
 }
 

@@ -137,7 +137,7 @@ enum Task {
         folder: PathBuf,
     },
     /// Serve the book and run nodes beside it, a cluster of six, until Ctrl-C
-    Start(nodes::start::Wishes),
+    Start(nodes::start::Options),
     /// Start nodes that keep running, crash them, or cut them off: a pair, a star, a tree, a chain, sentinels or a
     /// cluster
     #[command(subcommand)]
@@ -248,7 +248,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
         }
         Some(Task::Update { check }) => update::update(repo, check).map(done),
         Some(Task::New { folder }) => update::new(&folder).map(done),
-        Some(Task::Start(wish)) => nodes::start::start(repo, &wish).map(done),
+        Some(Task::Start(options)) => nodes::start::start(repo, &options).map(done),
         Some(Task::Drill { lab, keep, port }) => nodes::drill::drill(repo, lab, keep, port).map(done),
         Some(Task::Riddle(options)) => nodes::riddle::run(repo, &options),
         Some(Task::Cluster(task)) => nodes::cluster::run(repo, &task).map(done),

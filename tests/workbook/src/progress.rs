@@ -34,7 +34,7 @@ pub(crate) struct Exercise {
     /// `passed`, `failed` or `not-started`, as last scored.
     #[serde(default)]
     pub(crate) state: String,
-    /// How many rungs of hints were read.
+    /// How many hints were read.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) hints: usize,
     /// What a design has earned: `safe`, `live`, `lean`.

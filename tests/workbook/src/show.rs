@@ -18,7 +18,7 @@ use crate::nodes::start;
 use crate::repo::Repo;
 use crate::scoring;
 
-/// Lines that are shown around the place where two runs part, unless all are wanted.
+/// Lines that are shown around the place where two runs diverge, unless all are wanted.
 const BEFORE: usize = 12;
 const AFTER: usize = 24;
 
@@ -62,7 +62,7 @@ pub(crate) fn show(repo: &Repo, name: Option<Name>, all: bool, open: bool) -> Re
         let seen = format!("{} {}", run.happened, run.details.join("\n"));
         println!();
         for line in rule.iter().chain([&seen]).flat_map(|text| text.lines()) {
-            broken(line, width - 2).iter().for_each(|piece| println!("  {piece}"));
+            split_to_width(line, width - 2).iter().for_each(|piece| println!("  {piece}"));
         }
     }
     say!("\n  Why it fails    cargo test -p {} -- {}", lab.package(), exercise.id);
@@ -103,17 +103,17 @@ fn watch(repo: &Repo, run: &Path, open: bool) -> Result<(), String> {
     ended.map(drop).map_err(complain)
 }
 
-/// Two columns. The rows from `parting` on differ, and are marked where they do.
+/// Two columns. The rows from `divergence` on differ, and are marked where they do.
 fn side_by_side(
     yours: &[String],
     reference: &[String],
-    parting: Option<usize>,
+    divergence: Option<usize>,
     width: usize,
     all: bool,
 ) -> Vec<String> {
     let column = (width - 5) / 2;
     let rows = yours.len().max(reference.len());
-    let middle = parting.unwrap_or(rows);
+    let middle = divergence.unwrap_or(rows);
     let (from, to) = match all {
         true => (0, rows),
         false => (middle.saturating_sub(BEFORE), rows.min(middle + AFTER)),
@@ -124,8 +124,9 @@ fn side_by_side(
     }
     for row in from..to {
         let [left, right] = [yours, reference].map(|run| run.get(row).map_or("", String::as_str));
-        let mark = if parting.is_some_and(|parting| row >= parting) && left != right { '>' } else { ' ' };
-        let (left, right) = (broken(left, column), broken(right, column));
+        let mark =
+            if divergence.is_some_and(|divergence| row >= divergence) && left != right { '>' } else { ' ' };
+        let (left, right) = (split_to_width(left, column), split_to_width(right, column));
         for part in 0..left.len().max(right.len()) {
             let [left, right] = [&left, &right].map(|parts| parts.get(part).map_or("", String::as_str));
             let mark = if part == 0 { mark } else { ' ' };
@@ -143,17 +144,17 @@ fn padded(text: &str, width: usize) -> String {
 }
 
 /// A line in pieces that fit, each but the first a little further in.
-fn broken(line: &str, width: usize) -> Vec<String> {
+fn split_to_width(line: &str, width: usize) -> Vec<String> {
     const INDENT: usize = 4;
     let mut letters: Vec<char> = line.chars().collect();
     let mut pieces = Vec::new();
     while letters.len() > width {
         // Between two words, if that leaves no great gap.
-        let blank = letters[..=width].iter().rposition(|letter| *letter == ' ').filter(|at| *at > width / 2);
-        let rest = letters.split_off(blank.unwrap_or(width));
+        let space = letters[..=width].iter().rposition(|letter| *letter == ' ').filter(|at| *at > width / 2);
+        let rest = letters.split_off(space.unwrap_or(width));
         pieces.push(letters.into_iter().collect());
         letters = std::iter::repeat_n(' ', INDENT)
-            .chain(rest.into_iter().skip(usize::from(blank.is_some())))
+            .chain(rest.into_iter().skip(usize::from(space.is_some())))
             .collect();
     }
     pieces.push(letters.into_iter().collect());
@@ -184,7 +185,7 @@ mod tests {
         assert_eq!(shown[1], "  … 8 rows before, the same in both (`--all` shows them)");
         assert_eq!(shown.last().unwrap(), "  … 6 rows after");
         assert_eq!(side_by_side(&yours, &yours[..20], Some(20), 40, true).len(), 51);
-        assert_eq!(broken("abcdefghijkl", 6), ["abcdef", "    gh", "    ij", "    kl"]);
-        assert_eq!(broken("some words here", 11), ["some words", "    here"]);
+        assert_eq!(split_to_width("abcdefghijkl", 6), ["abcdef", "    gh", "    ij", "    kl"]);
+        assert_eq!(split_to_width("some words here", 11), ["some words", "    here"]);
     }
 }

@@ -31,7 +31,7 @@ pub struct Trace {
     pub timeless: bool,
     /// What happened, in order; `at` never decreases.
     pub events: Vec<Event>,
-    /// Of a story that was shortened: the run that it tells of, with the same clock.
+    /// If this trace was shortened: the whole run, with the same clock.
     #[serde(skip)]
     pub whole: Option<Box<Trace>>,
 }

@@ -8,15 +8,15 @@ use super::{Kind, Trace};
 
 /// A line before its columns are made equally wide.
 enum Line {
-    /// `time  who  what`, where `who` is one host or `a → b`.
-    Timed { at: Millis, who: Who, what: String },
+    /// `time  subject  what`, where `subject` is one host or `a → b`.
+    Timed { at: Millis, subject: Subject, what: String },
     /// Above rows of a table.
     Heading(String),
     /// A row of a table.
     Call { input: String, output: String },
 }
 
-enum Who {
+enum Subject {
     World,
     Host(String),
     Between { from: String, arrow: char, to: String },
@@ -56,7 +56,7 @@ impl Trace {
     }
 
     /// One line per event shown, for comparing two traces. A line depends only on its own event, not on how wide
-    /// other lines are: so two runs that begin alike have equal lines up to where they part.
+    /// other lines are: so two runs that begin alike have equal lines up to where they diverge.
     pub fn lines(&self) -> Vec<String> {
         let none = Widths { time: 0, host: 0, input: 0 };
         self.collect_lines().iter().map(|line| line.aligned(&none)).collect()
@@ -67,7 +67,7 @@ impl Trace {
         let mut lines = Vec::new();
         for event in &self.events {
             let at = event.at;
-            let mut timed = |who, what: String| lines.push(Line::Timed { at, who, what });
+            let mut timed = |subject, what: String| lines.push(Line::Timed { at, subject, what });
             match &event.kind {
                 Kind::Send { id, from, to, label } => {
                     on_the_way.insert(*id, (at, from, to, label));
@@ -81,28 +81,28 @@ impl Trace {
                     let why = if why.is_empty() { String::new() } else { format!(" ({why})") };
                     timed(between(from, '✗', to), format!("~~{label}~~{why}"));
                 }
-                Kind::State { host, label } => timed(Who::Host(host.clone()), label.clone()),
+                Kind::State { host, label } => timed(Subject::Host(host.clone()), label.clone()),
                 Kind::Note { host: Some(host), label } => {
-                    timed(Who::Host(host.clone()), format!("# {label}"));
+                    timed(Subject::Host(host.clone()), format!("# {label}"));
                 }
                 // Between the rows of a table it is a heading: there is no time to tell.
                 Kind::Note { host: None, label } if self.timeless && at == Millis::ZERO => {
                     lines.push(Line::Heading(label.clone()));
                 }
-                Kind::Note { host: None, label } => timed(Who::World, format!("# {label}")),
-                Kind::Fault { label } => timed(Who::World, format!("*** {label} ***")),
-                Kind::Down { host } => timed(Who::Host(host.clone()), "*** crashes ***".into()),
-                Kind::Up { host } => timed(Who::Host(host.clone()), "*** starts again ***".into()),
+                Kind::Note { host: None, label } => timed(Subject::World, format!("# {label}")),
+                Kind::Fault { label } => timed(Subject::World, format!("*** {label} ***")),
+                Kind::Down { host } => timed(Subject::Host(host.clone()), "*** crashes ***".into()),
+                Kind::Up { host } => timed(Subject::Host(host.clone()), "*** starts again ***".into()),
                 Kind::Call { input, output } if self.timeless => {
                     lines.push(Line::Call { input: input.clone(), output: output.clone() });
                 }
-                Kind::Call { input, output } => timed(Who::World, format!("{input} ⇒ {output}")),
+                Kind::Call { input, output } => timed(Subject::World, format!("{input} ⇒ {output}")),
             }
         }
         for (at, from, to, label) in on_the_way.into_values() {
             lines.push(Line::Timed {
                 at,
-                who: between(from, '⇢', to),
+                subject: between(from, '⇢', to),
                 what: format!("{label} (still on its way)"),
             });
         }
@@ -110,8 +110,8 @@ impl Trace {
     }
 }
 
-fn between(from: &str, arrow: char, to: &str) -> Who {
-    Who::Between { from: from.into(), arrow, to: to.into() }
+fn between(from: &str, arrow: char, to: &str) -> Subject {
+    Subject::Between { from: from.into(), arrow, to: to.into() }
 }
 
 struct Widths {
@@ -124,16 +124,16 @@ impl Line {
     fn aligned(&self, widths: &Widths) -> String {
         // A message that holds a line break stays one entry; what follows the break is set in.
         match self {
-            Line::Timed { at, who, what } => {
+            Line::Timed { at, subject, what } => {
                 let what = what.replace('\n', "\n        ");
                 let (time, host) = (widths.time, widths.host);
-                match who {
-                    Who::World => format!("{at:>time$}  {what}"),
-                    Who::Host(name) => {
+                match subject {
+                    Subject::World => format!("{at:>time$}  {what}"),
+                    Subject::Host(name) => {
                         let both = if host == 0 { 0 } else { 2 * host + 3 };
                         format!("{at:>time$}  {name:<both$}   {what}")
                     }
-                    Who::Between { from, arrow, to } => {
+                    Subject::Between { from, arrow, to } => {
                         format!("{at:>time$}  {from:<host$} {arrow} {to:<host$}   {what}")
                     }
                 }

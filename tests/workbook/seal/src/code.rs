@@ -10,14 +10,14 @@ const WIDTH: usize = 96;
 const SUM: usize = 8;
 
 /// The text as lines of hexadecimal digits.
-#[allow(dead_code, reason = "the macro only opens; the bench closes too")]
+#[allow(dead_code, reason = "the macro only opens; `cargo workbook` closes too")]
 pub(crate) fn close(text: &str) -> Vec<String> {
     let bytes = text.bytes().chain(sum(text.as_bytes()).to_be_bytes());
     let digits: String = veiled(bytes).map(|byte| format!("{byte:02x}")).collect();
     digits.as_bytes().chunks(WIDTH).map(|line| String::from_utf8_lossy(line).into_owned()).collect()
 }
 
-/// The text behind hexadecimal digits; blanks and line ends between them do not count.
+/// The text behind hexadecimal digits; spaces and line ends between them do not count.
 pub(crate) fn open(digits: &str) -> Result<String, String> {
     let digits: Vec<u32> = digits
         .chars()

@@ -57,8 +57,9 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
             let expected = catalog::fingerprint(&recorded, &exercise.id, &mistake.name);
             let complaint = match &outcome {
                 Err(complaint) => Some(complaint.clone()),
-                Ok(print) => twin(&found, &exercise.id, print)
-                    .or_else(|| (!record && print != expected).then(|| unnamed(expected, print))),
+                Ok(fingerprint) => same_fingerprint(&found, &exercise.id, fingerprint).or_else(|| {
+                    (!record && fingerprint != expected).then(|| changed_fingerprint(expected, fingerprint))
+                }),
             };
             let mut complaints = Vec::from_iter(complaint);
             complaints.extend(questions.check(&exercise.id, &mistake.name, &runner.failed_run()));
@@ -69,17 +70,17 @@ pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, Str
                 println!("  ✗ {name}: {complaint}");
                 good = false;
             }
-            if let Ok(print) = outcome {
-                found.insert((exercise.id.clone(), mistake.name.clone()), print);
+            if let Ok(fingerprint) = outcome {
+                found.insert((exercise.id.clone(), mistake.name.clone()), fingerprint);
             }
         }
     }
     if record {
-        let print = |id: &str, name: &str| {
+        let fingerprint = |id: &str, name: &str| {
             found.get(&(id.to_string(), name.to_string())).cloned().unwrap_or_default()
         };
         let path = lab.suite().join("catalog.json");
-        repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, print)?)?;
+        repo::write(&repo.path(&path), &catalog::text_with(repo, lab, needs, fingerprint)?)?;
         println!("  Recorded {} fingerprints in {}.", found.len(), repo::slashes(&path));
     }
     Ok(good)
@@ -101,17 +102,21 @@ fn caught(report: &Report, id: &str) -> Result<String, String> {
 }
 
 /// Another mistake of the exercise that leaves the same fingerprint.
-fn twin(found: &BTreeMap<(String, String), String>, id: &str, print: &str) -> Option<String> {
-    let same = found.iter().find(|((other, _), seen)| other == id && *seen == print);
-    same.map(|((_, name), _)| format!("cannot be told from {name}: both leave \"{print}\""))
+fn same_fingerprint(
+    found: &BTreeMap<(String, String), String>,
+    id: &str,
+    fingerprint: &str,
+) -> Option<String> {
+    let same = found.iter().find(|((other, _), seen)| other == id && *seen == fingerprint);
+    same.map(|((_, name), _)| format!("cannot be told from {name}: both leave \"{fingerprint}\""))
 }
 
-fn unnamed(expected: &str, print: &str) -> String {
+fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
     if expected.is_empty() {
         return "its fingerprint is not recorded; run `cargo workbook author mistakes --record`".to_string();
     }
     format!(
-        "its fingerprint has changed; look at it, then record again\n      was {expected}\n      is  {print}"
+        "its fingerprint has changed; look at it, then record again\n      was {expected}\n      is  {fingerprint}"
     )
 }
 

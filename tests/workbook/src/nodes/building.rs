@@ -15,7 +15,7 @@ use crate::scoring::cargo;
 
 /// Programs of one package.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Wanted<'a> {
+pub(super) struct Target<'a> {
     /// "the nodes"
     pub(super) what: &'a str,
     pub(super) package: &'a str,
@@ -31,14 +31,14 @@ pub(super) struct Wanted<'a> {
 /// The `dev` profile, unless the options say otherwise: measured, its first build takes half as long as that of the
 /// release profile, and a change of the node is built in seconds where the other optimises the whole program anew. A
 /// reader's commands do not come at a rate at which the difference in speed matters.
-pub(super) fn build(repo: &Repo, wanted: &Wanted<'_>) -> Result<Vec<PathBuf>, String> {
+pub(super) fn build(repo: &Repo, target: &Target<'_>) -> Result<Vec<PathBuf>, String> {
     let mut command = cargo();
-    command.current_dir(&repo.root).args(["build", "--package", wanted.package]);
-    command.args(wanted.binaries.iter().flat_map(|binary| ["--bin", binary]));
-    command.args(["--message-format", "json-render-diagnostics"]).args(wanted.options);
-    command.envs(wanted.environment.iter().copied());
-    let messages = follow(command, BUILD, wanted.what, wanted.binaries)?;
-    wanted.binaries.iter().map(|binary| executable(&messages, binary)).collect()
+    command.current_dir(&repo.root).args(["build", "--package", target.package]);
+    command.args(target.binaries.iter().flat_map(|binary| ["--bin", binary]));
+    command.args(["--message-format", "json-render-diagnostics"]).args(target.options);
+    command.envs(target.environment.iter().copied());
+    let messages = follow(command, BUILD, target.what, target.binaries)?;
+    target.binaries.iter().map(|binary| executable(&messages, binary)).collect()
 }
 
 /// Where cargo has put a program, according to its messages in JSON.
@@ -70,14 +70,14 @@ pub(super) fn follow(
     let complain = |error: io::Error| format!("cannot run cargo: {error}");
     let mut child = command.spawn().map_err(complain)?;
     let errors = child.stderr.take().ok_or("cargo has no standard error")?;
-    let show = Show::of(verbs, what);
-    let reader = thread::spawn(move || show.follow(errors));
+    let progress = ProgressLine::of(verbs, what);
+    let reader = thread::spawn(move || progress.follow(errors));
     let output = child.wait_with_output().map_err(complain)?;
-    let said = reader.join().unwrap_or_default();
-    eprint!("{said}");
+    let stderr = reader.join().unwrap_or_default();
+    eprint!("{stderr}");
     if !output.status.success() {
         let mut complaint = format!("{what} could not be {}", verbs[1].to_lowercase());
-        if let Some(program) = kept_by_a_process(&said, binaries) {
+        if let Some(program) = kept_by_a_process(&stderr, binaries) {
             complaint += &format!(": {}", ways_to_end(program));
         }
         return Err(complaint);
@@ -87,9 +87,9 @@ pub(super) fn follow(
 
 /// The program that could not be written because it runs: Windows lets nobody replace its file. Cargo or the linker names
 /// the file; the words around it depend on the system's language.
-fn kept_by_a_process<'a>(said: &str, binaries: &[&'a str]) -> Option<&'a str> {
+fn kept_by_a_process<'a>(stderr: &str, binaries: &[&'a str]) -> Option<&'a str> {
     let refusals = ["failed to remove file", "LNK1104", "cannot open output file"];
-    let refused = said.lines().filter(|line| refusals.iter().any(|refusal| line.contains(refusal)));
+    let refused = stderr.lines().filter(|line| refusals.iter().any(|refusal| line.contains(refusal)));
     // The linker's file has underscores, and perhaps a number behind the name.
     let mut files = refused.filter_map(|line| line.rsplit_once(".exe")?.0.rsplit('\\').next());
     files.find_map(|file| binaries.iter().copied().find(|binary| file.replace('_', "-").starts_with(binary)))
@@ -105,7 +105,7 @@ pub(super) fn ways_to_end(program: &str) -> String {
 
 /// What cargo says, as far as it is worth a look.
 #[derive(Debug, PartialEq, Eq)]
-enum Said {
+enum CargoLine {
     /// So many parts of so many are done.
     Progress(u32, u32),
     /// Something is fetched or compiled: it is not all there.
@@ -113,35 +113,35 @@ enum Said {
     /// Cargo's own words that nobody needs.
     Noise,
     /// A complaint of the compiler, say.
-    Words,
+    Message,
 }
 
 /// The line that moves.
-struct Show {
+struct ProgressLine {
     verbs: Verbs,
     what: String,
-    /// Else only the beginning and the end are told.
+    /// Else only the beginning and the end are printed.
     moves: bool,
     began: Instant,
     works: bool,
     drawn: bool,
 }
 
-impl Show {
-    fn of(verbs: Verbs, what: &str) -> Show {
+impl ProgressLine {
+    fn of(verbs: Verbs, what: &str) -> ProgressLine {
         let moves = io::stdout().is_terminal();
-        Show { verbs, what: what.to_string(), moves, began: now(), works: false, drawn: false }
+        ProgressLine { verbs, what: what.to_string(), moves, began: now(), works: false, drawn: false }
     }
 
     /// Reads until cargo ends. Returns what it said that is not about its progress.
     fn follow(mut self, errors: ChildStderr) -> String {
         let mut words = String::new();
         for line in pieces(errors) {
-            match said(&line) {
-                Said::Progress(done, of) if self.works => self.draw(&format!("{done} of {of} parts")),
-                Said::Progress(..) | Said::Noise => {}
-                Said::Work(what) => self.work(&what),
-                Said::Words => words += &format!("{line}\n"),
+            match classify(&line) {
+                CargoLine::Progress(done, of) if self.works => self.draw(&format!("{done} of {of} parts")),
+                CargoLine::Progress(..) | CargoLine::Noise => {}
+                CargoLine::Work(what) => self.work(&what),
+                CargoLine::Message => words += &format!("{line}\n"),
             }
         }
         self.end();
@@ -162,8 +162,8 @@ impl Show {
         if self.moves {
             let line = format!("  {} {}: {text}, {}", self.verbs[0], self.what, shown(now() - self.began));
             // A line that goes on in the next one could not be written over.
-            let room = terminal::columns().map_or(79, |columns| columns - 1);
-            print!("\r\x1b[K{}", line.chars().take(room).collect::<String>());
+            let columns = terminal::columns().map_or(79, |columns| columns - 1);
+            print!("\r\x1b[K{}", line.chars().take(columns).collect::<String>());
             let _ = io::stdout().flush();
             self.drawn = true;
         }
@@ -197,24 +197,24 @@ fn pieces(from: impl Read) -> impl Iterator<Item = String> {
     })
 }
 
-fn said(line: &str) -> Said {
+fn classify(line: &str) -> CargoLine {
     let plain = terminal::plain(line);
     let first = plain.split_whitespace().next().unwrap_or_default();
     match first {
-        "" => Said::Noise,
+        "" => CargoLine::Noise,
         // `Building [====>   ] 12/345: some-crate`
         "Building" if plain.contains('[') => {
             let numbers =
                 plain.split(']').next_back().and_then(|rest| rest.trim().split(':').next()?.split_once('/'));
             let parsed =
                 numbers.and_then(|(done, of)| Some((done.trim().parse().ok()?, of.trim().parse().ok()?)));
-            parsed.map_or(Said::Noise, |(done, of)| Said::Progress(done, of))
+            parsed.map_or(CargoLine::Noise, |(done, of)| CargoLine::Progress(done, of))
         }
-        "Compiling" => Said::Work("Compiling".into()),
-        "Downloading" | "Downloaded" | "Updating" | "Fetch" => Said::Work("fetching crates".into()),
-        "Blocking" => Said::Work("waiting for another cargo to finish".into()),
-        "Finished" | "Executable" | "Locking" | "Adding" | "Dirty" | "Fresh" => Said::Noise,
-        _ => Said::Words,
+        "Compiling" => CargoLine::Work("Compiling".into()),
+        "Downloading" | "Downloaded" | "Updating" | "Fetch" => CargoLine::Work("fetching crates".into()),
+        "Blocking" => CargoLine::Work("waiting for another cargo to finish".into()),
+        "Finished" | "Executable" | "Locking" | "Adding" | "Dirty" | "Fresh" => CargoLine::Noise,
+        _ => CargoLine::Message,
     }
 }
 
@@ -225,21 +225,21 @@ mod tests {
     #[test]
     fn what_cargo_says_is_sorted() {
         for (line, expected) in [
-            ("    Building [====>                ] 12/345: node, server(bin)", Said::Progress(12, 345)),
-            ("\x1b[K\x1b[1m\x1b[96m    Building\x1b[0m [=> ] 1/2", Said::Progress(1, 2)),
-            ("   \x1b[1m\x1b[92mCompiling\x1b[0m node v0.1.0 (/x)", Said::Work("Compiling".into())),
+            ("    Building [====>                ] 12/345: node, server(bin)", CargoLine::Progress(12, 345)),
+            ("\x1b[K\x1b[1m\x1b[96m    Building\x1b[0m [=> ] 1/2", CargoLine::Progress(1, 2)),
+            ("   \x1b[1m\x1b[92mCompiling\x1b[0m node v0.1.0 (/x)", CargoLine::Work("Compiling".into())),
             (
                 "    Blocking waiting for file lock on build directory",
-                Said::Work("waiting for another cargo to finish".into()),
+                CargoLine::Work("waiting for another cargo to finish".into()),
             ),
-            ("  Downloaded tokio v1.2.3", Said::Work("fetching crates".into())),
-            ("    Finished `dev` profile", Said::Noise),
-            ("  Executable tests/score.rs (target/debug/deps/score-1)", Said::Noise),
-            ("\x1b[K", Said::Noise),
-            ("error[E0308]: mismatched types", Said::Words),
-            ("warning: unused variable: `x`", Said::Words),
+            ("  Downloaded tokio v1.2.3", CargoLine::Work("fetching crates".into())),
+            ("    Finished `dev` profile", CargoLine::Noise),
+            ("  Executable tests/score.rs (target/debug/deps/score-1)", CargoLine::Noise),
+            ("\x1b[K", CargoLine::Noise),
+            ("error[E0308]: mismatched types", CargoLine::Message),
+            ("warning: unused variable: `x`", CargoLine::Message),
         ] {
-            assert_eq!(said(line), expected, "{line:?}");
+            assert_eq!(classify(line), expected, "{line:?}");
         }
     }
 
@@ -254,7 +254,7 @@ mod tests {
                 "error: linking with `link.exe` failed: exit code: 1104\n  = note: {command}\n  = note: {line}\n"
             )
         };
-        for (said, expected) in [
+        for (stderr, expected) in [
             (removed(r"C:\lab\target\debug\ha-server.exe"), Some("ha-server")),
             (removed(r"C:\lab\target\debug\ha-cli.exe"), Some("ha-cli")),
             (removed(r"C:\ha-server\target\debug\suite.exe"), None),
@@ -270,7 +270,7 @@ mod tests {
             ),
             ("error[E0308]: mismatched types\n --> solutions\\server\\src\\bin\\ha-server.rs".into(), None),
         ] {
-            assert_eq!(kept_by_a_process(&said, &["ha-server", "ha-cli"]), expected, "{said}");
+            assert_eq!(kept_by_a_process(&stderr, &["ha-server", "ha-cli"]), expected, "{stderr}");
         }
     }
 

@@ -9,12 +9,12 @@ use terminal::say;
 
 use super::picture::{Facts, Picture};
 use super::programs::{self, Programs};
-use super::shape::{Node, Plan, Shape, Wish};
-use super::talk::Who;
+use super::shape::{Node, Plan, Shape, UpOptions};
+use super::talk::Listener;
 use super::without::Without;
 use super::{
-    command, credit, drawing, log_path, members, partition, ports, process, room, sentinels, status, talk,
-    wait_until, wait_until_ready, watch,
+    command, credit, drawing, log_path, members, nodes_folder, partition, ports, process, sentinels, status,
+    talk, wait_until, wait_until_ready, watch,
 };
 use crate::repo::{self, Repo};
 
@@ -42,7 +42,7 @@ pub(crate) enum Task {
     /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known wrong answer that
     /// breaks it. A name that does not exist gets you a list.
     #[command(verbatim_doc_comment)]
-    Up(Wish),
+    Up(UpOptions),
     /// Stop the nodes that `up` has started
     Down,
     /// Show the nodes, which of them follow which, and how far each replica lags
@@ -50,14 +50,14 @@ pub(crate) enum Task {
     /// For a cluster: roles, slots, epochs, links, lag, and how each node sees the others.
     Status {
         #[command(flatten)]
-        then: Then,
+        then: WatchOption,
     },
     /// Crash a node (`up` starts it again)
     Kill {
         /// Its name (`master`, `replica-1`, `node-2`, …) or its number: 0 listens on 7000, 1 on 7001, and so on
         name: String,
         #[command(flatten)]
-        then: Then,
+        then: WatchOption,
     },
     /// Cut nodes off from each other, as if cables were cut: `partition 0,3 1,2,4,5`
     ///
@@ -75,18 +75,18 @@ pub(crate) enum Task {
         #[arg(required = true)]
         groups: Vec<String>,
         #[command(flatten)]
-        then: Then,
+        then: WatchOption,
     },
     /// End the partition. What was held back gets through now
     Heal {
         #[command(flatten)]
-        then: Then,
+        then: WatchOption,
     },
 }
 
-/// What comes after it.
+/// The option that several commands share.
 #[derive(Args, Clone, Copy, Debug)]
-pub(crate) struct Then {
+pub(crate) struct WatchOption {
     /// Keep showing the status and all changes, until Ctrl-C
     #[arg(long, short)]
     watch: bool,
@@ -95,7 +95,7 @@ pub(crate) struct Then {
 /// Runs one of them.
 pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
     match task {
-        Task::Up(wish) => up(repo, wish),
+        Task::Up(options) => up(repo, options),
         Task::Down => match down(repo) {
             0 => {
                 say!("  No node that `cargo workbook cluster up` has started is running.");
@@ -103,29 +103,29 @@ pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
             }
             _ => Ok(()),
         },
-        Task::Status { then: Then { watch: true } } => watch(repo),
+        Task::Status { then: WatchOption { watch: true } } => watch(repo),
         Task::Status { .. } => {
             show(repo, &plan(repo));
             Ok(())
         }
         Task::Kill { name, then } => {
             kill(repo, &plan(repo).find(name)?)?;
-            and_then(repo, *then)
+            watch_or_suggest(repo, *then)
         }
         Task::Partition { groups, then } => {
             let mut plan = plan(repo);
             plan.partition = partition::sides(&plan.nodes(), groups, |word| plan.find(word))?;
             divide(repo, &plan)?;
-            and_then(repo, *then)
+            watch_or_suggest(repo, *then)
         }
         Task::Heal { then } => {
             divide(repo, &Plan { partition: Vec::new(), ..plan(repo) })?;
-            and_then(repo, *then)
+            watch_or_suggest(repo, *then)
         }
     }
 }
 
-fn and_then(repo: &Repo, then: Then) -> Result<(), String> {
+fn watch_or_suggest(repo: &Repo, then: WatchOption) -> Result<(), String> {
     match then.watch {
         true => watch(repo),
         false => {
@@ -161,15 +161,15 @@ pub(super) fn plan(repo: &Repo) -> Plan {
     Plan::load(repo).unwrap_or_default()
 }
 
-pub(super) fn up(repo: &Repo, wish: &Wish) -> Result<(), String> {
-    let wish = &wish.resolved(repo)?;
+pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<(), String> {
+    let options = &options.resolved(repo)?;
     let remembered = Plan::load(repo);
     let runs = |plan: &Plan| plan.nodes().iter().any(|node| running(repo, node).is_some());
     let plan = match remembered.clone() {
-        Some(plan) if runs(&plan) => Plan::beside(wish, plan)?,
+        Some(plan) if runs(&plan) => Plan::beside(options, plan)?,
         // All its nodes have crashed: they can be started again, or others instead.
-        Some(plan) => Plan::beside(wish, plan).or_else(|_| Plan::of(wish))?,
-        None => Plan::of(wish)?,
+        Some(plan) => Plan::beside(options, plan).or_else(|_| Plan::of(options))?,
+        None => Plan::of(options)?,
     };
     programs::require_layers(repo, &plan.mine)?;
     let is_new = remembered.as_ref() != Some(&plan);
@@ -204,7 +204,7 @@ pub(super) fn forget_logs(repo: &Repo, nodes: &[Node]) {
 /// Removes the files that a node keeps between its runs, so that the next `up` begins without the old group and its keys.
 pub(super) fn forget_state(repo: &Repo, node: &Node) {
     for file in [sentinels::FILE, "nodes.conf", "dump.rdb"] {
-        let _ = fs::remove_file(room(repo).join(&node.name).join(file));
+        let _ = fs::remove_file(nodes_folder(repo).join(&node.name).join(file));
     }
 }
 
@@ -300,7 +300,7 @@ pub(super) fn kill(repo: &Repo, node: &Node) -> Result<(), String> {
     gone(pid, 40);
     let _ = fs::remove_file(pid_path(repo, &node.name));
     say!("  {} (process {pid}) has crashed. Start it again: cargo workbook cluster up", node.name);
-    if let Who::Web(found) = talk::who(node.port) {
+    if let Listener::Web(found) = talk::listener(node.port) {
         say!("  Until then {} answers on port {}.", found.name(), node.port);
     }
     Ok(())
@@ -311,11 +311,11 @@ pub(super) fn state(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let running = |node: &Node| running(repo, node);
     if nodes[0].in_cluster {
-        return drawing::look(&nodes, running);
+        return drawing::probe(&nodes, running);
     }
     let (watchers, data) = watchers_and_data(&nodes);
-    let mut picture = status::look(&data, running);
-    picture.extend(sentinels::look(&watchers, &data, running));
+    let mut picture = status::probe(&data, running);
+    picture.extend(sentinels::probe(&watchers, &data, running));
     picture
 }
 
@@ -325,7 +325,7 @@ fn substitutes(nodes: &[Node], facts: &Facts) -> Picture {
     let is_down =
         |node: &&Node| facts.get(&(node.name.clone(), "it".to_owned())).is_some_and(|it| it == "down");
     for node in nodes.iter().filter(is_down) {
-        if let Who::Web(found) = talk::who(node.port) {
+        if let Listener::Web(found) = talk::listener(node.port) {
             picture.notes.push(format!("{}: {found}. {}.", node.name, found.advice()));
             picture.facts.insert((node.name.clone(), "its port".to_owned()), found.to_string());
         }
@@ -338,7 +338,7 @@ pub(super) fn picture(repo: &Repo, plan: &Plan) -> Picture {
     let nodes = plan.nodes();
     let mut picture = state(repo, plan);
     picture.extend(substitutes(&nodes, &picture.facts));
-    picture.extend(credit::look(&nodes));
+    picture.extend(credit::probe(&nodes));
     if plan.without.is_some() {
         picture.notes.extend([String::new(), format!("This is {}.", plan.describe())]);
     }
@@ -358,7 +358,7 @@ fn show(repo: &Repo, plan: &Plan) {
     let (watchers, _) = watchers_and_data(&nodes);
     println!();
     picture(repo, plan).print();
-    say!("\n  Logs: {}", room(repo).display());
+    say!("\n  Logs: {}", nodes_folder(repo).display());
     if let Some(sentinel) = watchers.first() {
         let (port, name) = (sentinel.port, sentinels::WATCHED);
         say!("  Where is the master? ha-cli -p {port} SENTINEL GET-MASTER-ADDR-BY-NAME {name}");
@@ -370,7 +370,7 @@ fn show(repo: &Repo, plan: &Plan) {
 }
 
 fn pid_path(repo: &Repo, name: &str) -> PathBuf {
-    room(repo).join(format!("{name}.pid"))
+    nodes_folder(repo).join(format!("{name}.pid"))
 }
 
 /// The process that `up` has started for this node, if it still runs.

@@ -7,7 +7,7 @@ use super::shape::Node;
 use super::{mine, talk};
 
 /// A line for each node in which code of the learner's has run, and how often each exercise did.
-pub(super) fn look(nodes: &[Node]) -> Picture {
+pub(super) fn probe(nodes: &[Node]) -> Picture {
     let with_layers = nodes.iter().filter(|node| !node.mine.is_empty());
     let answers = with_layers.map(|node| (node, talk::ask(node.port, "INFO exercises").unwrap_or_default()));
     let mut picture = Picture::default();

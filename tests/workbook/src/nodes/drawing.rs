@@ -23,14 +23,14 @@ const COLORS: [Color; 6] =
     [Color::Green, Color::Cyan, Color::Magenta, Color::Blue, Color::BrightGreen, Color::BrightCyan];
 
 /// A node, and what it says if it answers.
-struct Seen<'n> {
+struct Probe<'n> {
     node: &'n Node,
-    /// What the bench has started and still runs.
+    /// The process that `cluster up` has started, if it still runs.
     pid: Option<u32>,
     view: Option<View>,
 }
 
-impl Seen<'_> {
+impl Probe<'_> {
     fn own(&self) -> Option<&Row> {
         self.view.as_ref()?.own()
     }
@@ -45,9 +45,9 @@ impl Seen<'_> {
 }
 
 /// Asks all nodes, at the same time: one that hangs does not hold up the others.
-pub(super) fn look(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
-    let ask = |node| Seen { node, pid: running(node), view: View::of(node.port) };
-    let seen: Vec<Seen<'_>> = std::thread::scope(|scope| {
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync) -> Picture {
+    let ask = |node| Probe { node, pid: running(node), view: View::of(node.port) };
+    let seen: Vec<Probe<'_>> = std::thread::scope(|scope| {
         let asked: Vec<_> = nodes.iter().map(|node| scope.spawn(|| ask(node))).collect();
         asked.into_iter().filter_map(|answer| answer.join().ok()).collect()
     });
@@ -55,7 +55,7 @@ pub(super) fn look(nodes: &[Node], running: impl Fn(&Node) -> Option<u32> + Sync
 }
 
 struct Drawing<'s> {
-    seen: &'s [Seen<'s>],
+    seen: &'s [Probe<'s>],
     /// The view that decides where there are several.
     best: Option<&'s View>,
 }
@@ -66,7 +66,7 @@ const HEAD: [&str; 8] = ["", "port", "role", "slots", "epoch", "data", "cluster"
 type Cells = [String; HEAD.len()];
 
 impl<'s> Drawing<'s> {
-    fn new(seen: &'s [Seen<'s>]) -> Drawing<'s> {
+    fn new(seen: &'s [Probe<'s>]) -> Drawing<'s> {
         let views = seen.iter().filter_map(|one| one.view.as_ref());
         // The first of the best.
         let best = views.reduce(|best, view| {
@@ -77,16 +77,16 @@ impl<'s> Drawing<'s> {
     }
 
     /// What is known of a node: by itself, or else by the best view.
-    fn row(&self, one: &'s Seen<'s>) -> Option<&'s Row> {
+    fn row(&self, one: &'s Probe<'s>) -> Option<&'s Row> {
         one.own().or_else(|| self.best?.rows.iter().find(|row| row.port == one.node.port))
     }
 
     /// The node with this id.
-    fn by_id(&self, id: &str) -> Option<&'s Seen<'s>> {
+    fn by_id(&self, id: &str) -> Option<&'s Probe<'s>> {
         self.seen.iter().find(|one| self.row(one).is_some_and(|row| row.id == id))
     }
 
-    fn master_of(&self, one: &'s Seen<'s>) -> Option<&'s Seen<'s>> {
+    fn master_of(&self, one: &'s Probe<'s>) -> Option<&'s Probe<'s>> {
         self.by_id(self.row(one)?.master.as_deref()?)
     }
 
@@ -97,7 +97,7 @@ impl<'s> Drawing<'s> {
         for master in masters {
             table.push(("", self.cells(master, &mut facts)));
             let port = master.node.port;
-            let follows = |one: &&Seen<'_>| self.master_of(one).is_some_and(|other| other.node.port == port);
+            let follows = |one: &&Probe<'_>| self.master_of(one).is_some_and(|other| other.node.port == port);
             let replicas: Vec<_> = self.seen.iter().filter(follows).collect();
             for (index, replica) in replicas.iter().enumerate() {
                 let branch = if index + 1 == replicas.len() { "└─ " } else { "├─ " };
@@ -110,11 +110,11 @@ impl<'s> Drawing<'s> {
                 table.push(("", self.cells(one, &mut facts)));
             }
         }
-        let notes = [self.strangers(), vec![String::new()], self.bar(columns)].concat();
+        let notes = [self.other_members(), vec![String::new()], self.bar(columns)].concat();
         Picture { rows: aligned(&table), notes, facts }
     }
 
-    fn cells(&self, one: &'s Seen<'s>, facts: &mut Facts) -> Cells {
+    fn cells(&self, one: &'s Probe<'s>, facts: &mut Facts) -> Cells {
         let node = one.node;
         let process = match one.pid {
             Some(pid) => format!("{} (process {pid})", node.program()),
@@ -189,7 +189,7 @@ impl<'s> Drawing<'s> {
     }
 
     /// How far its data is, and whether its link to its master is up.
-    fn data(&self, one: &Seen<'_>, view: &View, is_master: bool) -> (String, bool) {
+    fn data(&self, one: &Probe<'_>, view: &View, is_master: bool) -> (String, bool) {
         let keys = if view.keys == 1 { "1 key".to_owned() } else { format!("{} keys", view.keys) };
         let offset = one.offset().unwrap_or_default();
         if is_master {
@@ -200,7 +200,7 @@ impl<'s> Drawing<'s> {
         }
         let port = one.field("master_port").and_then(|port| port.parse::<u16>().ok());
         let master = self.seen.iter().find(|other| Some(other.node.port) == port);
-        let behind = match master.and_then(Seen::offset).map(|top| top.saturating_sub(offset)) {
+        let behind = match master.and_then(Probe::offset).map(|top| top.saturating_sub(offset)) {
             Some(0) => ", has everything".to_owned(),
             Some(behind) => format!(", {behind} bytes behind"),
             None => String::new(),
@@ -234,10 +234,10 @@ impl<'s> Drawing<'s> {
         known.map_or_else(|| format!("port {}", row.port), |one| one.node.name.clone())
     }
 
-    /// Members that the bench has not started.
-    fn strangers(&self) -> Vec<String> {
+    /// Members that `cluster up` has not started.
+    fn other_members(&self) -> Vec<String> {
         let rows = self.best.map(|view| &view.rows[..]).unwrap_or_default();
-        let is_stranger = |row: &&Row| self.seen.iter().all(|one| one.node.port != row.port);
+        let is_other = |row: &&Row| self.seen.iter().all(|one| one.node.port != row.port);
         let line = |row: &Row| {
             let role = if row.has("master") { "master" } else { "replica" };
             let trouble = row.trouble().map_or(String::new(), |trouble| format!(", {trouble}"));
@@ -248,7 +248,7 @@ impl<'s> Drawing<'s> {
                 ranges(&row.slots)
             )
         };
-        rows.iter().filter(is_stranger).map(line).collect()
+        rows.iter().filter(is_other).map(line).collect()
     }
 
     /// Whose the slots are: the last digit of the owner's number for each 256 or 512 of them.
@@ -343,12 +343,12 @@ mod tests {
     fn views() -> Vec<Option<View>> {
         let slots = ["0-5460", "", "10923-16383", "", "", "5461-10922"];
         let masters = [None, None, None, Some(2), Some(0), None];
-        let view = |teller: usize| {
+        let view = |viewer: usize| {
             let row = |member: usize| {
                 let role = if masters[member].is_some() { "slave" } else { "master" };
                 let how = match member {
                     1 => ",fail",
-                    _ if member == teller => ",myself",
+                    _ if member == viewer => ",myself",
                     _ => "",
                 };
                 let master = masters[member].map_or("-".to_owned(), id);
@@ -361,7 +361,7 @@ mod tests {
                 )
             };
             let table: String = (0..6).map(row).collect();
-            let replication = match masters[teller] {
+            let replication = match masters[viewer] {
                 None => "role:master\r\nmaster_repl_offset:100\r\n\
                          slave0:ip=127.0.0.1,port=7003,state=online,offset=90,lag=1\r\n"
                     .to_owned(),
@@ -379,10 +379,10 @@ mod tests {
     fn drawn(views: Vec<Option<View>>, columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Cluster, ..Plan::default() }.nodes();
-        let seen: Vec<Seen<'_>> = nodes
+        let seen: Vec<Probe<'_>> = nodes
             .iter()
             .zip(views)
-            .map(|(node, view)| Seen { node, pid: view.is_some().then_some(1), view })
+            .map(|(node, view)| Probe { node, pid: view.is_some().then_some(1), view })
             .collect();
         Drawing::new(&seen).picture(columns).lines(columns).join("\n")
     }
@@ -423,10 +423,10 @@ mod tests {
         assert!(drawn((0..6).map(|_| None).collect(), None).contains("No node answers."));
         // Two that take each other for their master are drawn all the same.
         let mut odd = views();
-        for (teller, master) in [(3, 4), (4, 3)] {
+        for (viewer, master) in [(3, 4), (4, 3)] {
             let table =
-                format!("{} h:{}@1 myself,slave {} 0 0 1 connected\n", id(teller), 7000 + teller, id(master));
-            odd[teller] =
+                format!("{} h:{}@1 myself,slave {} 0 0 1 connected\n", id(viewer), 7000 + viewer, id(master));
+            odd[viewer] =
                 View::parse("cluster_state:ok\r\ncluster_current_epoch:1\r\n", &table, String::new(), ":0");
         }
         let text = drawn(odd, None);

@@ -8,8 +8,8 @@ use terminal::say;
 
 use super::cluster;
 use super::picture::{Facts, Picture};
-use super::shape::{Shape, Wish};
-use super::{pause, room, talk, watch};
+use super::shape::{Shape, UpOptions};
+use super::{nodes_folder, pause, talk, watch};
 use crate::repo::Repo;
 
 /// How long to look at most; and how long nothing may change before it is over.
@@ -18,12 +18,12 @@ const QUIET: Duration = Duration::from_secs(6);
 
 /// What happens in the drill of a lab.
 struct Drill {
-    /// Told before it happens.
-    story: &'static str,
-    fault: Fault,
+    /// Printed before it happens.
+    announcement: &'static str,
+    incident: Incident,
 }
 
-enum Fault {
+enum Incident {
     /// This node crashes.
     Crash(&'static str),
     /// This node crashes, and is started again.
@@ -33,34 +33,34 @@ enum Fault {
 }
 
 fn of(lab: u32) -> Option<Drill> {
-    let (story, fault) = match lab {
+    let (announcement, incident) = match lab {
         0 => (
             "The replica crashes and starts again. All bytes between the two nodes pass through your code.",
-            Fault::Restart("replica"),
+            Incident::Restart("replica"),
         ),
         1 => (
             "The replica crashes and starts again. It has to do the handshake, load a snapshot, and follow the stream.",
-            Fault::Restart("replica"),
+            Incident::Restart("replica"),
         ),
         2 => (
             "The connection between master and replica breaks. Can the replica continue where it was?",
-            Fault::Disconnect,
+            Incident::Disconnect,
         ),
         3 => (
             "The replica in the middle of the tree crashes and starts again. Two others depend on it.",
-            Fault::Restart("replica-1"),
+            Incident::Restart("replica-1"),
         ),
         4 | 5 => (
             "The master crashes. Three sentinels have to notice, agree, and promote a replica.",
-            Fault::Crash("master"),
+            Incident::Crash("master"),
         ),
         6..=9 => (
             "A master of the cluster crashes. The others have to notice, and its replica has to win an election.",
-            Fault::Crash("node-0"),
+            Incident::Crash("node-0"),
         ),
         _ => return None,
     };
-    Some(Drill { story, fault })
+    Some(Drill { announcement, incident })
 }
 
 /// Starts nodes with what is written in the lab, breaks something, and tells what follows.
@@ -70,7 +70,7 @@ pub(crate) fn drill(repo: &Repo, lab: u32, keep: bool, port: Option<u16>) -> Res
         format!("lab {lab} has no code that a node runs: {about}")
     })?;
     let before = credits(repo);
-    cluster::up(repo, &Wish::for_drill(lab, port))?;
+    cluster::up(repo, &UpOptions::for_drill(lab, port))?;
     let result = play(repo, &drill, &before);
     if !keep {
         cluster::down(repo);
@@ -84,21 +84,21 @@ fn play(repo: &Repo, drill: &Drill, before: &BTreeSet<Credit>) -> Result<(), Str
     let nodes = plan.nodes();
     let picture = || cluster::picture(repo, &plan);
     let mut facts = picture().facts;
-    say!("  {}\n", drill.story);
-    match drill.fault {
-        Fault::Crash(name) => cluster::kill(repo, &plan.find(name)?)?,
-        Fault::Restart(name) => {
+    say!("  {}\n", drill.announcement);
+    match drill.incident {
+        Incident::Crash(name) => cluster::kill(repo, &plan.find(name)?)?,
+        Incident::Restart(name) => {
             cluster::kill(repo, &plan.find(name)?)?;
-            tell(&mut facts, &picture());
+            print_changes(&mut facts, &picture());
             cluster::start_missing(repo, &plan)?;
         }
-        Fault::Disconnect => drop(talk::ask(nodes[0].port, "CLIENT KILL TYPE replica")?),
+        Incident::Disconnect => drop(talk::ask(nodes[0].port, "CLIENT KILL TYPE replica")?),
     }
     let (mut looked, mut quiet) = (Duration::ZERO, Duration::ZERO);
     while looked < LONGEST && quiet < QUIET {
         pause();
         looked += super::PAUSE;
-        quiet = if tell(&mut facts, &picture()) { Duration::ZERO } else { quiet + super::PAUSE };
+        quiet = if print_changes(&mut facts, &picture()) { Duration::ZERO } else { quiet + super::PAUSE };
     }
     say!("\n  How it ends:\n");
     cluster::state(repo, &plan).print();
@@ -119,23 +119,23 @@ fn credit(repo: &Repo, before: &BTreeSet<Credit>) {
     // The same words of several nodes, or of one that was started again, are one line.
     let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
     let all = credits(repo);
-    for Credit { node, said, .. } in all.difference(before) {
-        match decisions.iter_mut().find(|(other, _)| other == said) {
+    for Credit { node, message, .. } in all.difference(before) {
+        match decisions.iter_mut().find(|(other, _)| other == message) {
             Some((_, nodes)) => drop(nodes.insert(node)),
-            None => decisions.push((said, BTreeSet::from([&**node]))),
+            None => decisions.push((message, BTreeSet::from([&**node]))),
         }
     }
     say!("\n  Decided by your code, as the nodes' logs say:\n");
     if decisions.is_empty() {
         say!("      nothing: the reference stood in for what is not written yet");
     }
-    for (said, nodes) in decisions {
-        say!("      {}: {said}", Vec::from_iter(nodes).join(", "));
+    for (message, nodes) in decisions {
+        say!("      {}: {message}", Vec::from_iter(nodes).join(", "));
     }
 }
 
 /// Prints what has changed; true if anything has.
-fn tell(facts: &mut Facts, now: &Picture) -> bool {
+fn print_changes(facts: &mut Facts, now: &Picture) -> bool {
     // How often an exercise has run changes all the time.
     let news = watch::changes(facts, &now.facts);
     news.iter().for_each(|change| say!("      {change}"));
@@ -148,21 +148,21 @@ fn tell(facts: &mut Facts, now: &Picture) -> bool {
 struct Credit {
     when: String,
     node: String,
-    said: String,
+    message: String,
 }
 
 impl Credit {
     /// `8466:X 23 Dec 2026 00:50:31.149 # +sdown …, judged by your code (4.5)`
     fn parse(node: &str, line: &str) -> Option<Credit> {
-        let (head, said) = line.split_once(['#', '*'])?;
+        let (head, message) = line.split_once(['#', '*'])?;
         let (_, when) = head.split_once(' ')?;
-        let [when, node, said] = [when, node, said].map(|text| text.trim().to_owned());
-        said.contains("by your code").then_some(Credit { when, node, said })
+        let [when, node, message] = [when, node, message].map(|text| text.trim().to_owned());
+        message.contains("by your code").then_some(Credit { when, node, message })
     }
 }
 
 fn credits(repo: &Repo) -> BTreeSet<Credit> {
-    let files = fs::read_dir(room(repo)).into_iter().flatten().flatten().map(|entry| entry.path());
+    let files = fs::read_dir(nodes_folder(repo)).into_iter().flatten().flatten().map(|entry| entry.path());
     let logs = files.filter(|path| path.extension().is_some_and(|extension| extension == "log"));
     let lines = logs.flat_map(|path| {
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();

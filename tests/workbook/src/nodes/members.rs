@@ -126,7 +126,7 @@ impl Row {
         self.flags.split(',').any(|other| other == flag)
     }
 
-    /// What is wrong with it, as its teller sees it.
+    /// What is wrong with it, in the view of the member that reports this line.
     pub(super) fn trouble(&self) -> Option<&'static str> {
         match self.has("myself") {
             true => None,

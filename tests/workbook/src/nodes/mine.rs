@@ -32,14 +32,14 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
             lost.region
         ));
     }
-    let mut shares = Shares::default();
+    let mut authorship = Authorship::default();
     Generator::new(&Purpose::Nodes.folder(repo, lab)).write_crate(&sources, &choices, |region| {
         let exercise = exercises.iter().find(|exercise| exercise.id == region.id);
         let (Some(exercise), Some(body)) = (exercise, reference.get(&region.name())) else {
             return Usual::Own;
         };
         let is_mine = !is_unwritten(&own[&region.name()], &region.id);
-        shares.add(region, is_mine);
+        authorship.add(region, is_mine);
         // The log must not call a wrong answer's decision the learner's.
         let is_replaced = wanted.iter().any(|name| name.starts_with(&format!("{}/", region.id)));
         match (is_mine, is_replaced) {
@@ -48,7 +48,7 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
             (false, _) => Usual::StandIn(body.clone()),
         }
     })?;
-    let mut lines = shares.told(lab, reference.keys());
+    let mut lines = authorship.summary(lab, reference.keys());
     lines.extend(choices.iter().map(|choice| format!("A wrong answer runs in place of {}", choice.region)));
     Ok(lines)
 }
@@ -97,14 +97,14 @@ fn is_unwritten(body: &str, id: &str) -> bool {
 
 /// Who has written what.
 #[derive(Default)]
-struct Shares {
+struct Authorship {
     /// How many bodies of each exercise are the learner's, and how many the reference's.
     bodies: BTreeMap<(u32, u32), (usize, usize)>,
     /// The names of all regions.
     found: BTreeSet<String>,
 }
 
-impl Shares {
+impl Authorship {
     fn add(&mut self, region: &Region, is_mine: bool) {
         let (mine, others) = self.bodies.entry(exercises::number(&region.id)).or_default();
         *(if is_mine { mine } else { others }) += 1;
@@ -112,7 +112,7 @@ impl Shares {
     }
 
     /// A line or two for the learner. `all` are the names of the regions that there should be.
-    fn told<'a>(&self, lab: &Lab, all: impl Iterator<Item = &'a String>) -> Vec<String> {
+    fn summary<'a>(&self, lab: &Lab, all: impl Iterator<Item = &'a String>) -> Vec<String> {
         let chosen = |is_it: fn(usize, usize) -> bool| {
             let rows = self.bodies.iter().filter(|(_, (mine, others))| is_it(*mine, *others));
             listed(&rows.map(|(id, _)| *id).collect::<Vec<_>>())
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
     use crate::handout;
 
-    fn room(repo: &Repo) -> PathBuf {
+    fn copy_folder(repo: &Repo) -> PathBuf {
         Purpose::Nodes.folder(repo, &repo.labs[0])
     }
 
@@ -238,7 +238,7 @@ pub fn three() -> u8 {
         }
 
         fn copied(&self) -> Vec<String> {
-            let text = repo::read(&room(&self.repo).join("src/lib.rs")).expect("a copy");
+            let text = repo::read(&copy_folder(&self.repo).join("src/lib.rs")).expect("a copy");
             text.lines().map(str::to_owned).collect()
         }
     }
@@ -264,7 +264,7 @@ pub fn three() -> u8 {
         for line in ["    9", "    33", "pub fn three() -> u8 {"] {
             assert_eq!(copied[place(line)], line);
         }
-        let stand_in = room(&sandbox.repo).join("reference/5.2-first.rs");
+        let stand_in = copy_folder(&sandbox.repo).join("reference/5.2-first.rs");
         assert_eq!(copied[place("    // <exercise 5.2 first>")], format!("    include!({stand_in:?})"));
         assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    2\n}\n"));
         assert!(!copied.iter().any(|line| line.contains("lab 5.2")));
@@ -272,7 +272,7 @@ pub fn three() -> u8 {
     }
 
     #[test]
-    fn who_has_written_what_is_told_in_a_line() {
+    fn one_line_says_which_bodies_are_the_learners() {
         let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
         for (bodies, expected) in [
             ([one, two, two], "Lab 5: nothing is written yet; the reference stands in for all of it"),
@@ -290,7 +290,7 @@ pub fn three() -> u8 {
         let sandbox = Sandbox::new(["    todo!(\"lab 5.1: T\")", "2", "3"]);
         repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), &sealed_solution()).expect("a file");
         sandbox.copy().expect("a copy");
-        let stand_in = room(&sandbox.repo).join("reference/5.1.rs");
+        let stand_in = copy_folder(&sandbox.repo).join("reference/5.1.rs");
         assert_eq!(repo::read(&stand_in).as_deref(), Ok("{\n    let one = 1;\n    one\n}\n"));
     }
 
@@ -298,17 +298,17 @@ pub fn three() -> u8 {
     fn of_a_lab_that_is_not_asked_for_the_reference_is_built_whatever_the_learner_has() {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         repo::write(&sandbox.lab(), "does not compile").expect("a file");
-        repo::write(&room(&sandbox.repo).join("src/removed.rs"), "").expect("a file");
+        repo::write(&copy_folder(&sandbox.repo).join("src/removed.rs"), "").expect("a file");
         for solution in [SOLUTION, &sealed_solution()] {
             repo::write(&sandbox.repo.path("solutions/x/src/lib.rs"), solution).expect("a file");
             copy_reference(&sandbox.repo, &sandbox.repo.labs[0]).expect("a copy");
             assert_eq!(sandbox.copied(), SOLUTION.lines().collect::<Vec<_>>());
         }
-        assert!(!room(&sandbox.repo).join("src/removed.rs").exists());
+        assert!(!copy_folder(&sandbox.repo).join("src/removed.rs").exists());
     }
 
     #[test]
-    fn a_broken_marker_is_named_and_a_lost_one_told() {
+    fn a_broken_or_lost_marker_is_reported() {
         let sandbox = Sandbox::new(["1", "2", "3"]);
         let text = repo::read(&sandbox.lab()).expect("the learner's");
         repo::write(&sandbox.lab(), &text.replacen("    // </exercise>\n", "", 1)).expect("a file");
@@ -319,8 +319,8 @@ pub fn three() -> u8 {
         );
         let without = text.replacen("    // <exercise 5.1>\n1\n    // </exercise>\n", "1\n", 1);
         repo::write(&sandbox.lab(), &without).expect("a file");
-        let told = sandbox.copy().expect("a copy");
-        assert!(told[1].contains("built as they stand: 5.1"), "{told:?}");
+        let lines = sandbox.copy().expect("a copy");
+        assert!(lines[1].contains("built as they stand: 5.1"), "{lines:?}");
     }
 
     #[test]

@@ -38,18 +38,18 @@ const READY_TRIES: u32 = 150;
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Logs, process ids and the nodes' own files. Tests name a folder of their own in `WORKBOOK_NODES`.
-fn room(repo: &Repo) -> PathBuf {
+fn nodes_folder(repo: &Repo) -> PathBuf {
     std::env::var_os("WORKBOOK_NODES")
-        .map_or_else(|| repo.path("target").join("cluster"), |room| repo.path(room))
+        .map_or_else(|| repo.path("target").join("cluster"), |nodes_folder| repo.path(nodes_folder))
 }
 
 fn log_path(repo: &Repo, node: &Node) -> PathBuf {
-    room(repo).join(format!("{}.log", node.name))
+    nodes_folder(repo).join(format!("{}.log", node.name))
 }
 
 /// A node's command, with its log and a directory of its own.
 fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> {
-    let directory = room(repo).join(&node.name);
+    let directory = nodes_folder(repo).join(&node.name);
     let complain = |error: std::io::Error| format!("cannot prepare {}: {error}", directory.display());
     fs::create_dir_all(&directory).map_err(complain)?;
     // Appended: what a node said before it crashed is worth reading.

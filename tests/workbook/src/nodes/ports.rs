@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use terminal::say;
 
 use super::shape::Node;
-use super::talk::{self, Who};
+use super::talk::{self, Listener};
 
 /// Where the book is unless somebody wishes for another port.
 const BOOK_PORT: u16 = 3000;
@@ -41,12 +41,12 @@ pub(super) fn require_free(nodes: &[&Node], others_run: bool) -> Result<(), Stri
 }
 
 /// The port for the book: the one that was wished for, or else the first that is free.
-pub(super) fn for_book(wished: Option<u16>) -> Result<u16, String> {
-    let first = wished.unwrap_or(BOOK_PORT);
+pub(super) fn for_book(requested: Option<u16>) -> Result<u16, String> {
+    let first = requested.unwrap_or(BOOK_PORT);
     let Some(holder) = holder(first) else { return Ok(first) };
     let other = (first..=u16::MAX).skip(1).take(TRIES.into()).find(|port| self::holder(*port).is_none());
     match other {
-        Some(port) if wished.is_none() => {
+        Some(port) if requested.is_none() => {
             say!("\n  Port {first} is taken: {holder}. The book gets port {port}.");
             Ok(port)
         }
@@ -68,17 +68,17 @@ fn holder(port: u16) -> Option<String> {
         return None;
     }
     // On a Mac the port of 127.0.0.1 can be had although somebody listens on all addresses. That AirPlay does is fine.
-    match talk::who(port) {
-        Who::Web(found) if error.is_none() && found.is_airplay() => None,
-        Who::Web(found) => Some(format!("{} answers there", found.name())),
-        Who::Redis(process) => {
+    match talk::listener(port) {
+        Listener::Web(found) if error.is_none() && found.is_airplay() => None,
+        Listener::Web(found) => Some(format!("{} answers there", found.name())),
+        Listener::Redis(process) => {
             let process = process.map_or_else(String::new, |id| format!(" (process {id})"));
             Some(format!(
                 "a Redis server answers there{process}. If it is a node of the workbook, end it by Ctrl-C where \
                  `cargo workbook start` runs, or by `cargo workbook cluster down` in its folder"
             ))
         }
-        Who::Silence => error.map(|error| error.to_string()),
+        Listener::Silence => error.map(|error| error.to_string()),
     }
 }
 

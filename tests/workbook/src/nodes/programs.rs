@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use terminal::say;
 
-use super::building::{Wanted, build, ways_to_end};
+use super::building::{Target, build, ways_to_end};
 use super::shape::Node;
-use super::{mine, room};
+use super::{mine, nodes_folder};
 use crate::copies::Purpose;
 use crate::repo::Repo;
 
@@ -68,7 +68,7 @@ impl Programs {
 /// Another name for a program, which the next build leaves alone.
 fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf, String> {
     let name = program.file_name().ok_or("a program has a name")?;
-    let directory = room(repo).join("reference");
+    let directory = nodes_folder(repo).join("reference");
     let kept = directory.join(name);
     let complain = |error: std::io::Error| format!("cannot keep {}: {error}", kept.display());
     fs::create_dir_all(&directory).map_err(complain)?;
@@ -87,7 +87,7 @@ fn keep_aside(repo: &Repo, program: &Path) -> Result<PathBuf, String> {
 
 /// Builds `ha-server` with the reference's layers, and the client that makes a cluster.
 pub(super) fn build_reference(repo: &Repo) -> Result<(PathBuf, PathBuf), String> {
-    build_server(repo, &Wanted { what: "the nodes", ..SERVER })
+    build_server(repo, &Target { what: "the nodes", ..SERVER })
 }
 
 /// Builds both with the learner's layers of these labs, and at least these wrong answers.
@@ -107,10 +107,10 @@ pub(super) fn build_mine(
     let environment = Purpose::Nodes.environment(repo);
     let environment = environment.each_ref().map(|(name, path)| (*name, path.as_path()));
     let what = if mine.is_empty() { "the nodes for experiments" } else { "the nodes with your layers" };
-    build_server(repo, &Wanted { what, options: &options, environment: &environment, ..SERVER })
+    build_server(repo, &Target { what, options: &options, environment: &environment, ..SERVER })
 }
 
-const SERVER: Wanted<'static> = Wanted {
+const SERVER: Target<'static> = Target {
     what: "",
     package: "server",
     binaries: &["ha-server", "ha-cli"],
@@ -118,8 +118,8 @@ const SERVER: Wanted<'static> = Wanted {
     environment: &[],
 };
 
-fn build_server(repo: &Repo, wanted: &Wanted<'_>) -> Result<(PathBuf, PathBuf), String> {
-    let [server, client] = build(repo, wanted)?.try_into().map_err(|_| "two programs were asked for")?;
+fn build_server(repo: &Repo, target: &Target<'_>) -> Result<(PathBuf, PathBuf), String> {
+    let [server, client] = build(repo, target)?.try_into().map_err(|_| "two programs were asked for")?;
     Ok((server, client))
 }
 

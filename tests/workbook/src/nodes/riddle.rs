@@ -10,12 +10,12 @@ use core_types::Rng;
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
-use super::shape::{Plan, Shape, Wish};
+use super::shape::{Plan, Shape, UpOptions};
 use super::without::{self, Missing, Without};
-use super::{cluster, first_port, room};
+use super::{cluster, first_port, nodes_folder};
 use crate::repo::{self, Repo};
 
-/// What can be said to `riddle`.
+/// The options of `riddle`.
 #[derive(Args)]
 pub(crate) struct Options {
     /// The chapter, 1 to 9
@@ -72,7 +72,7 @@ impl Riddle {
 }
 
 fn latest_path(repo: &Repo, chapter: u32) -> PathBuf {
-    room(repo).join(format!("riddle-{chapter}"))
+    nodes_folder(repo).join(format!("riddle-{chapter}"))
 }
 
 /// The promises of a chapter that commands in a terminal can test.
@@ -135,7 +135,7 @@ fn start(repo: &Repo, riddle: Riddle, port: Option<u16>) -> Result<(), String> {
     if earlier.is_some() {
         cluster::down(repo);
     }
-    cluster::up(repo, &Wish::for_riddle(riddle, port.or(earlier.map(|plan| plan.port))))?;
+    cluster::up(repo, &UpOptions::for_riddle(riddle, port.or(earlier.map(|plan| plan.port))))?;
     repo::write(&latest_path(repo, riddle.chapter), &format!("{}\n", riddle.number))
 }
 

@@ -53,7 +53,7 @@ pub(super) fn wait_until_met(sentinels: &[Node], replicas: usize) {
 }
 
 /// One line for each sentinel: whom it watches, and what it thinks of it.
-pub(super) fn look(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
+pub(super) fn probe(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let mut picture = Picture::default();
     for node in sentinels {
         let answer = talk::ask_list(node.port, &format!("SENTINEL MASTER {WATCHED}"));
@@ -65,9 +65,9 @@ pub(super) fn look(sentinels: &[Node], data: &[Node], running: impl Fn(&Node) ->
             (Ok(fields), process) => {
                 let process =
                     process.map_or("not started by `cluster up`".to_string(), |pid| format!("process {pid}"));
-                let thinks = Thinks::of(&fields, epoch(node), data);
-                thinks.facts().iter().for_each(|(aspect, text)| fact(aspect, text));
-                format!("{}  ({process})", thinks.line())
+                let view = SentinelView::of(&fields, epoch(node), data);
+                view.facts().iter().for_each(|(aspect, text)| fact(aspect, text));
+                format!("{}  ({process})", view.line())
             }
             (Err(_), Some(pid)) => format!("does not answer (process {pid})").red().to_string(),
             (Err(_), None) => "down".red().to_string(),
@@ -86,7 +86,7 @@ fn epoch(node: &Node) -> Option<String> {
 }
 
 /// What a sentinel says of its master, in parts that change one by one.
-struct Thinks {
+struct SentinelView {
     master: String,
     health: String,
     failover: Option<String>,
@@ -96,8 +96,8 @@ struct Thinks {
     knows: [String; 3],
 }
 
-impl Thinks {
-    fn of(fields: &[String], epoch: Option<String>, data: &[Node]) -> Thinks {
+impl SentinelView {
+    fn of(fields: &[String], epoch: Option<String>, data: &[Node]) -> SentinelView {
         let value = |name: &str| talk::value(fields, name).unwrap_or("?");
         let port = value("port");
         let known = data.iter().find(|node| node.port.to_string() == port);
@@ -109,7 +109,7 @@ impl Thinks {
             (false, false) => "up".green(),
         };
         let state = talk::value(fields, "failover-state").filter(|_| has("failover_in_progress"));
-        Thinks {
+        SentinelView {
             master: known.map_or_else(|| format!("{}:{port}", value("ip")), |node| node.name.clone()),
             health: health.to_string(),
             failover: state.map(|state| format!("failover: {state}")),
@@ -134,7 +134,7 @@ impl Thinks {
         )
     }
 
-    /// Each under a name of its own, so that only what has changed is told.
+    /// Each under a name of its own, so that only what has changed is reported.
     fn facts(&self) -> Vec<(&'static str, String)> {
         let [replicas, sentinels, quorum] = self.knows.clone();
         let failover = self.failover.clone().unwrap_or_else(|| "no failover".to_string());
@@ -157,13 +157,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_told_whom_a_sentinel_watches_and_how_that_is() {
+    fn a_line_says_which_master_a_sentinel_watches_and_its_state() {
         colored::control::set_override(false);
         let reply = "port 7001 ip 127.0.0.1 flags s_down,o_down,master,failover_in_progress failover-state wait_start \
                      config-epoch 3 num-slaves 2 num-other-sentinels 2 quorum 2";
         let fields: Vec<String> = reply.split(' ').map(String::from).collect();
         assert_eq!(
-            Thinks::of(&fields, Some("4".into()), &[]).line(),
+            SentinelView::of(&fields, Some("4".into()), &[]).line(),
             "watches 127.0.0.1:7001 (objectively down, failover: wait_start), epoch 4, configuration of epoch 3, 2 replicas, \
              2 other sentinels, quorum 2"
         );

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use clap::{ArgGroup, Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 
+use super::nodes_folder;
 use super::riddle::Riddle;
-use super::room;
 use super::without::{self, Without};
 use crate::repo::{self, Repo};
 
@@ -145,10 +145,10 @@ impl Shape {
     }
 }
 
-/// What can be said to `up`.
+/// The options of `cluster up`.
 #[derive(Args, Clone, Default, Debug)]
 #[command(group(ArgGroup::new("changes").args(["mine", "promise"]).multiple(true)))]
-pub(crate) struct Wish {
+pub(crate) struct UpOptions {
     /// Which nodes there are, and which of them follow which
     #[arg(long, value_enum)]
     shape: Option<Shape>,
@@ -172,33 +172,33 @@ pub(crate) struct Wish {
     port: Option<u16>,
 }
 
-impl Wish {
+impl UpOptions {
     /// A chapter's nodes, with the learner's code of its lab.
-    pub(crate) fn for_drill(lab: u32, port: Option<u16>) -> Wish {
-        Wish { shape: Some(Shape::of_chapter(lab)), mine: vec![lab], port, ..Wish::default() }
+    pub(crate) fn for_drill(lab: u32, port: Option<u16>) -> UpOptions {
+        UpOptions { shape: Some(Shape::of_chapter(lab)), mine: vec![lab], port, ..UpOptions::default() }
     }
 
     /// The nodes of a riddle.
-    pub(crate) fn for_riddle(riddle: Riddle, port: Option<u16>) -> Wish {
+    pub(crate) fn for_riddle(riddle: Riddle, port: Option<u16>) -> UpOptions {
         let shape = Some(Shape::of_chapter(riddle.chapter));
-        Wish { shape, without: Some(Without::Riddle(riddle)), port, ..Wish::default() }
+        UpOptions { shape, without: Some(Without::Riddle(riddle)), port, ..UpOptions::default() }
     }
 
     /// The same with its promise looked up, which also says what the user has left open: the shape and the nodes.
-    pub(crate) fn resolved(&self, repo: &Repo) -> Result<Wish, String> {
+    pub(crate) fn resolved(&self, repo: &Repo) -> Result<UpOptions, String> {
         let Some(name) = &self.promise else { return Ok(self.clone()) };
         let missing = without::find(repo, name, self.shape, &self.mine)?;
-        let mut wish = self.clone().or_shape(Shape::of_chapter(missing.chapter));
-        wish.without = Some(Without::Promise { chapter: missing.chapter, name: missing.name() });
-        if wish.nodes.is_empty() {
-            wish.nodes = missing.nodes().iter().map(u16::to_string).collect();
+        let mut options = self.clone().or_shape(Shape::of_chapter(missing.chapter));
+        options.without = Some(Without::Promise { chapter: missing.chapter, name: missing.name() });
+        if options.nodes.is_empty() {
+            options.nodes = missing.nodes().iter().map(u16::to_string).collect();
         }
-        Ok(wish)
+        Ok(options)
     }
 
     /// The same, with another shape if none was wished for.
-    pub(crate) fn or_shape(self, shape: Shape) -> Wish {
-        Wish { shape: self.shape.or(Some(shape)), ..self }
+    pub(crate) fn or_shape(self, shape: Shape) -> UpOptions {
+        UpOptions { shape: self.shape.or(Some(shape)), ..self }
     }
 }
 
@@ -241,21 +241,21 @@ impl Default for Plan {
 }
 
 impl Plan {
-    /// What a wish means where nothing runs yet.
-    pub(crate) fn of(wish: &Wish) -> Result<Plan, String> {
-        let mut mine = wish.mine.clone();
+    /// What the options mean where nothing runs yet.
+    pub(crate) fn of(options: &UpOptions) -> Result<Plan, String> {
+        let mut mine = options.mine.clone();
         mine.sort_unstable();
         mine.dedup();
         let mut plan = Plan {
-            shape: wish.shape.unwrap_or_default(),
-            with_redis: wish.with_redis,
+            shape: options.shape.unwrap_or_default(),
+            with_redis: options.with_redis,
             mine,
-            without: wish.without.clone(),
-            port: wish.port.unwrap_or(FIRST_PORT),
+            without: options.without.clone(),
+            port: options.port.unwrap_or(FIRST_PORT),
             ..Plan::default()
         };
         let mut chosen = Vec::new();
-        for name in &wish.nodes {
+        for name in &options.nodes {
             let node = plan.find(name)?;
             if node.is_redis {
                 return Err(format!("{} is a real redis-server: its code cannot be changed", node.name));
@@ -268,14 +268,14 @@ impl Plan {
         Ok(plan)
     }
 
-    /// What a wish means beside what runs: without any, more of the same.
-    pub(crate) fn beside(wish: &Wish, running: Plan) -> Result<Plan, String> {
-        let here = wish.port.unwrap_or(running.port) == running.port;
-        let says_nothing = wish.shape.is_none() && !wish.with_redis && wish.mine.is_empty();
+    /// What the options mean beside what runs: without any, more of the same.
+    pub(crate) fn beside(options: &UpOptions, running: Plan) -> Result<Plan, String> {
+        let here = options.port.unwrap_or(running.port) == running.port;
+        let says_nothing = options.shape.is_none() && !options.with_redis && options.mine.is_empty();
         let same = || {
-            let wished = Plan::of(wish)?;
+            let requested = Plan::of(options)?;
             let (partition, port) = (running.partition.clone(), running.port);
-            Ok::<_, String>(Plan { partition, port, ..wished } == running)
+            Ok::<_, String>(Plan { partition, port, ..requested } == running)
         };
         if here && (says_nothing || same()?) {
             return Ok(running);
@@ -375,19 +375,19 @@ impl Plan {
 }
 
 fn path(repo: &Repo) -> PathBuf {
-    room(repo).join("shape.toml")
+    nodes_folder(repo).join("shape.toml")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn wish(shape: Option<Shape>, with_redis: bool) -> Wish {
-        Wish { shape, with_redis, ..Wish::default() }
+    fn options(shape: Option<Shape>, with_redis: bool) -> UpOptions {
+        UpOptions { shape, with_redis, ..UpOptions::default() }
     }
 
     fn plan(shape: Shape, with_redis: bool) -> Plan {
-        Plan::of(&wish(Some(shape), with_redis)).expect("it can be had")
+        Plan::of(&options(Some(shape), with_redis)).expect("it can be had")
     }
 
     #[test]
@@ -432,14 +432,14 @@ mod tests {
     }
 
     #[test]
-    fn the_learners_layers_run_where_they_are_wished_for() {
-        let wish = |nodes: &[&str], with_redis| Wish {
+    fn the_learners_layers_run_in_the_chosen_nodes() {
+        let options = |nodes: &[&str], with_redis| UpOptions {
             mine: vec![9, 7, 9],
             nodes: nodes.iter().map(|name| name.to_string()).collect(),
-            ..wish(Some(Shape::Cluster), with_redis)
+            ..options(Some(Shape::Cluster), with_redis)
         };
         let programs = |nodes: &[&str], with_redis| {
-            let plan = Plan::of(&wish(nodes, with_redis)).expect("it can be had");
+            let plan = Plan::of(&options(nodes, with_redis)).expect("it can be had");
             plan.nodes().iter().map(Node::program).collect::<Vec<_>>()
         };
         let [yours, ours, real] = ["ha-server, your 7,9", "ha-server", "redis-server"];
@@ -447,18 +447,18 @@ mod tests {
         assert_eq!(programs(&["3", "node-1"], false), [ours, yours, ours, yours, ours, ours]);
         assert_eq!(programs(&[], true), [yours, real, yours, real, yours, real]);
         assert_eq!(programs(&["4"], true), [ours, real, ours, real, yours, real]);
-        assert!(Plan::of(&wish(&["1"], true)).expect_err("a real one").contains("redis-server"));
-        assert!(Plan::of(&wish(&["6"], false)).expect_err("there are six").contains("node-5"));
+        assert!(Plan::of(&options(&["1"], true)).expect_err("a real one").contains("redis-server"));
+        assert!(Plan::of(&options(&["6"], false)).expect_err("there are six").contains("node-5"));
         // Remembered, and the same again.
-        let some = Plan::of(&wish(&["1", "3"], false)).expect("it can be had");
+        let some = Plan::of(&options(&["1", "3"], false)).expect("it can be had");
         assert_eq!(toml::from_str(&toml::to_string(&some).expect("text")), Ok(some.clone()));
-        assert_eq!(Plan::beside(&wish(&["3", "1"], false), some.clone()), Ok(some.clone()));
-        assert!(Plan::beside(&wish(&["1"], false), some).is_err());
+        assert_eq!(Plan::beside(&options(&["3", "1"], false), some.clone()), Ok(some.clone()));
+        assert!(Plan::beside(&options(&["1"], false), some).is_err());
     }
 
     #[test]
     fn all_nodes_follow_the_port_of_the_first() {
-        let at = |port| Wish { port, ..wish(Some(Shape::Sentinel), false) };
+        let at = |port| UpOptions { port, ..options(Some(Shape::Sentinel), false) };
         let plan = Plan::of(&at(Some(7100))).expect("it can be had");
         let nodes = plan.nodes();
         assert!(nodes.iter().zip(7100..).all(|(node, port)| node.port == port), "{nodes:?}");
@@ -479,11 +479,11 @@ mod tests {
     #[test]
     fn another_shape_is_refused_while_one_runs() {
         let tree = plan(Shape::Tree, false);
-        assert_eq!(Plan::beside(&wish(None, false), tree.clone()), Ok(tree.clone()));
-        assert_eq!(Plan::beside(&wish(Some(Shape::Tree), false), tree.clone()), Ok(tree.clone()));
+        assert_eq!(Plan::beside(&options(None, false), tree.clone()), Ok(tree.clone()));
+        assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), tree.clone()), Ok(tree.clone()));
         let cut = Plan { partition: vec![vec![0], vec![1]], ..tree.clone() };
-        assert_eq!(Plan::beside(&wish(Some(Shape::Tree), false), cut.clone()), Ok(cut));
-        for other in [wish(Some(Shape::Star), false), wish(Some(Shape::Tree), true)] {
+        assert_eq!(Plan::beside(&options(Some(Shape::Tree), false), cut.clone()), Ok(cut));
+        for other in [options(Some(Shape::Star), false), options(Some(Shape::Tree), true)] {
             let refusal = Plan::beside(&other, tree.clone()).expect_err("it is another");
             assert!(refusal.contains("cluster down"), "{refusal}");
         }

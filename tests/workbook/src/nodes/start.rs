@@ -17,18 +17,18 @@ use clap::Args;
 use colored::Colorize;
 use terminal::say;
 
-use super::building::{Wanted, build};
+use super::building::{Target, build};
 use super::programs::{self, Programs};
-use super::shape::{Plan, Shape, Wish};
-use super::{cluster, command, log_path, log_tail, ports, room, wait_until, wait_until_ready};
+use super::shape::{Plan, Shape, UpOptions};
+use super::{cluster, command, log_path, log_tail, nodes_folder, ports, wait_until, wait_until_ready};
 use crate::repo::Repo;
 
 /// Set to end a node, or this program, when standard input ends.
 const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A child and the log it writes.
-struct Part {
+struct Process {
     name: String,
     child: Child,
     log: PathBuf,
@@ -38,38 +38,38 @@ struct Part {
 
 /// Everything that was started; stopped when it goes out of scope, however that comes.
 #[derive(Default)]
-struct Parts(Vec<Part>);
+struct Processes(Vec<Process>);
 
-impl Drop for Parts {
+impl Drop for Processes {
     fn drop(&mut self) {
-        for part in &mut self.0 {
+        for process in &mut self.0 {
             // Closing its standard input is the signal.
-            drop(part.child.stdin.take());
+            drop(process.child.stdin.take());
         }
-        for part in self.0.iter_mut().rev() {
-            wait_until(40, || !matches!(part.child.try_wait(), Ok(None)));
-            let _ = part.child.kill();
-            let _ = part.child.wait();
+        for process in self.0.iter_mut().rev() {
+            wait_until(40, || !matches!(process.child.try_wait(), Ok(None)));
+            let _ = process.child.kill();
+            let _ = process.child.wait();
         }
     }
 }
 
-/// What can be said to `start`.
+/// The options of `start`.
 #[derive(Args, Clone, Debug)]
-pub(crate) struct Wishes {
+pub(crate) struct Options {
     #[command(flatten)]
-    nodes: Wish,
+    nodes: UpOptions,
     /// The port of the book (3000 if you don't say, or the next one that is free)
     #[arg(long)]
     book_port: Option<u16>,
 }
 
 /// Serves the book and runs the nodes: a cluster of six if nothing else is wished for.
-pub(crate) fn start(repo: &Repo, wish: &Wishes) -> Result<(), String> {
-    let plan = Plan::of(&wish.nodes.resolved(repo)?.or_shape(Shape::Cluster))?;
+pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
+    let plan = Plan::of(&options.nodes.resolved(repo)?.or_shape(Shape::Cluster))?;
     programs::require_layers(repo, &plan.mine)?;
     ports::require_free(&plan.nodes().iter().collect::<Vec<_>>(), false)?;
-    let book_port = ports::for_book(wish.book_port)?;
+    let book_port = ports::for_book(options.book_port)?;
     let (stop, stopped) = mpsc::channel();
     // A program that started this one has no keys to press.
     if env::var(EXIT_WITH_PARENT).is_ok_and(|value| value == "1") {
@@ -83,13 +83,13 @@ pub(crate) fn start(repo: &Repo, wish: &Wishes) -> Result<(), String> {
         let _ = stop.send(());
     })
     .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
-    let mut parts = Parts::default();
-    let served = serve(repo, &plan, book_port, &mut parts, &stopped);
+    let mut processes = Processes::default();
+    let served = serve(repo, &plan, book_port, &mut processes, &stopped);
     let was_stopped = served.is_ok() || stopped.try_recv().is_ok();
     if was_stopped {
         say!("\n  Stopping the nodes and the book.");
     }
-    drop(parts);
+    drop(processes);
     // And the nodes that `cluster up` has started again meanwhile.
     cluster::down(repo);
     // Ctrl-C while something was being built or started: the rest is only its echo.
@@ -101,14 +101,14 @@ fn serve(
     repo: &Repo,
     plan: &Plan,
     book_port: u16,
-    parts: &mut Parts,
+    processes: &mut Processes,
     stopped: &Receiver<()>,
 ) -> Result<(), String> {
     say!("\n  First the book, then {} beside it.", plan.describe());
     say!("  Missing parts are built first. That takes minutes the first time, and a moment later on.\n");
-    parts.0.push(serve_book(repo, &press(repo)?, book_port)?);
+    processes.0.push(serve_book(repo, &press(repo)?, book_port)?);
     say!("  Drawing the pages …");
-    if !wait_for_book(book_port, parts, stopped)? {
+    if !wait_for_book(book_port, processes, stopped)? {
         return Ok(());
     }
     say!("  {}   http://127.0.0.1:{book_port}   the nodes start while you read", "Read".bold());
@@ -129,38 +129,38 @@ fn serve(
             .map_err(|error| format!("cannot start {}: {error}", program.display()))?;
         cluster::note_process(repo, node, child.id())?;
         let log = log_path(repo, node);
-        parts.0.push(Part { name: node.name.clone(), child, log, is_node: true });
-        let part = parts.0.last_mut().ok_or("just pushed")?;
-        wait_until_ready(repo, node, &mut part.child)?;
+        processes.0.push(Process { name: node.name.clone(), child, log, is_node: true });
+        let process = processes.0.last_mut().ok_or("just pushed")?;
+        wait_until_ready(repo, node, &mut process.child)?;
     }
     cluster::bring_together(repo, &programs, &nodes)?;
     greet(repo, plan, book_port);
     loop {
-        match stopped.recv_timeout(LOOK_EVERY) {
+        match stopped.recv_timeout(POLL_INTERVAL) {
             Ok(()) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
-            Err(RecvTimeoutError::Timeout) => look_after(parts)?,
+            Err(RecvTimeoutError::Timeout) => report_ended(processes)?,
         }
     }
 }
 
 /// The program that draws the book's pages and serves them, built if need be.
 pub(crate) fn press(repo: &Repo) -> Result<PathBuf, String> {
-    let press = Wanted {
+    let press = Target {
         what: "the book's press",
         package: "book",
         binaries: &["book"],
         // As `cargo workbook` itself: much of it is there already.
         options: &["--profile", "reader"],
-        ..Wanted::default()
+        ..Target::default()
     };
     build(repo, &press)?.pop().ok_or_else(|| "one program was asked for".into())
 }
 
-fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Part, String> {
-    let log = room(repo).join("book.log");
+fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Process, String> {
+    let log = nodes_folder(repo).join("book.log");
     let complain = |error: io::Error| format!("cannot start the book: {error}");
     // The book is the first to live there.
-    fs::create_dir_all(room(repo)).map_err(complain)?;
+    fs::create_dir_all(nodes_folder(repo)).map_err(complain)?;
     let file = File::create(&log).map_err(complain)?;
     let tender = env::current_exe().map_err(complain)?;
     let child = Command::new(tender)
@@ -173,18 +173,18 @@ fn serve_book(repo: &Repo, press: &PathBuf, port: u16) -> Result<Part, String> {
         .stderr(file)
         .spawn()
         .map_err(complain)?;
-    Ok(Part { name: "the book".into(), child, log, is_node: false })
+    Ok(Process { name: "the book".into(), child, log, is_node: false })
 }
 
 /// Waits for the first page. False: somebody has lost patience.
-fn wait_for_book(port: u16, parts: &mut Parts, stopped: &Receiver<()>) -> Result<bool, String> {
+fn wait_for_book(port: u16, processes: &mut Processes, stopped: &Receiver<()>) -> Result<bool, String> {
     // A first rendering of all chapters takes a while on a small machine.
     for _ in 0..1500 {
-        look_after(parts)?;
+        report_ended(processes)?;
         if book_answers(port) {
             return Ok(true);
         }
-        if stopped.recv_timeout(LOOK_EVERY).is_ok() {
+        if stopped.recv_timeout(POLL_INTERVAL).is_ok() {
             return Ok(false);
         }
     }
@@ -195,7 +195,7 @@ fn wait_for_book(port: u16, parts: &mut Parts, stopped: &Receiver<()>) -> Result
 fn book_answers(port: u16) -> bool {
     let ask = || -> io::Result<usize> {
         let mut stream = TcpStream::connect(("127.0.0.1", port))?;
-        stream.set_read_timeout(Some(LOOK_EVERY))?;
+        stream.set_read_timeout(Some(POLL_INTERVAL))?;
         stream.write_all(b"HEAD / HTTP/1.0\r\n\r\n")?;
         stream.read(&mut [0; 64])
     };
@@ -203,17 +203,17 @@ fn book_answers(port: u16) -> bool {
 }
 
 /// Says which nodes have ended. That the book has is an error.
-fn look_after(parts: &mut Parts) -> Result<(), String> {
+fn report_ended(processes: &mut Processes) -> Result<(), String> {
     let mut complaint = None;
-    parts.0.retain_mut(|part| {
-        let Ok(Some(status)) = part.child.try_wait() else { return true };
-        let what = format!("{} has ended ({status}).", part.name);
+    processes.0.retain_mut(|process| {
+        let Ok(Some(status)) = process.child.try_wait() else { return true };
+        let what = format!("{} has ended ({status}).", process.name);
         // Nobody sends a signal by accident, but a node that ends by itself has a reason.
         let log =
-            if status.code().is_some_and(|code| code != 0) { log_tail(&part.log) } else { String::new() };
-        match part.is_node {
+            if status.code().is_some_and(|code| code != 0) { log_tail(&process.log) } else { String::new() };
+        match process.is_node {
             true => say!("\n  {what} Start it again: cargo workbook cluster up\n{log}"),
-            false => complaint = Some(format!("{what}\n{}", log_tail(&part.log))),
+            false => complaint = Some(format!("{what}\n{}", log_tail(&process.log))),
         }
         false
     });
@@ -234,7 +234,7 @@ fn greet(repo: &Repo, plan: &Plan, book_port: u16) {
     say!("      cargo workbook cluster kill {}", nodes.get(1).map_or(0, |node| node.number));
     say!("      cargo test -p lab-1\n");
     say!("  {}", described(plan, last));
-    say!("  Logs are in {}. Ctrl-C stops everything.", room(repo).display());
+    say!("  Logs are in {}. Ctrl-C stops everything.", nodes_folder(repo).display());
 }
 
 /// Who listens where.
@@ -274,7 +274,7 @@ pub(crate) fn tend(words: &[String]) -> Result<bool, String> {
         if let Ok(Some(status)) = child.try_wait() {
             return Ok(status.success());
         }
-        if closes.recv_timeout(LOOK_EVERY) != Err(RecvTimeoutError::Timeout) {
+        if closes.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Timeout) {
             let _ = child.kill();
             let _ = child.wait();
             return Ok(true);

@@ -9,14 +9,14 @@ use super::shape::Node;
 use super::talk;
 
 /// A node, and what it says of itself if it answers.
-struct Seen<'n> {
+struct Probe<'n> {
     node: &'n Node,
     /// What `cluster up` has started and still runs.
     pid: Option<u32>,
     info: Option<String>,
 }
 
-impl Seen<'_> {
+impl Probe<'_> {
     fn field(&self, name: &str) -> Option<&str> {
         talk::field(self.info.as_deref()?, name)
     }
@@ -35,15 +35,15 @@ impl Seen<'_> {
 }
 
 /// One line for each node, below the one it follows. `running` tells the process of a node that was started.
-pub(super) fn look(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
+pub(super) fn probe(nodes: &[Node], running: impl Fn(&Node) -> Option<u32>) -> Picture {
     let info =
         |node: &Node| Some(talk::ask_all(node.port, ["INFO replication", "INFO stats"]).ok()?.concat());
-    let look = |node| Seen { node, pid: running(node), info: info(node) };
-    let seen: Vec<Seen<'_>> = nodes.iter().map(look).collect();
+    let probe = |node| Probe { node, pid: running(node), info: info(node) };
+    let seen: Vec<Probe<'_>> = nodes.iter().map(probe).collect();
     Picture { rows: tree(&seen), notes: Vec::new(), facts: facts(&seen) }
 }
 
-fn facts(seen: &[Seen<'_>]) -> Facts {
+fn facts(seen: &[Probe<'_>]) -> Facts {
     let mut facts = Facts::new();
     for one in seen {
         let mut fact = |aspect: &str, text: &str| {
@@ -72,7 +72,7 @@ fn facts(seen: &[Seen<'_>]) -> Facts {
     facts
 }
 
-fn tree(seen: &[Seen<'_>]) -> Vec<Row> {
+fn tree(seen: &[Probe<'_>]) -> Vec<Row> {
     let ports: BTreeSet<u16> = seen.iter().map(|one| one.node.port).collect();
     let mut drawing = Drawing { seen, drawn: BTreeSet::new(), rows: Vec::new() };
     for one in seen.iter().filter(|one| one.master().is_none_or(|master| !ports.contains(&master))) {
@@ -86,21 +86,21 @@ fn tree(seen: &[Seen<'_>]) -> Vec<Row> {
 }
 
 struct Drawing<'s> {
-    seen: &'s [Seen<'s>],
+    seen: &'s [Probe<'s>],
     drawn: BTreeSet<u16>,
     rows: Vec<Row>,
 }
 
 impl Drawing<'_> {
     /// Adds a node and all below it. `top` is the offset of the node they all get their data from.
-    fn add(&mut self, one: &Seen<'_>, top: Option<u64>, branch: &str, below: &str) {
+    fn add(&mut self, one: &Probe<'_>, top: Option<u64>, branch: &str, below: &str) {
         let port = one.node.port;
         if !self.drawn.insert(port) {
             return;
         }
         let master = one.master().and_then(|master| self.seen.iter().find(|other| other.node.port == master));
         self.rows.push(row(branch, one.node, describe(one, master, top)));
-        let children: Vec<&Seen<'_>> =
+        let children: Vec<&Probe<'_>> =
             self.seen.iter().filter(|other| other.master() == Some(port)).collect();
         for (index, child) in children.iter().enumerate() {
             let last = index + 1 == children.len();
@@ -116,7 +116,7 @@ pub(super) fn row(branch: &str, node: &Node, details: String) -> Row {
     Row { branch: branch.to_string(), name: node.name.bold().to_string(), summary, details: vec![details] }
 }
 
-fn describe(one: &Seen<'_>, master: Option<&Seen<'_>>, top: Option<u64>) -> String {
+fn describe(one: &Probe<'_>, master: Option<&Probe<'_>>, top: Option<u64>) -> String {
     let Some(offset) = one.offset() else {
         let state = match one.pid {
             Some(pid) => format!("does not answer (process {pid})"),
@@ -167,8 +167,8 @@ mod tests {
     fn drawn(infos: [Option<String>; 5], columns: Option<usize>) -> String {
         colored::control::set_override(false);
         let nodes = Plan { shape: Shape::Tree, ..Plan::default() }.nodes();
-        let seen: Vec<Seen<'_>> =
-            nodes.iter().zip(infos).map(|(node, info)| Seen { node, pid: Some(1), info }).collect();
+        let seen: Vec<Probe<'_>> =
+            nodes.iter().zip(infos).map(|(node, info)| Probe { node, pid: Some(1), info }).collect();
         Picture { rows: tree(&seen), ..Picture::default() }.lines(columns).join("\n")
     }
 

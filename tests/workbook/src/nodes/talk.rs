@@ -15,7 +15,7 @@ pub(super) fn ask(port: u16, command: &str) -> Result<String, String> {
 
 /// Who answers on a port.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Who {
+pub(super) enum Listener {
     /// A Redis server, ours or a real one, and its process if it tells.
     Redis(Option<String>),
     Web(NotRedis),
@@ -24,17 +24,17 @@ pub(super) enum Who {
 }
 
 /// Asks who answers there.
-pub(super) fn who(port: u16) -> Who {
+pub(super) fn listener(port: u16) -> Listener {
     // The empty line ends the request that a web server takes it for.
     let answer = send(port, "PING\r\n")
         .and_then(|mut reader| reader.fill_buf().map(<[u8]>::to_vec).map_err(|error| error.to_string()));
     match answer {
         Ok(answer) if answer.starts_with(b"+") || answer.starts_with(b"-") => {
             let info = ask(port, "INFO server").unwrap_or_default();
-            Who::Redis(field(&info, "process_id").map(str::to_owned))
+            Listener::Redis(field(&info, "process_id").map(str::to_owned))
         }
-        Ok(answer) => NotRedis::of(&answer, port).map_or(Who::Silence, Who::Web),
-        Err(_) => Who::Silence,
+        Ok(answer) => NotRedis::of(&answer, port).map_or(Listener::Silence, Listener::Web),
+        Err(_) => Listener::Silence,
     }
 }
 
@@ -132,9 +132,9 @@ mod tests {
     fn a_web_server_is_no_node() {
         let port = answering("HTTP/1.1 403 Forbidden\r\nServer: AirTunes/1\r\n\r\n");
         assert_eq!(ask(port, "INFO"), Err("not a reply: HTTP/1.1 403 Forbidden".into()));
-        assert!(matches!(who(port), Who::Web(found) if found.is_airplay()));
-        assert_eq!(who(answering("$29\r\nrole:master\r\nprocess_id:17\r\n\r\n")), Who::Silence);
-        assert_eq!(who(answering("+PONG\r\n")), Who::Redis(None));
+        assert!(matches!(listener(port), Listener::Web(found) if found.is_airplay()));
+        assert_eq!(listener(answering("$29\r\nrole:master\r\nprocess_id:17\r\n\r\n")), Listener::Silence);
+        assert_eq!(listener(answering("+PONG\r\n")), Listener::Redis(None));
     }
 
     #[test]

@@ -18,7 +18,7 @@ const FEWEST_CHANGES: usize = 3;
 pub(super) const WELL: &str = "well";
 
 /// Looks until Ctrl-C. On a terminal the drawing stays in its place; elsewhere it comes once, and then the changes.
-pub(super) fn watch(mut look: impl FnMut() -> Picture) -> Result<(), String> {
+pub(super) fn watch(mut probe: impl FnMut() -> Picture) -> Result<(), String> {
     let (stop, stopped) = mpsc::channel();
     ctrlc::set_handler(move || {
         let _ = stop.send(());
@@ -26,7 +26,7 @@ pub(super) fn watch(mut look: impl FnMut() -> Picture) -> Result<(), String> {
     .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
     let screen = (io::stdout().is_terminal() && !terminal::is_dumb()).then(Screen::open);
     let began = now();
-    let mut picture = look();
+    let mut picture = probe();
     if screen.is_none() {
         picture.print();
     }
@@ -38,7 +38,7 @@ pub(super) fn watch(mut look: impl FnMut() -> Picture) -> Result<(), String> {
         if stopped.recv_timeout(EVERY) != Err(mpsc::RecvTimeoutError::Timeout) {
             return Ok(());
         }
-        let before = std::mem::replace(&mut picture, look()).facts;
+        let before = std::mem::replace(&mut picture, probe()).facts;
         let since = now().duration_since(began).as_secs_f32();
         let news =
             changes(&before, &picture.facts).into_iter().map(|change| format!("  {since:7.1} s  {change}"));
@@ -62,10 +62,10 @@ fn screen_lines(
     let history = terminal::fit(&history.join("\n"), columns);
     let history: Vec<&str> = history.lines().collect();
     // The heading and an empty line take two rows, and the cursor rests in a third.
-    let room = rows.unwrap_or(usize::MAX).saturating_sub(3);
+    let height = rows.unwrap_or(usize::MAX).saturating_sub(3);
     let mut lines = picture.lines(columns);
-    let shown = room.saturating_sub(lines.len()).clamp(FEWEST_CHANGES, MOST_CHANGES).min(history.len());
-    lines.truncate(room.saturating_sub(shown));
+    let shown = height.saturating_sub(lines.len()).clamp(FEWEST_CHANGES, MOST_CHANGES).min(history.len());
+    lines.truncate(height.saturating_sub(shown));
     lines.extend(["", heading].iter().chain(&history[history.len() - shown..]).map(|line| line.to_string()));
     lines
 }
@@ -73,7 +73,7 @@ fn screen_lines(
 /// What is different. What happened to several nodes alike is said once.
 pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
     // A fact "sees node-1" is about two nodes.
-    let mut told: Vec<(Option<&str>, String, Vec<&str>)> = Vec::new();
+    let mut groups: Vec<(Option<&str>, String, Vec<&str>)> = Vec::new();
     for (what @ (name, aspect), now) in after {
         let word = |text: &str| match aspect.as_str() {
             "epoch" => format!("epoch {text}"),
@@ -88,9 +88,9 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
             None if seen.is_some() && now == WELL => continue,
             None => word(now),
         };
-        match told.iter_mut().find(|(other, said, _)| *other == seen && *said == text) {
+        match groups.iter_mut().find(|(other, same, _)| *other == seen && *same == text) {
             Some((.., names)) => names.push(name),
-            None => told.push((seen, text, vec![name])),
+            None => groups.push((seen, text, vec![name])),
         }
     }
     let line = |(seen, text, names): (Option<&str>, String, Vec<&str>)| match (seen, &names[..]) {
@@ -98,7 +98,7 @@ pub(super) fn changes(before: &Facts, after: &Facts) -> Vec<String> {
         (Some(seen), [name]) => format!("{name} sees {seen}: {text}"),
         (Some(seen), _) => format!("{} see {seen}: {text}", names.join(", ")),
     };
-    told.into_iter().map(line).collect()
+    groups.into_iter().map(line).collect()
 }
 
 /// The terminal while it is drawn on. Left as it was.
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_told_and_nothing_else() {
+    fn only_what_has_changed_is_reported() {
         let facts = |rows: &[(&str, &str, &str)]| -> Facts {
             let fact = |(name, aspect, text): &(&str, &str, &str)| {
                 ((name.to_string(), aspect.to_string()), text.to_string())

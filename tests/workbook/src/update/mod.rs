@@ -69,7 +69,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
         say!("  You have the newest release.");
         return Ok(());
     }
-    tell(&base, &since, &plan, check);
+    print_plan(&base, &since, &plan, check);
     if check {
         say!("  Nothing was changed. To update: cargo workbook update\n");
         return Ok(());
@@ -136,7 +136,7 @@ fn committed(head: &Tree, release: &Tree, base: &Base) -> Result<Tree, String> {
     Ok(files)
 }
 
-fn tell(base: &Base, since: &Releases, plan: &Plan, check: bool) {
+fn print_plan(base: &Base, since: &Releases, plan: &Plan, check: bool) {
     say!(
         "\n  {} from {}\n",
         if check { "An update is available. It would start" } else { "Updating" },
