@@ -54,18 +54,15 @@ pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
 /// A row for each lab: its points, its questions and its stars.
 fn labs(repo: &Repo, progress: &Progress) -> Result<(), String> {
     let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
-    let narrow = terminal::columns().filter(|columns| *columns < widest + 47);
+    let is_narrow = terminal::columns().is_some_and(|columns| columns < widest + 47);
     let row = |number: &str, title: &str, bar: &str, written: &str, understood: &str, stars: &str| {
-        let line: String = match narrow {
-            Some(columns) => format!("  {number:>2}  {written:>10}  {understood:>10}  {title}")
-                .chars()
-                .take(columns)
-                .collect(),
-            None => {
+        let line = match is_narrow {
+            true => format!("  {number:>2}  {written:>10}  {understood:>10}  {title}  {stars}"),
+            false => {
                 format!("  {number:>2}  {title:<widest$}  {bar:10}  {written:>10}  {understood:>10}  {stars}")
             }
         };
-        println!("{}", line.trim_end());
+        say!("{}", line.trim_end());
     };
     row("", "", "", "written", "understood", "");
     for lab in &repo.labs {

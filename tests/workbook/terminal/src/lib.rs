@@ -109,8 +109,10 @@ fn cells(line: &str) -> impl Iterator<Item = &str> {
     split_where(line, |before, after| before.ends_with("  ") && !after.starts_with(' ')).into_iter()
 }
 
+/// Text in quotes is not split into phrases.
 fn phrases(cell: &str) -> Vec<&str> {
-    split_where(cell, |before, _| [". ", ", ", ": ", "; ", "? "].iter().any(|end| before.ends_with(end)))
+    let ends_phrase = |text: &str| [". ", ", ", ": ", "; ", "? "].iter().any(|end| text.ends_with(end));
+    split_where(cell, |before, _| ends_phrase(before) && before.matches(['"', '`']).count().is_multiple_of(2))
 }
 
 /// Code in backticks counts as one word.
