@@ -33,7 +33,7 @@ pub struct Effects {
     /// `DEL`s of keys that were found expired. They go to the replicas before the command itself.
     pub before: Vec<ArgsBuf>,
     /// The same for keys of other databases (`MOVE` and `COPY` look into one), with the database's number.
-    /// They are not among what [`told`](Effects::told) returns, which is for the command's own database.
+    /// They are not among what [`propagated`](Effects::propagated) returns, which is for the command's own database.
     pub elsewhere: Vec<(usize, ArgsBuf)>,
     /// What the replicas must be told. `None`: the command as it came, if `dirty` is above zero.
     /// Redis rewrites what would have another result on a replica: a relative time becomes an absolute
@@ -125,7 +125,7 @@ impl Effects {
 
     /// All commands that the replicas must be told, in order; `command` is the one that ran. Those for
     /// other databases ([`elsewhere`](Effects::elsewhere)) go first.
-    pub fn told<'a>(&'a self, command: Args<'a>) -> impl Iterator<Item = Args<'a>> {
+    pub fn propagated<'a>(&'a self, command: Args<'a>) -> impl Iterator<Item = Args<'a>> {
         let as_it_came = (self.instead.is_none() && self.dirty > 0).then_some(command);
         let instead = self.instead.iter().flatten();
         self.before.iter().chain(instead).map(ArgsBuf::as_args).chain(as_it_came)

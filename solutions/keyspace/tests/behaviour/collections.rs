@@ -1,12 +1,11 @@
-//! Sets and sorted sets under random commands: against a model that is too simple to be wrong, and
-//! against a replica that is told what the master told it.
+//! Random commands on sets and sorted sets, against models that are too simple to be wrong, and with a replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use core_types::{ArgsBuf, ExpiredKey, Millis, Rng};
-use keyspace::{Compact, Keyspace};
+use core_types::Rng;
+use keyspace::Compact;
 
-use crate::support::Shell;
+use crate::support::{Pair, Shell, strings};
 
 /// A shell whose collections leave their small forms early, so that both forms and the change from one
 /// to the other are seen all the time.
@@ -18,10 +17,6 @@ pub(crate) fn shell() -> Shell {
 
 fn list(words: impl IntoIterator<Item = String>) -> String {
     format!("[{}]", words.into_iter().collect::<Vec<_>>().join(" "))
-}
-
-fn quoted(words: &BTreeSet<String>) -> Vec<String> {
-    words.iter().map(|word| format!("\"{word}\"")).collect()
 }
 
 fn member(rng: &mut Rng) -> String {
@@ -74,13 +69,9 @@ fn sets_are_what_the_model_says() {
             };
             model.retain(|_, set| !set.is_empty());
             assert_eq!(shell.run(&line), expected, "seed {seed}, step {step}: {line}");
-            let reply = shell.run(&format!("SMEMBERS {a}"));
-            let mut members: Vec<&str> =
-                reply[1..reply.len() - 1].split(' ').filter(|m| !m.is_empty()).collect();
+            let mut members = strings(&shell.run(&format!("SMEMBERS {a}")));
             members.sort_unstable();
-            let expected = quoted(&model.get(&a).cloned().unwrap_or_default());
-            let mut expected: Vec<&str> = expected.iter().map(String::as_str).collect();
-            expected.sort_unstable();
+            let expected = Vec::from_iter(model.get(&a).cloned().unwrap_or_default());
             assert_eq!(members, expected, "seed {seed}, step {step}: {line}");
             assert_eq!(shell.run("DBSIZE"), model.len().to_string(), "an empty set is no key");
         }
@@ -107,7 +98,7 @@ impl Model {
     }
 
     fn show<'m>(members: impl Iterator<Item = &'m (f64, String)>) -> String {
-        list(members.map(|(score, member)| format!("\"{member}\" {score}")))
+        list(members.map(|(score, member)| format!("\"{member}\" \"{score}\"")))
     }
 }
 
@@ -134,7 +125,7 @@ fn sorted_sets_are_what_the_model_says() {
                     let sum =
                         model.members.iter().find(|(_, name)| *name == m).map_or(0.0, |(s, _)| *s) + score;
                     model.set(&m, sum);
-                    (format!("ZINCRBY z {score} {m}"), sum.to_string())
+                    (format!("ZINCRBY z {score} {m}"), format!("\"{sum}\""))
                 }
                 4 => {
                     let removed = model.remove(&m).is_some();
@@ -214,25 +205,13 @@ pub(crate) fn draw(rng: &mut Rng) -> String {
 }
 
 #[test]
-fn a_replica_that_is_told_stays_equal() {
+fn a_replica_stays_equal() {
     for seed in 0..150 {
         let mut rng = Rng::new(seed);
-        let (mut master, mut replica) = (shell(), shell());
-        master.may_block = false;
-        replica.expired = ExpiredKey::Keep;
-        // Its own draws must not matter.
-        replica.keyspace = Keyspace::new(16, seed + 1);
-        for step in 0..250 {
-            let line = draw(&mut rng);
-            let args = ArgsBuf::from_parts(line.split(' '));
-            master.run_args(args.as_args());
-            replica.now = master.now + Millis(rng.below(1000));
-            for command in master.effects.told(args.as_args()) {
-                let reply = replica.run_args(command);
-                assert!(!reply.starts_with('-'), "seed {seed}, step {step}: {command:?} gave {reply}");
-            }
-            master.pass(rng.below(4));
-            assert_eq!(master.keyspace, replica.keyspace, "seed {seed}, step {step}: {line}");
+        let mut pair = Pair::new(seed, shell().keyspace.compact);
+        for _ in 0..250 {
+            pair.run(&draw(&mut rng));
+            pair.master.pass(rng.below(4));
         }
     }
 }

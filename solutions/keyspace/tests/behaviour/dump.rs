@@ -225,7 +225,7 @@ fn what_was_restored_from_a_newer_payload_is_told_in_our_own_words() {
         assert_eq!(restore_as(&mut shell, line, &newer(80, 0, b"\x01x")), "OK");
         let ours = payload(0, b"\x01x");
         let words = told.split(' ').map(|word| if word == "PAYLOAD" { &ours } else { word.as_bytes() });
-        assert_eq!(shell.told, [show_command(words)], "{line}");
+        assert_eq!(shell.propagated, [show_command(words)], "{line}");
     }
 }
 
@@ -266,13 +266,13 @@ fn restore_tells_replicas_an_instant() {
     let value = payload(0, b"\x01x");
     let mut shell = Shell::new();
     restore_as(&mut shell, "RESTORE k 5000 PAYLOAD REPLACE", &value);
-    assert!(shell.told[0].starts_with("RESTORE k 1005000 "), "{:?}", shell.told);
-    assert!(shell.told[0].ends_with(" REPLACE ABSTTL"), "{:?}", shell.told);
+    assert!(shell.propagated[0].starts_with("RESTORE k 1005000 "), "{:?}", shell.propagated);
+    assert!(shell.propagated[0].ends_with(" REPLACE ABSTTL"), "{:?}", shell.propagated);
     // A time that has passed: nothing is restored, and what was there goes.
     assert_eq!(restore_as(&mut shell, "RESTORE k 1 PAYLOAD REPLACE ABSTTL", &value), "OK");
-    assert_eq!(shell.told, ["DEL k"]);
+    assert_eq!(shell.propagated, ["DEL k"]);
     assert_eq!(restore_as(&mut shell, "RESTORE k 1 PAYLOAD ABSTTL", &value), "OK");
-    assert!(shell.told.is_empty());
+    assert!(shell.propagated.is_empty());
     // A replica leaves that to its master.
     shell.expired = ExpiredKey::Keep;
     restore_as(&mut shell, "RESTORE k 1 PAYLOAD ABSTTL", &value);

@@ -86,3 +86,12 @@ fn a_key_whose_time_is_up_has_expired_when_it_is_met() {
     shell.expired = ExpiredKey::Hide;
     check(&mut shell, &[("GET k", &[]), ("SET k w", &["0 expired k", "0 set k"])]);
 }
+
+#[test]
+fn hits_and_misses_are_counted() {
+    let mut shell = Shell::new();
+    shell.run("SET k v");
+    assert_eq!((shell.effects.hits, shell.effects.misses), (0, 0));
+    shell.run("MGET k none k");
+    assert_eq!((shell.effects.hits, shell.effects.misses), (2, 1));
+}

@@ -1,12 +1,12 @@
-//! Random commands on lists and hashes against models that are too simple to be wrong, and against a
-//! replica that knows nothing but what the master told it.
+//! Random commands on lists and hashes, against models that are too simple to be wrong, and with a replica.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use core_types::{ArgsBuf, ExpiredKey, Rng};
+use core_types::Rng;
+use keyspace::Compact;
 use keyspace::rdb::{Aux, Loader, Options, save};
 
-use crate::support::Shell;
+use crate::support::Pair;
 
 #[derive(Default)]
 struct Model {
@@ -170,24 +170,16 @@ fn draw(rng: &mut Rng) -> String {
 fn replies_are_the_models_and_a_replica_stays_equal() {
     for seed in 0..100 {
         let mut rng = Rng::new(seed);
-        let (mut master, mut replica, mut model) = (Shell::new(), Shell::new(), Model::default());
-        replica.expired = ExpiredKey::Keep;
-        replica.may_block = false;
         // Small bounds, so that both forms of a hash and many nodes of a list occur.
-        master.keyspace.compact.hash_entries = 8;
-        master.keyspace.compact.list_node = [-1, 3][seed as usize % 2];
+        let compact =
+            Compact { hash_entries: 8, list_node: [-1, 3][seed as usize % 2], ..Compact::default() };
+        let (mut pair, mut model) = (Pair::new(seed, compact), Model::default());
         for step in 0..400 {
             let line = draw(&mut rng);
             let words: Vec<&str> = line.split(' ').collect();
-            let args = ArgsBuf::from_parts(&words);
-            let reply = master.run_args(args.as_args());
-            assert_eq!(reply, model.run(&words), "seed {seed}, step {step}: {line}");
-            for command in master.effects.told(args.as_args()) {
-                let reply = replica.run_args(command);
-                assert!(!reply.starts_with("-ERR"), "{command:?}: {reply}");
-            }
-            assert_eq!(master.keyspace, replica.keyspace, "seed {seed}, step {step}: {line}");
+            assert_eq!(pair.run(&line), model.run(&words), "seed {seed}, step {step}: {line}");
         }
+        let master = pair.master;
         assert_eq!(master.keyspace.len(0), model.lists.len() + model.hashes.len(), "an empty key is left");
         let mut file = Vec::new();
         save(&master.keyspace, &Aux::default(), &mut file);
@@ -200,8 +192,7 @@ fn replies_are_the_models_and_a_replica_stays_equal() {
 #[test]
 fn blocking_commands_reach_a_replica_as_plain_ones() {
     let mut rng = Rng::new(3);
-    let (mut master, mut replica) = (Shell::new(), Shell::new());
-    replica.may_block = false;
+    let mut pair = Pair::new(3, Compact::default());
     for _ in 0..2000 {
         let (a, b) = (rng.below(3), rng.below(3));
         let line = match rng.below(9) {
@@ -212,12 +203,6 @@ fn blocking_commands_reach_a_replica_as_plain_ones() {
             7 => format!("BRPOPLPUSH l{a} l{b} 0"),
             _ => format!("BLMPOP 0 2 l{a} l{b} RIGHT COUNT {}", 1 + a),
         };
-        let args = ArgsBuf::from_parts(line.split(' '));
-        master.run_args(args.as_args());
-        for command in master.effects.told(args.as_args()) {
-            assert!(!command.name().starts_with(b"B"), "{command:?}");
-            replica.run_args(command);
-        }
-        assert_eq!(master.keyspace, replica.keyspace, "{line}");
+        pair.run(&line);
     }
 }

@@ -1,22 +1,24 @@
 //! What the data set does, seen from outside.
+//!
+//! Replies are compared with transcripts of a real Redis: see [`transcript`] and [`replay`]. The other modules test what a
+//! transcript cannot show.
 
-mod bits;
+mod blocking;
 mod collections;
 mod dump;
 mod events;
-mod hashes;
-mod keys;
-mod lists;
+mod expiry;
 mod lists_and_hashes;
+mod memory;
 mod model;
+mod order;
 mod packed;
+mod propagation;
 mod rdb;
 mod rdb_sets;
-mod sets;
+mod replay;
 mod slots;
 mod snapshot;
-mod sort;
-mod strings;
 mod support;
 mod table;
-mod zsets;
+mod transcript;

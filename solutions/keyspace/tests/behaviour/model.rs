@@ -1,12 +1,11 @@
-//! Random commands against a model that is too simple to be wrong, and against a replica that is told
-//! what the master told it.
+//! Random commands on strings and expiries, against a model that is too simple to be wrong, and with a replica.
 
 use std::collections::BTreeMap;
 
-use core_types::{ArgsBuf, ExpiredKey, Rng, show_command};
-use keyspace::Keyspace;
+use core_types::Rng;
+use keyspace::{Compact, Keyspace};
 
-use crate::support::Shell;
+use crate::support::{Pair, Shell};
 
 /// Each key with its value and the last millisecond of its life. Expired keys are simply not there.
 #[derive(Default)]
@@ -104,8 +103,7 @@ fn draw(rng: &mut Rng) -> String {
 fn replies_are_the_model_s_and_a_replica_stays_equal() {
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
-        let (mut master, mut replica, mut model) = (Shell::new(), Shell::new(), Model::default());
-        replica.expired = ExpiredKey::Keep;
+        let (mut pair, mut model) = (Pair::new(seed, Compact::default()), Model::default());
         for step in 0..300 {
             let line = draw(&mut rng);
             // A time of zero ends the key at once, a corner that has its own test.
@@ -113,22 +111,12 @@ fn replies_are_the_model_s_and_a_replica_stays_equal() {
                 continue;
             }
             let words: Vec<&str> = line.split(' ').collect();
-            let expected = model.run(&words, master.now.0);
-            let args = ArgsBuf::from_parts(&words);
-            assert_eq!(master.run_args(args.as_args()), expected, "seed {seed}, step {step}: {line}");
-
-            // Late, as a replica is: its clock must not matter.
-            replica.now = master.now + core_types::Millis(rng.below(1000));
-            let told = master.effects.told(args.as_args());
-            told.for_each(|command| assert!(!replica.run_args(command).starts_with("-ERR"), "{command:?}"));
-            master.pass(rng.below(10));
+            let expected = model.run(&words, pair.master.now.0);
+            assert_eq!(pair.run(&line), expected, "seed {seed}, step {step}: {line}");
+            pair.master.pass(rng.below(10));
             if rng.chance(5) {
-                for dead in master.expire(1) {
-                    let command = ArgsBuf::from_parts([b"DEL", &*dead.key]);
-                    assert_eq!(replica.run_args(command.as_args()), "1", "{}", show_command([&*dead.key]));
-                }
+                pair.expire();
             }
-            assert_eq!(master.keyspace, replica.keyspace, "seed {seed}, step {step}: {line}");
         }
     }
 }

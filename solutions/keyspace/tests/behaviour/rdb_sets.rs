@@ -30,10 +30,10 @@ fn reads_what_redis_writes() {
         ("SORT words ALPHA", r#"["" "7" "a" "b"]"#),
         ("SCARD many", "600"),
         ("SISMEMBER many 599", "1"),
-        ("ZRANGE small 0 -1 WITHSCORES", r#"["b" -2.5 "a" 1 "-40000" 3 "7" 1000000000000000000 "c" inf]"#),
+        ("ZRANGE small 0 -1 WITHSCORES", r#"["b" "-2.5" "a" "1" "-40000" "3" "7" "1e+18" "c" "inf"]"#),
         ("ZCARD large", "150"),
-        ("ZRANGE large 3 4 WITHSCORES", r#"["m3" 0.75 "m4" 1]"#),
-        ("ZRANGE long 0 1 WITHSCORES", r#"["y" -inf "zero" -0]"#),
+        ("ZRANGE large 3 4 WITHSCORES", r#"["m3" "0.75" "m4" "1"]"#),
+        ("ZRANGE long 0 1 WITHSCORES", r#"["y" "-inf" "zero" "-0"]"#),
         ("OBJECT ENCODING ints64", r#""intset""#),
         ("OBJECT ENCODING many", r#""hashtable""#),
         ("OBJECT ENCODING small", r#""listpack""#),
@@ -62,15 +62,15 @@ fn reads_every_form() {
         (2, b"\x02\x01a\xc0\x05".to_vec(), "SORT k ALPHA", r#"["5" "a"]"#),
         (20, string(LISTPACK), "SORT k ALPHA", r#"["5" "a"]"#),
         (11, string(b"\x02\0\0\0\x02\0\0\0\xff\xff\x07\0"), "SMEMBERS k", r#"["-1" "7"]"#),
-        (12, string(ZIPLIST), "ZRANGE k 0 -1 WITHSCORES", r#"["5" -2 "a" 1.5]"#),
-        (17, string(LISTPACK), "ZRANGE k 0 -1 WITHSCORES", r#"["a" 5]"#),
+        (12, string(ZIPLIST), "ZRANGE k 0 -1 WITHSCORES", r#"["5" "-2" "a" "1.5"]"#),
+        (17, string(LISTPACK), "ZRANGE k 0 -1 WITHSCORES", r#"["a" "5"]"#),
         (
             3,
             b"\x03\x01a\x031.5\x01b\xff\x01c\xfe".to_vec(),
             "ZRANGE k 0 -1 WITHSCORES",
-            r#"["b" -inf "a" 1.5 "c" inf]"#,
+            r#"["b" "-inf" "a" "1.5" "c" "inf"]"#,
         ),
-        (5, b"\x01\x01a\0\0\0\0\0\0\xf8\x3f".to_vec(), "ZRANGE k 0 -1 WITHSCORES", r#"["a" 1.5]"#),
+        (5, b"\x01\x01a\0\0\0\0\0\0\xf8\x3f".to_vec(), "ZRANGE k 0 -1 WITHSCORES", r#"["a" "1.5"]"#),
     ] {
         let (keyspace, _) = load(&file(kind, &value), 1, 1, Options::default()).unwrap();
         assert_eq!(shell_with(keyspace).run(command), reply, "type {kind}");

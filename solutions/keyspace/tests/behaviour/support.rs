@@ -1,7 +1,21 @@
-//! A keyspace that takes commands as one types them, and shows replies as `redis-cli` does.
+//! A keyspace that takes commands as one types them, alone or with a replica.
 
-use core_types::{Args, ArgsBuf, ExpiredKey, Millis, Protocol, Reply, show_bytes, show_command};
-use keyspace::{COMMANDS, Ctx, Deleted, Effects, Keyspace};
+use bytes::BytesMut;
+use core_types::{Args, ArgsBuf, ExpiredKey, Frame, Millis, Protocol, Rng, show_command};
+use keyspace::{COMMANDS, CommandSpec, Compact, Ctx, Deleted, Effects, Handler, Keyspace};
+use solution_0::{Encoder, FrameDecoder};
+
+use crate::transcript::show;
+
+/// The words of a command are separated by single spaces; `""` is the empty word.
+pub(crate) fn words(line: &str) -> ArgsBuf {
+    ArgsBuf::from_parts(line.split(' ').map(|word| if word == "\"\"" { "" } else { word }))
+}
+
+/// The row of the command that `args` calls.
+pub(crate) fn lookup(args: Args<'_>) -> &'static (CommandSpec, Handler) {
+    COMMANDS.iter().find(|(spec, _)| args.is(0, spec.name)).expect("a command that exists")
+}
 
 pub(crate) struct Shell {
     pub(crate) keyspace: Keyspace,
@@ -11,8 +25,8 @@ pub(crate) struct Shell {
     pub(crate) may_block: bool,
     pub(crate) protocol: Protocol,
     pub(crate) effects: Effects,
-    /// What the replicas were told by the last command.
-    pub(crate) told: Vec<String>,
+    /// What the last command sends to replicas.
+    pub(crate) propagated: Vec<String>,
 }
 
 impl Shell {
@@ -26,23 +40,25 @@ impl Shell {
             may_block: true,
             protocol: Protocol::Resp2,
             effects: Effects::default(),
-            told: Vec::new(),
+            propagated: Vec::new(),
         }
     }
 
-    /// Runs a command; words are separated by single blanks, `""` is the empty word.
+    /// Runs a command, and shows its reply as a transcript does. A command that blocks shows nothing.
     pub(crate) fn run(&mut self, line: &str) -> String {
-        let words = line.split(' ').map(|word| if word == "\"\"" { "" } else { word });
-        self.run_args(ArgsBuf::from_parts(words).as_args())
+        self.run_args(words(line).as_args())
     }
 
     pub(crate) fn run_args(&mut self, args: Args<'_>) -> String {
-        let name = String::from_utf8_lossy(args.name()).to_lowercase();
-        let (spec, handler) =
-            COMMANDS.iter().find(|(spec, _)| spec.name == name).expect("a command that exists");
+        self.call(args).as_ref().map(show).unwrap_or_default()
+    }
+
+    /// Runs a command. It has no reply if it blocks.
+    pub(crate) fn call(&mut self, args: Args<'_>) -> Option<Frame> {
+        let (spec, handler) = lookup(args);
         assert!(spec.accepts(args.len()), "wrong number of arguments: {args:?}");
         self.effects.clear();
-        let mut reply = Shown::default();
+        let mut output = BytesMut::new();
         handler(
             &mut Ctx {
                 keyspace: &mut self.keyspace,
@@ -51,15 +67,17 @@ impl Shell {
                 expired: self.expired,
                 protocol: self.protocol,
                 may_block: self.may_block,
-                reply: &mut reply,
+                reply: &mut Encoder::new(&mut output, self.protocol),
                 effects: &mut self.effects,
             },
             args,
         );
-        assert_eq!(reply.open, 0, "{args:?} left its reply incomplete");
-        self.told = self.effects.told(args).map(|command| show_command(command.iter())).collect();
+        let reply = FrameDecoder::new().decode(&mut output).expect("valid RESP");
+        assert!(output.is_empty(), "{args:?} wrote more than one reply");
+        assert_eq!(reply.is_none(), self.effects.wait.is_some(), "{args:?} must either reply or block");
+        self.propagated = self.effects.propagated(args).map(|command| show_command(command.iter())).collect();
         self.keyspace.check_invariants().unwrap();
-        reply.text
+        reply
     }
 
     /// Runs each command and compares its reply.
@@ -69,11 +87,11 @@ impl Shell {
         }
     }
 
-    /// Runs each command and compares what the replicas are told.
-    pub(crate) fn check_told(&mut self, session: &[(&str, &[&str])]) {
-        for (command, told) in session {
+    /// Runs each command and compares what it sends to replicas.
+    pub(crate) fn check_propagated(&mut self, session: &[(&str, &[&str])]) {
+        for (command, propagated) in session {
             self.run(command);
-            assert_eq!(self.told, *told, "{command}");
+            assert_eq!(self.propagated, *propagated, "{command}");
         }
     }
 
@@ -94,94 +112,57 @@ impl Shell {
     }
 }
 
-/// A reply as text: lists in brackets, `nil` for no value.
-#[derive(Default)]
-struct Shown {
-    text: String,
-    open: usize,
-    levels: Vec<usize>,
-    started: bool,
+/// The strings in a reply that [`Shell::run`] has shown, however they are nested. None may contain a space.
+pub(crate) fn strings(reply: &str) -> Vec<String> {
+    reply.split(['[', ']', '"', ' ']).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
-impl Shown {
-    fn item(&mut self, text: &str) {
-        assert!(self.open > 0 || !self.started, "a second reply: {text}");
-        self.started = true;
-        if !self.text.is_empty() && !self.text.ends_with('[') {
-            self.text.push(' ');
-        }
-        self.text.push_str(text);
-        self.close();
-    }
-
-    fn close(&mut self) {
-        while let Some(left) = self.levels.last_mut() {
-            *left -= 1;
-            self.open -= 1;
-            if *left > 0 {
-                return;
-            }
-            self.levels.pop();
-            self.text.push(']');
-        }
-    }
-
-    fn list(&mut self, len: usize) {
-        if len == 0 {
-            return self.item("[]");
-        }
-        assert!(self.open > 0 || !self.started, "a second reply");
-        self.started = true;
-        if !self.text.is_empty() && !self.text.ends_with('[') {
-            self.text.push(' ');
-        }
-        self.text.push('[');
-        self.levels.push(len);
-        self.open += len;
-    }
+/// A master, and a replica that knows only what the master propagates. After each command both must hold the same data.
+pub(crate) struct Pair {
+    pub(crate) master: Shell,
+    replica: Shell,
+    seed: u64,
+    lag: Rng,
 }
 
-impl Reply for Shown {
-    fn simple(&mut self, text: &str) {
-        self.item(text);
+impl Pair {
+    /// The limits of the compact forms and the seed of random draws differ between the two: neither may matter.
+    pub(crate) fn new(seed: u64, compact: Compact) -> Pair {
+        let (mut master, mut replica) = (Shell::new(), Shell::new());
+        master.keyspace.compact = compact;
+        master.may_block = false;
+        replica.keyspace = Keyspace::new(16, seed + 2);
+        replica.expired = ExpiredKey::Keep;
+        Pair { master, replica, seed, lag: Rng::new(seed) }
     }
-    fn error(&mut self, text: &str) {
-        self.item(&format!("-{text}"));
+
+    pub(crate) fn run(&mut self, line: &str) -> String {
+        show(&self.call(words(line).as_args()))
     }
-    fn integer(&mut self, value: i64) {
-        self.item(&value.to_string());
+
+    pub(crate) fn call(&mut self, args: Args<'_>) -> Frame {
+        let (seed, master, replica) = (self.seed, &mut self.master, &mut self.replica);
+        let reply = master.call(args).expect("this master does not block");
+        // A replica runs a command later than its master: its clock must not matter.
+        replica.now = master.now + Millis(self.lag.below(1000));
+        for command in master.effects.propagated(args) {
+            let blocks = lookup(command).0.flags.contains(keyspace::Flags::BLOCKING);
+            assert!(!blocks, "seed {seed}: {args:?} is propagated as {command:?}");
+            let reply = replica.run_args(command);
+            assert!(
+                !reply.starts_with("-ERR") && !reply.starts_with("-WRONGTYPE"),
+                "seed {seed}: {command:?} gave {reply}"
+            );
+        }
+        assert_eq!(master.keyspace, replica.keyspace, "seed {seed}: after {args:?}");
+        reply
     }
-    fn bulk(&mut self, bytes: &[u8]) {
-        self.item(&format!("\"{}\"", show_bytes(bytes)));
-    }
-    fn null(&mut self) {
-        self.item("nil");
-    }
-    fn null_array(&mut self) {
-        self.item("nil");
-    }
-    fn array(&mut self, len: usize) {
-        self.list(len);
-    }
-    fn map(&mut self, pairs: usize) {
-        self.list(2 * pairs);
-    }
-    fn set(&mut self, len: usize) {
-        self.list(len);
-    }
-    fn push(&mut self, len: usize) {
-        self.list(len);
-    }
-    fn double(&mut self, value: f64) {
-        self.item(&value.to_string());
-    }
-    fn boolean(&mut self, value: bool) {
-        self.item(&value.to_string());
-    }
-    fn big_number(&mut self, digits: &str) {
-        self.item(digits);
-    }
-    fn verbatim(&mut self, _format: &str, text: &[u8]) {
-        self.bulk(text);
+
+    /// One step of active expiry on the master, whose `DEL`s the replica must be able to follow.
+    pub(crate) fn expire(&mut self) {
+        for Deleted { key, .. } in self.master.expire(1) {
+            let del = ArgsBuf::from_parts([b"DEL", &*key]);
+            assert_eq!(self.replica.run_args(del.as_args()), "1", "seed {}: {del:?}", self.seed);
+        }
     }
 }

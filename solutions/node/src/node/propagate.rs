@@ -85,7 +85,7 @@ impl Node {
 
     /// Propagates what a command has done: itself, or the commands that stand for it, as one unit.
     fn propagate_effects(&mut self, conn: &Conn, args: Args<'_>, effects: &Effects) {
-        let commands = effects.elsewhere.len() + effects.told(args).take(2).count();
+        let commands = effects.elsewhere.len() + effects.propagated(args).take(2).count();
         // Expired keys that these two meet by chance need not go together.
         let by_chance = ["scan", "randomkey"].contains(&conn.last_command);
         let alone = self.propagation.in_unit() || commands < 2 || by_chance;
@@ -95,7 +95,7 @@ impl Node {
         for (other, del) in &effects.elsewhere {
             self.propagate(*other, del.as_args());
         }
-        for command in effects.told(args) {
+        for command in effects.propagated(args) {
             self.propagate(conn.db, command);
         }
         if !alone {

@@ -105,7 +105,7 @@ impl Node {
         let mut effects = std::mem::take(&mut self.propagation.effects);
         self.note_changes(db, &mut effects);
         if self.persistence.aof.is_recording() {
-            for command in effects.told(args) {
+            for command in effects.propagated(args) {
                 self.propagate(db, command);
             }
         }

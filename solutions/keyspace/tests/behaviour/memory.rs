@@ -1,0 +1,111 @@
+//! What values cost: how large they may grow, how their memory is reused and counted, and how it is freed.
+
+use crate::support::Shell;
+
+#[test]
+fn a_value_of_the_same_size_reuses_its_memory() {
+    let mut shell = Shell::new();
+    shell.run("SET k first-value");
+    let address = |shell: &Shell| match &shell.keyspace.db(0).get(b"k").unwrap().value {
+        keyspace::Value::String(keyspace::Str::Bytes(bytes)) => bytes.as_ptr(),
+        other => panic!("{other:?}"),
+    };
+    let before = address(&shell);
+    shell.run("SET k other-value");
+    assert_eq!(address(&shell), before);
+    shell.check(&[("GET k", "\"other-value\"")]);
+}
+
+#[test]
+fn what_a_client_may_build_has_a_limit_and_what_a_master_has_built_has_none() {
+    const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk-len)";
+    let mut shell = Shell::new();
+    shell.keyspace.longest_string = 10;
+    shell.check(&[
+        ("SET k 12345678", "OK"),
+        ("APPEND k 90", "10"),
+        ("APPEND k 1", TOO_LONG),
+        ("SETRANGE k 9 ab", TOO_LONG),
+        ("SETRANGE none 10 a", TOO_LONG),
+        ("EXISTS none", "0"),
+        ("SETBIT k 80 1", "-ERR bit offset is not an integer or out of range"),
+        ("SETBIT k 79 0", "0"),
+        ("LCS k k LEN", "-ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"),
+    ]);
+    shell.expired = core_types::ExpiredKey::Keep;
+    shell.check(&[
+        ("APPEND k 1", "11"),
+        ("SETRANGE k 11 ab", "13"),
+        ("SETBIT k 104 1", "0"),
+        ("STRLEN k", "14"),
+    ]);
+}
+
+#[test]
+fn memory_usage_grows_with_the_value() {
+    let mut shell = Shell::new();
+    shell.run("RPUSH l a b c");
+    let usage = |shell: &mut Shell| shell.run("MEMORY USAGE l").parse::<usize>().unwrap();
+    let before = usage(&mut shell);
+    shell.run(&format!("RPUSH l {}", "x".repeat(1000)));
+    assert!((1000..1100).contains(&(usage(&mut shell) - before)));
+}
+
+#[test]
+fn a_large_list_stays_in_order() {
+    let mut shell = Shell::new();
+    for number in 0..5000 {
+        shell.run(&format!("RPUSH l {number} {}", "x".repeat(number % 40)));
+    }
+    shell.run(&format!("LINSERT l BEFORE 2500 {}", "y".repeat(20_000)));
+    assert_eq!(shell.run("LLEN l"), "10001");
+    assert_eq!(shell.run("LINDEX l 5001"), "\"2500\"");
+    assert_eq!(shell.run("LPOS l 4999"), "9999");
+    assert_eq!(shell.run("LTRIM l 5001 -1"), "OK");
+    assert_eq!(shell.run("LRANGE l 0 2"), "[\"2500\" \"xxxxxxxxxxxxxxxxxxxx\" \"2501\"]");
+    assert_eq!(shell.run("LREM l 0 xxx"), "62");
+}
+
+#[test]
+fn large_values_and_tables_are_freed_part_by_part() {
+    const PARTS: usize = 200;
+    let members = |before: &str, after: &str| {
+        (0..PARTS).map(|number| format!(" {before}{number}{after}")).collect::<String>()
+    };
+    let fill = |shell: &mut Shell| {
+        shell.keyspace.compact.hash_entries = 10;
+        shell.run(&format!("HSET hash{}", members("f", " v")));
+        shell.run(&format!("ZADD zset{}", members("1 m", "")));
+        shell.run(&format!("SADD set{}", members("m", "")));
+        // An element of this size has a node of its own.
+        shell.run(&format!("RPUSH list{}", members(&"x".repeat(10_000), "")));
+        (0..PARTS).for_each(|number| drop(shell.run(&format!("SET k{number} v"))));
+    };
+    let free_all = |shell: &mut Shell| {
+        let mut freed = 0;
+        loop {
+            let some = shell.keyspace.free_some(20);
+            assert!(some <= 20);
+            freed += some;
+            if some < 20 {
+                assert_eq!(shell.keyspace.leftovers(), 0);
+                return freed;
+            }
+        }
+    };
+    let mut shell = Shell::new();
+    fill(&mut shell);
+    // However a value goes: overwritten, deleted, renamed over, expired.
+    for command in ["SET hash v", "DEL zset", "RENAME hash set", "PEXPIRE list 0"] {
+        shell.run(command);
+        assert_eq!(shell.keyspace.leftovers(), 1, "{command}");
+        let freed = free_all(&mut shell);
+        assert_eq!(freed, PARTS, "{command}");
+    }
+    shell.run("FLUSHALL");
+    fill(&mut shell);
+    free_all(&mut shell);
+    shell.run("FLUSHDB");
+    assert_eq!((shell.keyspace.len(0), shell.keyspace.leftovers()), (0, PARTS + 4));
+    assert_eq!(free_all(&mut shell), PARTS + 4 + 4 * PARTS);
+}

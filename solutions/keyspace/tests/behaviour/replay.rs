@@ -1,0 +1,38 @@
+//! Each command replies as Redis did when `tests/transcripts/` was recorded, and a replica ends up with the same data.
+
+use std::path::Path;
+
+use core_types::Frame;
+use keyspace::Compact;
+
+use crate::support::Pair;
+use crate::transcript;
+
+const CRATE: &str = env!("CARGO_MANIFEST_DIR");
+
+fn replay(path: &Path, compact: Compact) {
+    let recorded = std::fs::read_to_string(path).expect("a transcript");
+    let mut pair = Pair::new(1, compact);
+    let played = transcript::play(&recorded, |protocol, args| {
+        pair.master.protocol = protocol;
+        let reply = pair.call(args);
+        let is_refused = matches!(reply, Frame::Error(_));
+        assert!(!is_refused || pair.master.propagated.is_empty(), "{args:?} is refused, and propagated");
+        reply
+    });
+    transcript::assert_same(&path.display().to_string(), &recorded, &played);
+}
+
+#[test]
+fn replies_are_those_of_redis() {
+    for path in transcript::files(CRATE) {
+        replay(&path, Compact::default());
+    }
+}
+
+/// The sorted sets of this transcript are trees, unless the limit of the compact form is raised.
+#[test]
+fn ranges_are_the_same_in_a_compact_sorted_set() {
+    let path = Path::new(CRATE).join("tests/transcripts/zset_ranges.txt");
+    replay(&path, Compact { zset_entries: 1000, ..Compact::default() });
+}

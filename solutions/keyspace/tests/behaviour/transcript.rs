@@ -1,0 +1,99 @@
+//! The notation of the files in `tests/transcripts/`: commands, each with the reply of a real Redis 7.0.
+//!
+//! ```text
+//! # A comment. Each paragraph begins with an empty data set.
+//! SET k "two words"                            ⇒ OK
+//! 512 times: SADD s $n                         ⇒ 1
+//! sorted: KEYS *                               ⇒ ["k" "s"]
+//! resp3: HGETALL none                          ⇒ {}
+//! ```
+//!
+//! - `512 times:` repeats the command with `$n` from 0 to 511, and shows the last reply.
+//! - `sorted:` sorts a reply whose order Redis leaves open.
+//! - `resp3:` asks for the reply in RESP3.
+//!
+//! To add a case, write its command and let Redis fill in the reply:
+//! `HA_RECORD=1 cargo test -p system --test transcripts`. That test includes this file, too.
+//! A reply must not depend on the clock or on chance, and a command must not block.
+
+use std::path::PathBuf;
+
+use core_types::{Args, ArgsBuf, Frame, Protocol, format_double, show_bytes};
+use solution_0::split_inline;
+
+const ARROW: &str = " ⇒ ";
+
+/// All transcripts in the crate `keyspace`, which lies in `folder`.
+pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(format!("{folder}/tests/transcripts")).expect("the transcripts");
+    entries.map(|entry| entry.expect("a file").path()).collect()
+}
+
+/// Runs each command of a transcript through `call`, and returns the transcript with these replies.
+pub(crate) fn play(transcript: &str, mut call: impl FnMut(Protocol, Args<'_>) -> Frame) -> String {
+    let mut paragraphs = Vec::new();
+    for paragraph in transcript.split("\n\n") {
+        call(Protocol::Resp2, ArgsBuf::from_parts(["FLUSHALL"]).as_args());
+        let lines: Vec<String> = paragraph.lines().map(|line| play_line(line, &mut call)).collect();
+        paragraphs.push(lines.join("\n"));
+    }
+    paragraphs.join("\n\n") + "\n"
+}
+
+fn play_line(line: &str, call: &mut impl FnMut(Protocol, Args<'_>) -> Frame) -> String {
+    if line.starts_with('#') {
+        return line.to_owned();
+    }
+    let request = line.split_once(ARROW).map_or(line, |(request, _)| request).trim_end();
+    let (prefix, command) = request.split_once(": ").unwrap_or(("", request));
+    let protocol = if prefix == "resp3" { Protocol::Resp3 } else { Protocol::Resp2 };
+    let times = prefix.strip_suffix(" times").map_or(1, |times| times.parse().expect("a count"));
+    let mut reply = Frame::Null;
+    for n in 0..times {
+        let words = split_inline(command.replace("$n", &n.to_string()).as_bytes()).expect("balanced quotes");
+        reply = call(protocol, words.as_args());
+    }
+    if prefix == "sorted" {
+        sort(&mut reply);
+    }
+    format!("{request:44}{ARROW}{}", show(&reply))
+}
+
+fn sort(reply: &mut Frame) {
+    if let Frame::Array(items) = reply {
+        items.iter_mut().for_each(sort);
+        items.sort_by_key(show);
+    }
+}
+
+/// A reply on one line, in which each type looks different.
+pub(crate) fn show(reply: &Frame) -> String {
+    let all = |items: &[Frame]| items.iter().map(show).collect::<Vec<_>>().join(" ");
+    match reply {
+        Frame::Simple(text) => text.clone(),
+        Frame::Error(text) => format!("-{text}"),
+        Frame::Integer(number) => number.to_string(),
+        Frame::Double(number) => format!("double({})", format_double(*number)),
+        Frame::Bulk(bytes) => format!("\"{}\"", show_bytes(bytes)),
+        Frame::Null => "nil".into(),
+        Frame::Array(items) => format!("[{}]", all(items)),
+        Frame::Set(items) => format!("set[{}]", all(items)),
+        Frame::Map(pairs) => {
+            let pairs = pairs.iter().map(|(key, value)| format!("{}: {}", show(key), show(value)));
+            format!("{{{}}}", pairs.collect::<Vec<_>>().join(", "))
+        }
+        other => format!("{other:?}"),
+    }
+}
+
+/// Fails with every line in which `played` differs from the file.
+pub(crate) fn assert_same(name: &str, recorded: &str, played: &str) {
+    let lines = (1..).zip(recorded.lines().zip(played.lines()));
+    let differences: String = lines
+        .filter(|(_, (recorded, played))| recorded != played)
+        .map(|(number, (recorded, played))| {
+            format!("{name}:{number}\n  file: {recorded}\n  now:  {played}\n")
+        })
+        .collect();
+    assert!(differences.is_empty(), "\n{differences}");
+}

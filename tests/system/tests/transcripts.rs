@@ -1,0 +1,28 @@
+//! The transcripts that `keyspace` replays hold the replies of a real Redis 7.0. `HA_RECORD=1` writes them anew.
+
+use std::fs;
+
+use core_types::Protocol;
+use system::redis_or_skip;
+
+#[path = "../../../solutions/keyspace/tests/behaviour/transcript.rs"]
+mod transcript;
+
+#[test]
+fn transcripts_hold_the_replies_of_redis() {
+    let Some(redis) = redis_or_skip("transcripts_hold_the_replies_of_redis", &[]) else { return };
+    let (mut resp2, mut resp3) = (redis.client(), redis.client());
+    resp3.run("HELLO 3");
+    for path in transcript::files(concat!(env!("CARGO_MANIFEST_DIR"), "/../../solutions/keyspace")) {
+        let recorded = fs::read_to_string(&path).expect("a transcript");
+        let played = transcript::play(&recorded, |protocol, args| {
+            let client = if protocol == Protocol::Resp3 { &mut resp3 } else { &mut resp2 };
+            client.call(&args.iter().collect::<Vec<_>>())
+        });
+        if std::env::var_os("HA_RECORD").is_some() {
+            fs::write(&path, played).expect("the transcript can be written");
+        } else {
+            transcript::assert_same(&path.display().to_string(), &recorded, &played);
+        }
+    }
+}
