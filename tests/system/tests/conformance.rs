@@ -45,38 +45,35 @@ macro_rules! scripts {
 
 scripts! { transactions pubsub blocking connection client server limits replication users }
 
-/// The tips that a server gives for each command and subcommand.
-fn tips_of(server: &Server) -> BTreeMap<String, Vec<Frame>> {
-    fn note(entries: &[Frame], tips: &mut BTreeMap<String, Vec<Frame>>) {
+/// What `COMMAND` shows of each command and subcommand: arity, flags, places of keys, ACL categories and tips.
+fn command_table(server: &Server) -> BTreeMap<String, Vec<Frame>> {
+    fn add(entries: &[Frame], table: &mut BTreeMap<String, Vec<Frame>>) {
         for entry in entries {
             let Frame::Array(fields) = entry else { panic!("no entry: {entry:?}") };
-            let (Some(name), Frame::Array(told), Frame::Array(subs)) =
-                (fields[0].as_bytes(), &fields[7], &fields[9])
-            else {
+            let [Frame::Bulk(name), facts @ .., _key_specs, Frame::Array(subcommands)] = &fields[..] else {
                 panic!("no entry: {entry:?}");
             };
-            tips.insert(String::from_utf8_lossy(name).into_owned(), told.clone());
-            note(subs, tips);
+            table.insert(String::from_utf8_lossy(name).into_owned(), facts.to_vec());
+            add(subcommands, table);
         }
     }
     let Frame::Array(entries) = server.run("COMMAND") else { panic!("no table") };
-    let mut tips = BTreeMap::new();
-    note(&entries, &mut tips);
-    tips
+    let mut table = BTreeMap::new();
+    add(&entries, &mut table);
+    table
 }
 
 #[test]
-fn tips() {
-    let Some(real) = redis_or_skip("tips", &FLAGS) else { return };
+fn every_command_is_declared_as_redis_declares_it() {
+    let Some(real) = redis_or_skip("every_command_is_declared_as_redis_declares_it", &FLAGS) else { return };
     let ours = Server::start(Kind::Ours, &FLAGS);
     ours.wait_until_loaded();
-    let (ours, mut real) = (tips_of(&ours), tips_of(&real));
-    real.retain(|name, _| ours.contains_key(name));
-    // What is ours alone gives none.
-    let told = |all: BTreeMap<String, Vec<Frame>>| -> BTreeMap<String, Vec<Frame>> {
-        all.into_iter().filter(|(_, tips)| !tips.is_empty()).collect()
-    };
-    let (ours, real) = (told(ours), told(real));
-    assert!(ours.len() > 60);
-    assert_eq!(ours, real);
+    let (ours, real) = (command_table(&ours), command_table(&real));
+    assert!(ours.len() > 300);
+    let differences: String = ours
+        .iter()
+        .filter(|(name, facts)| real.get(*name) != Some(facts))
+        .map(|(name, facts)| format!("{name}\n   ours:  {facts:?}\n   redis: {:?}\n", real.get(name)))
+        .collect();
+    assert!(differences.is_empty(), "{differences}");
 }

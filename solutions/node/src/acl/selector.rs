@@ -8,7 +8,6 @@ use keyspace::{CommandSpec, Flags};
 
 use super::catalogue;
 use crate::table::Call;
-use crate::table::key_flags;
 
 /// Why a command is refused. The greater one is told where several sets of permissions refuse it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -211,7 +210,7 @@ impl Selector {
         if !self.all_keys && spec.group != "pubsub" {
             let mut places = spec.key_places(args).enumerate();
             let denied =
-                places.find(|(nth, place)| !self.allows_key(&args[*place], key_flags(spec, args, *nth)));
+                places.find(|(nth, place)| !self.allows_key(&args[*place], spec.flags_of_key(args, *nth)));
             if let Some((_, place)) = denied {
                 return Err(Denied::Key(place));
             }

@@ -28,61 +28,26 @@ pub(crate) const CATEGORIES: [&str; 21] = [
     "scripting",
 ];
 
-/// Commands that are dangerous although they are not for administrators.
-const DANGEROUS: &[&str] = &[
-    "flushall",
-    "flushdb",
-    "keys",
-    "swapdb",
-    "restore",
-    "restore-asking",
-    "sort",
-    "sort_ro",
-    "info",
-    "role",
-    "lastsave",
-    "migrate",
-];
-/// Commands that count as administrators' although their flags do not say so.
-const ADMIN: &[&str] = &["lastsave", "role"];
-/// Commands on the set of keys that stand in another group.
-const KEYSPACE: &[&str] = &["flushall", "flushdb", "dbsize", "swapdb", "restore-asking"];
-/// Commands of the group `generic` that are not on the set of keys.
-const NOT_KEYSPACE: &[&str] = &["sort", "sort_ro", "wait"];
-
-/// The categories of a command, in Redis's order.
+/// The categories of a command, in Redis's order (`setImplicitACLCategories` in Redis's `server.c`).
 pub(crate) fn categories(spec: &CommandSpec) -> Vec<&'static str> {
-    let is = |category: &str| {
-        let flag = |flag| spec.flags.contains(flag);
-        let listed = |names: &[&str]| names.contains(&spec.name);
-        let family = spec.name.split_once('|').map(|(family, _)| family);
-        match category {
-            "keyspace" => {
-                listed(KEYSPACE)
-                    || (spec.group == "generic" && spec.name != "object" && !listed(NOT_KEYSPACE))
-            }
-            "read" => flag(Flags::READONLY),
-            "write" => flag(Flags::WRITE),
-            "set" | "list" | "hash" | "string" | "bitmap" => {
-                spec.group == category
-                    || (listed(&["sort", "sort_ro"]) && ["set", "list"].contains(&category))
-            }
-            "sortedset" => spec.group == "sorted-set" || listed(&["sort", "sort_ro"]),
-            "pubsub" => flag(Flags::PUBSUB),
-            "admin" => flag(Flags::ADMIN) || listed(ADMIN),
-            "fast" => flag(Flags::FAST),
-            "slow" => !flag(Flags::FAST),
-            "blocking" => flag(Flags::BLOCKING),
-            "dangerous" => flag(Flags::ADMIN) || listed(DANGEROUS),
-            "connection" => {
-                (spec.group == "connection" && spec.name != "client")
-                    || listed(&["command", "asking", "readonly", "readwrite", "wait"])
-                    || family == Some("command")
-            }
-            "scripting" => spec.group == category && family.is_some(),
-            "transaction" => spec.group == "transactions",
-            _ => false,
-        }
+    let of_group = match spec.group {
+        "generic" => "keyspace",
+        "sorted-set" => "sortedset",
+        "transactions" => "transaction",
+        // The flag decides: `PUBSUB HELP` is in the group and not in the category.
+        "pubsub" => "",
+        group => group,
     };
-    CATEGORIES.into_iter().filter(|category| is(category)).collect()
+    let declared = spec.acl.unwrap_or(std::slice::from_ref(&of_group));
+    let is_implied = |category: &str| match category {
+        "read" => spec.flags.contains(Flags::READONLY),
+        "write" => spec.flags.contains(Flags::WRITE),
+        "pubsub" => spec.flags.contains(Flags::PUBSUB),
+        "admin" | "dangerous" => spec.flags.contains(Flags::ADMIN),
+        "fast" => spec.flags.contains(Flags::FAST),
+        "slow" => !spec.flags.contains(Flags::FAST),
+        "blocking" => spec.flags.contains(Flags::BLOCKING),
+        _ => false,
+    };
+    CATEGORIES.into_iter().filter(|category| declared.contains(category) || is_implied(category)).collect()
 }

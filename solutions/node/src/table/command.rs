@@ -3,7 +3,7 @@
 use core_types::{Args, Reply};
 use keyspace::CommandSpec;
 
-use super::{Names, categories, docs, help, key_flags, tips};
+use super::{Names, categories, docs, help};
 use crate::layers::wire::Encoder;
 
 /// `COMMAND [COUNT | LIST | INFO name … | DOCS name … | GETKEYS command …]`: the table itself.
@@ -103,7 +103,7 @@ fn getkeys(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, flags: bool) 
         }
         reply.array(2);
         reply.bulk(&called[place]);
-        let words = key_flags(spec, called, nth);
+        let words = spec.flags_of_key(called, nth);
         reply.set(words.len());
         words.iter().for_each(|word| reply.simple(word));
     }
@@ -134,9 +134,8 @@ fn describe(reply: &mut Encoder<'_>, spec: &CommandSpec, subs: &[CommandSpec]) {
     let categories = categories(spec);
     reply.set(categories.len());
     categories.iter().for_each(|category| reply.simple(&format!("@{category}")));
-    let tips = tips::tips(spec.name);
-    reply.set(tips.len());
-    tips.iter().for_each(|tip| reply.bulk(tip.as_bytes()));
+    reply.set(spec.tips.len());
+    spec.tips.iter().for_each(|tip| reply.bulk(tip.as_bytes()));
     docs::key_specs(reply, spec);
     reply.set(subs.len());
     for sub in subs {

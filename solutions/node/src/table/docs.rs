@@ -6,7 +6,6 @@ use core_types::{Args, Reply};
 use keyspace::CommandSpec;
 
 use super::facts::{self, Argument};
-use super::key_flags::flags_of;
 use super::{Call, Names};
 use crate::layers::wire::Encoder;
 
@@ -17,7 +16,7 @@ pub(super) fn key_specs(reply: &mut Encoder<'_>, spec: &CommandSpec) {
         return reply.set(0);
     }
     let last = if spec.keys.last < 0 { spec.keys.last } else { spec.keys.last - spec.keys.first };
-    let flags = flags_of(spec, 0);
+    let flags = spec.key_flags[0];
     let first = i64::from(spec.keys.first);
     let migrates = spec.name == "migrate";
     reply.set(if migrates { 2 } else { 1 });

@@ -12,18 +12,14 @@ mod command;
 mod docs;
 mod facts;
 pub(crate) mod help;
-mod key_flags;
 mod names;
 mod own;
-mod subcommands;
-mod tips;
 
 pub(crate) use categories::{CATEGORIES, categories};
 pub(crate) use command::command;
-pub(crate) use key_flags::key_flags;
 pub(crate) use names::Names;
 pub(crate) use own::OWN;
-use subcommands::SUBCOMMANDS;
+use own::SUBCOMMANDS;
 
 /// How a command is run.
 #[derive(Clone, Copy)]

@@ -1,0 +1,307 @@
+//! What is known about a command without running it, and the notation in which the tables of commands say it.
+
+use std::ops::BitOr;
+
+use core_types::Args;
+
+use crate::commands::sort;
+use crate::number::parse_i64;
+
+/// A table of commands. Each row becomes a [`CommandSpec`], with the values that `COMMAND INFO` of Redis 7.0 shows:
+///
+/// ```
+/// # use keyspace::{CommandSpec, command_table};
+/// static TABLE: &[CommandSpec] = command_table! {
+///     "ping"    -1 "connection" [FAST] tips(ALL_SHARDS ALL_SUCCEEDED);
+///     "rename"   3 "generic"    [WRITE] keys(FIRST_TWO [RW access delete] [OW update]);
+///     "zunion"  -3 "sorted-set" [READONLY MOVABLE_KEYS] keys(NONE [RO access]) numkeys(1);
+///     "flushdb" -1 "server"     [WRITE] acl(keyspace dangerous);
+/// };
+/// assert_eq!(TABLE[1].key_flags[1], ["OW", "update"]);
+/// ```
+///
+/// A row begins with name, arity, group and [`Flags`]. The rest is optional, in this order:
+///
+/// - `keys(…)`: the fixed places of its [`Keys`], and its [`key_flags`](CommandSpec::key_flags).
+/// - `numkeys(…)`: see [`numkeys`](CommandSpec::numkeys).
+/// - `acl(…)`: see [`acl`](CommandSpec::acl).
+/// - `tips(…)`: constants of [`tips`].
+/// - `=> function`, in this crate only: the row becomes a pair of the `CommandSpec` and its [`Handler`](crate::Handler).
+#[macro_export]
+macro_rules! command_table {
+    ($(
+        $name:literal $arity:literal $group:literal [$($flag:ident)*]
+        $(keys($keys:ident $([$($key_flag:ident)+])+))?
+        $(numkeys($numkeys:literal))?
+        $(acl($($category:ident)*))?
+        $(tips($($tip:ident)+))?
+        $(=> $handler:path)?;
+    )*) => {
+        &[$((
+            $crate::CommandSpec {
+                name: $name,
+                arity: $arity,
+                group: $group,
+                flags: $crate::Flags::NONE$(.with($crate::Flags::$flag))*,
+                $(keys: $crate::Keys::$keys, key_flags: &[$(&[$(stringify!($key_flag)),+]),+],)?
+                $(numkeys: Some($numkeys),)?
+                $(acl: Some(&[$(stringify!($category)),*]),)?
+                $(tips: &[$($crate::tips::$tip),+],)?
+                ..$crate::CommandSpec::EMPTY
+            }
+            $(, |ctx, args| run(ctx, args, $handler))?
+        )),*]
+    };
+}
+
+/// Command tips: what a cluster client needs to know to send a command to several nodes, and to combine their replies.
+pub mod tips {
+    /// The reply may differ the next time, even if nothing was written.
+    pub const VARIES: &str = "nondeterministic_output";
+    /// The reply has the same elements, in any order.
+    pub const ORDER_VARIES: &str = "nondeterministic_output_order";
+    /// Send it to all masters and replicas.
+    pub const ALL_NODES: &str = "request_policy:all_nodes";
+    /// Send it to all masters.
+    pub const ALL_SHARDS: &str = "request_policy:all_shards";
+    /// Split it by the slots of its keys.
+    pub const MULTI_SHARD: &str = "request_policy:multi_shard";
+    /// The client must know this command to route it.
+    pub const SPECIAL_REQUEST: &str = "request_policy:special";
+    /// It succeeds if no node replies with an error.
+    pub const ALL_SUCCEEDED: &str = "response_policy:all_succeeded";
+    /// It succeeds if it does on one node.
+    pub const ONE_SUCCEEDED: &str = "response_policy:one_succeeded";
+    /// The result is the smallest reply.
+    pub const AGG_MIN: &str = "response_policy:agg_min";
+    /// The result is the sum of the replies.
+    pub const AGG_SUM: &str = "response_policy:agg_sum";
+    /// The result is the logical AND of the replies.
+    pub const AGG_AND: &str = "response_policy:agg_logical_and";
+    /// The client must know this command to combine the replies.
+    pub const SPECIAL_RESPONSE: &str = "response_policy:special";
+}
+
+/// A set of command flags, with the meaning Redis's `COMMAND INFO` gives them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+pub struct Flags(pub u32);
+
+macro_rules! flags {
+    ($($(#[$doc:meta])* $name:ident = $bit:literal $text:literal;)*) => {
+        impl Flags {
+            /// No flag at all.
+            pub const NONE: Flags = Flags(0);
+            $($(#[$doc])* pub const $name: Flags = Flags(1 << $bit);)*
+            /// Flags and their names, in the order in which `COMMAND INFO` prints them.
+            const NAMES: &[(Flags, &str)] = &[$((Flags::$name, $text)),*];
+        }
+    };
+}
+
+flags! {
+    /// May change the data set.
+    WRITE = 0 "write";
+    /// Reads keys and never changes them.
+    READONLY = 1 "readonly";
+    /// Refused when memory is short.
+    DENYOOM = 2 "denyoom";
+    /// Comes from a module.
+    MODULE = 3 "module";
+    /// For administrators.
+    ADMIN = 4 "admin";
+    /// Belongs to publish and subscribe.
+    PUBSUB = 5 "pubsub";
+    /// Not allowed in scripts.
+    NOSCRIPT = 6 "noscript";
+    /// May wait.
+    BLOCKING = 7 "blocking";
+    /// Allowed while a data set is being loaded.
+    LOADING = 8 "loading";
+    /// Allowed on a replica that has lost its master and is configured not to serve stale data.
+    STALE = 9 "stale";
+    /// Not shown by `MONITOR`.
+    SKIP_MONITOR = 10 "skip_monitor";
+    /// Not noted in the slow log.
+    SKIP_SLOWLOG = 11 "skip_slowlog";
+    /// Sets `ASKING` by itself.
+    ASKING = 12 "asking";
+    /// Takes constant or logarithmic time.
+    FAST = 13 "fast";
+    /// Allowed before a client has authenticated.
+    NO_AUTH = 14 "no_auth";
+    /// Not a write, yet it may be propagated to replicas.
+    MAY_REPLICATE = 15 "may_replicate";
+    /// Its keys are optional.
+    NO_MANDATORY_KEYS = 16 "no_mandatory_keys";
+    /// Refused while a data set is being loaded in the background.
+    NO_ASYNC_LOADING = 17 "no_async_loading";
+    /// Not allowed between `MULTI` and `EXEC`.
+    NO_MULTI = 18 "no_multi";
+    /// Its keys are not at fixed places.
+    MOVABLE_KEYS = 19 "movablekeys";
+    /// Allowed while a script runs too long.
+    ALLOW_BUSY = 20 "allow_busy";
+}
+
+impl Flags {
+    /// True if all of `flags` are among these.
+    pub const fn contains(self, flags: Flags) -> bool {
+        self.0 & flags.0 == flags.0
+    }
+
+    /// These flags and those of `other`.
+    pub const fn with(self, other: Flags) -> Flags {
+        Flags(self.0 | other.0)
+    }
+
+    /// The names, in the order in which `COMMAND INFO` prints them.
+    pub fn names(self) -> impl Iterator<Item = &'static str> {
+        Flags::NAMES.iter().filter(move |(flag, _)| self.contains(*flag)).map(|(_, name)| *name)
+    }
+}
+
+impl BitOr for Flags {
+    type Output = Flags;
+    fn bitor(self, other: Flags) -> Flags {
+        self.with(other)
+    }
+}
+
+/// Where a command's arguments are keys, counting the name as 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Keys {
+    /// The first key; 0 if there is none.
+    pub first: i32,
+    /// The last key; negative counts from the end, -1 being the last argument.
+    pub last: i32,
+    /// Every how many arguments there is a key.
+    pub step: i32,
+}
+
+impl Keys {
+    /// The command has no keys at fixed places.
+    pub const NONE: Keys = Keys { first: 0, last: 0, step: 0 };
+    /// As in `GET key`.
+    pub const FIRST: Keys = Keys { first: 1, last: 1, step: 1 };
+    /// As in `OBJECT ENCODING key`.
+    pub const SECOND: Keys = Keys { first: 2, last: 2, step: 1 };
+    /// As in `MIGRATE host port key …`.
+    pub const THIRD: Keys = Keys { first: 3, last: 3, step: 1 };
+    /// As in `RENAME key key`.
+    pub const FIRST_TWO: Keys = Keys { first: 1, last: 2, step: 1 };
+    /// As in `DEL key …`.
+    pub const ALL: Keys = Keys { first: 1, last: -1, step: 1 };
+    /// As in `BLPOP key … timeout`.
+    pub const ALL_BUT_LAST: Keys = Keys { first: 1, last: -2, step: 1 };
+    /// As in `BITOP operation key …`.
+    pub const FROM_SECOND: Keys = Keys { first: 2, last: -1, step: 1 };
+    /// As in `MSET key value …`.
+    pub const PAIRS: Keys = Keys { first: 1, last: -1, step: 2 };
+
+    /// The places of the keys among `count` arguments, the name included.
+    pub fn places(self, count: usize) -> impl Iterator<Item = usize> + use<> {
+        let last = if self.last < 0 { count as i64 + i64::from(self.last) } else { i64::from(self.last) };
+        let last = last.min(count as i64 - 1);
+        let step = self.step.max(1) as usize;
+        let end = if self.first > 0 && last >= 0 { last as usize + 1 } else { 0 };
+        (self.first.max(0) as usize..end).step_by(step)
+    }
+}
+
+/// What is known about a command without running it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CommandSpec {
+    /// Its name in lower case.
+    pub name: &'static str,
+    /// How many arguments it takes, the name included; negative means at least so many.
+    pub arity: i32,
+    /// Its properties.
+    pub flags: Flags,
+    /// Where its keys are.
+    pub keys: Keys,
+    /// The argument that says how many more keys follow it.
+    pub numkeys: Option<usize>,
+    /// What it does to its first key and, if that differs, to the others. Users need permissions accordingly.
+    ///
+    /// The key is read (`RO`), read and written (`RW`), overwritten (`OW`) or removed (`RM`). With `access` the reply reveals
+    /// the value; `insert`, `delete` and `update` change it. Without any of these four, only the key's metadata is read.
+    pub key_flags: &'static [&'static [&'static str]],
+    /// The group under which Redis documents it.
+    pub group: &'static str,
+    /// Its ACL categories, besides those that its flags imply. `None`: the category of its group.
+    pub acl: Option<&'static [&'static str]>,
+    /// Its [`tips`].
+    pub tips: &'static [&'static str],
+}
+
+impl CommandSpec {
+    /// The values of whatever a row of a [`command_table!`] leaves out.
+    pub const EMPTY: CommandSpec = CommandSpec {
+        name: "",
+        arity: 0,
+        flags: Flags::NONE,
+        keys: Keys::NONE,
+        numkeys: None,
+        key_flags: &[],
+        group: "",
+        acl: None,
+        tips: &[],
+    };
+
+    /// True if the command may be called with `count` arguments, the name included.
+    pub const fn accepts(&self, count: usize) -> bool {
+        if self.arity < 0 {
+            count >= self.arity.unsigned_abs() as usize
+        } else {
+            count == self.arity as usize
+        }
+    }
+
+    /// The places of the keys in a call, also for a command that says how many keys there are, and for
+    /// `SORT` with the key it stores to. (The keys that its patterns name are nowhere in the call.)
+    pub fn key_places(&self, args: Args<'_>) -> impl Iterator<Item = usize> + use<> {
+        let count = self.numkeys.and_then(|place| parse_i64(args.get(place)?)).unwrap_or(0).max(0) as usize;
+        let first = self.numkeys.unwrap_or(0) + 1;
+        let end = first.saturating_add(count);
+        let stored = if self.name == "sort" { sort::place_of_store(args) } else { None };
+        let (keys, first, end) = match self.name {
+            "migrate" => migrated_keys(self.keys, args),
+            // The command will be refused: then Redis finds no key in it at all, not even one that is certain.
+            _ if self.numkeys.is_some() && (count == 0 || end > args.len()) => (Keys::NONE, 0, 0),
+            _ => (self.keys, first, end),
+        };
+        keys.places(args.len()).chain(first..end).chain(stored)
+    }
+
+    /// The [`key_flags`](CommandSpec::key_flags) of the `nth` key of a call, counting from 0.
+    pub fn flags_of_key(&self, args: Args<'_>, nth: usize) -> &'static [&'static str] {
+        // With `GET`, `SET` replies with the old value.
+        if self.name == "set" && (3..args.len()).any(|place| args.is(place, "get")) {
+            return &["RW", "access", "update"];
+        }
+        self.key_flags.get(nth).or(self.key_flags.last()).expect("a command with keys has key flags")
+    }
+}
+
+/// `MIGRATE` names its key, or an empty one and its keys after the word `KEYS`. (`migrateGetKeys` in Redis's `db.c`)
+fn migrated_keys(usual: Keys, args: Args<'_>) -> (Keys, usize, usize) {
+    let mut place = 6;
+    while place < args.len() {
+        if args.is(place, "keys") {
+            return match (args[3].is_empty(), place + 1 < args.len()) {
+                (true, true) => (Keys::NONE, place + 1, args.len()),
+                (true, false) => (usual, 0, 0),
+                // It is refused, as it asks for both.
+                (false, _) => (Keys::NONE, 0, 0),
+            };
+        }
+        place += if args.is(place, "auth") {
+            2
+        } else if args.is(place, "auth2") {
+            3
+        } else {
+            1
+        };
+    }
+    (usual, 0, 0)
+}
