@@ -78,7 +78,7 @@ impl Decoder {
             return Ok(None);
         }
         let length = read::u32_at(&self.buffer, at::LENGTH);
-        if let Err(why) = self.look_at_prefix() {
+        if let Err(why) = self.check_prefix() {
             let kind = read::u16_at(&self.buffer, at::KIND);
             self.skip(u64::from(length));
             return Ok(Some(Arrival::Dropped { kind, why }));
@@ -111,7 +111,7 @@ impl Decoder {
     }
 
     /// Can a packet that begins like this be as long as it says?
-    fn look_at_prefix(&self) -> Result<(), PacketError> {
+    fn check_prefix(&self) -> Result<(), PacketError> {
         let version = read::u16_at(&self.buffer, at::VERSION);
         if version != VERSION {
             return Err(PacketError::Version(version));

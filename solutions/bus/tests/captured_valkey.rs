@@ -120,12 +120,13 @@ fn known_extensions_are_read_and_newer_ones_passed_over() {
     assert_eq!(extensions(&captured("ping_of_a_replica")), [shard], "a replica's shard is its master's");
 
     let gone = Extension::ForgottenNode(id("08ffd23cae6976d3f57f0e89854b42e2e8e43ed6"), 59);
-    let told = captured("ping_with_a_forgotten_node");
-    assert_eq!(extensions(&told), [&names[..], &newer, &[gone, shard]].concat());
+    let announced = captured("ping_with_a_forgotten_node");
+    assert_eq!(extensions(&announced), [&names[..], &newer, &[gone, shard]].concat());
     // Whoever is told of it passes it on.
     let passed_on = captured("heartbeat_passing_on_a_forgotten_node");
     assert_eq!(extensions(&passed_on)[0], gone);
-    let [first, second] = [told, passed_on].map(|packet| Packet::parse(&packet).expect("good").header.sender);
+    let [first, second] =
+        [announced, passed_on].map(|packet| Packet::parse(&packet).expect("good").header.sender);
     assert_ne!(first, second);
 
     // To a node that it does not know it sends none, and says that it would understand some.

@@ -38,7 +38,7 @@ fn heartbeat(extensions: &[Vec<u8>]) -> Vec<u8> {
     packet
 }
 
-fn told(packet: &[u8]) -> Vec<Extension<'_>> {
+fn extensions_of(packet: &[u8]) -> Vec<Extension<'_>> {
     match Packet::parse(packet).expect("a good packet").body {
         Body::Beat(beat) => beat.extensions.iter().collect(),
         other => panic!("no heartbeat: {other:?}"),
@@ -64,7 +64,7 @@ fn what_redis_7_2_adds_is_read() {
         Extension::ForgottenNode(id, 60),
         Extension::ShardId(id),
     ];
-    assert_eq!(told(&packet), expected);
+    assert_eq!(extensions_of(&packet), expected);
 }
 
 #[test]
@@ -72,7 +72,10 @@ fn what_nobody_knows_yet_is_passed_over_and_what_follows_is_read() {
     for kind in [4, 77, u16::MAX] {
         for data in [&[][..], &[0xff; 3], &[0; 4000]] {
             let packet = heartbeat(&[extension(kind, data), extension(0, b"one.example.org\0")]);
-            assert_eq!(told(&packet), [Extension::Other(kind), Extension::Hostname("one.example.org")]);
+            assert_eq!(
+                extensions_of(&packet),
+                [Extension::Other(kind), Extension::Hostname("one.example.org")]
+            );
         }
     }
 }
@@ -91,13 +94,13 @@ fn known_ones_with_other_data_are_passed_over_too() {
     ];
     for one in &bad {
         let packet = heartbeat(&[one.clone(), extension(3, NAME.as_bytes())]);
-        let [first, second] = told(&packet)[..] else { panic!("two of them") };
+        let [first, second] = extensions_of(&packet)[..] else { panic!("two of them") };
         assert!(matches!(first, Extension::Other(_)), "{first:?}");
         assert_eq!(second, Extension::ShardId(NAME.parse().expect("an id")));
     }
     // Longer than today's is longer tomorrow.
     let longer = heartbeat(&[extension(3, &[NAME.as_bytes(), &[7; 24]].concat())]);
-    assert_eq!(told(&longer), [Extension::ShardId(NAME.parse().expect("an id"))]);
+    assert_eq!(extensions_of(&longer), [Extension::ShardId(NAME.parse().expect("an id"))]);
 }
 
 #[test]

@@ -25,17 +25,17 @@ pub struct Ctx<'a> {
     pub effects: &'a mut Effects,
 }
 
-/// What a command changed, and what the replicas must be told.
+/// What a command changed, and what must be propagated to replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// How many changes were made. With none there is nothing to tell.
+    /// How many changes were made. With none nothing is propagated.
     pub dirty: u64,
     /// `DEL`s of keys that were found expired. They go to the replicas before the command itself.
     pub before: Vec<ArgsBuf>,
     /// The same for keys of other databases (`MOVE` and `COPY` look into one), with the database's number.
     /// They are not among what [`propagated`](Effects::propagated) returns, which is for the command's own database.
     pub elsewhere: Vec<(usize, ArgsBuf)>,
-    /// What the replicas must be told. `None`: the command as it came, if `dirty` is above zero.
+    /// What is propagated to replicas. `None`: the command as it came, if `dirty` is above zero.
     /// Redis rewrites what would have another result on a replica: a relative time becomes an absolute
     /// one, a float increment becomes its result.
     pub instead: Option<Vec<ArgsBuf>>,
@@ -118,12 +118,12 @@ impl Effects {
         self.replaced.clear();
     }
 
-    /// Has the replicas told `command` in place of what the client sent.
-    pub(crate) fn tell<'a>(&mut self, command: impl IntoIterator<Item = &'a [u8]>) {
+    /// Propagates `command` in place of what the client sent.
+    pub(crate) fn propagate_as<'a>(&mut self, command: impl IntoIterator<Item = &'a [u8]>) {
         self.instead = Some(vec![ArgsBuf::from_parts(command)]);
     }
 
-    /// All commands that the replicas must be told, in order; `command` is the one that ran. Those for
+    /// All commands that must be propagated, in order; `command` is the one that ran. Those for
     /// other databases ([`elsewhere`](Effects::elsewhere)) go first.
     pub fn propagated<'a>(&'a self, command: Args<'a>) -> impl Iterator<Item = Args<'a>> {
         let as_it_came = (self.instead.is_none() && self.dirty > 0).then_some(command);
@@ -152,7 +152,7 @@ impl Ctx<'_> {
         self.keyspace.db(db).at(position).1.is_expired(self.now) && self.expired != ExpiredKey::Keep
     }
 
-    /// Deletes a key whose time is up, and tells.
+    /// Deletes a key whose time is up, and propagates a `DEL`.
     pub(crate) fn expire(&mut self, db: usize, key: &[u8]) {
         self.keyspace.db_mut(db).delete(key);
         self.event_in(db, Classes::EXPIRED, "expired", key);
@@ -237,7 +237,7 @@ impl Ctx<'_> {
     /// As [`write`](Ctx::write), in any database.
     ///
     /// A hidden key does not outlive a write: a replica that takes writes from clients starts anew with
-    /// it, as Redis does, and tells nobody, for its own replicas follow the master.
+    /// it, as Redis does, and propagates nothing, for its own replicas follow the master.
     #[inline]
     pub(crate) fn write_in(&mut self, db: usize, key: &[u8]) -> Option<usize> {
         let found = self.find_in(db, key);

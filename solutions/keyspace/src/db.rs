@@ -4,7 +4,7 @@ use crate::dense::{Chunks, Dense, Slot};
 use crate::leftovers::Leftovers;
 use crate::slots::{SlotIndex, SlotOf};
 use crate::snapshot::Capture;
-use crate::usage::Told;
+use crate::usage::AccessStats;
 use crate::{Entry, Usage, Value};
 
 /// One database: its keys in a definite order.
@@ -172,9 +172,9 @@ impl Db {
         Entry::with_use(value, self.usage.first(now))
     }
 
-    /// The same for one whose use so far is told.
-    pub(crate) fn entry_used(&self, value: Value, told: Told, now: Millis) -> Entry {
-        Entry::with_use(value, self.usage.take_over(told, now))
+    /// The same for one with access statistics from a file or from `RESTORE`.
+    pub(crate) fn entry_used(&self, value: Value, stats: AccessStats, now: Millis) -> Entry {
+        Entry::with_use(value, self.usage.import(stats, now))
     }
 
     /// What is kept about the use of keys.

@@ -39,9 +39,9 @@ classes! {
     MODULE = 9 'd';
     /// A key has come into being.
     NEW = 10 'n';
-    /// Not events: they are told on `__keyspace@<db>__:<key>`.
+    /// Not events: they are published on `__keyspace@<db>__:<key>`.
     KEYSPACE = 11 'K';
-    /// Not events: they are told on `__keyevent@<db>__:<event>`.
+    /// Not events: they are published on `__keyevent@<db>__:<event>`.
     KEYEVENT = 12 'E';
     /// A command has asked for a key that is not there.
     KEY_MISS = 13 'm';

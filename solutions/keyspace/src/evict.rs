@@ -17,7 +17,7 @@ pub enum Evict {
 
 impl Keyspace {
     /// Draws up to `samples` keys from each database, among those that expire if `volatile`, and names
-    /// the one to evict. `None`: there is no such key. The caller deletes it and tells the replicas.
+    /// the one to evict. `None`: there is no such key. The caller deletes it and propagates a `DEL`.
     ///
     /// Redis keeps the best candidates of earlier draws in a pool besides, and so comes a little closer to
     /// the true order. Time of use is kept in seconds, by both.

@@ -2,7 +2,7 @@ use core_types::Millis;
 
 use crate::{Db, Keyspace};
 
-/// A key that the active expiry cycle has deleted. The replicas must be told with a `DEL`.
+/// A key that the active expiry cycle has deleted. A `DEL` must be propagated for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deleted {
     /// The database it was in.

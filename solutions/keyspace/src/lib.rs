@@ -1,11 +1,11 @@
 //! The data set of a node: keys, values, expiry and databases, the commands on them, and RDB files.
 //!
 //! Nothing here does any input or output or reads a clock. A command gets its arguments, the moment at
-//! which it runs and a place for its reply in a [`Ctx`], and leaves in [`Effects`] what the replicas
-//! must be told. [`COMMANDS`] is the list of them.
+//! which it runs and a place for its reply in a [`Ctx`], and leaves in [`Effects`] what must be
+//! propagated to replicas. [`COMMANDS`] is the list of them.
 //!
 //! Whoever runs commands also says what becomes of a key whose time is up
-//! ([`ExpiredKey`](core_types::ExpiredKey)): a master deletes it and tells its replicas with a `DEL`, a
+//! ([`ExpiredKey`](core_types::ExpiredKey)): a master deletes it and propagates a `DEL`, a
 //! replica hides it from clients and leaves it to its master.
 //!
 //! # Differences from Redis
@@ -19,6 +19,7 @@
 //!   command met one that was out of range (Redis 7.0 does, by a stale `errno`).
 //! - Ranges by member of a sorted set whose scores differ have no meaning, and another one here.
 
+mod aof;
 mod commands;
 mod context;
 mod db;
@@ -38,7 +39,6 @@ mod number;
 /// Small sequences in one piece of memory.
 pub mod packed;
 pub mod rdb;
-mod retell;
 mod score;
 mod set;
 mod slots;

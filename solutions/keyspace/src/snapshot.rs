@@ -32,7 +32,7 @@ use core_types::Millis;
 use crate::db::Kept;
 use crate::dense::{Chunks, Dense};
 use crate::rdb::{self, Aux, Crc64};
-use crate::{Db, Entry, Keyspace, Usage, retell};
+use crate::{Db, Entry, Keyspace, Usage, aof};
 
 /// What a database does for the snapshot in progress.
 #[derive(Clone)]
@@ -63,8 +63,8 @@ enum Form {
 impl Form {
     fn write_entry(self, key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
         match self {
-            Form::Rdb { usage, now } => rdb::write_entry(key, entry, usage.tell(entry.touched, now), out),
-            Form::Commands => retell::write_entry(key, entry, out),
+            Form::Rdb { usage, now } => rdb::write_entry(key, entry, usage.export(entry.touched, now), out),
+            Form::Commands => aof::write_entry(key, entry, out),
         }
     }
 }
@@ -115,7 +115,7 @@ pub struct Snapshot {
     form: Form,
     /// The database that the file has selected.
     selected: Option<usize>,
-    /// Keys in all, and with an expiry, of each database when the snapshot began; taken once it is told.
+    /// Keys in all, and with an expiry, of each database when the snapshot began; taken once it is written.
     sizes: Vec<Option<(usize, usize)>>,
     keys: u64,
     written: u64,
@@ -308,7 +308,7 @@ impl Snapshot {
         self.selected = Some(number);
         match self.form {
             Form::Rdb { .. } => rdb::write_select(number, self.sizes[number].take(), out),
-            Form::Commands => retell::write_select(number, out),
+            Form::Commands => aof::write_select(number, out),
         }
     }
 }

@@ -25,9 +25,9 @@ pub enum Usage {
 /// A new key begins with this count, so that it is not the first to go (`LFU_INIT_VAL` in Redis's `server.h`).
 const FIRST: u8 = 5;
 
-/// What a file or a `RESTORE` tells about the use of a key.
+/// How a key has been used, as an RDB file or `RESTORE` gives it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Told {
+pub(crate) struct AccessStats {
     /// Seconds since it was last used.
     pub(crate) idle: Option<u64>,
     /// The counter.
@@ -68,21 +68,24 @@ impl Usage {
         }
     }
 
-    /// What is kept of a key whose use so far is told. What does not fit the policy says nothing, and the key is
-    /// as good as new.
-    pub(crate) fn take_over(self, told: Told, now: Millis) -> u32 {
-        match (self, told) {
-            (Usage::Time { .. }, Told { idle: Some(idle), .. }) => now.as_secs().saturating_sub(idle) as u32,
-            (Usage::Frequency { .. }, Told { frequency: Some(count), .. }) => pack(minutes(now), count),
+    /// The value to keep for a key with these statistics. If they do not fit the policy, the key counts as new.
+    pub(crate) fn import(self, stats: AccessStats, now: Millis) -> u32 {
+        match (self, stats) {
+            (Usage::Time { .. }, AccessStats { idle: Some(idle), .. }) => {
+                now.as_secs().saturating_sub(idle) as u32
+            }
+            (Usage::Frequency { .. }, AccessStats { frequency: Some(count), .. }) => {
+                pack(minutes(now), count)
+            }
             _ => self.first(now),
         }
     }
 
-    /// What a file that is written now tells about a key.
-    pub(crate) fn tell(self, kept: u32, now: Millis) -> Told {
+    /// The statistics of a key, for a file that is written now.
+    pub(crate) fn export(self, kept: u32, now: Millis) -> AccessStats {
         let idle = matches!(self, Usage::Time { in_files: true })
             .then(|| now.as_secs().saturating_sub(u64::from(kept)));
-        Told { idle, frequency: self.frequency(kept, now) }
+        AccessStats { idle, frequency: self.frequency(kept, now) }
     }
 }
 
@@ -154,14 +157,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_told_is_taken_over_where_it_fits_the_policy() {
+    fn access_stats_are_imported_if_they_fit_the_policy() {
         let now = Millis::from_secs(6_000_000);
-        let told = |idle, frequency| Told { idle, frequency };
+        let stats = |idle, frequency| AccessStats { idle, frequency };
         let times = Usage::Time { in_files: true };
-        assert_eq!(times.tell(times.take_over(told(Some(90), None), now), now), told(Some(90), None));
-        assert_eq!(times.tell(times.take_over(told(None, Some(9)), now), now), told(Some(0), None));
-        assert_eq!(COUNTS.tell(COUNTS.take_over(told(Some(90), Some(9)), now), now), told(None, Some(9)));
-        assert_eq!(COUNTS.tell(COUNTS.take_over(told(Some(90), None), now), now), told(None, Some(FIRST)));
-        assert_eq!(Usage::default().tell(1, now), told(None, None));
+        assert_eq!(times.export(times.import(stats(Some(90), None), now), now), stats(Some(90), None));
+        assert_eq!(times.export(times.import(stats(None, Some(9)), now), now), stats(Some(0), None));
+        assert_eq!(COUNTS.export(COUNTS.import(stats(Some(90), Some(9)), now), now), stats(None, Some(9)));
+        assert_eq!(COUNTS.export(COUNTS.import(stats(Some(90), None), now), now), stats(None, Some(FIRST)));
+        assert_eq!(Usage::default().export(1, now), stats(None, None));
     }
 }

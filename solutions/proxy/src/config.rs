@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_file_is_told_what_is_wrong() {
+    fn the_error_names_what_is_wrong_in_a_file() {
         for (from, to, says) in [
             ("22121", "x", "no host:port"),
             ("7000:1", "7000", "host:port:weight"),

@@ -21,9 +21,9 @@
 //! keys together is refused with an error, and the connection stays usable. (Twemproxy closes it.) A command that was sent to a server that then failed may have been executed or not; the error says
 //! that the server failed, and nothing is sent twice.
 
-mod asking;
 mod client;
 pub mod config;
+mod downstream;
 mod frames;
 mod links;
 mod own;
@@ -31,7 +31,7 @@ mod proxy;
 mod rate;
 pub mod reply;
 mod server;
-mod serving;
+mod upstream;
 
 pub use links::LinkId;
 pub use proxy::{Effect, Proxy};

@@ -22,7 +22,7 @@ pub struct Scanner {
     /// So far everything is known.
     at: usize,
     /// So many elements are still to come, less one while the reply has not begun.
-    owed: u64,
+    missing: u64,
     begun: bool,
 }
 
@@ -36,9 +36,9 @@ impl Scanner {
     pub fn end(&mut self, buffer: &[u8]) -> Result<Option<usize>, NoReply> {
         if !self.begun {
             self.begun = true;
-            self.owed = 1;
+            self.missing = 1;
         }
-        while self.owed > 0 {
+        while self.missing > 0 {
             let Some(line) = self.line(buffer)? else { return Ok(None) };
             let after = self.at + line + 2;
             let text = &buffer[self.at + 1..self.at + line];
@@ -72,7 +72,7 @@ impl Scanner {
                 }
                 _ => return Err(NoReply),
             };
-            self.owed -= 1;
+            self.missing -= 1;
             self.at = next;
         }
         let end = self.at;
@@ -81,8 +81,8 @@ impl Scanner {
     }
 
     fn owe(&mut self, more: u64) -> Result<(), NoReply> {
-        self.owed = self.owed.saturating_add(more);
-        if self.owed > ELEMENTS { Err(NoReply) } else { Ok(()) }
+        self.missing = self.missing.saturating_add(more);
+        if self.missing > ELEMENTS { Err(NoReply) } else { Ok(()) }
     }
 
     /// The length of the line that begins at `self.at`, without its end.

@@ -32,13 +32,13 @@ pub(crate) struct Server {
 /// An answer that a server owes.
 #[derive(Clone, Copy)]
 pub(crate) struct Ticket {
-    pub(crate) asked: Asked,
+    pub(crate) requester: Requester,
     /// When it was asked.
     pub(crate) since: Millis,
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Asked {
+pub(crate) enum Requester {
     /// Part `part` of command `number` of a client.
     Client { client: LinkId, number: u64, part: u32 },
     /// The proxy itself, before anything else; what it means if the server refuses.

@@ -32,7 +32,7 @@ pub(crate) struct GiveBack {
 impl GiveBack {
     /// To be called now and then, with the number of bytes in use. Looking through what is left costs time in
     /// proportion to it, so this happens only after as much has been freed.
-    pub(crate) fn look(&mut self, used: u64) {
+    pub(crate) fn release_unused(&mut self, used: u64) {
         if self.is_due(used) {
             give_back();
         }

@@ -16,8 +16,8 @@
 //! - What is missing: `--latency-dist`, `--intrinsic-latency`, `--lru-test`, `--rdb`, `--replica`, Lua (`--eval`), TLS.
 
 /// `println!` that does not mind if nobody reads any more, as in `ha-cli … | head`.
-macro_rules! tell {
-    ($($arg:tt)*) => { $crate::cli::tell(format_args!($($arg)*)) };
+macro_rules! outln {
+    ($($arg:tt)*) => { $crate::cli::print_line(format_args!($($arg)*)) };
 }
 
 mod args;
@@ -30,12 +30,12 @@ mod hints;
 mod interactive;
 mod interrupt;
 mod pipe;
+mod reply_mode;
 mod session;
 mod settings;
 mod smart;
 mod stream;
 mod survey;
-mod talk;
 mod tally;
 mod uri;
 
@@ -43,16 +43,16 @@ use std::ffi::OsString;
 use std::io::{IsTerminal, Read, Write};
 use std::process::ExitCode;
 
-use args::{Asked, ClientArgs};
+use args::{ClientArgs, Invocation};
 use session::Session;
 use settings::Settings;
-use survey::Manner;
+use survey::SurveyOptions;
 
 /// Runs `ha-cli` with these arguments, the program's name left out.
 pub fn main(args: &[OsString]) -> ExitCode {
     let ended_well = match args::parse(args) {
-        Ok(Asked::Client(args)) => talk(*args),
-        Ok(Asked::Cluster(args)) => cluster::run(*args),
+        Ok(Invocation::Client(args)) => run_client(*args),
+        Ok(Invocation::Cluster(args)) => cluster::run(*args),
         Err(error) => {
             // Help is an error to clap, but not a failure.
             let _ = error.print();
@@ -62,7 +62,7 @@ pub fn main(args: &[OsString]) -> ExitCode {
     if ended_well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn talk(mut args: ClientArgs) -> bool {
+fn run_client(mut args: ClientArgs) -> bool {
     let settled = args.login.settle();
     if settled.warn {
         warn_about_password();
@@ -82,8 +82,8 @@ fn talk(mut args: ClientArgs) -> bool {
         session.into_client().is_some_and(|client| pipe::run(client, args.pipe_timeout))
     } else if let Some(survey) = args.survey() {
         let on_terminal = std::io::stdout().is_terminal();
-        let manner = Manner { pattern: args.pattern, interval: args.interval, on_terminal };
-        session.into_client().is_some_and(|client| survey::run(client, survey, &manner))
+        let options = SurveyOptions { pattern: args.pattern, interval: args.interval, on_terminal };
+        session.into_client().is_some_and(|client| survey::run(client, survey, &options))
     } else if !command.is_empty() {
         session.run_repeatedly(&command)
     } else if std::io::stdin().is_terminal() {
@@ -94,7 +94,7 @@ fn talk(mut args: ClientArgs) -> bool {
     }
 }
 
-fn tell(line: std::fmt::Arguments<'_>) {
+fn print_line(line: std::fmt::Arguments<'_>) {
     let mut stdout = std::io::stdout().lock();
     // What is being done goes on all the same: a half-moved slot would be worse than an unread line.
     let _ = writeln!(stdout, "{line}");

@@ -14,7 +14,7 @@ use tokio::io::ReadBuf;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::Sleep;
 
-use crate::driver::{Driver, Line, resolve};
+use crate::driver::{ConnState, Driver, resolve};
 use crate::socket::{Reader, Socket};
 use crate::{clock, reason};
 
@@ -28,7 +28,7 @@ pub(crate) struct Connection {
     driver: Rc<Driver>,
     socket: Reader,
     id: ConnId,
-    line: Rc<Line>,
+    state: Rc<ConnState>,
     /// The time of the event that is being handled: the clock is read once for a read and the writes
     /// that answer it.
     now: Option<Millis>,
@@ -49,10 +49,10 @@ enum Output {
 }
 
 impl Connection {
-    pub(crate) fn new(driver: Rc<Driver>, stream: Socket, id: ConnId, line: Rc<Line>) -> Connection {
+    pub(crate) fn new(driver: Rc<Driver>, stream: Socket, id: ConnId, state: Rc<ConnState>) -> Connection {
         let (socket, writer) = stream.into_split();
-        line.socket.replace(Some(writer));
-        Connection { driver, socket, id, line, now: None, is_held: false, patience: None }
+        state.socket.replace(Some(writer));
+        Connection { driver, socket, id, state, now: None, is_held: false, patience: None }
     }
 
     /// Reads and hands on until the socket has nothing more for us. Writing is the driver's, but for what
@@ -60,10 +60,10 @@ impl Connection {
     /// are the same to us.
     fn shovel(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         loop {
-            if self.line.cut.get() {
-                if self.line.closing.get() && !self.is_held {
+            if self.state.cut.get() {
+                if self.state.closing.get() && !self.is_held {
                     self.is_held = true;
-                    self.driver.hold(&self.line);
+                    self.driver.hold(&self.state);
                     self.driver.forget(self.id);
                 }
                 // Healing wakes us.
@@ -72,26 +72,26 @@ impl Connection {
             if self.is_held {
                 return Poll::Ready(Ok(()));
             }
-            if self.line.closing.get() {
+            if self.state.closing.get() {
                 if self.driver.node.borrow().holds_back(self.id) {
                     // It waits for the disk; then we are woken.
                     return Poll::Pending;
                 }
                 return self.finish(cx);
             }
-            if self.line.blocked.get() {
+            if self.state.blocked.get() {
                 match self.write(cx)? {
-                    Output::Empty => self.line.blocked.set(false),
+                    Output::Empty => self.state.blocked.set(false),
                     Output::Blocked => {}
-                    Output::More => return give_way(cx),
+                    Output::More => return yield_turn(cx),
                 }
             }
             if !self.driver.node.borrow().accepts_input(self.id) {
-                self.line.paused.set(true);
+                self.state.paused.set(true);
                 return Poll::Pending;
             }
             if ready!(self.read(cx))? {
-                return give_way(cx);
+                return yield_turn(cx);
             }
         }
     }
@@ -111,15 +111,15 @@ impl Connection {
         let now = *self.now.insert(clock::now());
         driver.node.borrow_mut().receive(now, self.id, data);
         let full = data.len() == scratch.len();
-        driver.look_for_cut(self.id, &self.line);
+        driver.check_partition(self.id, &self.state);
         driver.settle();
         Poll::Ready(Ok(full))
     }
 
     /// Writes what is pending, as far as the socket takes it.
     fn write(&mut self, cx: &mut Context<'_>) -> io::Result<Output> {
-        let line = Rc::clone(&self.line);
-        let mut socket = line.socket.borrow_mut();
+        let state = Rc::clone(&self.state);
+        let mut socket = state.socket.borrow_mut();
         let Some(socket) = &mut *socket else { return Ok(Output::Empty) };
         for _ in 0..WRITES_IN_A_ROW {
             let mut node = self.driver.node.borrow_mut();
@@ -145,7 +145,7 @@ impl Connection {
         match self.write(cx)? {
             // Dropping the socket closes it.
             Output::Empty => Poll::Ready(Ok(())),
-            Output::More => give_way(cx),
+            Output::More => yield_turn(cx),
             Output::Blocked => {
                 let patience = self.patience.get_or_insert_with(|| Box::pin(tokio::time::sleep(LAST_WORDS)));
                 patience.as_mut().poll(cx).map(Ok)
@@ -155,7 +155,7 @@ impl Connection {
 }
 
 /// Puts the task at the end of the queue.
-fn give_way<T>(cx: &mut Context<'_>) -> Poll<T> {
+fn yield_turn<T>(cx: &mut Context<'_>) -> Poll<T> {
     cx.waker().wake_by_ref();
     Poll::Pending
 }
@@ -165,7 +165,7 @@ impl Future for Connection {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let this = self.get_mut();
-        this.line.bell.register(cx.waker());
+        this.state.waker.register(cx.waker());
         this.now = None;
         let done = this.shovel(cx);
         // However it ended, the node hears of it once.
@@ -190,13 +190,13 @@ async fn connect(from: &str, to: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// Carries out `Effect::Connect`, and then serves the connection.
-pub(crate) async fn open(driver: Rc<Driver>, id: ConnId, line: Rc<Line>, to: Endpoint) {
+pub(crate) async fn open(driver: Rc<Driver>, id: ConnId, state: Rc<ConnState>, to: Endpoint) {
     let from = driver.node.borrow().config().bind_source_addr.clone();
     let mut connecting = Box::pin(async { connect(&from, resolve(&to).await?).await });
     // `None`: the node gave up waiting.
     let outcome = poll_fn(|cx| {
-        line.bell.register(cx.waker());
-        match (line.closing.get(), line.cut.get()) {
+        state.waker.register(cx.waker());
+        match (state.closing.get(), state.cut.get()) {
             (true, _) => Poll::Ready(None),
             // To a peer that is cut off nothing is opened; healing wakes us.
             (false, true) => Poll::Pending,
@@ -219,7 +219,7 @@ pub(crate) async fn open(driver: Rc<Driver>, id: ConnId, line: Rc<Line>, to: End
                 }
                 node.connected(now, id, &local);
             });
-            Connection::new(driver, Socket::Tcp(stream), id, line).await;
+            Connection::new(driver, Socket::Tcp(stream), id, state).await;
         }
     }
 }

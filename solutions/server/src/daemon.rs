@@ -45,7 +45,7 @@ fn supervisor(config: &Config) -> Option<std::ffi::OsString> {
 
 /// Tells systemd what we do: `READY=1`, `STOPPING=1`. Nobody is told if nobody has asked.
 #[cfg(target_os = "linux")]
-pub(crate) fn tell_supervisor(config: &Config, what: &str) {
+pub(crate) fn notify_supervisor(config: &Config, what: &str) {
     use std::os::linux::net::SocketAddrExt;
     use std::os::unix::ffi::OsStrExt;
     use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -60,4 +60,4 @@ pub(crate) fn tell_supervisor(config: &Config, what: &str) {
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn tell_supervisor(_config: &Config, _what: &str) {}
+pub(crate) fn notify_supervisor(_config: &Config, _what: &str) {}

@@ -38,7 +38,7 @@ const FAILED: usize = 64;
 
 /// Where effects go.
 pub(crate) struct Disk {
-    asked: mpsc::Sender<Asked>,
+    jobs: mpsc::Sender<Job>,
     /// How many effects were put in the queue.
     count: Cell<u64>,
     /// Files with effects in the queue, and which was the last.
@@ -59,7 +59,7 @@ struct Shared {
     too_long: Mutex<BTreeMap<String, u64>>,
 }
 
-enum Asked {
+enum Job {
     Effect(FileEffect),
     /// To be told that everything before is done.
     Flush(tokio::sync::oneshot::Sender<()>),
@@ -67,7 +67,7 @@ enum Asked {
 
 /// Where answers come from.
 pub(crate) struct Answers {
-    told: tokio::sync::mpsc::Receiver<(FileId, Answer)>,
+    receiver: tokio::sync::mpsc::Receiver<(FileId, Answer)>,
 }
 
 /// As `FileEvent`, and owns its bytes.
@@ -98,12 +98,12 @@ impl Answer {
 impl Disk {
     /// Starts the thread.
     pub(crate) fn start() -> (Disk, Answers) {
-        let (asked, queue) = mpsc::channel();
-        let (answers, told) = tokio::sync::mpsc::channel(AHEAD);
+        let (jobs, queue) = mpsc::channel();
+        let (answers, receiver) = tokio::sync::mpsc::channel(AHEAD);
         let shared = Arc::<Shared>::default();
         let worker = Worker { shared: Arc::clone(&shared), answers };
         std::thread::spawn(move || worker.work(&queue));
-        (Disk { asked, count: Cell::default(), last: RefCell::default(), shared }, Answers { told })
+        (Disk { jobs, count: Cell::default(), last: RefCell::default(), shared }, Answers { receiver })
     }
 
     /// Carries out an effect that is done at once, and says what became of it. Any other goes to the end of the queue.
@@ -134,7 +134,7 @@ impl Disk {
             last.insert(file, self.count.get());
         }
         // The thread ends only with the process.
-        let _ = self.asked.send(Asked::Effect(effect));
+        let _ = self.jobs.send(Job::Effect(effect));
     }
 
     /// Something that must be done before the next write to this file still waits.
@@ -146,7 +146,7 @@ impl Disk {
     /// Waits until everything that was asked for is done.
     pub(crate) async fn finish(&self) {
         let (done, finished) = tokio::sync::oneshot::channel();
-        if self.asked.send(Asked::Flush(done)).is_ok() {
+        if self.jobs.send(Job::Flush(done)).is_ok() {
             let _ = finished.await;
         }
     }
@@ -244,7 +244,7 @@ fn failed(error: &io::Error) -> Answer {
 impl Answers {
     /// Tells the node what became of what it asked for, for ever.
     pub(crate) async fn deliver(mut self, driver: Rc<Driver>) {
-        while let Some((file, answer)) = self.told.recv().await {
+        while let Some((file, answer)) = self.receiver.recv().await {
             driver.event(|node, now| node.file_event(now, file, answer.event()));
             if matches!(answer, Answer::Piece(_)) {
                 tokio::task::yield_now().await;
@@ -264,14 +264,14 @@ struct Open {
 }
 
 impl Worker {
-    fn work(&self, queue: &mpsc::Receiver<Asked>) {
+    fn work(&self, queue: &mpsc::Receiver<Job>) {
         while let Ok(asked) = queue.recv() {
             match asked {
-                Asked::Effect(effect) => {
+                Job::Effect(effect) => {
                     self.carry_out(effect);
                     self.shared.done.fetch_add(1, Ordering::Release);
                 }
-                Asked::Flush(done) => drop(done.send(())),
+                Job::Flush(done) => drop(done.send(())),
             }
         }
     }

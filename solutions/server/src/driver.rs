@@ -16,12 +16,12 @@ use tokio::task::spawn_local;
 use crate::allocator::GiveBack;
 use crate::connection::{Connection, open};
 use crate::disk::Disk;
-use crate::doors::{Doors, Whom};
-use crate::lines::{Bell, Lines, Timer, Writers, scratch};
+use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
 use crate::meters::used_memory;
 use crate::programs::{self, Programs};
 use crate::socket::{Socket, Writer};
+use crate::tasks::{Connections, TaskWaker, Timer, Writers, scratch};
 use crate::{clock, reason};
 
 pub(crate) struct Driver {
@@ -31,10 +31,10 @@ pub(crate) struct Driver {
     log: Log,
     pub(crate) disk: Disk,
     pub(crate) programs: Programs,
-    pub(crate) doors: Rc<Doors>,
-    lines: Lines<ConnId, Line>,
+    pub(crate) listeners: Rc<Listeners>,
+    connections: Connections<ConnId, ConnState>,
     /// Connections that are over for the node, and that the peer, who is cut off, must not hear of yet.
-    held: RefCell<Vec<Rc<Line>>>,
+    held: RefCell<Vec<Rc<ConnState>>>,
     /// Somebody is cut off.
     pub(crate) partitioned: Cell<bool>,
     /// The node reads from almost nobody: those who wait for that must be told of its end.
@@ -49,7 +49,7 @@ pub(crate) struct Driver {
 
 /// What the driver keeps for one connection, and its task looks at.
 #[derive(Default)]
-pub(crate) struct Line {
+pub(crate) struct ConnState {
     /// The node wants it closed.
     pub(crate) closing: Cell<bool>,
     /// The socket took less than there was: the connection's own task writes the rest.
@@ -61,29 +61,29 @@ pub(crate) struct Line {
     /// Where to write. `None` while we are still connecting.
     pub(crate) socket: RefCell<Option<Writer>>,
     /// Its task.
-    pub(crate) bell: Bell,
+    pub(crate) waker: TaskWaker,
 }
 
-impl Line {
+impl ConnState {
     /// Afterwards its task sees what has piled up.
     fn cut_or_heal(&self, cut: bool) {
         if self.cut.replace(cut) && !cut {
             self.blocked.set(true);
-            self.bell.ring();
+            self.waker.wake();
         }
     }
 }
 
 impl Driver {
-    pub(crate) fn new(node: Node, log: Log, disk: Disk, doors: Rc<Doors>) -> Rc<Driver> {
+    pub(crate) fn new(node: Node, log: Log, disk: Disk, listeners: Rc<Listeners>) -> Rc<Driver> {
         Rc::new(Driver {
             node: RefCell::new(node),
             scratch: scratch(),
             log,
             disk,
             programs: Programs::default(),
-            doors,
-            lines: Lines::default(),
+            listeners,
+            connections: Connections::default(),
             held: RefCell::default(),
             partitioned: Cell::new(false),
             stood_still: Cell::new(false),
@@ -96,8 +96,8 @@ impl Driver {
     }
 
     /// Tells the node of one event and does what it then asks for.
-    pub(crate) fn event<R>(self: &Rc<Self>, tell: impl FnOnce(&mut Node, Millis) -> R) -> R {
-        let result = tell(&mut self.node.borrow_mut(), clock::now());
+    pub(crate) fn event<R>(self: &Rc<Self>, handle: impl FnOnce(&mut Node, Millis) -> R) -> R {
+        let result = handle(&mut self.node.borrow_mut(), clock::now());
         self.settle();
         result
     }
@@ -122,9 +122,9 @@ impl Driver {
             self.writers.wake();
         }
         if self.stood_still.replace(node.has_blocked_transaction()) && !node.has_blocked_transaction() {
-            self.lines.each(|_, line| {
-                if line.paused.take() {
-                    line.bell.ring();
+            self.connections.each(|_, state| {
+                if state.paused.take() {
+                    state.waker.wake();
                 }
             });
         }
@@ -135,14 +135,14 @@ impl Driver {
         match effect {
             Effect::Log { level, role, text } => self.log.line(role, level, &text),
             Effect::Connect { conn, to } => {
-                let line = self.lines.add(conn);
-                line.cut.set(self.node.borrow().is_cut(conn));
-                spawn_local(open(Rc::clone(self), conn, line, to));
+                let state = self.connections.add(conn);
+                state.cut.set(self.node.borrow().is_cut(conn));
+                spawn_local(open(Rc::clone(self), conn, state, to));
             }
             Effect::Close { conn } => {
-                if let Some(line) = self.lines.get(conn) {
-                    line.closing.set(true);
-                    line.bell.ring();
+                if let Some(state) = self.connections.get(conn) {
+                    state.closing.set(true);
+                    state.waker.wake();
                 }
             }
             Effect::File(effect) => {
@@ -176,42 +176,42 @@ impl Driver {
     fn partition(&self) {
         let node = self.node.borrow();
         self.partitioned.set(node.is_partitioned());
-        self.lines.each(|id, line| line.cut_or_heal(node.is_cut(id)));
+        self.connections.each(|id, state| state.cut_or_heal(node.is_cut(id)));
         // Which of those that are over were behind this cut or that does not matter any more.
         if !node.is_partitioned() {
-            self.held.borrow_mut().drain(..).for_each(|line| line.cut_or_heal(false));
+            self.held.borrow_mut().drain(..).for_each(|state| state.cut_or_heal(false));
         }
     }
 
     /// What a peer has said of itself may have shown that it is cut off.
-    pub(crate) fn look_for_cut(&self, id: ConnId, line: &Line) {
+    pub(crate) fn check_partition(&self, id: ConnId, state: &ConnState) {
         if self.partitioned.get() {
-            line.cut_or_heal(self.node.borrow().is_cut(id));
+            state.cut_or_heal(self.node.borrow().is_cut(id));
         }
     }
 
     /// Keeps a connection open that the node has closed, until the cut is healed.
-    pub(crate) fn hold(&self, line: &Rc<Line>) {
-        self.held.borrow_mut().push(Rc::clone(line));
+    pub(crate) fn hold(&self, state: &Rc<ConnState>) {
+        self.held.borrow_mut().push(Rc::clone(state));
     }
 
     /// The connection is over, whoever ended it.
     pub(crate) fn forget(self: &Rc<Self>, id: ConnId) {
-        self.lines.remove(id);
+        self.connections.remove(id);
         self.event(|node, now| node.closed(now, id));
     }
 
     /// Takes whoever connects, for ever.
     pub(crate) async fn accept_all(self: Rc<Self>) {
         loop {
-            let (whom, accepted) = poll_fn(|cx| self.doors.poll_accept(cx)).await;
+            let (kind, accepted) = poll_fn(|cx| self.listeners.poll_accept(cx)).await;
             match accepted {
-                Ok((socket, peer)) => self.accept(socket, peer, whom),
+                Ok((socket, peer)) => self.accept(socket, peer, kind),
                 Err(error) => {
                     let why = reason(&error);
-                    let (level, what) = match whom {
-                        Whom::Clients => (LogLevel::Warning, "Accepting client connection: accept"),
-                        Whom::Nodes => (LogLevel::Verbose, "Error accepting cluster node: accept"),
+                    let (level, what) = match kind {
+                        PortKind::Clients => (LogLevel::Warning, "Accepting client connection: accept"),
+                        PortKind::Nodes => (LogLevel::Verbose, "Error accepting cluster node: accept"),
                     };
                     self.log(level, &format!("{what}: {why}"));
                     // Most likely we are out of file descriptors: without a pause this would spin.
@@ -221,20 +221,20 @@ impl Driver {
         }
     }
 
-    fn accept(self: &Rc<Self>, socket: Socket, peer: Peer, whom: Whom) {
+    fn accept(self: &Rc<Self>, socket: Socket, peer: Peer, kind: PortKind) {
         match &socket {
             Socket::Tcp(stream) => self.prepare(stream),
             #[cfg(unix)]
             Socket::Unix(_) => {}
         }
         // The line must be there before the node's first effect for it is carried out.
-        let id = match whom {
-            Whom::Clients => self.node.borrow_mut().accept(clock::now(), peer),
-            Whom::Nodes => self.node.borrow_mut().accept_bus(clock::now(), peer),
+        let id = match kind {
+            PortKind::Clients => self.node.borrow_mut().accept(clock::now(), peer),
+            PortKind::Nodes => self.node.borrow_mut().accept_bus(clock::now(), peer),
         };
-        let line = self.lines.add(id);
+        let state = self.connections.add(id);
         self.settle();
-        spawn_local(Connection::new(Rc::clone(self), socket, id, line));
+        spawn_local(Connection::new(Rc::clone(self), socket, id, state));
     }
 
     /// Writes what the connections have to say, for ever.
@@ -247,8 +247,8 @@ impl Driver {
             }
             let now = clock::now();
             let write = |id| {
-                if let Some(line) = self.lines.get(id) {
-                    self.write(now, id, &line);
+                if let Some(state) = self.connections.get(id) {
+                    self.write(now, id, &state);
                 }
             };
             self.writers.serve(write).await;
@@ -257,11 +257,11 @@ impl Driver {
 
     /// Writes for one connection what its socket takes at once. The rest is for its own task, which can
     /// wait for the socket.
-    fn write(self: &Rc<Self>, now: Millis, id: ConnId, line: &Line) {
-        if line.blocked.get() || line.closing.get() || line.cut.get() {
+    fn write(self: &Rc<Self>, now: Millis, id: ConnId, state: &ConnState) {
+        if state.blocked.get() || state.closing.get() || state.cut.get() {
             return;
         }
-        let socket = line.socket.borrow();
+        let socket = state.socket.borrow();
         let Some(socket) = &*socket else { return };
         let mut node = self.node.borrow_mut();
         let pending = node.pending(id);
@@ -276,10 +276,10 @@ impl Driver {
         }
         drop(node);
         if written < length {
-            line.blocked.set(true);
+            state.blocked.set(true);
         }
-        if written < length || line.paused.take() {
-            line.bell.ring();
+        if written < length || state.paused.take() {
+            state.waker.wake();
         }
         self.settle();
     }
@@ -330,7 +330,7 @@ impl Driver {
                 continue;
             }
             self.event(|node, now| node.tick(now));
-            give_back.look(used_memory());
+            give_back.release_unused(used_memory());
         }
     }
 }

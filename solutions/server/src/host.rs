@@ -5,13 +5,13 @@ use std::rc::Rc;
 use node::config::Config;
 use node::{Host, OomScore};
 
-use crate::doors::{Doors, Whom};
 use crate::listen::listen_for_clients;
+use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
 use crate::reason;
 
 pub(crate) struct Process {
-    pub(crate) doors: Rc<Doors>,
+    pub(crate) listeners: Rc<Listeners>,
     pub(crate) log: Log,
     /// What the process had before a directive changed it, as long as one does.
     pub(crate) oom_score: Option<i32>,
@@ -20,7 +20,7 @@ pub(crate) struct Process {
 impl Process {
     fn open_ports(&self, config: &Config) -> Result<(), String> {
         let listeners = listen_for_clients(config, &self.log).ok_or("Check server logs.")?;
-        self.doors.add(listeners, Whom::Clients).map_err(|error| reason(&error))
+        self.listeners.add(listeners, PortKind::Clients).map_err(|error| reason(&error))
     }
 }
 
@@ -33,7 +33,7 @@ impl Host for Process {
 
     fn listen(&mut self, old: &Config, new: &Config) -> Result<(), String> {
         // An address that is in use by ourselves is not free either.
-        self.doors.close_ports();
+        self.listeners.close_ports();
         self.open_ports(new).inspect_err(|_| drop(self.open_ports(old)))
     }
 

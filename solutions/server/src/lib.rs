@@ -36,13 +36,12 @@ mod clock;
 mod connection;
 mod daemon;
 mod disk;
-mod doors;
 mod driver;
 mod files;
 mod host;
 mod limits;
-mod lines;
 mod listen;
+mod listeners;
 mod log;
 mod meters;
 mod programs;
@@ -52,6 +51,7 @@ mod socket;
 mod start;
 #[cfg(unix)]
 mod stop;
+mod tasks;
 pub mod unwritten;
 
 pub use meters::{Counting, used_memory};

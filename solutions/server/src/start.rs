@@ -11,10 +11,10 @@ use node::config::{Config, LoadError, Mode, NAME, VERSION};
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::disk::Disk;
-use crate::doors::Doors;
 use crate::driver::Driver;
 use crate::host::Process;
 use crate::listen::Opened;
+use crate::listeners::Listeners;
 use crate::log::Log;
 use crate::meters::ProcessMeters;
 use crate::signals::Signals;
@@ -145,8 +145,8 @@ fn announce(config: &Config, log: &Log, without_arguments: bool) {
 /// Serves until the node asks for the end, and returns its exit code.
 async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i32 {
     let signals = Signals::new();
-    let doors = Rc::<Doors>::default();
-    if let Err(error) = doors.open(opened) {
+    let listeners = Rc::<Listeners>::default();
+    if let Err(error) = listeners.open(opened) {
         log.line(config.mode().log_mark(), LogLevel::Warning, &format!("Cannot listen: {error}"));
         return 1;
     }
@@ -156,9 +156,9 @@ async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i
     node.defer_feeding();
     node.set_process_id(std::process::id());
     node.set_meters(Box::new(ProcessMeters::new()));
-    node.set_host(Box::new(Process { doors: Rc::clone(&doors), log: log.clone(), oom_score: None }));
+    node.set_host(Box::new(Process { listeners: Rc::clone(&listeners), log: log.clone(), oom_score: None }));
     let (disk, answers) = Disk::start();
-    let driver = Driver::new(node, log, disk, doors);
+    let driver = Driver::new(node, log, disk, listeners);
     driver.settle();
     spawn_local(answers.deliver(Rc::clone(&driver)));
     spawn_local(Rc::clone(&driver).flush_files());
@@ -167,13 +167,13 @@ async fn serve(config: Config, opened: Opened, log: Log, watch_stdin: bool) -> i
     spawn_local(Rc::clone(&driver).accept_all());
     spawn_local(Rc::clone(&driver).write_all());
     spawn_local(Rc::clone(&driver).keep_time());
-    spawn_local(tell_when_ready(Rc::clone(&driver)));
+    spawn_local(notify_when_ready(Rc::clone(&driver)));
     if watch_stdin {
         spawn_local(stop_with_parent(Rc::clone(&driver)));
     }
     loop {
         if let Some(code) = driver.exit_code() {
-            daemon::tell_supervisor(driver.node.borrow().config(), "STOPPING=1\n");
+            daemon::notify_supervisor(driver.node.borrow().config(), "STOPPING=1\n");
             // What is promised to be on the disk must get there first; but who insists on the end does not wait for it.
             let patience = if code == 0 { Duration::MAX } else { Duration::from_secs(1) };
             let _ = tokio::time::timeout(patience, driver.disk.finish()).await;
@@ -191,11 +191,11 @@ async fn stop_on_signal(driver: Rc<Driver>, mut signals: Signals) {
 }
 
 /// systemd holds back what depends on us until we have our data.
-async fn tell_when_ready(driver: Rc<Driver>) {
+async fn notify_when_ready(driver: Rc<Driver>) {
     while driver.node.borrow().is_loading() {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    daemon::tell_supervisor(driver.node.borrow().config(), "STATUS=Ready to accept connections\nREADY=1\n");
+    daemon::notify_supervisor(driver.node.borrow().config(), "STATUS=Ready to accept connections\nREADY=1\n");
 }
 
 /// The environment asks us to end with whoever holds the other end of standard input.

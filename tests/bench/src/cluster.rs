@@ -100,7 +100,7 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
                     let [place, from, to] = [cluster.place(0), cluster.id(from), cluster.id(to)];
                     let slots = options.slots.to_string();
                     let begin = now();
-                    let (said, well) = run_program(
+                    let (output, well) = run_program(
                         program,
                         &[
                             "--cluster",
@@ -116,7 +116,7 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
                         ],
                     );
                     if !well {
-                        return Err(format!("{} fails:\n{said}", program.display()));
+                        return Err(format!("{} fails:\n{output}", program.display()));
                     }
                     found.push(f64::from(options.slots) / begin.elapsed().as_secs_f64());
                     eprintln!("{name}, {}: {:.0} slots/s", program.display(), found[found.len() - 1]);

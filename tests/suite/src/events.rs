@@ -1,4 +1,4 @@
-//! What the harness tells while it plays a file: one event a line, written by `tell.tcl`.
+//! What the harness tells while it plays a file: one event a line, written by `events.tcl`.
 
 /// What became of a file's cases.
 #[derive(Debug, Default, PartialEq, Eq)]

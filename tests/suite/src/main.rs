@@ -2,7 +2,7 @@
 //!
 //! `cargo suite` plays all of it, `cargo suite unit/expire cluster` a file and a folder. None of Redis's code is in this
 //! repository: its tests come from a source tree that `--source` names, or from Debian's source package. A copy of them
-//! says in a file of its own what becomes of each case (`tell.tcl`), and is played file by file, each with ports of its own.
+//! says in a file of its own what becomes of each case (`events.tcl`), and is played file by file, each with ports of its own.
 //! What is left out stands in `left-out.toml`, with reasons.
 
 #![allow(clippy::disallowed_methods, reason = "it tells how long real processes take")]

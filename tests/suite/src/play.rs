@@ -135,9 +135,9 @@ impl Stage {
         }
         append(
             &tests.join("support/test.tcl"),
-            concat!(include_str!("tell.tcl"), include_str!("tell_units.tcl")),
+            concat!(include_str!("events.tcl"), include_str!("events_units.tcl")),
         )?;
-        append(&tests.join("instances.tcl"), include_str!("tell_instances.tcl"))?;
+        append(&tests.join("instances.tcl"), include_str!("events_instances.tcl"))?;
 
         let programs = dir.path().join("src");
         std::fs::create_dir(&programs)?;

@@ -67,12 +67,12 @@ impl Cluster {
         for (index, replica) in cluster.servers[masters.len()..].iter().enumerate() {
             replica.wait_for_link();
             let master = cluster.id(index % masters.len());
-            let told = |server: &Server| {
+            let knows_replica = |server: &Server| {
                 nodes(server)
                     .iter()
                     .any(|node| node.port == replica.port() && node.master.as_ref() == Some(&master))
             };
-            wait::until("all to know the replica", || cluster.servers.iter().all(told));
+            wait::until("all to know the replica", || cluster.servers.iter().all(knows_replica));
         }
         cluster
     }
@@ -106,8 +106,8 @@ impl Cluster {
     /// Waits until all tell the same of all: tools that look at one node after the other demand that.
     pub fn wait_until_agreed(&self) {
         wait::until("all to tell the same", || {
-            let told: Vec<_> = self.servers.iter().map(nodes).collect();
-            told[0].len() == self.servers.len() && told.iter().all(|all| *all == told[0])
+            let views: Vec<_> = self.servers.iter().map(nodes).collect();
+            views[0].len() == self.servers.len() && views.iter().all(|all| *all == views[0])
         });
     }
 

@@ -55,7 +55,7 @@ impl Server {
 
     /// What it says of everybody, by id: address, flags, master, epoch, link and slots, but for times and who is meant
     /// by `myself`.
-    pub fn story(&self) -> BTreeMap<String, String> {
+    pub fn cluster_view(&self) -> BTreeMap<String, String> {
         let text = self.text("CLUSTER NODES");
         let lines = text.lines().map(|line| {
             let words: Vec<&str> = line.split(' ').collect();

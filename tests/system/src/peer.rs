@@ -30,7 +30,7 @@ impl FakePeer {
     ///
     /// # Panics
     /// If the node does not take connections, as also below.
-    pub fn stranger(node: &Server, id: NodeId) -> FakePeer {
+    pub fn without_meeting(node: &Server, id: NodeId) -> FakePeer {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let node_port = node.bus_port();
         FakePeer { id, listener, called: None, node_port, talks: connect(node_port) }
@@ -38,7 +38,7 @@ impl FakePeer {
 
     /// A member: the node has met it, and knows its name. Its port for clients is one below that of its bus.
     pub fn member(node: &Server, id: NodeId) -> FakePeer {
-        let mut peer = FakePeer::stranger(node, id);
+        let mut peer = FakePeer::without_meeting(node, id);
         let (port, bus_port) = peer.ports();
         node.ok(&format!("CLUSTER MEET 127.0.0.1 {port} {bus_port}"));
         peer.listener.set_nonblocking(true).expect("an option that is always there");
@@ -52,7 +52,7 @@ impl FakePeer {
         peer.called = Some(called);
         let id = peer.id.to_string();
         wait::until("the handshake", || {
-            node.story().get(&id).is_some_and(|told| told.contains(" connected"))
+            node.cluster_view().get(&id).is_some_and(|line| line.contains(" connected"))
         });
         // From now on it speaks as a member.
         assert!(peer.settle());
@@ -125,11 +125,11 @@ impl FakePeer {
     }
 
     /// Says one packet, and waits until the node has heard it. Nobody else may talk to the node meanwhile.
-    pub fn tell(&mut self, node: &Server, packet: &[u8]) {
-        let heard = || node.cluster_info("cluster_stats_messages_received");
-        let before = heard();
+    pub fn deliver(&mut self, node: &Server, packet: &[u8]) {
+        let received = || node.cluster_info("cluster_stats_messages_received");
+        let before = received();
         self.say(packet);
-        wait::until("a packet to be heard", || packet.is_empty() || heard() != before);
+        wait::until("a packet to be heard", || packet.is_empty() || received() != before);
     }
 }
 

@@ -51,10 +51,10 @@ fn build() -> PathBuf {
     let output = cargo.stderr(Stdio::inherit()).output().expect("cargo runs");
     assert!(output.status.success(), "`cargo build -p server` failed");
     let messages = String::from_utf8_lossy(&output.stdout);
-    let mut told =
+    let mut paths =
         messages.lines().filter_map(|line| line.split_once("\"executable\":\"")?.1.split_once('"'));
     // In JSON each backslash of a Windows path is written twice.
-    let server = told.next_back().map(|(path, _)| PathBuf::from(path.replace("\\\\", "\\")));
+    let server = paths.next_back().map(|(path, _)| PathBuf::from(path.replace("\\\\", "\\")));
     let dir = server.as_deref().and_then(Path::parent).expect("cargo says where it puts the programs");
     dir.to_owned()
 }

@@ -13,8 +13,8 @@ pub fn raw_replica(master: &Server, port: u16) -> Client {
         [(format!("REPLCONF listening-port {port}\r\n"), "+OK"), ("PSYNC ? -1\r\n".into(), "+FULLRESYNC")]
     {
         replica.send(line.as_bytes()).expect("it is sent");
-        let said = replica.read_line();
-        assert!(said.starts_with(answer.as_bytes()), "{}", String::from_utf8_lossy(&said));
+        let reply = replica.read_line();
+        assert!(reply.starts_with(answer.as_bytes()), "{}", String::from_utf8_lossy(&reply));
     }
     skip_snapshot(&mut replica);
     let (mut client, port) = (master.client(), format!(",port={port},"));

@@ -130,7 +130,7 @@ fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
         "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$1\r\nx\r\n",
     ];
     for tail in tails {
-        let mut said = Vec::new();
+        let mut logs = Vec::new();
         for kind in both(test) {
             let mut lines = Vec::new();
             for accept in ["yes", "no"] {
@@ -163,10 +163,10 @@ fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
                 }
                 lines.extend(warnings(&server.log()[from..]));
             }
-            said.push(lines);
+            logs.push(lines);
         }
-        assert!(!said[0].is_empty());
-        assert!(said.iter().all(|lines| *lines == said[0]), "{said:#?}");
+        assert!(!logs[0].is_empty());
+        assert!(logs.iter().all(|lines| *lines == logs[0]), "{logs:#?}");
     }
 }
 
@@ -178,7 +178,7 @@ fn warnings(log: &str) -> Vec<String> {
 
 #[test]
 fn a_corrupt_middle_is_refused_with_the_words_of_redis() {
-    let mut said = Vec::new();
+    let mut logs = Vec::new();
     for kind in both("a_corrupt_middle_is_refused_with_the_words_of_redis") {
         let mut server = Fenced::start(kind, "", &AOF);
         server.wait_until_it_serves();
@@ -199,13 +199,13 @@ fn a_corrupt_middle_is_refused_with_the_words_of_redis() {
         server.kill_and_restart();
         assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
         assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: nothing is thrown away");
-        said.push(warnings(&server.log()[from..]));
+        logs.push(warnings(&server.log()[from..]));
     }
     // Ours says besides what is wrong with it.
-    for real in &said[1..] {
-        assert_eq!(said[0].len(), real.len(), "{said:#?}");
-        for (ours, real) in said[0].iter().zip(real) {
-            assert!(ours.starts_with(real.as_str()), "{said:#?}");
+    for real in &logs[1..] {
+        assert_eq!(logs[0].len(), real.len(), "{logs:#?}");
+        for (ours, real) in logs[0].iter().zip(real) {
+            assert!(ours.starts_with(real.as_str()), "{logs:#?}");
         }
     }
 }

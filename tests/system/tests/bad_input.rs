@@ -86,12 +86,12 @@ fn lines_without_end_get_the_words_of_redis() {
     let ours = Server::start(Kind::Ours, &[]);
     for start in ["PING ", "*", "*1\r\n$"] {
         let line = [start.as_bytes(), &b"1".repeat(70 * 1024)].concat();
-        let said = [&ours, &real].map(|server| {
+        let reply = [&ours, &real].map(|server| {
             let mut client = server.client();
             let _ = client.send(&line);
             String::from_utf8_lossy(&client.read_to_end()).into_owned()
         });
-        assert_eq!(said[0], said[1], "{start:?}");
+        assert_eq!(reply[0], reply[1], "{start:?}");
     }
 }
 
@@ -211,8 +211,8 @@ fn a_request_of_a_browser_is_cut_off_before_its_body() {
         for port in [server.port(), server.port() + 10_000, sentinel.port()] {
             let mut client = Client::connect(port).expect("it listens");
             let _ = client.send(request.as_bytes());
-            let said = String::from_utf8_lossy(&client.read_until(b"no end")).into_owned();
-            assert!(!said.contains("PONG") && !said.contains("+OK"), "{port}: {said}");
+            let reply = String::from_utf8_lossy(&client.read_until(b"no end")).into_owned();
+            assert!(!reply.contains("PONG") && !reply.contains("+OK"), "{port}: {reply}");
         }
     }
     server.wait_for_log("Possible SECURITY ATTACK detected");
@@ -284,8 +284,8 @@ fn a_slow_reader_and_a_flood_disturb_nobody() {
 }
 
 #[test]
-fn more_clients_than_allowed_are_told_so() {
-    let test = "more_clients_than_allowed_are_told_so";
+fn more_clients_than_allowed_get_an_error() {
+    let test = "more_clients_than_allowed_get_an_error";
     let Some(real) = redis_or_skip(test, &["--maxclients", "3"]) else { return };
     let ours = Server::start(Kind::Ours, &["--maxclients", "3"]);
     let refusals = [&ours, &real].map(|server| {
@@ -325,12 +325,12 @@ fn bad_configuration_gets_the_words_of_redis() {
         &["--save", "1"],
         &[&path],
     ] {
-        let said = [&ours, &redis].map(|program| {
+        let reply = [&ours, &redis].map(|program| {
             let output = bounded::output(std::process::Command::new(program).args(args));
             assert!(!output.status.success(), "{args:?}");
             let text = String::from_utf8_lossy(&output.stderr).into_owned();
             text.lines().filter(|line| !line.starts_with("***")).collect::<Vec<_>>().join("\n")
         });
-        assert_eq!(said[0], said[1], "{args:?}");
+        assert_eq!(reply[0], reply[1], "{args:?}");
     }
 }

@@ -50,18 +50,18 @@ fn masked(server: &Server, bytes: &[u8]) -> String {
 fn ask(master: &Server, lines: &[&str], last_word: &str) -> String {
     let mut client = master.client();
     let id = master.info("master_replid");
-    let mut said = Vec::new();
+    let mut reply = Vec::new();
     for line in lines {
         let line =
             line.replace("<id>", &id).replace("<short>", &id[..39]).replace("<ID>", &id.to_uppercase());
         client.send(format!("{line}\r\n").as_bytes()).expect("it is sent");
-        said = client.read_line();
+        reply = client.read_line();
     }
-    if said.starts_with(b"+CONTINUE") {
+    if reply.starts_with(b"+CONTINUE") {
         master.run(&format!("SET last {last_word}"));
-        said.extend(client.read_until(format!("{last_word}\r\n").as_bytes()));
+        reply.extend(client.read_until(format!("{last_word}\r\n").as_bytes()));
     }
-    masked(master, &said)
+    masked(master, &reply)
 }
 
 #[test]
@@ -131,8 +131,8 @@ fn a_failover_by_psync_is_answered_as_by_redis() {
         let (id, offset) = (replica.info("master_replid"), replica.info("master_repl_offset"));
         let next = offset.parse::<u64>().expect("an offset") + 1;
         client.send(format!("PSYNC {id} {next} FAILOVER\r\n").as_bytes()).expect("it is sent");
-        let said = client.read_line();
-        seen.push(masked(&replica, &said));
+        let reply = client.read_line();
+        seen.push(masked(&replica, &reply));
         seen.push(replica.info("role"));
         seen
     });
@@ -187,8 +187,8 @@ fn a_replica_that_sends_commands_is_answered_as_by_redis() {
             replica.send(port.as_bytes()).expect("it is sent");
             wait::until("it is read", || !master.info("slave0").contains("port=7777"));
             master.run("SET end of-all");
-            let said = replica.read_until(b"of-all\r\n");
-            seen.push(format!("{commands}: {}", masked(&master, &said)));
+            let reply = replica.read_until(b"of-all\r\n");
+            seen.push(format!("{commands}: {}", masked(&master, &reply)));
             seen.push(master.info("connected_slaves"));
             drop(replica);
             wait::until("it is gone", || master.info("connected_slaves") == "0");

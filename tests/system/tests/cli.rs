@@ -205,8 +205,8 @@ fn messages_are_shown_as_they_come() {
             let mut client = server.client();
             // Both channels have a listener.
             wait::until("two subscriptions", || {
-                let heard = ["a", "b"].map(|channel| client.call(&["PUBLISH", channel, "hello"]));
-                heard.iter().all(|count| *count == core_types::Frame::Integer(1))
+                let receivers = ["a", "b"].map(|channel| client.call(&["PUBLISH", channel, "hello"]));
+                receivers.iter().all(|count| *count == core_types::Frame::Integer(1))
             });
             client.run("CLIENT KILL TYPE pubsub");
             String::from_utf8_lossy(&bounded::end_of(child).stdout).into_owned()
@@ -312,11 +312,11 @@ fn a_server_is_shut_down() {
         let [ours, theirs] = [&ha_cli(), &real].map(|program| {
             let mut server = Server::start(Kind::Ours, &[]);
             let port = server.port_text();
-            let told = run(program, &[&["-p", &port], words].concat(), input);
+            let output = run(program, &[&["-p", &port], words].concat(), input);
             let refused = words.contains(&"later");
             wait::until("its end", || refused || !server.is_alive());
             assert_eq!(server.is_alive(), refused);
-            told
+            output
         });
         assert_eq!(ours, theirs, "{words:?}");
     }

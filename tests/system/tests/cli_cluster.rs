@@ -428,10 +428,10 @@ fn a_check_tells_who_is_missing_as_redis_cli_does() {
             nodes.servers.last_mut().expect("the dead one").kill();
             wait::until("the others to know", || {
                 // Who is dead already tells nothing.
-                let told = |server: &Server| Some(cluster::nodes(server)).filter(|all| !all.is_empty());
+                let view_of = |server: &Server| Some(cluster::nodes(server)).filter(|all| !all.is_empty());
                 let knows =
                     |all: Vec<cluster::NodeLine>| all.iter().any(|node| node.id == id && node.is("fail"));
-                nodes.servers.iter().filter_map(told).all(knows)
+                nodes.servers.iter().filter_map(view_of).all(knows)
             });
             let ours = checked(&ha_cli(), &nodes);
             assert_eq!(ours, checked(real, &nodes), "{kind:?}");

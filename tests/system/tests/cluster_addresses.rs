@@ -7,8 +7,8 @@ use Kind::{Ours, Redis};
 
 /// What a server says of another's place: `ip:port@bus-port,name`.
 fn place(server: &Server, of: &str) -> String {
-    let story = server.story();
-    story.get(of).and_then(|told| told.split(' ').next()).unwrap_or_default().to_string()
+    let view = server.cluster_view();
+    view.get(of).and_then(|line| line.split(' ').next()).unwrap_or_default().to_string()
 }
 
 fn wait_for_place(cluster: &Cluster, of: &str, expected: &str) {
@@ -26,8 +26,8 @@ fn mixtures(test: &str) -> Vec<[Kind; 3]> {
 
 /// The first node announces something else than what it is; all the others tell so, and clients are sent there.
 #[test]
-fn what_a_node_announces_is_told_by_all() {
-    for kinds in mixtures("what_a_node_announces_is_told_by_all") {
+fn what_a_node_announces_is_shown_by_all() {
+    for kinds in mixtures("what_a_node_announces_is_shown_by_all") {
         // Two addresses of this machine, so that the node can be reached at both.
         let cluster = Cluster::masters(&kinds, &["--bind", "127.0.0.1", "127.0.0.2"]);
         let (first, id) = (&cluster.servers[0], cluster.id(0));
@@ -98,7 +98,7 @@ fn a_node_that_moves_is_found_again() {
 /// What a node says of itself at once, beside what a real one says.
 #[test]
 fn a_node_shows_what_it_announces_as_redis_does() {
-    let stories: Vec<Vec<String>> = both("a_node_shows_what_it_announces_as_redis_does")
+    let views: Vec<Vec<String>> = both("a_node_shows_what_it_announces_as_redis_does")
         .into_iter()
         .map(|kind| {
             let server = Server::start_member(kind, &[]);
@@ -123,17 +123,17 @@ fn a_node_shows_what_it_announces_as_redis_does() {
                 ("cluster-node-timeout", "-1"),
                 ("cluster-node-timeout", "100"),
             ];
-            let tell = |(name, value): (&str, &str)| {
+            let view_with = |(name, value): (&str, &str)| {
                 let answer = server.client().call(&["CONFIG", "SET", name, value]);
                 let line = server.text("CLUSTER NODES").replace(&id, "me");
                 let line =
                     line.replace(&format!(":{port}@"), ":port@").replace(&format!("@{bus_port}"), "@bus");
                 format!("{name} {value}: {answer:?} {line}")
             };
-            settings.map(tell).into()
+            settings.map(view_with).into()
         })
         .collect();
-    assert!(stories.iter().all(|told| *told == stories[0]), "{stories:#?}");
+    assert!(views.iter().all(|entry| *entry == views[0]), "{views:#?}");
 }
 
 /// What `INFO` says of the bus.

@@ -15,14 +15,13 @@ use Kind::{Ours, Redis};
 /// Waits until all tell the same of so many members, all connected and well, and whatever `also` wants.
 fn agree(members: &[Server], also: impl Fn(&BTreeMap<String, String>) -> bool) -> BTreeMap<String, String> {
     wait::find("all to tell the same", || {
-        let stories: Vec<_> = members.iter().map(Server::story).collect();
-        let well = |told: &String| {
-            told.ends_with("connected") && !told.contains("disconnected") || told.contains(" connected ")
+        let views: Vec<_> = members.iter().map(Server::cluster_view).collect();
+        let well = |line: &String| {
+            line.ends_with("connected") && !line.contains("disconnected") || line.contains(" connected ")
         };
-        let fine = |told: &String| well(told) && !told.contains("fail") && !told.contains("handshake");
-        let settled = stories[0].len() == members.len() && stories[0].values().all(fine);
-        (settled && stories.iter().all(|story| *story == stories[0]) && also(&stories[0]))
-            .then(|| stories[0].clone())
+        let fine = |line: &String| well(line) && !line.contains("fail") && !line.contains("handshake");
+        let settled = views[0].len() == members.len() && views[0].values().all(fine);
+        (settled && views.iter().all(|view| *view == views[0]) && also(&views[0])).then(|| views[0].clone())
     })
 }
 
@@ -34,24 +33,24 @@ fn life_of_a_cluster(kinds: [Kind; 6]) {
         members[0].meet(other);
     }
     // Everybody finds everybody, and no two masters keep one epoch.
-    agree(members, |story| {
-        let epochs = story.values().filter_map(|told| told.split(' ').nth(3));
+    agree(members, |view| {
+        let epochs = view.values().filter_map(|line| line.split(' ').nth(3));
         epochs.collect::<BTreeSet<_>>().len() == members.len()
     });
     for (index, range) in ["0 5460", "5461 10922", "10923 16383"].into_iter().enumerate() {
         members[index].ok(&format!("CLUSTER ADDSLOTSRANGE {range}"));
     }
     let ids: Vec<String> = members.iter().map(Server::member_id).collect();
-    agree(members, |story| (0..3).all(|index| story[&ids[index]].contains(" connected ")));
+    agree(members, |view| (0..3).all(|index| view[&ids[index]].contains(" connected ")));
     for index in 3..6 {
         members[index].ok(&format!("CLUSTER REPLICATE {}", ids[(index + 1) % 3]));
     }
-    let story = agree(members, |story| {
-        (3..6).all(|index| story[&ids[index]].contains(&format!(" slave {} ", ids[(index + 1) % 3])))
+    let view = agree(members, |view| {
+        (3..6).all(|index| view[&ids[index]].contains(&format!(" slave {} ", ids[(index + 1) % 3])))
     });
     for (index, member) in members.iter().enumerate() {
         let address = format!("127.0.0.1:{}@{} ", member.port(), member.bus_port());
-        assert!(story[&ids[index]].starts_with(&address), "{story:#?}");
+        assert!(view[&ids[index]].starts_with(&address), "{view:#?}");
         wait::until("the cluster to be well", || {
             member.cluster_info("cluster_state").as_deref() == Some("ok")
         });
@@ -102,7 +101,7 @@ fn ours_and_redis_in_turn() {
 }
 
 /// Somebody whom no node knows.
-fn stranger(slots: &Bitmap) -> Header<'_> {
+fn unknown_sender(slots: &Bitmap) -> Header<'_> {
     Header {
         sender: NodeId::random(&mut Rng::new(1)),
         current_epoch: Epoch(77),
@@ -120,7 +119,7 @@ fn stranger(slots: &Bitmap) -> Header<'_> {
     }
 }
 
-fn rumour<'a>(id: NodeId) -> Gossip<'a> {
+fn gossip_about<'a>(id: NodeId) -> Gossip<'a> {
     let flags = node_flag::MASTER;
     Gossip { id, ping_sent: 0, pong_received: 9, ip: "127.0.0.1", port: 2, bus_port: 2, flags, plain_port: 0 }
 }
@@ -134,7 +133,7 @@ fn effect(member: &Server, bytes: &[u8]) -> (bool, BTreeMap<String, i64>) {
         counts.map(|(name, count)| (name.to_string(), count.parse().expect("a number"))).collect()
     };
     let before = counts();
-    let mut peer = FakePeer::stranger(member, stranger(&NO_SLOTS).sender);
+    let mut peer = FakePeer::without_meeting(member, unknown_sender(&NO_SLOTS).sender);
     peer.say(bytes);
     let answered = peer.settle();
     peer.end();
@@ -148,7 +147,7 @@ fn effect(member: &Server, bytes: &[u8]) -> (bool, BTreeMap<String, i64>) {
 #[test]
 fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
     let slots = [0xff; 2048];
-    let header = stranger(&slots);
+    let header = unknown_sender(&slots);
     let id = NodeId::random(&mut Rng::new(2));
     let build = |make: &dyn Fn(&mut BytesMut)| {
         let mut out = BytesMut::new();
@@ -161,7 +160,7 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
         bytes
     };
     let ping = |out: &mut BytesMut| encode::beat(out, bus::Kind::Ping, &header, [], &[]);
-    let news = |out: &mut BytesMut| encode::beat(out, bus::Kind::Ping, &header, [rumour(id)], &[]);
+    let gossip = |out: &mut BytesMut| encode::beat(out, bus::Kind::Ping, &header, [gossip_about(id)], &[]);
     let hostname = |out: &mut BytesMut| {
         encode::beat(out, bus::Kind::Ping, &header, [], &[bus::Extension::Hostname("example.org")]);
     };
@@ -182,8 +181,8 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
         ("an unknown kind", spoiled(&ping, &[(12, 1), (13, 77)])),
         ("a packet of modules", spoiled(&ping, &[(13, 9)])),
         ("a count of what is not there", spoiled(&ping, &[(15, 5)])),
-        ("a count of less than is there", spoiled(&news, &[(15, 0)])),
-        ("the greatest count", spoiled(&news, &[(14, 255), (15, 255)])),
+        ("a count of less than is there", spoiled(&gossip, &[(15, 0)])),
+        ("the greatest count", spoiled(&gossip, &[(14, 255), (15, 255)])),
         ("extensions that nobody announces", spoiled(&hostname, &[(2253, 0)])),
         ("more extensions than there are", spoiled(&hostname, &[(2215, 9)])),
         ("an extension of seven bytes", spoiled(&hostname, &[(body + 3, 7)])),
@@ -199,7 +198,7 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
         ("a request for a vote", build(&vote)),
         ("a request for a vote with a tail", spoiled(&fail, &[(13, 5)])),
         ("a request to stand still", build(&start_failover)),
-        ("news of somebody", build(&news)),
+        ("news of somebody", build(&gossip)),
         ("two good pings", [build(&ping), build(&ping)].concat()),
     ];
     let kinds = both("bad_packets_and_strangers_are_taken_as_redis_takes_them");
@@ -209,11 +208,11 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
         println!("{what}: {:?}", effects[0]);
         assert!(effects.iter().all(|effect| *effect == effects[0]), "{what}: {effects:?}");
         for member in &members {
-            let story = member.story();
-            assert_eq!(story.len(), 1, "{what} made somebody a member: {story:?}");
+            let view = member.cluster_view();
+            assert_eq!(view.len(), 1, "{what} made somebody a member: {view:?}");
             assert!(
-                story.values().all(|told| told.contains(" master - ") && told.ends_with("connected")),
-                "{story:?}"
+                view.values().all(|line| line.contains(" master - ") && line.ends_with("connected")),
+                "{view:?}"
             );
             assert_eq!(member.cluster_info("cluster_current_epoch").as_deref(), Some("0"), "{what}");
         }

@@ -32,7 +32,7 @@ fn bits(slots: Range<usize>) -> Bitmap {
 }
 
 /// A node, and the two that it takes for others.
-struct Scene {
+struct Setup {
     node: Server,
     me: NodeId,
     liar: FakePeer,
@@ -41,22 +41,22 @@ struct Scene {
     others: Vec<FakePeer>,
 }
 
-impl Scene {
-    fn new(kind: Kind) -> Scene {
+impl Setup {
+    fn new(kind: Kind) -> Setup {
         let node = Server::start_member(kind, &["--cluster-node-timeout", "60000"]);
         node.ok("CLUSTER SET-CONFIG-EPOCH 5");
         node.ok("CLUSTER ADDSLOTSRANGE 0 100");
         let me = id(&node.member_id());
         let liar = FakePeer::member(&node, id(LIAR));
         let bystander = FakePeer::member(&node, id(BYSTANDER));
-        Scene { node, me, liar, bystander, others: Vec::new() }
+        Setup { node, me, liar, bystander, others: Vec::new() }
     }
 
     /// What the node believes, with the same names and ports on both sides.
-    fn beliefs(&self) -> BTreeMap<String, String> {
+    fn node_state(&self) -> BTreeMap<String, String> {
         let places = [(self.node.port(), self.node.bus_port()), self.liar.ports(), self.bystander.ports()];
-        let mut told: BTreeMap<String, String> = BTreeMap::new();
-        for (name, line) in self.node.story() {
+        let mut state: BTreeMap<String, String> = BTreeMap::new();
+        for (name, line) in self.node.cluster_view() {
             let mut line = line.replace(self.me.as_str(), "me");
             for ((port, bus_port), word) in places.iter().zip(["me", "liar", "bystander"]) {
                 line = line.replace(&format!(":{port}@"), &format!(":{word}@"));
@@ -66,36 +66,36 @@ impl Scene {
             let line = line.replace(" disconnected", "").replace(" connected", "");
             let name = if name == self.me.as_str() { "me".to_string() } else { name };
             let name = if line.contains("handshake") { "somebody new".to_string() } else { name };
-            told.insert(name, line);
+            state.insert(name, line);
         }
         for field in
             ["cluster_current_epoch", "cluster_my_epoch", "cluster_known_nodes", "cluster_slots_fail"]
         {
-            told.insert(field.into(), self.node.cluster_info(field).unwrap_or_default());
+            state.insert(field.into(), self.node.cluster_info(field).unwrap_or_default());
         }
         for (name, member) in [("reports about the bystander", BYSTANDER), ("reports about the liar", LIAR)] {
             let reports = self.node.run(&format!("CLUSTER COUNT-FAILURE-REPORTS {member}"));
-            told.insert(name.into(), format!("{reports:?}"));
+            state.insert(name.into(), format!("{reports:?}"));
         }
-        told
+        state
     }
 
     /// The same, and how it has voted.
-    fn beliefs_and_votes(&self) -> BTreeMap<String, String> {
-        let mut told = self.beliefs();
+    fn node_state_and_votes(&self) -> BTreeMap<String, String> {
+        let mut state = self.node_state();
         self.node.ok("CLUSTER SAVECONFIG");
         let file = std::fs::read_to_string(self.node.dir().join("nodes.conf")).expect("its file");
         let vote = file.split("lastVoteEpoch ").nth(1).and_then(|rest| rest.split_whitespace().next());
-        told.insert("last vote".into(), vote.expect("an epoch").into());
+        state.insert("last vote".into(), vote.expect("an epoch").into());
         let votes = self.node.cluster_info("cluster_stats_messages_auth-ack_sent");
-        told.insert("votes given".into(), votes.unwrap_or_default());
-        told
+        state.insert("votes given".into(), votes.unwrap_or_default());
+        state
     }
 
     /// Says something on a connection on which nothing was said before.
-    fn tell_anew(&mut self, packet: &[u8]) {
-        let mut other = FakePeer::stranger(&self.node, id(UNKNOWN));
-        other.tell(&self.node, packet);
+    fn deliver_on_new_link(&mut self, packet: &[u8]) {
+        let mut other = FakePeer::without_meeting(&self.node, id(UNKNOWN));
+        other.deliver(&self.node, packet);
         self.others.push(other);
     }
 
@@ -123,10 +123,10 @@ impl Scene {
 
     /// A master's heartbeat with these slots, and whatever is changed.
     fn beat(&self, change: impl FnOnce(&mut Header<'_>), slots: Range<usize>, epoch: u64) -> Vec<u8> {
-        self.news(change, slots, epoch, &[], &[])
+        self.heartbeat_with(change, slots, epoch, &[], &[])
     }
 
-    fn news(
+    fn heartbeat_with(
         &self,
         change: impl FnOnce(&mut Header<'_>),
         slots: Range<usize>,
@@ -153,7 +153,7 @@ impl Scene {
     }
 }
 
-fn rumour(about: NodeId, flags: u16) -> Gossip<'static> {
+fn gossip_about(about: NodeId, flags: u16) -> Gossip<'static> {
     Gossip {
         id: about,
         ping_sent: 0,
@@ -167,7 +167,7 @@ fn rumour(about: NodeId, flags: u16) -> Gossip<'static> {
 }
 
 /// What is said, in words; who says it; and the bytes.
-type Lie = (&'static str, fn(&Scene) -> Vec<u8>);
+type Lie = (&'static str, fn(&Setup) -> Vec<u8>);
 
 const MASTER: u16 = node_flag::MASTER;
 
@@ -190,21 +190,35 @@ const LIES: &[Lie] = &[
     }),
     ("it is a master again", |s| s.beat(|_| {}, 200..300, 7)),
     ("the bystander fails, says gossip", |s| {
-        s.news(|_| {}, 200..300, 7, &[rumour(id(BYSTANDER), MASTER | node_flag::MAYBE_FAIL)], &[])
+        s.heartbeat_with(
+            |_| {},
+            200..300,
+            7,
+            &[gossip_about(id(BYSTANDER), MASTER | node_flag::MAYBE_FAIL)],
+            &[],
+        )
     }),
-    ("the bystander is well again", |s| s.news(|_| {}, 200..300, 7, &[rumour(id(BYSTANDER), MASTER)], &[])),
+    ("the bystander is well again", |s| {
+        s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(id(BYSTANDER), MASTER)], &[])
+    }),
     ("the node itself fails", |s| {
-        s.news(|_| {}, 200..300, 7, &[rumour(s.me, MASTER | node_flag::FAIL)], &[])
+        s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(s.me, MASTER | node_flag::FAIL)], &[])
     }),
     ("the liar itself fails", |s| {
-        s.news(|_| {}, 200..300, 7, &[rumour(id(LIAR), MASTER | node_flag::FAIL)], &[])
+        s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(id(LIAR), MASTER | node_flag::FAIL)], &[])
     }),
     ("somebody without an address", |s| {
-        s.news(|_| {}, 200..300, 7, &[rumour(id(UNKNOWN), MASTER | node_flag::NO_ADDRESS)], &[])
+        s.heartbeat_with(
+            |_| {},
+            200..300,
+            7,
+            &[gossip_about(id(UNKNOWN), MASTER | node_flag::NO_ADDRESS)],
+            &[],
+        )
     }),
-    ("somebody new", |s| s.news(|_| {}, 200..300, 7, &[rumour(id(THIRD), MASTER)], &[])),
+    ("somebody new", |s| s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(id(THIRD), MASTER)], &[])),
     ("the same a thousand times", |s| {
-        s.news(|_| {}, 200..300, 7, &vec![rumour(id(THIRD), MASTER); 1000], &[])
+        s.heartbeat_with(|_| {}, 200..300, 7, &vec![gossip_about(id(THIRD), MASTER); 1000], &[])
     }),
     ("FAIL about somebody unknown", |s| s.fail(id(UNKNOWN))),
     ("FAIL about the node itself", |s| s.fail(s.me)),
@@ -218,15 +232,15 @@ const LIES: &[Lie] = &[
     ("UPDATE about the node itself, new", |s| s.update(s.me, 0..16384, 21)),
     ("another port", |s| s.beat(|header| header.port = 4, 200..300, 7)),
     ("the old port", |s| s.beat(|_| {}, 200..300, 7)),
-    ("a name", |s| s.news(|_| {}, 200..300, 7, &[], &[Extension::Hostname("liar.example.org")])),
-    ("no name", |s| s.news(|_| {}, 200..300, 7, &[], &[])),
+    ("a name", |s| s.heartbeat_with(|_| {}, 200..300, 7, &[], &[Extension::Hostname("liar.example.org")])),
+    ("no name", |s| s.heartbeat_with(|_| {}, 200..300, 7, &[], &[])),
     ("what only newer nodes know", |s| {
         let more = [
             Extension::HumanName("a name"),
             Extension::Hostname("new.example.org"),
             Extension::ShardId(id(UNKNOWN)),
         ];
-        s.news(|_| {}, 200..300, 7, &[], &more)
+        s.heartbeat_with(|_| {}, 200..300, 7, &[], &more)
     }),
     ("it does not want to be a master", |s| {
         s.beat(|header| header.flags |= node_flag::NO_FAILOVER, 200..300, 7)
@@ -260,12 +274,12 @@ fn a_members_lies_have_the_effect_that_they_have_on_redis() {
     {
         return;
     }
-    let mut scenes = [Kind::Ours, Kind::Redis].map(Scene::new);
+    let mut setups = [Kind::Ours, Kind::Redis].map(Setup::new);
     for (what, lie) in LIES {
-        let seen = scenes.each_mut().map(|scene| {
-            let bytes = lie(scene);
-            scene.liar.tell(&scene.node, &bytes);
-            scene.beliefs()
+        let seen = setups.each_mut().map(|setup| {
+            let bytes = lie(setup);
+            setup.liar.deliver(&setup.node, &bytes);
+            setup.node_state()
         });
         println!("{what}: {:#?}", seen[0]);
         assert_eq!(seen[0], seen[1], "{what}: ours and Redis believe different things");
@@ -273,21 +287,21 @@ fn a_members_lies_have_the_effect_that_they_have_on_redis() {
 }
 
 /// What is done, in words, and how.
-type Deed = (&'static str, fn(&mut Scene));
+type Action = (&'static str, fn(&mut Setup));
 
 /// One after the other, as above.
-const FORGERIES: &[Deed] = &[
+const FORGERIES: &[Action] = &[
     ("a name that nobody has", |s| {
         let packet = s.beat(|header| header.sender = id(UNKNOWN), 300..310, 9);
-        s.tell_anew(&packet);
+        s.deliver_on_new_link(&packet);
     }),
     ("the bystander's name, and slots of nobody", |s| {
         let packet = s.forged(200..300, 6);
-        s.tell_anew(&packet);
+        s.deliver_on_new_link(&packet);
     }),
     ("the same name on one more connection, and fewer slots", |s| {
         let packet = s.forged(200..250, 7);
-        s.tell_anew(&packet);
+        s.deliver_on_new_link(&packet);
     }),
     ("the bystander itself, from where it always spoke", |s| {
         // It has been hung up on: whoever spoke last has its name.
@@ -295,27 +309,27 @@ const FORGERIES: &[Deed] = &[
     }),
     ("the liar is the bystander's replica", |s| {
         let packet = s.beat(|header| header.master = Some(id(BYSTANDER)), 200..250, 7);
-        s.liar.tell(&s.node, &packet);
+        s.liar.deliver(&s.node, &packet);
     }),
     ("it wants a vote, and its master is well", |s| {
         let packet = s.request(30, 0);
-        s.liar.tell(&s.node, &packet);
+        s.liar.deliver(&s.node, &packet);
     }),
     ("the same with force", |s| {
         let packet = s.request(31, message_flag::FORCE_ACK);
-        s.liar.tell(&s.node, &packet);
+        s.liar.deliver(&s.node, &packet);
     }),
     ("once more in the same epoch", |s| {
         let packet = s.request(31, message_flag::FORCE_ACK);
-        s.liar.tell(&s.node, &packet);
+        s.liar.deliver(&s.node, &packet);
     }),
     ("and in the next one, too soon", |s| {
         let packet = s.request(32, message_flag::FORCE_ACK);
-        s.liar.tell(&s.node, &packet);
+        s.liar.deliver(&s.node, &packet);
     }),
     ("in its name on another connection", |s| {
         let packet = s.request(33, message_flag::FORCE_ACK);
-        s.tell_anew(&packet);
+        s.deliver_on_new_link(&packet);
     }),
     ("FAIL about the liar, in the bystander's name", |s| {
         let (port, bus_port) = s.bystander.ports();
@@ -323,7 +337,7 @@ const FORGERIES: &[Deed] = &[
         (header.port, header.bus_port) = (port, bus_port);
         let mut packet = BytesMut::new();
         encode::fail(&mut packet, &header, id(LIAR));
-        s.tell_anew(&packet);
+        s.deliver_on_new_link(&packet);
     }),
 ];
 
@@ -333,12 +347,12 @@ fn forged_names_and_votes_by_force_have_the_effect_that_they_have_on_redis() {
     if redis_tool_or_skip(test, "redis-server").is_none() {
         return;
     }
-    let mut scenes = [Kind::Ours, Kind::Redis].map(Scene::new);
+    let mut setups = [Kind::Ours, Kind::Redis].map(Setup::new);
     let mut votes = Vec::new();
-    for (what, deed) in FORGERIES {
-        let seen = scenes.each_mut().map(|scene| {
-            deed(scene);
-            scene.beliefs_and_votes()
+    for (what, action) in FORGERIES {
+        let seen = setups.each_mut().map(|setup| {
+            action(setup);
+            setup.node_state_and_votes()
         });
         println!("{what}: {:#?}", seen[0]);
         assert_eq!(seen[0], seen[1], "{what}: ours and Redis believe different things");

@@ -15,16 +15,16 @@ const FLAGS: [&str; 4] = ["--cluster-node-timeout", "3000", "--cluster-replica-n
 
 /// What the others say of a member: its flags.
 fn flags_of(cluster: &Cluster, about: &str, survivors: &[usize]) -> Vec<String> {
-    let told = |index: &usize| {
+    let flags_at = |index: &usize| {
         let line = nodes(&cluster.servers[*index]).into_iter().find(|line| line.id == about);
         line.map_or(String::new(), |line| line.flags.join(","))
     };
-    survivors.iter().map(told).collect()
+    survivors.iter().map(flags_at).collect()
 }
 
-fn wait_until_all_say(cluster: &Cluster, about: &str, survivors: &[usize], flags: &str) {
+fn wait_until_all_report(cluster: &Cluster, about: &str, survivors: &[usize], flags: &str) {
     wait::until(&format!("all survivors to call {about} `{flags}`"), || {
-        flags_of(cluster, about, survivors).iter().all(|said| said == flags)
+        flags_of(cluster, about, survivors).iter().all(|reported| reported == flags)
     });
 }
 
@@ -52,23 +52,23 @@ fn deaths_and_returns(masters: [Kind; 3], replicas: [Kind; 3], deaths: &[usize])
         let well = if dead < 3 { "master,nofailover" } else { "slave,nofailover" };
         let failed = if dead < 3 { "master,fail,nofailover" } else { failed };
         cluster.servers[dead].kill();
-        wait_until_all_say(&cluster, &id, &survivors, failed);
+        wait_until_all_report(&cluster, &id, &survivors, failed);
         wait_for_state(&cluster, &survivors, if dead < 3 { "fail" } else { "ok" });
         // Everybody knows how it knows.
         let marked = format!("Marking node {id} as failing (quorum reached).");
-        let told = format!("about {id}");
+        let about = format!("about {id}");
         for index in &survivors {
             let log = cluster.servers[*index].log();
-            let heard =
-                log.lines().any(|line| line.contains("FAIL message received from") && line.contains(&told));
-            assert!(log.contains(&marked) || heard, "server {index} does not say why:\n{log}");
+            let was_notified =
+                log.lines().any(|line| line.contains("FAIL message received from") && line.contains(&about));
+            assert!(log.contains(&marked) || was_notified, "server {index} does not say why:\n{log}");
         }
         assert!(survivors.iter().any(|index| cluster.servers[*index].log().contains(&marked)));
         let sent = |index: &usize| info(&cluster.servers[*index], "cluster_stats_messages_fail_sent");
         assert!(survivors.iter().any(|index| !sent(index).is_empty()), "somebody has told the others");
 
         cluster.servers[dead].restart();
-        wait_until_all_say(&cluster, &id, &survivors, well);
+        wait_until_all_report(&cluster, &id, &survivors, well);
         wait_for_state(&cluster, &[0, 1, 2, 3, 4, 5], "ok");
         let why = match role {
             "master" => "is reachable again and nobody is serving its slots after some time.",
@@ -112,10 +112,10 @@ fn the_word_alone(masters: Kind, listener: Kind) {
     assert_eq!(patient, Frame::Simple("OK".into()));
     let id = cluster.id(2);
     cluster.servers[2].kill();
-    wait_until_all_say(&cluster, &id, &[0, 1, 3], "master,fail,nofailover");
-    let teller = [0, 1].map(|index| format!("FAIL message received from {} about {id}", cluster.id(index)));
+    wait_until_all_report(&cluster, &id, &[0, 1, 3], "master,fail,nofailover");
+    let reports = [0, 1].map(|index| format!("FAIL message received from {} about {id}", cluster.id(index)));
     let log = cluster.servers[3].log();
-    assert!(teller.iter().any(|text| log.contains(text)), "{log}");
+    assert!(reports.iter().any(|text| log.contains(text)), "{log}");
     assert!(!log.contains("Marking node"), "{log}");
     assert_ne!(info(&cluster.servers[3], "cluster_stats_messages_fail_received"), "");
 }
@@ -142,7 +142,7 @@ fn whoever_is_left_alone_stops_and_declares_nobody_dead() {
         one[1].kill();
         other[0].kill();
         for id in &ids[1..] {
-            wait_until_all_say(&cluster, id, &[0], "master,fail?");
+            wait_until_all_report(&cluster, id, &[0], "master,fail?");
         }
         wait_for_state(&cluster, &[0], "fail");
         let key = "{06S}";

@@ -11,8 +11,8 @@ use system::{Cluster, FakePeer, Kind, Server, both, free_port, redis_tool_or_ski
 use Kind::{Ours, Redis};
 
 /// How many members it knows that have not told their name.
-fn strangers(server: &Server) -> usize {
-    server.story().values().filter(|told| told.contains("handshake")).count()
+fn handshakes(server: &Server) -> usize {
+    server.cluster_view().values().filter(|line| line.contains("handshake")).count()
 }
 
 #[test]
@@ -40,12 +40,12 @@ fn meeting_oneself_a_dead_host_or_a_client_port_comes_to_nothing() {
             ("somebody who talks", (chatter_port, chatter_port)),
         ] {
             node.ok(&format!("CLUSTER MEET 127.0.0.1 {port} {bus_port}"));
-            wait::until(&format!("{kind:?} to have met {what} in vain"), || strangers(&node) == 0);
-            let story = node.story();
-            assert_eq!(story.len(), 1, "{what}: {story:?}");
+            wait::until(&format!("{kind:?} to have met {what} in vain"), || handshakes(&node) == 0);
+            let view = node.cluster_view();
+            assert_eq!(view.len(), 1, "{what}: {view:?}");
             assert!(
-                story.values().all(|told| told.starts_with("127.0.0.1:") || told.starts_with(':')),
-                "{story:?}"
+                view.values().all(|line| line.starts_with("127.0.0.1:") || line.starts_with(':')),
+                "{view:?}"
             );
         }
         // Neither of the two others minds.
@@ -65,7 +65,7 @@ fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
     };
     for kinds in kinds {
         let mut cluster = Cluster::masters(&kinds, &["--cluster-node-timeout", "3000"]);
-        let (id, place) = (cluster.id(0), cluster.servers[0].story());
+        let (id, place) = (cluster.id(0), cluster.servers[0].cluster_view());
         let address = place[&id].split(' ').next().unwrap_or_default().to_string();
         let file = std::fs::read(cluster.servers[0].dir().join("nodes.conf")).expect("its file");
         let mut copy = Server::start_member(kinds[0], &["--cluster-node-timeout", "3000"]);
@@ -73,7 +73,7 @@ fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
         assert_eq!(copy.member_id(), id);
         let moved = format!("127.0.0.1:{}@{}", copy.port(), copy.bus_port());
         for server in &cluster.servers[1..] {
-            wait::until("the name to be elsewhere", || server.story()[&id].starts_with(&moved));
+            wait::until("the name to be elsewhere", || server.cluster_view()[&id].starts_with(&moved));
         }
         // All of them still answer, the two included.
         for server in cluster.servers.iter().chain([&copy]) {
@@ -81,7 +81,7 @@ fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
         }
         copy.kill();
         for server in &cluster.servers {
-            wait::until("the name to be where it was", || server.story()[&id].starts_with(&address));
+            wait::until("the name to be where it was", || server.cluster_view()[&id].starts_with(&address));
         }
         cluster.wait_until_up();
         for server in &mut cluster.servers {
@@ -105,9 +105,9 @@ fn meetings_that_cross_each_other_end_well() {
         }
         wait::until("two of them", || {
             [&one, &other].iter().all(|server| {
-                let story = server.story();
-                story.len() == 2
-                    && story.values().all(|told| told.ends_with(" connected") && told.contains(" master - "))
+                let view = server.cluster_view();
+                view.len() == 2
+                    && view.values().all(|line| line.ends_with(" connected") && line.contains(" master - "))
             })
         });
     }
@@ -120,12 +120,12 @@ fn who_was_forgotten_is_a_stranger() {
         let node = Server::start_member(kind, &[]);
         let name = "ffffffffffffffffffffffffffffffffffffffff";
         let mut peer = FakePeer::member(&node, name.parse().expect("an id"));
-        assert_eq!(node.story().len(), 2);
+        assert_eq!(node.cluster_view().len(), 2);
         node.ok(&format!("CLUSTER FORGET {name}"));
-        assert_eq!(node.story().len(), 1);
+        assert_eq!(node.cluster_view().len(), 1);
         // Its connections are gone; a new one takes it nowhere.
         wait::until("an answer on a new connection", || peer.settle());
-        assert_eq!(node.story().len(), 1, "{:?}", node.story());
+        assert_eq!(node.cluster_view().len(), 1, "{:?}", node.cluster_view());
         peer.end();
     }
 }
@@ -144,11 +144,11 @@ fn outcome(server: &Server, ids: &[String; 2]) -> String {
         Ordering::Equal => ", equal",
         Ordering::Greater => ", the first's is newer",
     };
-    let told = |node: &NodeLine| match &node.master {
+    let role = |node: &NodeLine| match &node.master {
         Some(_) => "replica".to_string(),
         None => node.slots.join(" "),
     };
-    format!("{} | {}{epochs}", told(first), told(second))
+    format!("{} | {}{epochs}", role(first), role(second))
 }
 
 /// Of the node with the smaller name and of the other: epochs that were set before, and slots; then the end in both nodes'

@@ -37,8 +37,8 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
     let long = "x".repeat(300_000);
     for server in servers {
         for text in ["hello", "", long.as_str()] {
-            let heard = server.client().call(&["PUBLISH", "news", text]);
-            assert_eq!(heard, Frame::Integer(1));
+            let receivers = server.client().call(&["PUBLISH", "news", text]);
+            assert_eq!(receivers, Frame::Integer(1));
             for client in &mut hearing {
                 assert_eq!(client.next_reply().expect("a message"), message("message", "news", text));
             }
@@ -65,10 +65,10 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
         }
         assert!(hearing.iter_mut().all(Client::is_silent), "each message comes once");
         // Who does not serve the slot has not been told.
-        let heard =
+        let receivers =
             |index: usize| servers[index].cluster_info("cluster_stats_messages_publishshard_received");
-        assert_eq!(heard(replica).as_deref(), Some("1"));
-        assert_eq!(heard(1), None);
+        assert_eq!(receivers(replica).as_deref(), Some("1"));
+        assert_eq!(receivers(1), None);
     }
     let sent = servers[0].cluster_info("cluster_stats_messages_publish_sent");
     assert_eq!(sent.as_deref(), Some("15"), "three messages to five others");
@@ -124,9 +124,9 @@ fn a_slot_that_goes_takes_its_listeners_along() {
         own.send(b"HELLO 3\r\nSSUBSCRIBE {a}1\r\nSSUBSCRIBE {a}2\r\n").expect("it is sent");
         own.read_until(b"{a}2\r\n:2\r\n");
         own.send(b"CLUSTER DELSLOTS 15495\r\n").expect("it is sent");
-        let told = String::from_utf8_lossy(&own.read_until(b"+OK\r\n")).into_owned();
+        let received = String::from_utf8_lossy(&own.read_until(b"+OK\r\n")).into_owned();
         let of = |name: &str, left: u32| format!(">3\r\n$12\r\nsunsubscribe\r\n$4\r\n{name}\r\n:{left}\r\n");
-        assert_eq!(told, of("{a}1", 1) + &of("{a}2", 0) + "+OK\r\n", "{kind:?}");
+        assert_eq!(received, of("{a}1", 1) + &of("{a}2", 0) + "+OK\r\n", "{kind:?}");
     }
 }
 
@@ -166,5 +166,5 @@ fn what_is_allowed_while_the_cluster_is_down_is_what_redis_allows() {
     });
     let answers: Vec<Vec<String>> = answers.collect();
     println!("{:#?}", answers[0]);
-    assert!(answers.iter().all(|told| *told == answers[0]), "{answers:#?}");
+    assert!(answers.iter().all(|received| *received == answers[0]), "{answers:#?}");
 }

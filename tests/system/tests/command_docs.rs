@@ -94,14 +94,14 @@ fn compare(ours: Docs, mut real: Docs) {
 }
 
 #[test]
-fn a_node_tells_the_facts_of_redis() {
-    let Some(real) = redis_or_skip("a_node_tells_the_facts_of_redis", &[]) else { return };
+fn a_node_documents_commands_as_redis_does() {
+    let Some(real) = redis_or_skip("a_node_documents_commands_as_redis_does", &[]) else { return };
     compare(docs(Server::start(Kind::Ours, &[]).client()), docs(real.client()));
 }
 
 #[test]
-fn a_sentinel_tells_the_facts_of_redis() {
-    let Some(master) = redis_or_skip("a_sentinel_tells_the_facts_of_redis", &[]) else { return };
+fn a_sentinel_documents_commands_as_redis_does() {
+    let Some(master) = redis_or_skip("a_sentinel_documents_commands_as_redis_does", &[]) else { return };
     let [ours, real] =
         [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &watching(master.port(), 1)));
     let [ours, real] = [&ours, &real].map(|sentinel| Client::connect(sentinel.port()).expect("a connection"));

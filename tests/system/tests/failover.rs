@@ -125,8 +125,8 @@ fn a_failover_is_aborted() {
         assert_eq!(master.run("REPLICAOF NO ONE"), error("ERR REPLICAOF not allowed while failing over."));
         let mut other = master.client();
         other.send(b"PSYNC ? -1\r\n").expect("it is sent");
-        let said = String::from_utf8_lossy(&other.read_line()).into_owned();
-        assert_eq!(said, "-NOMASTERLINK Can't SYNC while failing over\r\n");
+        let reply = String::from_utf8_lossy(&other.read_line()).into_owned();
+        assert_eq!(reply, "-NOMASTERLINK Can't SYNC while failing over\r\n");
         assert_eq!(master.run("FAILOVER ABORT"), ok());
         assert_eq!(client.next_reply().expect("writes go on"), ok());
         assert_eq!(master.info("master_failover_state"), "no-failover");

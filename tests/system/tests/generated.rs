@@ -48,17 +48,17 @@ impl Side {
     /// The events since the last call, and what becomes of a transaction that has watched a key.
     fn consequences(&mut self) -> Vec<String> {
         self.client.call("PUBLISH end end");
-        let mut heard = Vec::new();
+        let mut events = Vec::new();
         loop {
             let message = show_bytes(&self.listener.reply());
             if !message.starts_with(r"*4\r\n$8\r\npmessage") {
                 break;
             }
-            heard.push(message);
+            events.push(message);
         }
         self.watcher.call("MULTI");
-        heard.push(show_bytes(&self.watcher.call("EXEC")));
-        heard
+        events.push(show_bytes(&self.watcher.call("EXEC")));
+        events
     }
 }
 

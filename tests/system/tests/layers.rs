@@ -32,19 +32,19 @@ fn an_unwritten_exercise_ends_the_node_with_one_line_that_names_it() {
     let _ = Client::connect(port).expect("it listens").try_call(&["SET", "k", "v"]);
 
     let output = bounded::end_of(child);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(3), "{said}");
-    assert_eq!(said.lines().count(), 1, "{said}");
-    assert!(said.starts_with("exercise 1.8 is not written yet ("), "{said}");
-    assert!(said.contains("cargo test -p lab-1"), "{said}");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(3), "{printed}");
+    assert_eq!(printed.lines().count(), 1, "{printed}");
+    assert!(printed.starts_with("exercise 1.8 is not written yet ("), "{printed}");
+    assert!(printed.contains("cargo test -p lab-1"), "{printed}");
 }
 
 #[test]
 fn the_reference_stands_in_and_the_log_tells_which_decisions_were_the_learners() {
     let (Some(tree), Some(workbook)) = (named("HA_HALF_SOLVED"), named("HA_WORKBOOK")) else { return };
     let bench = Bench { tree: &tree, workbook: &workbook };
-    let said = bench.run("cluster up --shape sentinel --mine 5");
-    assert!(said.contains("yours: 5.1, 5.2; the reference stands in for 5.3 to 5.8"), "{said}");
+    let output = bench.run("cluster up --shape sentinel --mine 5");
+    assert!(output.contains("yours: 5.1, 5.2; the reference stands in for 5.3 to 5.8"), "{output}");
     bench.run("cluster kill master");
     let logs = || -> String {
         let log = |number| tree.join(format!("target/cluster/sentinel-{number}.log"));
@@ -99,9 +99,9 @@ impl Bench<'_> {
         // Without a limit of its own: the first call builds the nodes.
         let output = Command::new(self.workbook).args(words.split(' ')).current_dir(self.tree).output();
         let output = output.expect("it runs");
-        let [said, errors] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
-        assert!(output.status.success(), "{words}:\n{said}\n{errors}");
-        said.into_owned()
+        let [printed, errors] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
+        assert!(output.status.success(), "{words}:\n{printed}\n{errors}");
+        printed.into_owned()
     }
 }
 

@@ -120,15 +120,15 @@ fn a_taken_port_gets_the_words_of_redis() {
     let taken = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = taken.local_addr().expect("it is bound").port().to_string();
     for bind in [&["--bind", "127.0.0.1"][..], &["--bind", "192.0.2.1"], &["--bind", ""]] {
-        let said = [&ha_server(), &redis].map(|program| {
+        let printed = [&ha_server(), &redis].map(|program| {
             let output = bounded::output(Command::new(program).args(["--port", &port]).args(bind));
             assert!(!output.status.success(), "{bind:?}");
             let text = String::from_utf8_lossy(&output.stdout).into_owned();
             let warnings = text.lines().filter_map(|line| line.split_once(":M ")?.1.split_once(" # "));
             warnings.map(|(_, text)| text.to_owned()).collect::<Vec<_>>()
         });
-        assert!(!said[0].is_empty());
-        assert_eq!(said[0], said[1], "{bind:?}");
+        assert!(!printed[0].is_empty());
+        assert_eq!(printed[0], printed[1], "{bind:?}");
     }
 }
 

@@ -55,8 +55,8 @@ fn a_subscriber_over_the_hard_limit_is_closed_and_the_others_are_not() {
         loud.run("SUBSCRIBE loud");
         quiet.run("SUBSCRIBE quiet");
         let message = vec![b'x'; 2 * MIB];
-        let told = server.client().call(&[b"PUBLISH", b"loud".as_slice(), &message]);
-        assert_eq!(told, Frame::Integer(1), "{kind:?}");
+        let receivers = server.client().call(&[b"PUBLISH", b"loud".as_slice(), &message]);
+        assert_eq!(receivers, Frame::Integer(1), "{kind:?}");
         server.wait_for_log(CLOSED);
         assert!(loud.read_to_end().len() < message.len(), "{kind:?}");
         assert_eq!(server.run("PUBLISH quiet word"), Frame::Integer(1), "{kind:?}");
@@ -204,7 +204,7 @@ fn keepalive_is_for_connections_that_come_after_it_was_set() {
 
 /// What the log says of open files, without what differs from run to run.
 #[cfg(target_os = "linux")]
-fn said_of_files(log: &str) -> Vec<String> {
+fn log_lines_about_files(log: &str) -> Vec<String> {
     let lines = log.lines().filter_map(|line| line.split_once(" # ").map(|(_, text)| text));
     lines
         .filter(|text| text.contains("open file") || text.contains("file descriptors"))
@@ -223,19 +223,20 @@ fn with_limit(files: u32) -> String {
 fn the_limit_on_open_files_lowers_maxclients_or_forbids_the_start() {
     let test = "the_limit_on_open_files_lowers_maxclients_or_forbids_the_start";
     let Some(_) = system::redis_tool_or_skip(test, "setpriv") else { return };
-    let mut said = Vec::new();
+    let mut results = Vec::new();
     for kind in both(test) {
         let mut server = system::Fenced::start(kind, &with_limit(100), &[]);
         server.wait_until_it_serves();
         let Frame::Array(found) = server.client().run("CONFIG GET maxclients") else { panic!("{kind:?}") };
         assert_eq!(found[1], Frame::Bulk("68".into()), "{kind:?}: 32 files are for other purposes");
-        let enough = said_of_files(&server.log());
+        let enough = log_lines_about_files(&server.log());
         let mut server = system::Fenced::start(kind, &with_limit(30), &[]);
         let status = server.wait_for_its_end();
         assert_eq!(status.code(), Some(1), "{kind:?}");
-        said.push((kind, enough, said_of_files(&server.log())));
+        results.push((kind, enough, log_lines_about_files(&server.log())));
     }
-    if let [(system::Kind::Ours, ours, ours_ended), (system::Kind::Redis, real, real_ended)] = said.as_slice()
+    if let [(system::Kind::Ours, ours, ours_ended), (system::Kind::Redis, real, real_ended)] =
+        results.as_slice()
     {
         assert_eq!(ours, real);
         assert_eq!(ours_ended, real_ended);

@@ -98,11 +98,11 @@ fn a_socket_in_the_file_system_serves_and_goes_with_the_server() {
     let mut stream = wait::find("the socket", || UnixStream::connect(&socket).ok());
     let mode = std::fs::metadata(&socket).expect("it is there").permissions().mode();
     stream.write_all(b"SET a 1\r\nQUIT\r\n").expect("it reads");
-    let mut said = String::new();
-    stream.read_to_string(&mut said).expect("it answers");
+    let mut output = String::new();
+    stream.read_to_string(&mut output).expect("it answers");
     let _ = Command::new("kill").arg(child.id().to_string()).status();
     assert!(bounded::status_of(&mut child).success());
-    assert_eq!((mode & 0o777, &*said, socket.exists()), (0o700, "+OK\r\n+OK\r\n", false));
+    assert_eq!((mode & 0o777, &*output, socket.exists()), (0o700, "+OK\r\n+OK\r\n", false));
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn what_cannot_be_used_is_refused_at_the_start() {
         ("--unixsocket", "Failed opening Unix socket: bind: No such file or directory"),
     ] {
         let output = bounded::output(ha_server().args([flag, "/nowhere/at/all", "--port", "0"]));
-        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        assert!(output.status.code() == Some(1) && said.contains(why), "{flag}: {said}");
+        let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        assert!(output.status.code() == Some(1) && printed.contains(why), "{flag}: {printed}");
     }
 }

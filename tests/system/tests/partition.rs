@@ -59,11 +59,11 @@ fn a_replica_that_is_cut_off_hears_nothing_and_keeps_its_connection() {
         replica.wait_for_offset_of(&master);
         assert_eq!(replica.run(&format!("PARTITION CUT {port}")), ok());
         master.run("SET k 1");
-        let said = replica.info("slave_repl_offset");
+        let reported = replica.info("slave_repl_offset");
         // The master's timer goes on; its replica stays where it is.
         wait::until("bytes that do not come", || {
             master.info("master_repl_offset").parse::<u64>().expect("a number")
-                > said.parse::<u64>().expect("a number")
+                > reported.parse::<u64>().expect("a number")
         });
         assert_eq!(replica.run("GET k"), Frame::Null);
         assert_eq!((link(&replica).as_str(), master.info("connected_slaves").as_str()), ("up", "1"));
@@ -75,8 +75,8 @@ fn a_replica_that_is_cut_off_hears_nothing_and_keeps_its_connection() {
 }
 
 #[test]
-fn a_master_can_cut_off_a_replica_that_has_told_its_port() {
-    for kind in both("a_master_can_cut_off_a_replica_that_has_told_its_port") {
+fn a_master_can_cut_off_a_replica_that_has_announced_its_port() {
+    for kind in both("a_master_can_cut_off_a_replica_that_has_announced_its_port") {
         let master = Server::start(Kind::Ours, &ALLOWED);
         let replica = Server::start(kind, &["--replicaof", "127.0.0.1", &master.port_text()]);
         replica.wait_for_offset_of(&master);
@@ -155,8 +155,8 @@ fn the_side_with_the_majority_goes_on_and_the_other_loses_its_writes() {
             for port in side {
                 // A sentinel that changes a server's role sends its clients away, perhaps in this very moment: once more.
                 wait::until("the order to be taken", || {
-                    let said = Client::connect(*port).and_then(|mut client| client.try_call(&words));
-                    said.is_ok_and(|said| said == ok())
+                    let reported = Client::connect(*port).and_then(|mut client| client.try_call(&words));
+                    reported.is_ok_and(|reported| reported == ok())
                 });
             }
         }

@@ -11,7 +11,7 @@ use system::{Kind, Server, redis_tool_or_skip, wait};
 
 /// What was seen, and how to compare it with another run.
 #[derive(Default)]
-struct Story {
+struct Transcript {
     seen: Vec<(String, String)>,
     /// Ports and histories in the order of their first appearance.
     names: Vec<(String, String)>,
@@ -25,7 +25,7 @@ const TIMES: [&str; 4] = [
     "master_sync_last_io_seconds_ago",
 ];
 
-impl Story {
+impl Transcript {
     fn call(&mut self, port: u16, name: &str) {
         self.names.push((port.to_string(), format!("<{name}>")));
     }
@@ -101,26 +101,26 @@ fn wait_for_ack(master: &Server) {
 fn replication(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
     let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
     let leaf = Server::start(replica.kind(), &QUIET);
-    let mut story = Story::default();
+    let mut transcript = Transcript::default();
     for (server, name) in [(&master, "master"), (&replica, "replica"), (&leaf, "leaf")] {
-        story.call(server.port(), name);
+        transcript.call(server.port(), name);
     }
-    story.note("a master alone", &master);
+    transcript.note("a master alone", &master);
     master.run("SET k v");
-    story.note("a master that has written", &master);
+    transcript.note("a master that has written", &master);
 
     let cable = follow_by_cable(&replica, &master);
-    story.call(cable.port(), "cable");
+    transcript.call(cable.port(), "cable");
     settle(&[&master, &replica]);
     wait_for_ack(&master);
-    story.note("a master with a replica", &master);
-    story.note("a replica", &replica);
+    transcript.note("a master with a replica", &master);
+    transcript.note("a replica", &replica);
     master.run("SET k w");
     master.run("INCR n");
     settle(&[&master, &replica]);
     wait_for_ack(&master);
-    story.note("a master with a replica, written", &master);
-    story.note("a replica, written", &replica);
+    transcript.note("a master with a replica, written", &master);
+    transcript.note("a replica, written", &replica);
 
     follow(&leaf, replica.port());
     settle(&[&master, &replica, &leaf]);
@@ -128,57 +128,57 @@ fn replication(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
     master.run("SET k x");
     settle(&[&master, &replica, &leaf]);
     wait_for_ack(&replica);
-    story.note("a replica with a replica", &replica);
-    story.note("a leaf", &leaf);
+    transcript.note("a replica with a replica", &replica);
+    transcript.note("a leaf", &leaf);
 
     master.run("CONFIG SET min-replicas-to-write 1");
     wait::until("a good replica", || master.info("min_slaves_good_slaves") == "1");
     wait_for_ack(&master);
-    story.note("a master that wants replicas", &master);
+    transcript.note("a master that wants replicas", &master);
     master.run("CONFIG SET min-replicas-to-write 0");
 
     cut_off(&replica, &cable);
     wait::until("the replica to be gone", || master.info("connected_slaves") == "0");
-    story.note("a master whose replica is gone", &master);
+    transcript.note("a master whose replica is gone", &master);
     replica.run("CONFIG SET replica-priority 7");
     replica.run("CONFIG SET replica-announced no");
-    story.note("a replica without its master", &replica);
-    story.note("a leaf whose master is without its own", &leaf);
+    transcript.note("a replica without its master", &replica);
+    transcript.note("a leaf whose master is without its own", &leaf);
     cable.repair();
     settle(&[&master, &replica, &leaf]);
     wait_for_ack(&master);
-    story.note("a master whose replica is back", &master);
-    story.note("a replica that is back", &replica);
+    transcript.note("a master whose replica is back", &master);
+    transcript.note("a replica that is back", &replica);
 
     replica.run("REPLICAOF NO ONE");
     replica.run("SET k y");
     settle(&[&replica, &leaf]);
     wait_for_ack(&replica);
-    story.note("a replica that was promoted", &replica);
-    story.note("a leaf of a replica that was promoted", &leaf);
+    transcript.note("a replica that was promoted", &replica);
+    transcript.note("a leaf of a replica that was promoted", &leaf);
     master.run("CONFIG SET repl-backlog-size 2mb");
     follow(&master, replica.port());
     settle(&[&master, &replica, &leaf]);
-    story.note("a master that was demoted", &master);
-    story.seen
+    transcript.note("a master that was demoted", &master);
+    transcript.seen
 }
 
 /// Plays the story with real Redis and with every mixture.
-fn compare_stories(test: &str, story: impl Fn(&(Kind, Kind)) -> Vec<(String, String)> + Sync) {
+fn compare_transcripts(test: &str, transcript: impl Fn(&(Kind, Kind)) -> Vec<(String, String)> + Sync) {
     if redis_tool_or_skip(test, "redis-server").is_none() {
         return;
     }
     use Kind::{Ours, Redis};
     let cases = [(Redis, Redis), (Ours, Ours), (Ours, Redis), (Redis, Ours)];
-    let stories = together(cases, story);
+    let transcripts = together(cases, transcript);
     let mut differences = String::new();
-    for (case, story) in cases.iter().zip(&stories).skip(1) {
-        let length = story.len().max(stories[0].len());
-        let line = |story: &[(String, String)], nth: usize| {
-            story.get(nth).map_or("nothing".into(), |(situation, line)| format!("{situation}: {line}"))
+    for (case, transcript) in cases.iter().zip(&transcripts).skip(1) {
+        let length = transcript.len().max(transcripts[0].len());
+        let line = |transcript: &[(String, String)], nth: usize| {
+            transcript.get(nth).map_or("nothing".into(), |(situation, line)| format!("{situation}: {line}"))
         };
         for nth in 0..length {
-            let (theirs, ours) = (line(&stories[0], nth), line(story, nth));
+            let (theirs, ours) = (line(&transcripts[0], nth), line(transcript, nth));
             if theirs != ours {
                 differences += &format!("\n{case:?}\n   redis: {theirs}\n   here:  {ours}");
             }
@@ -189,54 +189,54 @@ fn compare_stories(test: &str, story: impl Fn(&(Kind, Kind)) -> Vec<(String, Str
 
 #[test]
 fn info_and_role_say_what_redis_says() {
-    compare_stories("info_and_role_say_what_redis_says", replication);
+    compare_transcripts("info_and_role_say_what_redis_says", replication);
 }
 
 /// What can be seen while a synchronisation or a failover is under way.
 fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
-    let mut story = Story::default();
+    let mut transcript = Transcript::default();
     let patient = ["--repl-diskless-sync-delay", "3600"];
     let waited_for = Server::start(master, &[&QUIET[..], &patient].concat());
     let waiting = Server::start(replica, &QUIET);
-    story.call(waited_for.port(), "master");
-    story.call(waiting.port(), "replica");
+    transcript.call(waited_for.port(), "master");
+    transcript.call(waiting.port(), "replica");
     follow(&waiting, waited_for.port());
     wait::until("the replica to wait", || waited_for.info("slave0").contains("state=wait_bgsave"));
-    story.note("a master whose replica waits for a snapshot", &waited_for);
+    transcript.note("a master whose replica waits for a snapshot", &waited_for);
     // It has sent its PSYNC, and the answer comes with the snapshot.
-    story.note("a replica that waits for a snapshot", &waiting);
+    transcript.note("a replica that waits for a snapshot", &waiting);
 
     // A master that has begun to send.
     let begun = format!("+FULLRESYNC {} 17\r\n$1000\r\nREDIS0010", "a".repeat(40));
     let scripted = ScriptedMaster::start(move |command| ScriptedMaster::polite(command, begun.as_bytes()));
     let loading = Server::start(replica, &QUIET);
-    story.call(scripted.port(), "scripted");
+    transcript.call(scripted.port(), "scripted");
     follow(&loading, scripted.port());
     wait::until("the first bytes", || loading.info("master_sync_read_bytes") == "9");
-    story.note("a replica that has nine bytes of a thousand", &loading);
+    transcript.note("a replica that has nine bytes of a thousand", &loading);
 
     let nobody = Server::start(replica, &QUIET);
     follow(&nobody, 1);
     nobody.wait_for_log("Connection refused");
-    story.note("a replica without its master, which it has never met", &nobody);
+    transcript.note("a replica without its master, which it has never met", &nobody);
 
     let (old, new) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
     let cable = follow_by_cable(&new, &old);
-    story.call(new.port(), "new");
-    story.call(cable.port(), "cable");
+    transcript.call(new.port(), "new");
+    transcript.call(cable.port(), "cable");
     settle(&[&old, &new]);
     wait_for_ack(&old);
     cable.pinch();
     old.run("SET k v");
     old.run("FAILOVER");
-    story.note("a master that waits for its successor", &old);
+    transcript.note("a master that waits for its successor", &old);
     old.run("FAILOVER ABORT");
-    story.seen
+    transcript.seen
 }
 
 #[test]
 fn info_and_role_say_what_redis_says_half_way() {
-    compare_stories("info_and_role_say_what_redis_says_half_way", half_way);
+    compare_transcripts("info_and_role_say_what_redis_says_half_way", half_way);
 }
 
 /// The connection between a master and its replica, as `CLIENT LIST` shows it on both sides.
@@ -273,5 +273,5 @@ fn connections(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
 
 #[test]
 fn client_list_shows_replicas_and_masters_as_redis_does() {
-    compare_stories("client_list_shows_replicas_and_masters_as_redis_does", connections);
+    compare_transcripts("client_list_shows_replicas_and_masters_as_redis_does", connections);
 }

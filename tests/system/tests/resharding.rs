@@ -182,8 +182,8 @@ fn slots_move_between_nodes_that_want_a_password() {
             let rest = ["--cluster-slots", &slots, "--cluster-yes"];
             for (password, succeeds) in [("wrong", false), ("secret", true)] {
                 let args = [&["-a", password][..], &reshard, &rest].concat();
-                let (said, well) = run(program, &args);
-                assert_eq!(well, succeeds, "{} with {password}:\n{said}", program.display());
+                let (output, well) = run(program, &args);
+                assert_eq!(well, succeeds, "{} with {password}:\n{output}", program.display());
             }
             assert_eq!(size(&mut clients[to]), all);
             assert_eq!(size(&mut clients[from]), Frame::Integer(0));
@@ -205,7 +205,9 @@ fn slots_move_between_nodes_that_want_a_password() {
         (&["AUTH", "wrong"], "WRONGPASS"),
         (&["AUTH2", "nobody", "secret"], "WRONGPASS"),
     ] {
-        let (Frame::Simple(said) | Frame::Error(said)) = migrate(auth) else { panic!("{auth:?}: no answer") };
-        assert!(said.contains(wanted), "{auth:?}: {said}");
+        let (Frame::Simple(output) | Frame::Error(output)) = migrate(auth) else {
+            panic!("{auth:?}: no answer")
+        };
+        assert!(output.contains(wanted), "{auth:?}: {output}");
     }
 }

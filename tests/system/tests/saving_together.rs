@@ -47,8 +47,12 @@ fn a_command_on_a_file_during_another_gets_the_reply_of_redis() {
     let kinds = both("a_command_on_a_file_during_another_gets_the_reply_of_redis");
     for running in RUNNING {
         for asked in ASKED {
-            let said: Vec<String> = kinds.iter().map(|kind| ask(*kind, running, asked)).collect();
-            assert!(said.iter().all(|text| *text == said[0]), "{asked} during {}: {said:#?}", running.0);
+            let results: Vec<String> = kinds.iter().map(|kind| ask(*kind, running, asked)).collect();
+            assert!(
+                results.iter().all(|text| *text == results[0]),
+                "{asked} during {}: {results:#?}",
+                running.0
+            );
         }
     }
 }

@@ -214,12 +214,12 @@ fn two_sentinels_with_one_id_do_not_see_each_other() {
         listener.run("SUBSCRIBE __sentinel__:hello");
         // Everybody has heard so much of the others by then.
         let port = format!(",{},", twin.port());
-        let (mut heard, mut others) = (0, 0);
-        while heard < 3 {
+        let (mut received, mut others) = (0, 0);
+        while received < 3 {
             others += 1;
             assert!(others < 1000, "port {} says nothing", twin.port());
             let Ok(Frame::Array(parts)) = listener.next_reply() else { panic!("a message") };
-            heard +=
+            received +=
                 usize::from(String::from_utf8_lossy(parts[2].as_bytes().unwrap_or_default()).contains(&port));
         }
     }

@@ -126,13 +126,13 @@ fn while_a_file_is_loaded_clients_hear_that() {
         ok(&mut server.client(), "SAVE");
         // It comes back as soon as it answers, whatever it answers.
         server.kill_and_restart();
-        let mut heard = Vec::new();
+        let mut errors = Vec::new();
         wait::until("the end of loading", || {
             let Ok(mut client) = Client::connect(server.port()) else { return false };
             for _ in 0..100_000 {
                 match client.try_call(&["GET", "mine"]) {
                     Ok(Frame::Error(text)) => {
-                        heard.push(text);
+                        errors.push(text);
                         // These answer all the same.
                         let info = client.try_call(&["INFO", "persistence"]);
                         assert!(info.is_ok_and(|info| info.as_bytes().is_some()), "{kind:?}");
@@ -146,8 +146,8 @@ fn while_a_file_is_loaded_clients_hear_that() {
             }
             false
         });
-        assert!(!heard.is_empty(), "{kind:?}: the file was loaded before anybody could ask");
-        assert!(heard.iter().all(|text| text == LOADING), "{kind:?}: {:?}", heard[0]);
+        assert!(!errors.is_empty(), "{kind:?}: the file was loaded before anybody could ask");
+        assert!(errors.iter().all(|text| text == LOADING), "{kind:?}: {:?}", errors[0]);
         assert_eq!(server.client().run("DBSIZE"), Frame::Integer(1_000_001), "{kind:?}");
     }
 }

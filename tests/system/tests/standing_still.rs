@@ -31,12 +31,12 @@ impl Taker {
         };
         stream.set_nonblocking(false).expect("an option that is always there");
         stream.set_read_timeout(Some(wait::PATIENCE)).expect("a timeout");
-        let (mut heard, mut piece) = (Vec::new(), [0; 1024]);
+        let (mut received, mut piece) = (Vec::new(), [0; 1024]);
         // The value stands behind the key's name, and nothing behind that.
-        while !heard.windows(7).any(|window| window == b"RESTORE") || !heard.ends_with(b"\r\n") {
+        while !received.windows(7).any(|window| window == b"RESTORE") || !received.ends_with(b"\r\n") {
             let count = stream.read(&mut piece).expect("the node sends a key");
             assert!(count > 0, "the node hung up");
-            heard.extend_from_slice(&piece[..count]);
+            received.extend_from_slice(&piece[..count]);
         }
         self.stream = Some(stream);
     }

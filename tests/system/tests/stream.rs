@@ -17,7 +17,7 @@ fn replicas_are_sent_the_same_stream() {
 
 /// What is typed goes on under the name that was typed, what the server writes under the command's own.
 #[test]
-fn commands_with_other_names_are_told_as_redis_tells_them() {
+fn renamed_commands_are_propagated_as_by_redis() {
     let names = [
         ["SET", "WRITE"],
         ["DEL", "SET"],
@@ -34,11 +34,7 @@ fn commands_with_other_names_are_told_as_redis_tells_them() {
         ["ZUNION", "merge"],
     ];
     let flags: Vec<&str> = names.iter().flat_map(|[own, other]| ["--rename-command", own, other]).collect();
-    compare(
-        "commands_with_other_names_are_told_as_redis_tells_them",
-        &flags,
-        include_str!("../scripts/renamed.txt"),
-    );
+    compare("renamed_commands_are_propagated_as_by_redis", &flags, include_str!("../scripts/renamed.txt"));
 }
 
 /// Runs the script on both, and compares replies, streams and append-only files.

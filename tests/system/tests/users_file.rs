@@ -31,7 +31,7 @@ fn a_start_and_acl_load_make_the_same_of_a_file() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("users.acl");
     let flags = ["--aclfile", path.to_str().expect("a plain name")];
-    let mut said = Vec::new();
+    let mut results = Vec::new();
     for kind in both("a_start_and_acl_load_make_the_same_of_a_file") {
         let mut replies = Vec::new();
         for text in FILES {
@@ -58,9 +58,9 @@ fn a_start_and_acl_load_make_the_same_of_a_file() {
             }
             replies.push((name.into_owned(), loaded, users));
         }
-        said.push(replies);
+        results.push(replies);
     }
-    for (ours, real) in said.iter().skip(1).flat_map(|real| said[0].iter().zip(real)) {
+    for (ours, real) in results.iter().skip(1).flat_map(|real| results[0].iter().zip(real)) {
         assert_eq!(ours, real);
     }
 }

@@ -71,6 +71,6 @@ pub(crate) fn incrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.event(Classes::STRING, "incrbyfloat", key);
     ctx.reply.bulk(sum.as_bytes());
     // The result, not the sum to be done again: a replica's processor may round otherwise.
-    ctx.effects.tell([b"SET", key, sum.as_bytes(), b"KEEPTTL"]);
+    ctx.effects.propagate_as([b"SET", key, sum.as_bytes(), b"KEEPTTL"]);
     Ok(())
 }

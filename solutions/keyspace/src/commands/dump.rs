@@ -4,7 +4,7 @@ use super::times::{self, Unit};
 use super::{Ctx, integer};
 use crate::context::{Outcome, Refusal};
 use crate::rdb::{self, BadDump};
-use crate::usage::Told;
+use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Classes, errors};
 
@@ -20,7 +20,7 @@ pub(crate) fn dump(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 struct RestoreOptions {
     replace: bool,
     absolute: bool,
-    told: Told,
+    stats: AccessStats,
 }
 
 impl RestoreOptions {
@@ -33,14 +33,14 @@ impl RestoreOptions {
                 options.replace = true;
             } else if args.is(index, "ABSTTL") {
                 options.absolute = true;
-            } else if args.is(index, "IDLETIME") && has_value && options.told.frequency.is_none() {
+            } else if args.is(index, "IDLETIME") && has_value && options.stats.frequency.is_none() {
                 index += 1;
                 let idle = u64::try_from(integer(args, index)?);
-                options.told.idle = Some(idle.map_err(|_| "ERR Invalid IDLETIME value, must be >= 0")?);
-            } else if args.is(index, "FREQ") && has_value && options.told.idle.is_none() {
+                options.stats.idle = Some(idle.map_err(|_| "ERR Invalid IDLETIME value, must be >= 0")?);
+            } else if args.is(index, "FREQ") && has_value && options.stats.idle.is_none() {
                 index += 1;
                 let frequency = u8::try_from(integer(args, index)?);
-                options.told.frequency =
+                options.stats.frequency =
                     Some(frequency.map_err(|_| "ERR Invalid FREQ value, must be >= 0 and <= 255")?);
             } else {
                 return Err(errors::SYNTAX.into());
@@ -81,14 +81,14 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         if there {
             ctx.delete(key);
             ctx.changed();
-            ctx.effects.tell([b"DEL", key]);
+            ctx.effects.propagate_as([b"DEL", key]);
         }
         ctx.reply.simple("OK");
         return Ok(());
     }
     let newer = rdb::is_newer(&args[3]).then(|| rdb::dump(&value));
     let db = ctx.keyspace.db_mut(ctx.db);
-    let entry = db.entry_used(value, options.told, ctx.now);
+    let entry = db.entry_used(value, options.stats, ctx.now);
     let position = db.insert_entry(key, entry);
     db.set_expire_at(position, until.map(times::millis));
     ctx.event(Classes::NEW, "new", key);

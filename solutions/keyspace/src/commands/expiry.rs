@@ -85,14 +85,14 @@ fn set_expiry(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> O
     }
     if times::is_past(ctx.expired, ctx.now, instant) {
         ctx.delete(key);
-        ctx.effects.tell([b"DEL", key]);
+        ctx.effects.propagate_as([b"DEL", key]);
     } else {
         db.set_expire_at(position, Some(times::millis(instant)));
         ctx.event(Classes::GENERIC, "expire", key);
         if unit != Unit::PXAT {
             let mut digits = Digits::default();
             let head = [b"PEXPIREAT", key, digits.write(instant)];
-            ctx.effects.tell(head.into_iter().chain(args.from(3).iter()));
+            ctx.effects.propagate_as(head.into_iter().chain(args.from(3).iter()));
         }
     }
     ctx.changed();

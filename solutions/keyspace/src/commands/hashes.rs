@@ -211,7 +211,7 @@ pub(crate) fn hincrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     put(ctx, &args[1], position, (&args[2], sum.as_bytes()), "hincrbyfloat");
     ctx.reply.bulk(sum.as_bytes());
     // The result, not the sum to be done again: a replica's processor may round otherwise.
-    ctx.effects.tell([b"HSET", &args[1], &args[2], sum.as_bytes()]);
+    ctx.effects.propagate_as([b"HSET", &args[1], &args[2], sum.as_bytes()]);
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 //! blocking forms.
 //!
 //! A blocking command that finds nothing leaves a [`Wait`](crate::Wait) and is run again when one of its
-//! keys is ready, so it needs no state of its own. What replicas are told is always the plain command,
+//! keys is ready, so it needs no state of its own. Replicas always get the plain command,
 //! with what it took: a replica must never wait.
 //!
 //! # Differences from Redis
@@ -71,7 +71,7 @@ fn blocking_pop(ctx: &mut Ctx<'_>, args: Args<'_>, end: End) -> Outcome {
             ctx.reply.array(2);
             ctx.reply.bulk(key);
             take(ctx, key, position, end, 1);
-            ctx.effects.tell([pop_name(end), key]);
+            ctx.effects.propagate_as([pop_name(end), key]);
         }
         None => ctx.wait(keys, deadline, TimeoutReply::NullArray),
     }
@@ -136,7 +136,7 @@ impl PopMany {
         ctx.reply.bulk(key);
         ctx.reply.array(self.count.min(len));
         let taken = take(ctx, key, position, self.end, self.count);
-        ctx.effects.tell([pop_name(self.end), key, Digits::default().write(taken)]);
+        ctx.effects.propagate_as([pop_name(self.end), key, Digits::default().write(taken)]);
         Ok(true)
     }
 }
@@ -160,7 +160,7 @@ pub(crate) fn blmove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let (from, to) = (end(args, 3)?, end(args, 4)?);
     let deadline = timeout(ctx, &args[5])?;
     if move_element(ctx, args, from, to)? {
-        ctx.effects.tell([b"LMOVE", &args[1], &args[2], &args[3], &args[4]]);
+        ctx.effects.propagate_as([b"LMOVE", &args[1], &args[2], &args[3], &args[4]]);
     } else {
         wait_for_source(ctx, args, deadline);
     }
@@ -170,7 +170,7 @@ pub(crate) fn blmove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 pub(crate) fn brpoplpush(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let deadline = timeout(ctx, &args[3])?;
     if move_element(ctx, args, End::Back, End::Front)? {
-        ctx.effects.tell([b"RPOPLPUSH", &args[1], &args[2]]);
+        ctx.effects.propagate_as([b"RPOPLPUSH", &args[1], &args[2]]);
     } else {
         wait_for_source(ctx, args, deadline);
     }

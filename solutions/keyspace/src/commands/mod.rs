@@ -71,7 +71,7 @@ fn within(args: Args<'_>, index: usize, low: i64, high: i64) -> Result<i64, Refu
 fn store(ctx: &mut Ctx<'_>, key: &[u8], value: Option<Value>, event: (Classes, &'static str)) -> bool {
     let Some(value) = value else { return ctx.delete(key) };
     let awaited = matches!(value, Value::List(_) | Value::Zset(_));
-    // Looked for first: if its time is up, the replicas are told so.
+    // Looked for first: if its time is up, a `DEL` is propagated.
     match ctx.write(key) {
         Some(_) => ctx.keyspace.db_mut(ctx.db).insert(key, value, ctx.now),
         None => ctx.create(key, value),

@@ -24,7 +24,7 @@ pub(crate) fn keys(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// What every command of the `SCAN` family may be told.
+/// What every command of the `SCAN` family takes as options.
 pub(super) struct ScanOptions<'a> {
     count: usize,
     pattern: Option<&'a [u8]>,

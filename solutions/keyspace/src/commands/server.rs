@@ -21,7 +21,7 @@ fn check_flush(args: Args<'_>) -> Result<(), Refusal> {
 
 pub(crate) fn flushdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     check_flush(args)?;
-    // One more than there were keys: replicas are told even if there was nothing to delete.
+    // One more than there were keys: the command is propagated even if there was nothing to delete.
     ctx.effects.dirty += ctx.keyspace.len(ctx.db) as u64 + 1;
     ctx.keyspace.db_mut(ctx.db).clear();
     ctx.effects.replaced.push(ctx.db);

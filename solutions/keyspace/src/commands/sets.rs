@@ -134,7 +134,7 @@ fn pop_one(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.drop_if_empty(key, position);
     ctx.changed();
     ctx.reply.bulk(&member);
-    ctx.effects.tell([b"SREM", key, &member]);
+    ctx.effects.propagate_as([b"SREM", key, &member]);
     Ok(())
 }
 
@@ -155,18 +155,18 @@ fn pop_many(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         let entry = ctx.keyspace.db_mut(ctx.db).remove(key).expect("the key has just been found");
         ctx.event(Classes::GENERIC, "del", key);
         entry.value.as_set()?.iter().for_each(|member| reply_item(ctx, member));
-        ctx.effects.tell([b"DEL", key]);
+        ctx.effects.propagate_as([b"DEL", key]);
         return Ok(());
     }
-    let mut told = Vec::with_capacity(count);
+    let mut removals = Vec::with_capacity(count);
     for left in (len - count + 1..=len).rev() {
         let keyspace = &mut *ctx.keyspace;
         let index = draw::one(&mut keyspace.rng, left);
         let member = keyspace.db_mut(ctx.db).at_mut(position).value.as_set_mut()?.take(index);
         ctx.reply.bulk(&member);
-        told.push(ArgsBuf::from_parts([b"SREM", key, &member]));
+        removals.push(ArgsBuf::from_parts([b"SREM", key, &member]));
     }
-    ctx.effects.instead = Some(told);
+    ctx.effects.instead = Some(removals);
     Ok(())
 }
 

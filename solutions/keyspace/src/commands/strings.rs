@@ -150,17 +150,17 @@ pub(crate) fn set(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.reply.simple("OK");
     }
     if let Ttl::At(at) = ttl {
-        tell_set_until(ctx, &args[1], &args[2], at);
+        propagate_set_pxat(ctx, &args[1], &args[2], at);
     } else if options.get {
         // A replica has nobody to give the old value to.
         let rest = args.iter().enumerate().filter(|(index, _)| *index < 3 || !args.is(*index, "GET"));
-        ctx.effects.tell(rest.map(|(_, arg)| arg));
+        ctx.effects.propagate_as(rest.map(|(_, arg)| arg));
     }
     Ok(())
 }
 
-fn tell_set_until(ctx: &mut Ctx<'_>, key: &[u8], value: &[u8], at: Millis) {
-    ctx.effects.tell([b"SET", key, value, b"PXAT", Digits::default().write(at.0)]);
+fn propagate_set_pxat(ctx: &mut Ctx<'_>, key: &[u8], value: &[u8], at: Millis) {
+    ctx.effects.propagate_as([b"SET", key, value, b"PXAT", Digits::default().write(at.0)]);
 }
 
 pub(crate) fn setnx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -184,7 +184,7 @@ fn set_for(ctx: &mut Ctx<'_>, args: Args<'_>, unit: Unit, command: &str) -> Outc
     let at = times::expiry(ctx, &args[2], unit, command)?;
     let found = ctx.write(&args[1]);
     put(ctx, &args[1], &args[3], found, Ttl::At(at));
-    tell_set_until(ctx, &args[1], &args[3], at);
+    propagate_set_pxat(ctx, &args[1], &args[3], at);
     ctx.reply.simple("OK");
     Ok(())
 }
@@ -193,7 +193,7 @@ pub(crate) fn getset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     reply_value(ctx, &args[1])?;
     let found = ctx.write(&args[1]);
     put(ctx, &args[1], &args[2], found, Ttl::Clear);
-    ctx.effects.tell([b"SET", &args[1], &args[2]]);
+    ctx.effects.propagate_as([b"SET", &args[1], &args[2]]);
     Ok(())
 }
 
@@ -201,7 +201,7 @@ pub(crate) fn getdel(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if reply_value(ctx, &args[1])?.is_some() {
         ctx.delete(&args[1]);
         ctx.changed();
-        ctx.effects.tell([b"DEL", &args[1]]);
+        ctx.effects.propagate_as([b"DEL", &args[1]]);
     }
     Ok(())
 }
@@ -236,16 +236,16 @@ pub(crate) fn getex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     match until {
         Some((unit, at)) if unit.is_absolute() && times::is_past(ctx.expired, ctx.now, at.0 as i64) => {
             ctx.delete(key);
-            ctx.effects.tell([b"DEL", key]);
+            ctx.effects.propagate_as([b"DEL", key]);
         }
         Some((_, at)) => {
             db.set_expire_at(position, Some(at));
             ctx.event(Classes::GENERIC, "expire", key);
-            ctx.effects.tell([b"PEXPIREAT", key, Digits::default().write(at.0)]);
+            ctx.effects.propagate_as([b"PEXPIREAT", key, Digits::default().write(at.0)]);
         }
         None if persist && db.set_expire_at(position, None).is_some() => {
             ctx.event(Classes::GENERIC, "persist", key);
-            ctx.effects.tell([b"PERSIST", key]);
+            ctx.effects.propagate_as([b"PERSIST", key]);
         }
         None => return Ok(()),
     }

@@ -17,7 +17,7 @@ enum End {
 }
 
 impl End {
-    /// The command that the replicas are told.
+    /// The command that is propagated to replicas.
     fn command(self) -> &'static [u8] {
         match self {
             End::Min => b"ZPOPMIN",
@@ -135,7 +135,7 @@ fn wait_and_pop(ctx: &mut Ctx<'_>, args: Args<'_>, end: End) -> Outcome {
     match first_found(ctx, keys.clone())? {
         Some(key) => {
             pop(ctx, key, end, 1, Shape::KeyAndFlat)?;
-            ctx.effects.tell([end.command(), key]);
+            ctx.effects.propagate_as([end.command(), key]);
         }
         None => ctx.wait(keys, deadline, TimeoutReply::NullArray),
     }
@@ -167,7 +167,7 @@ pub(crate) fn bzmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 fn pop_many(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize) -> Outcome {
     let taken = pop(ctx, key, end, count, Shape::KeyAndNested)?;
-    ctx.effects.tell([end.command(), key, Digits::default().write(taken)]);
+    ctx.effects.propagate_as([end.command(), key, Digits::default().write(taken)]);
     Ok(())
 }
 

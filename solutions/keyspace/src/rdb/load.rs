@@ -4,7 +4,7 @@ use super::build::{Build, Means};
 use super::input::Input;
 use super::parts::{self, Meta, Part};
 use super::{Aux, RdbError, RdbErrorKind, VALKEYS, WITH_CHECKSUM, WITH_META, kind, opcode};
-use crate::usage::Told;
+use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Compact, Keyspace, Str, Usage, Value, parse_i64};
 
@@ -55,7 +55,7 @@ pub struct Loader {
     version: u32,
     /// The expiry of the key that follows, and its use so far.
     expire_at: Option<Millis>,
-    told: Told,
+    stats: AccessStats,
     loaded: u64,
     expired: u64,
     /// Keys without elements: the first of them, and how many there were.
@@ -134,7 +134,7 @@ impl Loader {
             db: 0,
             version: 0,
             expire_at: None,
-            told: Told::default(),
+            stats: AccessStats::default(),
             loaded: 0,
             expired: 0,
             empty: (Vec::new(), 0),
@@ -265,11 +265,11 @@ impl Loader {
                 None => None,
             },
             State::Idle => self.input.length()?.map(|seconds| {
-                self.told.idle = Some(seconds);
+                self.stats.idle = Some(seconds);
                 State::Opcode
             }),
             State::Frequency => self.input.bytes().map(|[count]| {
-                self.told.frequency = Some(count);
+                self.stats.frequency = Some(count);
                 State::Opcode
             }),
             State::ExpireMillis => self.input.bytes().map(|bytes| {
@@ -349,8 +349,8 @@ impl Loader {
     }
 
     fn keep(&mut self, key: &Str, value: Value) -> Result<(), RdbErrorKind> {
-        let told = std::mem::take(&mut self.told);
-        let mut entry = self.keyspace.db(self.db).entry_used(value, told, self.options.now);
+        let stats = std::mem::take(&mut self.stats);
+        let mut entry = self.keyspace.db(self.db).entry_used(value, stats, self.options.now);
         entry.set_expire_at(self.expire_at.take());
         // Old versions of Redis could write a collection without elements; a key with one is no key.
         if entry.value.is_empty_collection() {

@@ -2,7 +2,7 @@ use core_types::Millis;
 
 use super::crc64::crc64;
 use super::{Aux, VERSION, kind, opcode};
-use crate::usage::Told;
+use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Entry, Item, Keyspace, Set, Str, Value, Zset, parse_i64};
 
@@ -19,7 +19,7 @@ pub fn save(keyspace: &Keyspace, aux: &Aux, out: &mut Vec<u8>) {
         }
         write_select(index, Some((db.len(), db.volatile_len())), out);
         for (key, entry) in db.iter() {
-            write_entry(key, entry, db.usage().tell(entry.touched, now), out);
+            write_entry(key, entry, db.usage().export(entry.touched, now), out);
         }
     }
     write_end(out);
@@ -51,16 +51,16 @@ pub(crate) fn write_select(index: usize, sizes: Option<(usize, usize)>, out: &mu
 }
 
 /// One key with its expiry, its use and its value.
-pub(crate) fn write_entry(key: &[u8], entry: &Entry, told: Told, out: &mut Vec<u8>) {
+pub(crate) fn write_entry(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
     if let Some(at) = entry.expire_at() {
         out.push(opcode::EXPIRE_MILLIS);
         out.extend_from_slice(&at.0.to_le_bytes());
     }
-    if let Some(seconds) = told.idle {
+    if let Some(seconds) = stats.idle {
         out.push(opcode::IDLE);
         write_length(seconds, out);
     }
-    if let Some(count) = told.frequency {
+    if let Some(count) = stats.frequency {
         out.extend_from_slice(&[opcode::FREQ, count]);
     }
     out.push(kind_of(&entry.value));

@@ -215,8 +215,8 @@ fn the_version_of_a_payload_is_no_reason_to_refuse_it() {
 
 /// A replica or a reader of the append-only file may be Redis 7.0, which refuses newer payloads.
 #[test]
-fn what_was_restored_from_a_newer_payload_is_told_in_our_own_words() {
-    for (line, told) in [
+fn a_newer_payload_is_propagated_in_our_own_version() {
+    for (line, propagated) in [
         ("RESTORE k 0 PAYLOAD", "RESTORE k 0 PAYLOAD"),
         ("RESTORE k 0 PAYLOAD REPLACE", "RESTORE k 0 PAYLOAD REPLACE"),
         ("RESTORE k 5000 PAYLOAD REPLACE", "RESTORE k 1005000 PAYLOAD REPLACE ABSTTL"),
@@ -224,7 +224,7 @@ fn what_was_restored_from_a_newer_payload_is_told_in_our_own_words() {
         let mut shell = Shell::new();
         assert_eq!(restore_as(&mut shell, line, &newer(80, 0, b"\x01x")), "OK");
         let ours = payload(0, b"\x01x");
-        let words = told.split(' ').map(|word| if word == "PAYLOAD" { &ours } else { word.as_bytes() });
+        let words = propagated.split(' ').map(|word| if word == "PAYLOAD" { &ours } else { word.as_bytes() });
         assert_eq!(shell.propagated, [show_command(words)], "{line}");
     }
 }
@@ -262,7 +262,7 @@ fn restore_keeps_to_its_options() {
 }
 
 #[test]
-fn restore_tells_replicas_an_instant() {
+fn restore_is_propagated_with_an_absolute_time() {
     let value = payload(0, b"\x01x");
     let mut shell = Shell::new();
     restore_as(&mut shell, "RESTORE k 5000 PAYLOAD REPLACE", &value);

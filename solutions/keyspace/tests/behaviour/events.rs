@@ -11,7 +11,7 @@ fn shell(classes: &str) -> Shell {
     shell
 }
 
-fn heard(shell: &Shell) -> Vec<String> {
+fn events_of(shell: &Shell) -> Vec<String> {
     let show = |event: &Event| format!("{} {} {}", event.db, event.name, String::from_utf8_lossy(&event.key));
     shell.effects.events.iter().map(show).collect()
 }
@@ -19,7 +19,7 @@ fn heard(shell: &Shell) -> Vec<String> {
 fn check(shell: &mut Shell, session: &[(&str, &[&str])]) {
     for (command, events) in session {
         shell.run(command);
-        assert_eq!(heard(shell), *events, "{command}");
+        assert_eq!(events_of(shell), *events, "{command}");
     }
 }
 

@@ -91,8 +91,9 @@ fn the_del_of_an_expired_key_of_another_database_names_that_database() {
     shell.pass(2);
     assert_eq!(shell.run("MOVE k 1"), "1");
     assert!(shell.effects.before.is_empty(), "the key of that name here must stay");
-    let told: Vec<_> = shell.effects.elsewhere.iter().map(|(db, del)| (*db, del.as_args().len())).collect();
-    assert_eq!(told, [(1, 2)]);
+    let propagated: Vec<_> =
+        shell.effects.elsewhere.iter().map(|(db, del)| (*db, del.as_args().len())).collect();
+    assert_eq!(propagated, [(1, 2)]);
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn every_opcode_is_understood_or_passed_over() {
 }
 
 #[test]
-fn collections_without_elements_are_left_out_and_told() {
+fn collections_without_elements_are_left_out_and_reported() {
     let empty = |number: u8| [1, 2, b'e', b'0' + number, 0];
     let body =
         [&(0..10).flat_map(empty).collect::<Vec<_>>()[..], b"\x01\x04last\x00", b"\x00\x01a\x01x"].concat();
@@ -220,7 +220,7 @@ fn files_of_the_first_versions_end_without_a_checksum() {
 }
 
 #[test]
-fn who_reads_until_the_end_is_told_where_it_was() {
+fn the_loader_reports_where_the_file_ends() {
     let tail = vec![b'*'; 200_000];
     for file in [FROM_REDIS.to_vec(), b"REDIS0004\xff".to_vec()] {
         let bytes = [&file[..], &tail].concat();

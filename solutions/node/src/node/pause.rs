@@ -85,7 +85,8 @@ impl Node {
         let writes = |spec: &CommandSpec| {
             [Flags::WRITE, Flags::MAY_REPLICATE].iter().any(|flag| spec.flags.contains(*flag))
         };
-        pause.all || self.config.commands.lookup_told(args.name()).is_some_and(|command| writes(command.spec))
+        pause.all
+            || self.config.commands.lookup_propagated(args.name()).is_some_and(|command| writes(command.spec))
     }
 
     /// How many clients wait for its end.

@@ -48,10 +48,10 @@ impl Names {
         }
     }
 
-    /// Finds a command that a master or a file tells: by the name that a client of it has typed, or by the own name, which
+    /// Finds a command from a master or an append-only file: by the name that a client of it has typed, or by the own name, which
     /// the server has written.
     #[inline]
-    pub(crate) fn lookup_told(&self, name: &[u8]) -> Option<&'static Command> {
+    pub(crate) fn lookup_propagated(&self, name: &[u8]) -> Option<&'static Command> {
         self.lookup(name).or_else(|| super::lookup(name))
     }
 
@@ -107,7 +107,7 @@ mod tests {
         names.rename("del".into(), "set".into());
         names.rename("keys".into(), String::new());
         let name = |found: Option<&Command>| found.map(|command| command.spec.name);
-        for (called, by_clients, told) in [
+        for (called, by_clients, propagated) in [
             ("WRITE", Some("set"), Some("set")),
             ("Set", Some("del"), Some("del")),
             ("del", None, Some("del")),
@@ -116,7 +116,7 @@ mod tests {
             ("", None, None),
         ] {
             assert_eq!(name(names.lookup(called.as_bytes())), by_clients, "{called}");
-            assert_eq!(name(names.lookup_told(called.as_bytes())), told, "{called}");
+            assert_eq!(name(names.lookup_propagated(called.as_bytes())), propagated, "{called}");
         }
         assert_eq!(names.known(false).count() + 1, Names::default().known(false).count());
     }

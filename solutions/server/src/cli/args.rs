@@ -134,7 +134,7 @@ pub(super) struct ClientArgs {
     #[arg(long, value_name = "pattern")]
     pub(super) pattern: Option<String>,
     #[command(flatten)]
-    look: Look,
+    survey_flags: SurveyFlags,
     /// With --tally: -h and -p are those of a sentinel, which is asked for the master of this name
     #[arg(long, value_name = "name", requires = "tally", conflicts_with = "cluster_mode")]
     pub(super) sentinel: Option<String>,
@@ -152,7 +152,7 @@ pub(super) struct ClientArgs {
 /// Ways to look at a server, of which one is chosen.
 #[derive(Args, Clone, Debug)]
 #[group(multiple = false)]
-struct Look {
+struct SurveyFlags {
     /// List all keys, or those that match --pattern
     #[arg(long)]
     scan: bool,
@@ -188,23 +188,25 @@ struct Look {
 impl ClientArgs {
     /// The way to look at the server that was asked for.
     pub(super) fn survey(&self) -> Option<Survey> {
-        match &self.look {
-            Look { scan: true, .. } => Some(Survey::Keys),
-            Look { bigkeys: true, .. } => Some(Survey::BigKeys),
-            Look { memkeys: true, .. } => Some(Survey::MemKeys { samples: None }),
-            Look { memkeys_samples: samples @ Some(_), .. } => Some(Survey::MemKeys { samples: *samples }),
-            Look { hotkeys: true, .. } => Some(Survey::HotKeys),
-            Look { hotkeys_for: Some(seconds), .. } => Some(Survey::HotKeysFor(*seconds)),
-            Look { stat: true, .. } => Some(Survey::Stat),
-            Look { latency: true, .. } => Some(Survey::Latency { history: false }),
-            Look { latency_history: true, .. } => Some(Survey::Latency { history: true }),
+        match &self.survey_flags {
+            SurveyFlags { scan: true, .. } => Some(Survey::Keys),
+            SurveyFlags { bigkeys: true, .. } => Some(Survey::BigKeys),
+            SurveyFlags { memkeys: true, .. } => Some(Survey::MemKeys { samples: None }),
+            SurveyFlags { memkeys_samples: samples @ Some(_), .. } => {
+                Some(Survey::MemKeys { samples: *samples })
+            }
+            SurveyFlags { hotkeys: true, .. } => Some(Survey::HotKeys),
+            SurveyFlags { hotkeys_for: Some(seconds), .. } => Some(Survey::HotKeysFor(*seconds)),
+            SurveyFlags { stat: true, .. } => Some(Survey::Stat),
+            SurveyFlags { latency: true, .. } => Some(Survey::Latency { history: false }),
+            SurveyFlags { latency_history: true, .. } => Some(Survey::Latency { history: true }),
             _ => None,
         }
     }
 
     /// Numbers are to be written and accounted for.
     pub(super) fn is_tally(&self) -> bool {
-        self.look.tally
+        self.survey_flags.tally
     }
 }
 
@@ -225,14 +227,14 @@ impl std::str::FromStr for Choice {
 }
 
 /// What kind of run this is.
-pub(super) enum Asked {
+pub(super) enum Invocation {
     Client(Box<ClientArgs>),
     Cluster(Box<ClusterArgs>),
 }
 
 /// Reads the arguments, the program's name left out. The client's options end at the first word that is
 /// none: its command starts there. `--cluster` before that makes it another program, with options anywhere.
-pub(super) fn parse(args: &[OsString]) -> Result<Asked, clap::Error> {
+pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
     let named = |args: &[&[OsString]]| {
         std::iter::once("ha-cli".into()).chain(args.concat()).collect::<Vec<OsString>>()
     };
@@ -240,10 +242,10 @@ pub(super) fn parse(args: &[OsString]) -> Result<Asked, clap::Error> {
         let (before, after) = (&args[..at], &args[at + 1..]);
         let client = ClientArgs::try_parse_from(named(&[before]));
         if client.is_ok_and(|client| client.command.is_empty()) {
-            return Ok(Asked::Cluster(Box::new(ClusterArgs::try_parse_from(named(&[before, after]))?)));
+            return Ok(Invocation::Cluster(Box::new(ClusterArgs::try_parse_from(named(&[before, after]))?)));
         }
     }
-    Ok(Asked::Client(Box::new(ClientArgs::try_parse_from(named(&[args]))?)))
+    Ok(Invocation::Client(Box::new(ClientArgs::try_parse_from(named(&[args]))?)))
 }
 
 #[cfg(test)]
@@ -255,8 +257,8 @@ mod tests {
     fn client(line: &str) -> ClientArgs {
         let args: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
         match parse(&args) {
-            Ok(Asked::Client(client)) => *client,
-            Ok(Asked::Cluster(_)) => panic!("{line} is for the client"),
+            Ok(Invocation::Client(client)) => *client,
+            Ok(Invocation::Cluster(_)) => panic!("{line} is for the client"),
             Err(error) => panic!("{error}"),
         }
     }

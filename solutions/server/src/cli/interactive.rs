@@ -10,8 +10,8 @@ use super::docs::Docs;
 use super::format::Style;
 use super::help;
 use super::hints::Hints;
+use super::reply_mode::take_repetition;
 use super::session::Session;
-use super::talk::take_repetition;
 
 /// How long a command may take before its time is worth a line.
 const SLOW: Duration = Duration::from_millis(500);
@@ -81,7 +81,7 @@ fn learn(session: &mut Session) -> Docs {
 /// Does what a line asks for. False to leave.
 fn obey(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
     let Ok(words) = split_inline(line.as_bytes()) else {
-        tell!("Invalid argument(s)");
+        outln!("Invalid argument(s)");
         return true;
     };
     let mut command: Vec<Vec<u8>> = words.as_args().iter().map(<[u8]>::to_vec).collect();
@@ -96,12 +96,12 @@ fn obey(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
         b":set" => match (command.get(1).map(Vec::as_slice), editor.helper_mut()) {
             (Some(b"hints"), Some(hints)) => hints.shown = true,
             (Some(b"nohints"), Some(hints)) => hints.shown = false,
-            _ => tell!("`:set hints` or `:set nohints`"),
+            _ => outln!("`:set hints` or `:set nohints`"),
         },
         b"connect" if command.len() == 3 => {
             let port = std::str::from_utf8(&command[2]).ok().and_then(|port| port.parse().ok());
             match port {
-                None => tell!("Invalid port"),
+                None => outln!("Invalid port"),
                 Some(port) => {
                     let host = String::from_utf8_lossy(&command[1]).into_owned();
                     if session.go_to(Endpoint { host, port }) {
@@ -129,6 +129,6 @@ fn run_timed(session: &mut Session, command: &[Vec<u8>], times: u32) {
     }
     let elapsed = start.elapsed();
     if elapsed >= SLOW && session.settings.style == Style::People {
-        tell!("({:.2}s)", elapsed.as_secs_f64());
+        outln!("({:.2}s)", elapsed.as_secs_f64());
     }
 }

@@ -41,7 +41,7 @@ pub(super) fn run(mut client: Client, patience: u64) -> bool {
         let writer = scope.spawn(|| {
             let sent = send(io::stdin().lock(), &mut writing, &word);
             match &sent {
-                Ok(()) => tell!("All data transferred. Waiting for the last reply..."),
+                Ok(()) => outln!("All data transferred. Waiting for the last reply..."),
                 Err(_) => writing.shut_down(Shutdown::Both),
             }
             all_sent.store(true, Ordering::SeqCst);
@@ -65,7 +65,7 @@ pub(super) fn run(mut client: Client, patience: u64) -> bool {
 fn report(received: io::Result<()>, patience: u64, count: Count) -> bool {
     let arrived = match received {
         Ok(()) => {
-            tell!("Last reply received from server.");
+            outln!("Last reply received from server.");
             true
         }
         Err(error) if is_timeout(&error) => {
@@ -74,7 +74,7 @@ fn report(received: io::Result<()>, patience: u64, count: Count) -> bool {
         }
         Err(error) => failed("Error reading from the server", &error),
     };
-    tell!("errors: {}, replies: {}", count.errors, count.replies);
+    outln!("errors: {}, replies: {}", count.errors, count.replies);
     arrived && count.errors == 0
 }
 

@@ -9,10 +9,10 @@ use solution_0::split_inline;
 use super::client::{Client, hello};
 use super::format::{Style, for_programs};
 use super::interrupt::Interrupt;
+use super::reply_mode::{ReplyMode, ends_the_server, is_verbatim_text, take_repetition};
 use super::settings::Settings;
 use super::smart::{Smart, redirection};
 use super::stream::Stream;
-use super::talk::{Talk, ends_the_server, is_text_for_people, take_repetition};
 use crate::reason;
 
 /// A conversation with a server that survives its connections; in cluster mode, with several.
@@ -143,7 +143,7 @@ impl Session {
         for line in lines.split(b'\n') {
             let Ok(line) = line else { return false };
             let Ok(words) = split_inline(&line) else {
-                tell!("Invalid argument(s)");
+                outln!("Invalid argument(s)");
                 continue;
             };
             let mut command: Vec<Vec<u8>> = words.as_args().iter().map(<[u8]>::to_vec).collect();
@@ -195,11 +195,11 @@ impl Session {
             smart.refresh(client, &self.here);
             smart.slot_of(client, command)
         });
-        let mut errand = smart.errand(slot, &self.here);
+        let mut request = smart.request(slot, &self.here);
         let mut broken = 0;
         loop {
-            self.here = errand.to.clone();
-            let reply = match self.attempt(command, errand.asking) {
+            self.here = request.to.clone();
+            let reply = match self.attempt(command, request.asking) {
                 Some(Outcome::Shown(well)) => return well,
                 Some(Outcome::Interrupted) => return true,
                 Some(Outcome::Redirected(reply)) => Some(reply),
@@ -209,14 +209,14 @@ impl Session {
             // Another node may be there and know more; but nobody wants to wait for one that has been tried.
             broken += usize::from(reply.is_none());
             let next = match &answer {
-                Some(answer) if broken < smart.places() => smart.answered(&mut errand, answer),
+                Some(answer) if broken < smart.places() => smart.answered(&mut request, answer),
                 _ => Next::GiveUp,
             };
             match (next, reply, answer) {
                 (Next::Done | Next::GiveUp, Some(reply), _) => return self.show_reply(command, &reply),
                 (Next::Done | Next::GiveUp, None, _) => return false,
                 (_, _, Some(Answer::Moved(slot, to) | Answer::Ask(slot, to))) if self.talkative => {
-                    tell!("-> Redirected to slot [{slot}] located at {to}");
+                    outln!("-> Redirected to slot [{slot}] located at {to}");
                 }
                 _ => {}
             }
@@ -234,7 +234,7 @@ impl Session {
             Ok(outcome) => Some(outcome),
             Err(_) if self.interrupt.take() => {
                 self.clients.remove(&self.here);
-                tell!("");
+                outln!("");
                 // For the next command, and for the prompt.
                 self.connect();
                 self.interrupted = true;
@@ -274,16 +274,16 @@ impl Session {
         if asking {
             client.next_reply()?;
         }
-        let talk = Talk::of(command);
+        let mode = ReplyMode::of(command);
         let mut expected =
-            if let Talk::Unsubscribe = talk { command.len().saturating_sub(1).max(1) } else { 1 };
-        if matches!(talk, Talk::Subscribe) && !matches!(self.settings.style, Style::Plain { .. }) {
-            tell!("Reading messages... (press Ctrl-C to quit)");
+            if let ReplyMode::Unsubscribe = mode { command.len().saturating_sub(1).max(1) } else { 1 };
+        if matches!(mode, ReplyMode::Subscribe) && !matches!(self.settings.style, Style::Plain { .. }) {
+            outln!("Reading messages... (press Ctrl-C to quit)");
         }
         let reply = loop {
             match client.next_frame()? {
                 // Something that nobody asked for comes first; a subscription's answer is a push, too.
-                push @ Frame::Push(_) if matches!(talk, Talk::Reply | Talk::Monitor) => {
+                push @ Frame::Push(_) if matches!(mode, ReplyMode::Reply | ReplyMode::Monitor) => {
                     if self.settings.show_pushes {
                         print(&self.settings.style.show(&push));
                     }
@@ -303,7 +303,7 @@ impl Session {
             return Ok(Outcome::Shown(self.show_reply(command, &reply)));
         }
         print(&show(&self.settings, command, &reply));
-        if matches!(talk, Talk::Subscribe | Talk::Monitor) && !failed {
+        if matches!(mode, ReplyMode::Subscribe | ReplyMode::Monitor) && !failed {
             loop {
                 let message = client.next_frame()?;
                 print(&show(&self.settings, command, &message));
@@ -369,7 +369,7 @@ impl Session {
 }
 
 fn show(settings: &Settings, command: &[Vec<u8>], reply: &Frame) -> Vec<u8> {
-    if is_text_for_people(command) { for_programs(reply, b"\n") } else { settings.style.show(reply) }
+    if is_verbatim_text(command) { for_programs(reply, b"\n") } else { settings.style.show(reply) }
 }
 
 fn print(text: &[u8]) {

@@ -41,15 +41,15 @@ impl Smart {
     }
 
     /// A command that sets out: to the master of its slot, or else to where we are.
-    pub(super) fn errand(&self, slot: Option<Slot>, here: &Endpoint) -> InFlightRequest {
+    pub(super) fn request(&self, slot: Option<Slot>, here: &Endpoint) -> InFlightRequest {
         let known = slot.and_then(|slot| self.cache.master(slot));
         InFlightRequest { slot, to: known.unwrap_or(here).clone(), asking: false, again: 0 }
     }
 
     /// See [`Cache::answered`].
-    pub(super) fn answered(&mut self, errand: &mut InFlightRequest, answer: &Answer) -> Next {
+    pub(super) fn answered(&mut self, request: &mut InFlightRequest, answer: &Answer) -> Next {
         self.redirected |= matches!(answer, Answer::Moved(..));
-        self.cache.answered(errand, answer)
+        self.cache.answered(request, answer)
     }
 
     /// Asks for the whole table, if there is reason to.

@@ -14,8 +14,8 @@
 //! follows redirections as a good client does (chapter 8), with `--sentinel name` it asks sentinels for the master and asks
 //! again whenever it is refused (chapter 5). Without either it writes to one server, come what may.
 
-mod book;
-mod way;
+mod ledger;
+mod router;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,8 +25,8 @@ use core_types::{Frame, Slot};
 use node::layers::sharding::key_slot;
 
 use super::settings::Settings;
-use book::Book;
-use way::{Said, Way};
+use ledger::Ledger;
+use router::{Outcome, Router};
 
 /// How many lists.
 const LISTS: u16 = 16;
@@ -40,38 +40,38 @@ const PIECE: usize = 10_000;
 /// Writes and accounts. False if something is not as it was told, or if nothing can be said; the user has been told.
 pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
     let interval = Duration::try_from_secs_f64(settings.interval).unwrap_or(Duration::MAX);
-    let mut way = Way::new(settings, sentinel);
+    let mut router = Router::new(settings, sentinel);
     let lists: Vec<String> = (0..LISTS).map(list).collect();
-    if let Err(why) = are_free(&mut way, &lists) {
+    if let Err(why) = are_free(&mut router, &lists) {
         eprintln!("Error: {why}");
         return false;
     }
     let stop = until_interrupt();
-    let mut book = Book::new(lists, clock());
+    let mut ledger = Ledger::new(lists, clock());
     while !stop.load(Ordering::SeqCst) {
-        let (list, number) = book.next();
-        let said = way.call(&["RPUSH", &list, &number.to_string()], Some(key_slot(list.as_bytes())));
-        let is_done = matches!(said, Said::Reply(_));
-        if let Some(line) = book.enter(said, clock()) {
-            tell!("{line}");
+        let (list, number) = ledger.next();
+        let outcome = router.call(&["RPUSH", &list, &number.to_string()], Some(key_slot(list.as_bytes())));
+        let is_done = matches!(outcome, Outcome::Reply(_));
+        if let Some(line) = ledger.enter(outcome, clock()) {
+            outln!("{line}");
         }
         pause(if is_done { interval } else { interval.max(REST) });
     }
-    tell!("");
-    account(&mut way, &book)
+    outln!("");
+    account(&mut router, &ledger)
 }
 
 /// Reads everything back. The lists stay if something is wrong with them.
-fn account(way: &mut Way, book: &Book) -> bool {
-    let mut balance = book.balance();
-    for list in book.lists() {
+fn account(router: &mut Router, ledger: &Ledger) -> bool {
+    let mut balance = ledger.balance();
+    for list in ledger.lists() {
         let mut at = 0;
         loop {
             let (from, to) = (at.to_string(), (at + PIECE - 1).to_string());
-            let elements = match read(way, &["LRANGE", list, &from, &to]) {
+            let elements = match read(router, &["LRANGE", list, &from, &to]) {
                 Ok(Frame::Array(elements)) => elements,
-                Ok(other) => return tell_why(&format!("{list} is no list: {other:?}")),
-                Err(why) => return tell_why(&why),
+                Ok(other) => return fail_with(&format!("{list} is no list: {other:?}")),
+                Err(why) => return fail_with(&why),
             };
             elements.iter().for_each(|element| balance.found(list, element.as_bytes().unwrap_or_default()));
             at += elements.len();
@@ -80,28 +80,28 @@ fn account(way: &mut Way, book: &Book) -> bool {
             }
         }
     }
-    tell!("{}", balance.report(way.redirections()));
+    outln!("{}", balance.report(router.redirections()));
     if !balance.is_even() {
         return false;
     }
     // They were ours alone; should one of them stay, the next tally will say so.
-    let _ = book.lists().iter().map(|list| read(way, &["DEL", list])).collect::<Vec<_>>();
+    let _ = ledger.lists().iter().map(|list| read(router, &["DEL", list])).collect::<Vec<_>>();
     true
 }
 
-fn tell_why(why: &str) -> bool {
+fn fail_with(why: &str) -> bool {
     eprintln!("Error: {why}");
     false
 }
 
 /// A command about one list that may be repeated.
-fn read(way: &mut Way, command: &[&str]) -> Result<Frame, String> {
+fn read(router: &mut Router, command: &[&str]) -> Result<Frame, String> {
     const ATTEMPTS: usize = 100;
     let mut why = String::new();
     for _ in 0..ATTEMPTS {
-        match way.call(command, Some(key_slot(command[1].as_bytes()))) {
-            Said::Reply(reply) => return Ok(reply),
-            Said::Refused(words) | Said::Unsent(words) | Said::Nothing(words) => why = words,
+        match router.call(command, Some(key_slot(command[1].as_bytes()))) {
+            Outcome::Reply(reply) => return Ok(reply),
+            Outcome::Refused(words) | Outcome::Unsent(words) | Outcome::Nothing(words) => why = words,
         }
         pause(REST);
     }
@@ -109,9 +109,9 @@ fn read(way: &mut Way, command: &[&str]) -> Result<Frame, String> {
 }
 
 /// The lists must be empty, or what is found in the end would not be what was written.
-fn are_free(way: &mut Way, lists: &[String]) -> Result<(), String> {
+fn are_free(router: &mut Router, lists: &[String]) -> Result<(), String> {
     for list in lists {
-        match read(way, &["EXISTS", list])? {
+        match read(router, &["EXISTS", list])? {
             Frame::Integer(0) => {}
             _ => {
                 return Err(format!(

@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
 
-use super::driver::{Driver, Line, prepare};
+use super::driver::{ConnState, Driver, prepare};
 use crate::driver::resolve;
 use crate::{clock, reason};
 
@@ -20,28 +20,33 @@ pub(super) struct Connection {
     driver: Rc<Driver>,
     socket: OwnedReadHalf,
     link: LinkId,
-    line: Rc<Line>,
+    state: Rc<ConnState>,
 }
 
 impl Connection {
-    pub(super) fn new(driver: Rc<Driver>, stream: TcpStream, link: LinkId, line: Rc<Line>) -> Connection {
+    pub(super) fn new(
+        driver: Rc<Driver>,
+        stream: TcpStream,
+        link: LinkId,
+        state: Rc<ConnState>,
+    ) -> Connection {
         let (socket, writer) = stream.into_split();
-        line.socket.replace(Some(writer));
-        Connection { driver, socket, link, line }
+        state.socket.replace(Some(writer));
+        Connection { driver, socket, link, state }
     }
 
     /// Reads and hands on until the socket has nothing more for us. `Ready` at the end of the connection.
     fn shovel(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         loop {
-            if self.line.blocked.get() || self.line.closing.get() {
+            if self.state.blocked.get() || self.state.closing.get() {
                 // Pending: the socket takes no more right now. A peer that is leaving may still send.
                 let written = self.write(cx);
-                if self.line.closing.get() {
+                if self.state.closing.get() {
                     return written;
                 }
                 if let Poll::Ready(outcome) = written {
                     outcome?;
-                    self.line.blocked.set(false);
+                    self.state.blocked.set(false);
                 }
             }
             if !self.driver.proxy.borrow_mut().accepts_input(self.link) {
@@ -74,8 +79,8 @@ impl Connection {
 
     /// Writes until nothing is pending.
     fn write(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let line = Rc::clone(&self.line);
-        let mut socket = line.socket.borrow_mut();
+        let state = Rc::clone(&self.state);
+        let mut socket = state.socket.borrow_mut();
         let Some(socket) = &mut *socket else { return Poll::Ready(Ok(())) };
         loop {
             let mut proxy = self.driver.proxy.borrow_mut();
@@ -96,7 +101,7 @@ impl Future for Connection {
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let this = self.get_mut();
-        this.line.bell.register(cx.waker());
+        this.state.waker.register(cx.waker());
         // An error and the peer's end are the same to us.
         let done = this.shovel(cx);
         done.map(|_| this.driver.forget(this.link))
@@ -104,12 +109,12 @@ impl Future for Connection {
 }
 
 /// Carries out `Effect::Connect`, and then serves the connection.
-pub(super) async fn open(driver: Rc<Driver>, link: LinkId, line: Rc<Line>, to: Endpoint) {
+pub(super) async fn open(driver: Rc<Driver>, link: LinkId, state: Rc<ConnState>, to: Endpoint) {
     let mut connecting = Box::pin(async { TcpStream::connect(resolve(&to).await?).await });
     // `None`: the proxy gave up waiting.
     let outcome = poll_fn(|cx| {
-        line.bell.register(cx.waker());
-        if line.closing.get() { Poll::Ready(None) } else { connecting.as_mut().poll(cx).map(Some) }
+        state.waker.register(cx.waker());
+        if state.closing.get() { Poll::Ready(None) } else { connecting.as_mut().poll(cx).map(Some) }
     });
     match outcome.await {
         None => driver.forget(link),
@@ -119,7 +124,7 @@ pub(super) async fn open(driver: Rc<Driver>, link: LinkId, line: Rc<Line>, to: E
         }
         Some(Ok(stream)) => {
             prepare(&stream);
-            let connection = Connection::new(Rc::clone(&driver), stream, link, line);
+            let connection = Connection::new(Rc::clone(&driver), stream, link, state);
             driver.event(|proxy, now| proxy.connected(now, link));
             connection.await;
         }

@@ -11,22 +11,22 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::spawn_local;
 
 use super::connection::{Connection, open};
-use crate::lines::{Bell, Lines, Timer, Writers, scratch};
 use crate::log::Log;
+use crate::tasks::{Connections, TaskWaker, Timer, Writers, scratch};
 use crate::{clock, reason};
 
 pub(crate) struct Driver {
     pub(super) proxy: RefCell<Proxy>,
     pub(super) scratch: RefCell<Box<[u8]>>,
     log: Log,
-    lines: Lines<LinkId, Line>,
+    connections: Connections<LinkId, ConnState>,
     writers: Writers<LinkId>,
     timer: Timer,
 }
 
 /// What the driver keeps for one connection, and its task looks at.
 #[derive(Default)]
-pub(super) struct Line {
+pub(super) struct ConnState {
     /// The proxy wants it closed.
     pub(super) closing: Cell<bool>,
     /// The socket took less than there was: the connection's own task writes the rest.
@@ -34,7 +34,7 @@ pub(super) struct Line {
     /// Where to write. `None` while we are still connecting.
     pub(super) socket: RefCell<Option<OwnedWriteHalf>>,
     /// Its task.
-    pub(super) bell: Bell,
+    pub(super) waker: TaskWaker,
 }
 
 impl Driver {
@@ -43,7 +43,7 @@ impl Driver {
             proxy: RefCell::new(proxy),
             scratch: scratch(),
             log,
-            lines: Lines::default(),
+            connections: Connections::default(),
             writers: Writers::default(),
             timer: Timer::default(),
         })
@@ -62,13 +62,13 @@ impl Driver {
             let effect = self.proxy.borrow_mut().poll_effect();
             match effect {
                 Some(Effect::Connect { link, to }) => {
-                    let line = self.lines.add(link);
-                    spawn_local(open(Rc::clone(self), link, line, to));
+                    let state = self.connections.add(link);
+                    spawn_local(open(Rc::clone(self), link, state, to));
                 }
                 Some(Effect::Close { link }) => {
-                    if let Some(line) = self.lines.get(link) {
-                        line.closing.set(true);
-                        line.bell.ring();
+                    if let Some(state) = self.connections.get(link) {
+                        state.closing.set(true);
+                        state.waker.wake();
                     }
                 }
                 Some(Effect::Log { level, text }) => self.log.line('P', level, &text),
@@ -80,8 +80,8 @@ impl Driver {
             self.writers.push(link);
         }
         while let Some(link) = proxy.poll_resumed() {
-            if let Some(line) = self.lines.get(link) {
-                line.bell.ring();
+            if let Some(state) = self.connections.get(link) {
+                state.waker.wake();
             }
         }
         self.timer.want(proxy.next_deadline());
@@ -89,7 +89,7 @@ impl Driver {
 
     /// The connection is over, whoever ended it.
     pub(super) fn forget(self: &Rc<Self>, link: LinkId) {
-        self.lines.remove(link);
+        self.connections.remove(link);
         self.event(|proxy, now| proxy.closed(now, link));
     }
 
@@ -100,8 +100,8 @@ impl Driver {
                 Ok((stream, _)) => {
                     prepare(&stream);
                     let link = self.proxy.borrow_mut().accept(clock::now(), pool);
-                    let line = self.lines.add(link);
-                    spawn_local(Connection::new(Rc::clone(&self), stream, link, line));
+                    let state = self.connections.add(link);
+                    spawn_local(Connection::new(Rc::clone(&self), stream, link, state));
                 }
                 Err(error) => {
                     self.log.line('P', LogLevel::Warning, &format!("cannot accept: {}", reason(&error)));
@@ -118,8 +118,8 @@ impl Driver {
         loop {
             self.writers.wait().await;
             let write = |link| {
-                if let Some(line) = self.lines.get(link) {
-                    self.write(link, &line);
+                if let Some(state) = self.connections.get(link) {
+                    self.write(link, &state);
                 }
             };
             self.writers.serve(write).await;
@@ -127,11 +127,11 @@ impl Driver {
     }
 
     /// Writes what the socket takes at once. The rest is for the connection's own task.
-    fn write(self: &Rc<Self>, link: LinkId, line: &Line) {
-        if line.blocked.get() || line.closing.get() {
+    fn write(self: &Rc<Self>, link: LinkId, state: &ConnState) {
+        if state.blocked.get() || state.closing.get() {
             return;
         }
-        let socket = line.socket.borrow();
+        let socket = state.socket.borrow();
         let Some(socket) = &*socket else { return };
         let mut proxy = self.proxy.borrow_mut();
         let pending = proxy.pending(link);
@@ -146,8 +146,8 @@ impl Driver {
         }
         drop(proxy);
         if written < length {
-            line.blocked.set(true);
-            line.bell.ring();
+            state.blocked.set(true);
+            state.waker.wake();
         }
         self.settle();
     }

@@ -6,7 +6,7 @@ use core_types::Frame;
 use system::topology::each_newer;
 use system::{Client, Cluster, Kind, both, redis_tool_or_skip, wait};
 
-use crate::agreement::{check, told_by, wait_until_all_follow, wait_until_replica, wait_until_well};
+use crate::agreement::{as_seen_by, check, wait_until_all_follow, wait_until_replica, wait_until_well};
 use crate::load::{list_of, under_load};
 use crate::{FLAGS, MASTERS};
 
@@ -72,7 +72,7 @@ fn take_over(cluster: &Cluster, replica: usize, way: &str, alive: &[usize]) {
         assert_eq!(cluster.servers[replica].run(format!("CLUSTER FAILOVER {way}").trim_end()), ok);
         // Not what it says of its data: a replica that has just started follows nobody yet, and calls itself a master.
         let port = cluster.servers[replica].port();
-        let done = || told_by(&cluster.servers[replica], port).filter(|node| node.is("master"));
+        let done = || as_seen_by(&cluster.servers[replica], port).filter(|node| node.is("master"));
         wait::find_within(Duration::from_secs(6), done).is_some()
     });
     wait_until_all_follow(cluster, alive, replica);
@@ -93,7 +93,7 @@ fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
     cluster.servers[0].kill();
     let failed = |port: u16| {
         let cluster = &cluster;
-        move || told_by(&cluster.servers[3], port).is_some_and(|node| node.is("fail"))
+        move || as_seen_by(&cluster.servers[3], port).is_some_and(|node| node.is("fail"))
     };
     wait::until("the master's death to be known", failed(cluster.servers[0].port()));
     let refused = cluster.servers[3].run("CLUSTER FAILOVER");
@@ -103,7 +103,8 @@ fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
     // So are most: no vote can be had.
     cluster.servers[1].kill();
     cluster.servers[2].kill();
-    let suspected = |port: u16| told_by(&cluster.servers[4], port).is_some_and(|node| node.flags.len() > 1);
+    let suspected =
+        |port: u16| as_seen_by(&cluster.servers[4], port).is_some_and(|node| node.flags.len() > 1);
     wait::until("two to be missed", || [1, 2].iter().all(|dead| suspected(cluster.servers[*dead].port())));
     for replica in [4, 5] {
         take_over(&cluster, replica, "TAKEOVER", &alive(&[0, 1, 2]));
@@ -146,7 +147,7 @@ fn refusals(kind: Kind) -> Vec<Frame> {
     cluster.servers[0].kill();
     let dead = cluster.servers[0].port();
     wait::until("the death to be known", || {
-        told_by(&cluster.servers[3], dead).is_some_and(|node| node.is("fail"))
+        as_seen_by(&cluster.servers[3], dead).is_some_and(|node| node.is("fail"))
     });
     answers.push(cluster.servers[3].run("CLUSTER FAILOVER"));
     answers
@@ -181,7 +182,7 @@ fn waiting_clients(kind: Kind) -> Vec<Vec<Frame>> {
     wait::until("two to wait", || cluster.servers[0].info("blocked_clients") == "2");
     assert_eq!(cluster.servers[3].run("CLUSTER FAILOVER"), Frame::Simple("OK".into()));
     wait_until_replica(&cluster, 0, 3);
-    let mut said = |client: &mut Client| {
+    let mut reply = |client: &mut Client| {
         let mut answers = Vec::new();
         while answers.len() < 3
             && let Ok(answer) = client.next_reply()
@@ -193,7 +194,7 @@ fn waiting_clients(kind: Kind) -> Vec<Vec<Frame>> {
         }
         answers
     };
-    clients.iter_mut().map(&mut said).collect()
+    clients.iter_mut().map(&mut reply).collect()
 }
 
 #[test]

@@ -24,15 +24,15 @@ fn each_master_dies_in_turn(masters: [Kind; 3], replicas: [Kind; 3]) {
     let mut deaths = Vec::new();
     let load = under_load(&mut cluster, |cluster, load| {
         for dead in 0..MASTERS {
-            let heir = dead + MASTERS;
-            let replicated = numbers(&cluster.servers[heir], &list_of(dead));
+            let promoted = dead + MASTERS;
+            let replicated = numbers(&cluster.servers[promoted], &list_of(dead));
             cluster.servers[dead].kill();
             deaths.push(Death { replicated, acknowledged: load.count(dead) });
             let alive: Vec<usize> = (0..2 * MASTERS).filter(|index| *index != dead).collect();
-            wait_until_all_follow(cluster, &alive, heir);
+            wait_until_all_follow(cluster, &alive, promoted);
             load.wait_for_all();
             cluster.servers[dead].restart();
-            wait_until_replica(cluster, dead, heir);
+            wait_until_replica(cluster, dead, promoted);
             wait_until_well(cluster);
             load.wait_for_all();
         }
@@ -55,9 +55,9 @@ fn each_master_dies_in_turn(masters: [Kind; 3], replicas: [Kind; 3]) {
         let end = [death.acknowledged, death.acknowledged + 1];
         let last = end.into_iter().any(|end| acknowledged.get(..end).is_some_and(|all| all.ends_with(&lost)));
         assert!(last, "{lost:?} are not the last ones before the kill: {:?}", death.acknowledged);
-        let (heir, replica) = (&cluster.servers[dead + MASTERS], &cluster.servers[dead]);
-        replica.wait_for_offset_of(heir);
-        assert_eq!(numbers(replica, &list_of(dead)), numbers(heir, &list_of(dead)));
+        let (promoted, replica) = (&cluster.servers[dead + MASTERS], &cluster.servers[dead]);
+        replica.wait_for_offset_of(promoted);
+        assert_eq!(numbers(replica, &list_of(dead)), numbers(promoted, &list_of(dead)));
     }
     eprintln!("refused meanwhile: {:?}", load.refused.lock().expect("no panic"));
 }

@@ -26,10 +26,10 @@ fn each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of
         servers[0].kill();
         let first = wait::find("a takeover", || reign(&servers[3]));
         wait::until("the others to hear of it", || {
-            let heir = servers[3].port();
+            let promoted = servers[3].port();
             [2, 4].iter().all(|index| {
                 let lines = nodes(&servers[*index]);
-                lines.iter().any(|line| line.port == heir && line.epoch == first && line.is("master"))
+                lines.iter().any(|line| line.port == promoted && line.epoch == first && line.is("master"))
             })
         });
         left.iter().for_each(|index| servers[*index].kill());

@@ -8,7 +8,7 @@ use system::cluster::{NodeLine, nodes, run};
 use system::topology::each_newer;
 use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, wait};
 
-use crate::load::{Account, Load, Told, figures};
+use crate::load::{Account, Load, Outcome, figures};
 use crate::{each_run, shut_down, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
@@ -43,7 +43,7 @@ fn connect(client: &ClusterClient) -> ClusterConnection {
 }
 
 /// Waits until these servers agree on a condition about the cluster's nodes.
-fn until_all_tell(what: &str, servers: &[Server], holds: impl Fn(&[NodeLine]) -> bool) {
+fn until_all_report(what: &str, servers: &[Server], holds: impl Fn(&[NodeLine]) -> bool) {
     wait::until(what, || servers.iter().all(|server| holds(&nodes(server))));
 }
 
@@ -70,7 +70,7 @@ fn join(cluster: &mut Cluster, engine: Kind) {
     for index in OURS..2 * OURS {
         let (port, master) = (cluster.servers[index].port(), cluster.id(index % SHARDS));
         wait_for_small_lag(&cluster.servers[index], &cluster.servers[index % SHARDS]);
-        until_all_tell("all to know a real replica", &cluster.servers, |all| {
+        until_all_report("all to know a real replica", &cluster.servers, |all| {
             is_replica_of(all, port, &master)
         });
     }
@@ -87,10 +87,10 @@ fn take_over(cluster: &Cluster, shard: usize) {
         wait::find_within(Duration::from_secs(6), done).is_some()
     });
     let (port, id) = (cluster.servers[winner].port(), cluster.id(winner));
-    until_all_tell("all to know the new master", &cluster.servers, |all| is_master_with_slots(all, port));
+    until_all_report("all to know the new master", &cluster.servers, |all| is_master_with_slots(all, port));
     for follower in [shard, shard + SHARDS, winner + SHARDS] {
         let port = cluster.servers[follower].port();
-        until_all_tell("all to know who follows", &cluster.servers, |all| is_replica_of(all, port, &id));
+        until_all_report("all to know who follows", &cluster.servers, |all| is_replica_of(all, port, &id));
         wait_for_small_lag(&cluster.servers[follower], &cluster.servers[winner]);
     }
 }
@@ -104,7 +104,7 @@ fn leave(cluster: &mut Cluster) {
     }
     shut_down(&mut leaving);
     let left = cluster.servers.len();
-    until_all_tell("all to have forgotten it", &cluster.servers, |all| {
+    until_all_report("all to have forgotten it", &cluster.servers, |all| {
         all.len() == left && all.iter().all(|node| node.id != id && node.flags.len() == 1)
     });
 }
@@ -113,10 +113,10 @@ fn leave(cluster: &mut Cluster) {
 fn check(cluster: &Cluster) {
     let redis_cli = system::redis_tool("redis-cli");
     for program in [Some(ha_cli()), redis_cli].into_iter().flatten() {
-        let (said, well) = run(&program, &["--cluster", "check", &cluster.place(0)]);
-        assert!(well && said.contains("All 16384 slots covered"), "{said}");
-        assert!(said.contains("All nodes agree about slots configuration"), "{said}");
-        assert!(!said.contains("[WARNING]"), "{said}");
+        let (output, well) = run(&program, &["--cluster", "check", &cluster.place(0)]);
+        assert!(well && output.contains("All 16384 slots covered"), "{output}");
+        assert!(output.contains("All nodes agree about slots configuration"), "{output}");
+        assert!(!output.contains("[WARNING]"), "{output}");
     }
 }
 
@@ -142,7 +142,9 @@ fn graduate(engine: Kind) -> String {
     let values = values::read(&mut connect(&ours));
     let writer = |shard: usize| {
         let (list, mut connection) = (list_of(shard), connect(&ours));
-        move |number: u64, _: u64| Told::by(redis::cmd("RPUSH").arg(&list).arg(number).exec(&mut connection))
+        move |number: u64, _: u64| {
+            Outcome::by(redis::cmd("RPUSH").arg(&list).arg(number).exec(&mut connection))
+        }
     };
     let accounts = Load::during((0..SHARDS).map(writer).collect(), |load| {
         join(&mut cluster, engine);
@@ -172,12 +174,12 @@ fn graduate(engine: Kind) -> String {
 
 /// What is left stands by itself: a real replica follows a real master that dies.
 fn survives(cluster: &mut Cluster) {
-    let heir = cluster.servers[SHARDS].port();
+    let promoted = cluster.servers[SHARDS].port();
     for (replica, master) in cluster.servers[SHARDS..].iter().zip(&cluster.servers[..SHARDS]) {
         replica.wait_for_offset_of(master);
     }
     drop(cluster.servers.remove(0));
-    until_all_tell("the heir", &cluster.servers, |all| is_master_with_slots(all, heir));
+    until_all_report("the heir", &cluster.servers, |all| is_master_with_slots(all, promoted));
     let ok = |server: &Server| server.cluster_info("cluster_state").as_deref() == Some("ok");
     wait::until("the cluster to serve", || cluster.servers.iter().all(ok));
 }

@@ -15,7 +15,7 @@ use system::wait;
 const PAUSE: Duration = Duration::from_millis(1);
 
 /// What a client was told of a write.
-pub(crate) enum Told {
+pub(crate) enum Outcome {
     /// It is done.
     Done,
     /// The server answered with an error: it is not done.
@@ -26,14 +26,14 @@ pub(crate) enum Told {
     Nothing(String),
 }
 
-impl Told {
+impl Outcome {
     /// What came of a write that was sent.
-    pub(crate) fn by(result: Result<(), RedisError>) -> Told {
+    pub(crate) fn by(result: Result<(), RedisError>) -> Outcome {
         match result {
-            Ok(()) => Told::Done,
+            Ok(()) => Outcome::Done,
             // It has a code only if a server has said so.
-            Err(error) if error.code().is_some() => Told::Refused(error.to_string()),
-            Err(error) => Told::Nothing(error.to_string()),
+            Err(error) if error.code().is_some() => Outcome::Refused(error.to_string()),
+            Err(error) => Outcome::Nothing(error.to_string()),
         }
     }
 }
@@ -61,19 +61,19 @@ impl Account {
         assert!(there.is_sorted(), "out of order");
         assert_eq!(found.len(), there.len(), "some are there twice");
         let done: BTreeSet<u64> = self.done.iter().copied().collect();
-        let strangers: Vec<&u64> = found
+        let unexpected: Vec<&u64> = found
             .iter()
             .filter(|number| !done.contains(number) && !self.unanswered.contains(number))
             .collect();
-        assert!(strangers.is_empty(), "nobody was told that these are done: {strangers:?}");
+        assert!(unexpected.is_empty(), "nobody was told that these are done: {unexpected:?}");
     }
 
-    fn enter(&mut self, number: u64, told: Told) {
-        let words = match told {
-            Told::Done => return self.done.push(number),
-            Told::Refused(words) => format!("refused: {words}"),
-            Told::Unsent(words) => format!("not sent: {words}"),
-            Told::Nothing(words) => {
+    fn enter(&mut self, number: u64, outcome: Outcome) {
+        let words = match outcome {
+            Outcome::Done => return self.done.push(number),
+            Outcome::Refused(words) => format!("refused: {words}"),
+            Outcome::Unsent(words) => format!("not sent: {words}"),
+            Outcome::Nothing(words) => {
                 self.unanswered.insert(number);
                 format!("no answer: {words}")
             }
@@ -94,7 +94,7 @@ pub(crate) struct Load {
 impl Load {
     /// Runs `act` while clients write; `clients` make one write each when they are called, with the number to write and
     /// the generation of the connections to use.
-    pub(crate) fn during<C: FnMut(u64, u64) -> Told + Send>(
+    pub(crate) fn during<C: FnMut(u64, u64) -> Outcome + Send>(
         clients: Vec<C>,
         act: impl FnOnce(&Load),
     ) -> Vec<Account> {
@@ -112,7 +112,7 @@ impl Load {
             }));
             load.stop.store(true, Ordering::Relaxed);
             if let Err(panic) = ended {
-                eprintln!("{}", load.told());
+                eprintln!("{}", load.summary());
                 std::panic::resume_unwind(panic);
             }
         });
@@ -120,19 +120,19 @@ impl Load {
     }
 
     #[expect(clippy::disallowed_methods, reason = "real processes live in real time")]
-    fn write(&self, index: usize, mut client: impl FnMut(u64, u64) -> Told) {
+    fn write(&self, index: usize, mut client: impl FnMut(u64, u64) -> Outcome) {
         let mut last = Instant::now();
         for number in 0.. {
             if self.stop.load(Ordering::Relaxed) {
                 return;
             }
-            let told = client(number, self.generation.load(Ordering::Relaxed));
+            let outcome = client(number, self.generation.load(Ordering::Relaxed));
             let mut account = self.accounts[index].lock().expect("no client panics");
-            if matches!(told, Told::Done) {
+            if matches!(outcome, Outcome::Done) {
                 account.gap = account.gap.max(last.elapsed());
                 last = Instant::now();
             }
-            account.enter(number, told);
+            account.enter(number, outcome);
             drop(account);
             std::thread::park_timeout(PAUSE);
         }
@@ -153,7 +153,7 @@ impl Load {
         }
     }
 
-    fn told(&self) -> String {
+    fn summary(&self) -> String {
         let lines = self.accounts.iter().map(|account| {
             let account = account.lock().expect("no client panics");
             format!("{} writes done; {:?}", account.done.len(), account.trouble)

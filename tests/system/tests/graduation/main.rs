@@ -28,9 +28,9 @@ fn wait_for_small_lag(replica: &Server, master: &Server) {
     replica.wait_for_link();
     let offset = |server: &Server, field: &str| server.info(field).parse::<u64>().unwrap_or_default();
     wait::until("a small lag", || {
-        let said = offset(master, "master_repl_offset");
+        let reported = offset(master, "master_repl_offset");
         let applied = offset(replica, "slave_repl_offset");
-        applied > 0 && said.saturating_sub(applied) < SMALL
+        applied > 0 && reported.saturating_sub(applied) < SMALL
     });
 }
 

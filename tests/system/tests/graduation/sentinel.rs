@@ -13,7 +13,7 @@ use redis::{Connection, RedisResult};
 use system::topology::each_newer;
 use system::{Kind, Sentinel, Server, WATCHED, redis_tool_or_skip, wait};
 
-use crate::load::{Account, Load, Told, figures};
+use crate::load::{Account, Load, Outcome, figures};
 use crate::{each_run, shut_down, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
@@ -96,13 +96,13 @@ impl Signpost {
 
     /// A client that connects to whom the sentinels name.
     fn connect(&self) -> RedisResult<Connection> {
-        let told = self.0.lock().expect("no client panics").clone();
-        let places: Vec<String> = told.iter().map(|port| format!("redis://127.0.0.1:{port}")).collect();
+        let ports = self.0.lock().expect("no client panics").clone();
+        let places: Vec<String> = ports.iter().map(|port| format!("redis://127.0.0.1:{port}")).collect();
         SentinelClient::build(places, WATCHED.to_owned(), None, SentinelServerType::Master)?.get_connection()
     }
 
     /// A client that appends numbers to a list, and connects anew when it is refused or gets no answer.
-    fn writer(self, index: usize) -> impl FnMut(u64, u64) -> Told + Send {
+    fn writer(self, index: usize) -> impl FnMut(u64, u64) -> Outcome + Send {
         let (list, mut connection, mut connected_in) = (list_of(index), None, 0);
         move |number, generation| {
             if connected_in != generation {
@@ -115,14 +115,14 @@ impl Signpost {
                         connected_in = generation;
                         none.insert(fresh)
                     }
-                    Err(error) => return Told::Unsent(error.to_string()),
+                    Err(error) => return Outcome::Unsent(error.to_string()),
                 },
             };
-            let told = Told::by(redis::cmd("RPUSH").arg(&list).arg(number).exec(open));
-            if !matches!(told, Told::Done) {
+            let outcome = Outcome::by(redis::cmd("RPUSH").arg(&list).arg(number).exec(open));
+            if !matches!(outcome, Outcome::Done) {
                 connection = None;
             }
-            told
+            outcome
         }
     }
 }

@@ -26,9 +26,9 @@ fn shards(server: &Server) -> Vec<String> {
     let answer = server.run("CLUSTER SHARDS");
     let shard = |shard: &Frame| {
         let member = |node: &Frame| {
-            let told =
+            let fields =
                 ["id", "port", "ip", "endpoint", "role", "health"].map(|name| value(node, name).clone());
-            format!("{told:?}")
+            format!("{fields:?}")
         };
         let mut members: Vec<String> = elements(value(shard, "nodes")).iter().map(member).collect();
         members.sort();
@@ -53,19 +53,20 @@ fn mixed(newer: Kind) -> Cluster {
 }
 
 #[test]
-fn a_cluster_of_ours_and_newer_ones_tells_one_story() {
-    each_newer("a_cluster_of_ours_and_newer_ones_tells_one_story", tells_one_story);
+fn a_cluster_of_ours_and_newer_ones_agrees() {
+    each_newer("a_cluster_of_ours_and_newer_ones_agrees", agree);
 }
 
-fn tells_one_story(newer: Kind) {
+fn agree(newer: Kind) {
     let cluster = mixed(newer);
     wait::until("all to tell the same of all", || {
-        let told: Vec<_> = cluster.servers.iter().map(nodes).collect();
-        told[0].len() == 6 && told.iter().all(|all| *all == told[0] && all.iter().all(|node| node.connected))
+        let views: Vec<_> = cluster.servers.iter().map(nodes).collect();
+        views[0].len() == 6
+            && views.iter().all(|all| *all == views[0] && all.iter().all(|node| node.connected))
     });
     wait::until("the same shards", || {
-        let told: Vec<_> = cluster.servers.iter().map(shards).collect();
-        told[0].len() == 3 && told.iter().all(|all| *all == told[0])
+        let views: Vec<_> = cluster.servers.iter().map(shards).collect();
+        views[0].len() == 3 && views.iter().all(|all| *all == views[0])
     });
     for server in &cluster.servers {
         wait::until("a connection to each and from each", || links(server).len() == 10);
@@ -77,17 +78,17 @@ fn tells_one_story(newer: Kind) {
 
 /// Only nodes that say that they understand extensions hear any: the name of a newer node reaches ours although ours have none.
 #[test]
-fn names_are_told_between_ours_and_newer_ones() {
-    each_newer("names_are_told_between_ours_and_newer_ones", names_are_told);
+fn names_are_gossiped_between_ours_and_newer_ones() {
+    each_newer("names_are_gossiped_between_ours_and_newer_ones", names_are_gossiped);
 }
 
-fn names_are_told(newer: Kind) {
+fn names_are_gossiped(newer: Kind) {
     let cluster = mixed(newer);
     for (index, name) in [(1, "newer.example.org"), (0, "ours.example.org")] {
         let id = cluster.id(index);
         let named = |server: &Server, name: &str| {
-            let story = server.story();
-            let place = story[&id].split(' ').next().map(str::to_owned);
+            let view = server.cluster_view();
+            let place = view[&id].split(' ').next().map(str::to_owned);
             place.is_some_and(
                 |place| if name.is_empty() { !place.contains(',') } else { place.ends_with(name) },
             )
@@ -118,19 +119,19 @@ fn a_node_is_forgotten(newer: Kind) {
     let id = gone.member_id();
     cluster.servers[1].ok(&format!("CLUSTER FORGET {id}"));
     wait::until("all to have forgotten it", || {
-        cluster.servers.iter().all(|server| !server.story().contains_key(&id))
+        cluster.servers.iter().all(|server| !server.cluster_view().contains_key(&id))
     });
     for server in &cluster.servers {
         server.ok(&format!("CLUSTER FORGET {id}"));
     }
     // Nobody is talked into adding it again, although it goes on to call.
-    let heard = || -> u64 {
+    let received = || -> u64 {
         let count = cluster.servers[0].cluster_info("cluster_stats_messages_ping_received");
         count.and_then(|count| count.parse().ok()).unwrap_or_default()
     };
-    let before = heard();
-    wait::until("more heartbeats", || heard() > before + 20);
-    assert!(cluster.servers.iter().all(|server| !server.story().contains_key(&id)));
+    let before = received();
+    wait::until("more heartbeats", || received() > before + 20);
+    assert!(cluster.servers.iter().all(|server| !server.cluster_view().contains_key(&id)));
     // But who never was a member is unknown.
     let unknown = cluster.servers[0].run(&format!("CLUSTER FORGET {}", "0".repeat(40)));
     assert_eq!(unknown, Frame::Error(format!("ERR Unknown node {}", "0".repeat(40))));
@@ -147,7 +148,9 @@ fn a_master_is_kept(newer: Kind) {
     let cluster = mixed(newer);
     let master = cluster.id(1);
     cluster.servers[3].ok(&format!("CLUSTER FORGET {master}"));
-    wait::until("another one to have forgotten it", || !cluster.servers[2].story().contains_key(&master));
-    assert!(cluster.servers[4].story().contains_key(&master));
+    wait::until("another one to have forgotten it", || {
+        !cluster.servers[2].cluster_view().contains_key(&master)
+    });
+    assert!(cluster.servers[4].cluster_view().contains_key(&master));
     assert_eq!(cluster.servers[4].info("master_port"), cluster.servers[1].port_text());
 }

@@ -114,7 +114,7 @@ impl Node {
             return Err(Stop::Format("a command without a name".into()));
         }
         // Also in a transaction that is cut off: its commands are looked at when they are read.
-        if self.config.commands.lookup_told(args.name()).is_none() {
+        if self.config.commands.lookup_propagated(args.name()).is_none() {
             return Err(Stop::Missing(format!("Unknown command '{}'", core_types::show_bytes(args.name()))));
         }
         if args.is(0, "multi") {
@@ -134,7 +134,7 @@ impl Node {
     fn run_loaded(&mut self, command: &ArgsBuf, db: &mut usize) -> Result<(), Stop> {
         let args = command.as_args();
         let name = || core_types::show_bytes(args.name());
-        let Some(known) = self.config.commands.lookup_told(args.name()) else { return Ok(()) };
+        let Some(known) = self.config.commands.lookup_propagated(args.name()) else { return Ok(()) };
         if !known.spec.accepts(args.len()) {
             return Err(Stop::Format(format!("wrong number of arguments for '{}'", name())));
         }

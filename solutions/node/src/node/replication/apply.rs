@@ -51,7 +51,7 @@ impl Node {
     /// The command that our master means; `None` for `TRIMSLOTS`, which is in no table.
     fn find_for_master(&self, db: usize, args: Args<'_>) -> Result<Option<&'static Command>, Obstacle> {
         let databases = self.keyspace.databases();
-        match self.config.commands.lookup_told(args.name()) {
+        match self.config.commands.lookup_propagated(args.name()) {
             Some(Command { run: Run::Data(_), .. }) if db >= databases => {
                 Err(Obstacle::Database { db, databases })
             }

@@ -3,8 +3,8 @@
 use core_types::Frame;
 
 use super::super::format::for_programs;
+use super::console::{self, Failure};
 use super::links::{Links, Words, words};
-use super::say::{self, Failure};
 use super::view::View;
 
 /// Which nodes a command is for.
@@ -18,7 +18,7 @@ pub(super) enum Which {
 /// Runs a command on every node and shows what each one says.
 pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Words) -> Result<(), Failure> {
     let shown: Vec<_> = command.iter().map(|word| String::from_utf8_lossy(word)).collect();
-    say::step(format!("Calling {}", shown.join(" ")));
+    console::step(format!("Calling {}", shown.join(" ")));
     let wanted = |replica: bool| match which {
         Which::All => true,
         Which::Masters => !replica,
@@ -33,8 +33,8 @@ pub(super) fn call(links: &mut Links, view: &View, which: Which, command: &Words
     let replies = links.round(nodes.iter().map(|at| (at.clone(), command.clone())).collect());
     for (at, reply) in nodes.iter().zip(replies) {
         match reply {
-            Ok(reply) => tell!("{at}: {}", String::from_utf8_lossy(&for_programs(&reply, b"\n"))),
-            Err(error) => tell!("{at}: Failed! {}", crate::reason(&error)),
+            Ok(reply) => outln!("{at}: {}", String::from_utf8_lossy(&for_programs(&reply, b"\n"))),
+            Err(error) => outln!("{at}: Failed! {}", crate::reason(&error)),
         }
     }
     Ok(())
@@ -45,7 +45,7 @@ pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> 
     if milliseconds < 100 {
         return Err("Setting a node timeout of less than 100 milliseconds is a bad idea.".into());
     }
-    say::step("Reconfiguring node timeout in every cluster node...");
+    console::step("Reconfiguring node timeout in every cluster node...");
     let (mut good, mut bad) = (0, 0);
     for member in &view.members {
         let at = &member.at;
@@ -58,15 +58,15 @@ pub(super) fn set_timeout(links: &mut Links, view: &View, milliseconds: u64) -> 
         });
         match problem {
             None => {
-                tell!("*** New timeout set for {at}");
+                outln!("*** New timeout set for {at}");
                 good += 1;
             }
             Some(why) => {
-                say::error(format!("Setting node-timeout for {at}: {why}"));
+                console::error(format!("Setting node-timeout for {at}: {why}"));
                 bad += 1;
             }
         }
     }
-    say::step(format!("New node timeout set. {good} OK, {bad} ERR."));
-    if bad == 0 { Ok(()) } else { Err(Failure::Told) }
+    console::step(format!("New node timeout set. {good} OK, {bad} ERR."));
+    if bad == 0 { Ok(()) } else { Err(Failure::Reported) }
 }

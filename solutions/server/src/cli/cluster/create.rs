@@ -6,10 +6,10 @@ use std::time::Duration;
 use core_types::{Endpoint, Frame, NodeId};
 
 use super::check;
+use super::console::{self, Failure};
 use super::layout::Layout;
 use super::links::{Links, words};
 use super::member::Member;
-use super::say::{self, Failure};
 use super::view::{View, agree};
 
 /// After so many looks without success the user hears what may be wrong; after [`GIVE_UP`] it is over.
@@ -25,27 +25,27 @@ pub(super) fn create(
 ) -> Result<(), Failure> {
     let ids = nodes.iter().map(|node| empty_node(links, node)).collect::<Result<Vec<NodeId>, _>>()?;
     let Some(layout) = Layout::new(nodes, replicas) else {
-        say::remark("ERROR: Invalid configuration for cluster creation.");
-        say::remark("Redis Cluster requires at least 3 master nodes.");
-        say::remark(format!(
+        console::remark("ERROR: Invalid configuration for cluster creation.");
+        console::remark("Redis Cluster requires at least 3 master nodes.");
+        console::remark(format!(
             "This is not possible with {} nodes and {replicas} replicas per node.",
             nodes.len()
         ));
-        say::remark(format!("At least {} nodes are required.", 3 * (replicas + 1)));
-        return Err(Failure::Told);
+        console::remark(format!("At least {} nodes are required.", 3 * (replicas + 1)));
+        return Err(Failure::Reported);
     };
     show(nodes, &ids, &layout, replicas);
-    if !say::confirm(yes, "Can I set the above configuration?") {
+    if !console::confirm(yes, "Can I set the above configuration?") {
         return Err("Nothing has been changed.".into());
     }
     assign_slots(links, nodes, &layout)?;
-    say::step("Nodes configuration updated");
-    say::step("Assign a different config epoch to each node");
+    console::step("Nodes configuration updated");
+    console::step("Assign a different config epoch to each node");
     for (index, node) in nodes.iter().enumerate() {
         // It is no harm if a node has an epoch already: they would be made different later, one by one.
         links.call(node, format!("CLUSTER SET-CONFIG-EPOCH {}", index + 1))?;
     }
-    say::step("Sending CLUSTER MEET messages to join the cluster");
+    console::step("Sending CLUSTER MEET messages to join the cluster");
     for node in &nodes[1..] {
         meet(links, node, &nodes[0])?;
     }
@@ -62,7 +62,7 @@ pub(super) fn create(
     wait(links, nodes, is_up, "the cluster to take commands")?;
     let view = View::load(links, &nodes[0])?;
     let health = check::check(links, &view, false);
-    if health.is_good() { Ok(()) } else { Err(Failure::Told) }
+    if health.is_good() { Ok(()) } else { Err(Failure::Reported) }
 }
 
 /// The id of a node that can be taken into a cluster.
@@ -88,33 +88,33 @@ pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
 }
 
 fn show(nodes: &[Endpoint], ids: &[NodeId], layout: &Layout, replicas: usize) {
-    say::step(format!("Performing hash slots allocation on {} nodes...", nodes.len()));
+    console::step(format!("Performing hash slots allocation on {} nodes...", nodes.len()));
     for (index, (_, range)) in layout.masters.iter().enumerate() {
-        tell!("Master[{index}] -> Slots {} - {}", range.first, range.last);
+        outln!("Master[{index}] -> Slots {} - {}", range.first, range.last);
     }
     for (index, (replica, master)) in layout.replicas.iter().enumerate() {
         if index == layout.masters.len() * replicas {
-            tell!("Adding extra replicas...");
+            outln!("Adding extra replicas...");
         }
-        tell!("Adding replica {} to {}", nodes[*replica], nodes[*master]);
+        outln!("Adding replica {} to {}", nodes[*replica], nodes[*master]);
     }
     if !layout.replicas.is_empty() {
         let affinity = layout.affinity(nodes);
         if affinity.with_master > 0 {
-            say::warning("Some slaves are in the same host as their master");
+            console::warning("Some slaves are in the same host as their master");
         }
         if affinity.with_each_other > 0 {
-            say::warning("Some slaves of the same master are in the same host");
+            console::warning("Some slaves of the same master are in the same host");
         }
         if affinity == Default::default() {
-            say::ok("Perfect anti-affinity obtained!");
+            console::ok("Perfect anti-affinity obtained!");
         }
     }
     for (index, node) in nodes.iter().enumerate() {
         if let Some((_, range)) = layout.masters.iter().find(|(master, _)| *master == index) {
-            tell!("M: {} {node}\n   slots:[{range}] ({} slots) master", ids[index], range.len());
+            outln!("M: {} {node}\n   slots:[{range}] ({} slots) master", ids[index], range.len());
         } else if let Some((_, master)) = layout.replicas.iter().find(|(replica, _)| *replica == index) {
-            tell!("S: {} {node}\n   replicates {}", ids[index], ids[*master]);
+            outln!("S: {} {node}\n   replicates {}", ids[index], ids[*master]);
         }
     }
 }
@@ -168,7 +168,7 @@ pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -
         match links.call(replica, format!("CLUSTER REPLICATE {master}"))? {
             Frame::Error(why) if why.contains("Unknown node") && looks < WARN => {
                 looks += 1;
-                say::pause(LOOK);
+                console::pause(LOOK);
             }
             Frame::Error(why) => {
                 return Err(format!("Node {replica} does not become a replica: {why}").into());
@@ -184,20 +184,20 @@ fn wait(
     mut done: impl FnMut(&mut Links, &[Endpoint]) -> bool,
     what: &str,
 ) -> Result<(), Failure> {
-    tell!("Waiting for {what}");
+    outln!("Waiting for {what}");
     for looks in 1..=GIVE_UP {
         if done(links, nodes) {
             return Ok(());
         }
         if looks == WARN {
             for (node, missing) in unacquainted(links, nodes) {
-                say::warning(format!("{node} has no connection to {}", missing.join(", ")));
+                console::warning(format!("{node} has no connection to {}", missing.join(", ")));
             }
-            tell!(
+            outln!(
                 "The cluster bus has a port of its own, usually the node's port + 10000. Can the nodes reach it?"
             );
         }
-        say::pause(LOOK);
+        console::pause(LOOK);
     }
     Err(format!("Waited for {what} in vain.").into())
 }
@@ -213,8 +213,8 @@ fn unacquainted(links: &mut Links, nodes: &[Endpoint]) -> Vec<(Endpoint, Vec<Str
         members.iter().any(|member| Some(member.id) == other && member.linked && !member.has("handshake"))
     };
     let missing = |members: &[Member]| -> Vec<String> {
-        let strangers = ids.iter().zip(nodes).filter(|(other, _)| !knows(members, **other));
-        strangers.map(|(_, node)| node.to_string()).collect()
+        let unknown = ids.iter().zip(nodes).filter(|(other, _)| !knows(members, **other));
+        unknown.map(|(_, node)| node.to_string()).collect()
     };
     let lists = nodes.iter().cloned().zip(seen.iter().map(|members| missing(members)));
     lists.filter(|(_, missing)| !missing.is_empty()).collect()

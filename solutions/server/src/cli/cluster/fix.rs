@@ -11,26 +11,31 @@ use core_types::{Endpoint, Frame, NodeId, Slot};
 use node::layers::redirection::{Finding, Move, Repair, close, cover};
 
 use super::check;
+use super::console::{self, Failure};
 use super::links::{Links, unreachable_text, words};
 use super::member::list;
-use super::mover::{Manner, carry_out, migrate};
-use super::say::{self, Failure};
+use super::mover::{MigrateOptions, carry_out, migrate};
 use super::view::View;
 
 /// How far the user allows it to go.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Wish {
+pub(super) struct Options {
     pub(super) several_owners: bool,
     pub(super) without_unreachable: bool,
 }
 
-pub(super) fn run(links: &mut Links, view: &View, wish: Wish, manner: Manner) -> Result<(), Failure> {
+pub(super) fn run(
+    links: &mut Links,
+    view: &View,
+    options: Options,
+    migration: MigrateOptions,
+) -> Result<(), Failure> {
     check::info(links, view);
     let health = check::check(links, view, false);
     if !health.open.is_empty() {
-        guard(view, wish, "open slots")?;
+        guard(view, options, "open slots")?;
         for slot in &health.open {
-            fix_open(links, &view.entry, *slot, manner)?;
+            fix_open(links, &view.entry, *slot, migration)?;
         }
     }
     // Closing a slot may have given it to somebody.
@@ -38,17 +43,17 @@ pub(super) fn run(links: &mut Links, view: &View, wish: Wish, manner: Manner) ->
     let covered = view.covered();
     let uncovered: Vec<Slot> = health.uncovered.into_iter().filter(|slot| !covered.contains(*slot)).collect();
     if !uncovered.is_empty() {
-        guard(view, wish, "slots coverage")?;
-        say::step("Fixing slots coverage...");
-        fix_coverage(links, view, &uncovered, manner)?;
+        guard(view, options, "slots coverage")?;
+        console::step("Fixing slots coverage...");
+        fix_coverage(links, view, &uncovered, migration)?;
     }
-    if wish.several_owners {
-        fix_several_owners(links, view, manner)?;
+    if options.several_owners {
+        fix_several_owners(links, view, migration)?;
     }
     let view = View::load(links, &view.entry)?;
     view.wait_for_agreement(links, Duration::from_secs(10));
     let view = View::load(links, &view.entry)?;
-    tell!("");
+    outln!("");
     if check::check(links, &view, true).is_good() {
         Ok(())
     } else {
@@ -57,22 +62,22 @@ pub(super) fn run(links: &mut Links, view: &View, wish: Wish, manner: Manner) ->
 }
 
 /// Without some of the masters nobody knows what they hold.
-fn guard(view: &View, wish: Wish, what: &str) -> Result<(), Failure> {
-    if view.unreachable.is_empty() || wish.without_unreachable {
+fn guard(view: &View, options: Options, what: &str) -> Result<(), Failure> {
+    if view.unreachable.is_empty() || options.without_unreachable {
         return Ok(());
     }
     let places: Vec<String> = view.unreachable.iter().map(|member| member.at.to_string()).collect();
-    say::remark(format!(
+    console::remark(format!(
         "Fixing {what} while {} cannot be reached is dangerous: their slots would be given to others, and the keys \
          that they hold would be lost. Bring them back first. If they will never come back, use \
          --cluster-fix-with-unreachable-masters.",
         places.join(", ")
     ));
-    Err(Failure::Told)
+    Err(Failure::Reported)
 }
 
 /// What every master says about some slots.
-fn look(
+fn inspect(
     links: &mut Links,
     view: &View,
     slots: &[Slot],
@@ -106,11 +111,16 @@ fn look(
 }
 
 /// Closes one slot.
-fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot, manner: Manner) -> Result<(), Failure> {
+fn fix_open(
+    links: &mut Links,
+    entry: &Endpoint,
+    slot: Slot,
+    migration: MigrateOptions,
+) -> Result<(), Failure> {
     // What has been done for other slots may have changed this one.
     let view = View::load(links, entry)?;
-    say::step(format!("Fixing open slot {slot}"));
-    let findings = look(links, &view, &[slot])?.remove(&slot).unwrap_or_default();
+    console::step(format!("Fixing open slot {slot}"));
+    let findings = inspect(links, &view, &[slot])?.remove(&slot).unwrap_or_default();
     let which = |holds: &dyn Fn(&Finding<NodeId>) -> bool| {
         let places = findings
             .iter()
@@ -118,24 +128,27 @@ fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot, manner: Manner) -> 
             .map(|finding| view.place(finding.node).to_string());
         places.collect::<Vec<_>>().join(",")
     };
-    tell!("Set as migrating in: {}", which(&|finding| finding.migrating.is_some()));
-    tell!("Set as importing in: {}", which(&|finding| finding.importing.is_some()));
+    outln!("Set as migrating in: {}", which(&|finding| finding.migrating.is_some()));
+    outln!("Set as importing in: {}", which(&|finding| finding.importing.is_some()));
     for finding in findings.iter().filter(|finding| finding.keys > 0 && !finding.owns) {
-        let keys = say::count(finding.keys, "key");
-        say::remark(format!("{} holds {keys} of slot {slot} without owning it!", view.place(finding.node)));
+        let keys = console::count(finding.keys, "key");
+        console::remark(format!(
+            "{} holds {keys} of slot {slot} without owning it!",
+            view.place(finding.node)
+        ));
     }
     if findings.iter().all(|finding| finding.migrating.is_none() && finding.importing.is_none()) {
         // Only a replica still shows the mark, or it is gone by now.
         return Ok(());
     }
     match close(&findings) {
-        Ok(repairs) => repair_all(links, &view, slot, &repairs, manner),
+        Ok(repairs) => repair_all(links, &view, slot, &repairs, migration),
         // Nobody claims it, and nobody holds keys of it: then it is no open slot but an uncovered one.
         Err(_) => {
             for finding in
                 findings.iter().filter(|finding| finding.importing.is_some() || finding.migrating.is_some())
             {
-                repair(links, &view, slot, &Repair::Stable { at: finding.node }, manner)?;
+                repair(links, &view, slot, &Repair::Stable { at: finding.node }, migration)?;
             }
             Ok(())
         }
@@ -143,8 +156,13 @@ fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot, manner: Manner) -> 
 }
 
 /// Covers slots, after asking: if their owner is only away for a while, this is the wrong moment.
-fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot], manner: Manner) -> Result<(), Failure> {
-    let findings = look(links, view, uncovered)?;
+fn fix_coverage(
+    links: &mut Links,
+    view: &View,
+    uncovered: &[Slot],
+    migration: MigrateOptions,
+) -> Result<(), Failure> {
+    let findings = inspect(links, view, uncovered)?;
     let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
     let holders = |slot: &Slot| findings[slot].iter().filter(|finding| finding.keys > 0).count();
     for (least, most, what, question) in [
@@ -172,29 +190,29 @@ fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot], manner: Mann
         if slots.is_empty() {
             continue;
         }
-        tell!("{what}\n{}", list(slots.iter().copied()));
-        if !say::confirm(false, question) {
+        outln!("{what}\n{}", list(slots.iter().copied()));
+        if !console::confirm(false, question) {
             return Err("These slots stay uncovered.".into());
         }
         for slot in slots {
-            repair_all(links, view, slot, &cover(&findings[&slot], spare), manner)?;
+            repair_all(links, view, slot, &cover(&findings[&slot], spare), migration)?;
         }
     }
     Ok(())
 }
 
 /// Who holds the most keys of a slot keeps it.
-fn fix_several_owners(links: &mut Links, view: &View, manner: Manner) -> Result<(), Failure> {
+fn fix_several_owners(links: &mut Links, view: &View, migration: MigrateOptions) -> Result<(), Failure> {
     let doubled: Vec<Slot> = check::several_owners(view).into_iter().map(|(slot, _)| slot).collect();
-    for (slot, findings) in look(links, view, &doubled)? {
-        say::step(format!("Fixing multiple owners for slot {slot}..."));
+    for (slot, findings) in inspect(links, view, &doubled)? {
+        console::step(format!("Fixing multiple owners for slot {slot}..."));
         let Some(first) = findings.iter().find(|finding| finding.owns) else { continue };
-        repair_all(links, view, slot, &cover(&findings, first.node), manner)?;
+        repair_all(links, view, slot, &cover(&findings, first.node), migration)?;
         let owner =
             View::load(links, &view.entry)?.members.iter().find(|m| m.slots.contains(slot)).map(|m| m.id);
         for other in view.masters().filter(|other| owner.is_some_and(|owner| owner != other.id)) {
             let owner = owner.expect("it was just looked at");
-            repair(links, view, slot, &Repair::Tell { at: other.id, owner }, manner)?;
+            repair(links, view, slot, &Repair::Tell { at: other.id, owner }, migration)?;
         }
     }
     Ok(())
@@ -205,9 +223,9 @@ fn repair_all(
     view: &View,
     slot: Slot,
     repairs: &[Repair<NodeId>],
-    manner: Manner,
+    migration: MigrateOptions,
 ) -> Result<(), Failure> {
-    repairs.iter().try_for_each(|step| repair(links, view, slot, step, manner))
+    repairs.iter().try_for_each(|step| repair(links, view, slot, step, migration))
 }
 
 /// Carries out one step of a repair.
@@ -216,36 +234,36 @@ fn repair(
     view: &View,
     slot: Slot,
     step: &Repair<NodeId>,
-    manner: Manner,
+    migration: MigrateOptions,
 ) -> Result<(), Failure> {
     match *step {
         Repair::Stable { at } => {
             let at = view.place(at);
-            tell!("Setting {slot} as STABLE in {at}");
+            outln!("Setting {slot} as STABLE in {at}");
             links.must(at, format!("CLUSTER SETSLOT {slot} STABLE"))?;
         }
         Repair::Own { at } => {
             let at = view.place(at);
-            tell!("Configuring {at} as the slot owner of {slot}");
+            outln!("Configuring {at} as the slot owner of {slot}");
             links.call(at, format!("CLUSTER DELSLOTS {slot}"))?;
             links.must(at, format!("CLUSTER ADDSLOTS {slot}"))?;
             links.must(at, "CLUSTER BUMPEPOCH")?;
         }
         Repair::Yield { at, to } => {
             let place = view.place(at);
-            tell!("{place} gives up its claim on {slot}");
+            outln!("{place} gives up its claim on {slot}");
             links.call(place, format!("CLUSTER DELSLOTS {slot}"))?;
             links.must(place, format!("CLUSTER SETSLOT {slot} NODE {to}"))?;
             links.must(place, format!("CLUSTER SETSLOT {slot} IMPORTING {to}"))?;
         }
         Repair::Transfer { from, to } => {
-            tell!("Moving slot {slot} from {} to {}", view.place(from), view.place(to));
-            carry_out(links, view, &[Move { slot, from, to }], manner)?;
+            outln!("Moving slot {slot} from {} to {}", view.place(from), view.place(to));
+            carry_out(links, view, &[Move { slot, from, to }], migration)?;
         }
         Repair::MoveKeys { from, to } => {
             let (from, to) = (view.place(from), view.place(to));
-            tell!("Moving all the {slot} slot keys from {from} to its owner {to}");
-            move_keys(links, slot, from, to, manner)?;
+            outln!("Moving all the {slot} slot keys from {from} to its owner {to}");
+            move_keys(links, slot, from, to, migration)?;
         }
         Repair::Tell { at, owner } => {
             links.must(view.place(at), format!("CLUSTER SETSLOT {slot} NODE {owner}"))?;
@@ -260,10 +278,10 @@ fn move_keys(
     slot: Slot,
     from: &Endpoint,
     to: &Endpoint,
-    manner: Manner,
+    migration: MigrateOptions,
 ) -> Result<(), Failure> {
     loop {
-        let keys = match links.must(from, format!("CLUSTER GETKEYSINSLOT {slot} {}", manner.keys))? {
+        let keys = match links.must(from, format!("CLUSTER GETKEYSINSLOT {slot} {}", migration.keys))? {
             Frame::Array(keys) => keys,
             _ => Vec::new(),
         };
@@ -272,21 +290,21 @@ fn move_keys(
             return Ok(());
         }
         let send = |links: &mut Links, replace: bool| {
-            let command = migrate(links, to, &keys, replace, manner.timeout);
+            let command = migrate(links, to, &keys, replace, migration.timeout);
             links.round(vec![(from.clone(), command)]).pop().expect("one reply for one command")
         };
         let is_busy = |reply: &_| matches!(reply, Ok(Frame::Error(why)) if why.contains("BUSYKEY"));
-        let mut reply = send(links, manner.replace);
+        let mut reply = send(links, migration.replace);
         if is_busy(&reply) && equal(links, from, to, &keys) {
             reply = send(links, true);
         }
         match reply {
             reply if is_busy(&reply) => {
-                say::remark(format!(
+                console::remark(format!(
                     "{from} and {to} both hold keys of slot {slot}, with different values. Of these:"
                 ));
                 for key in &keys {
-                    tell!("    {}", core_types::show_bytes(key));
+                    outln!("    {}", core_types::show_bytes(key));
                 }
                 return Err(format!(
                     "Which values are the right ones, only you can know. With --cluster-replace those of {from} win; \

@@ -7,7 +7,7 @@ use core_types::{Endpoint, Frame};
 use super::super::args::Login;
 use super::super::client::Client;
 use super::super::stream::Stream;
-use super::say::Failure;
+use super::console::Failure;
 use crate::reason;
 
 /// How long a node may take to accept a connection.

@@ -3,11 +3,11 @@
 use core_types::{Endpoint, Frame, NodeId};
 
 use super::check;
+use super::console::{self, Failure};
 use super::create::{empty_node, meet, replicate, wait_for_join};
 use super::links::Links;
 use super::member::Member;
 use super::reshard::master;
-use super::say::{self, Failure};
 use super::view::View;
 
 /// A node that is empty joins: as a master without slots, or as a replica.
@@ -18,7 +18,7 @@ pub(super) fn add(
     as_replica: bool,
     master_id: Option<&str>,
 ) -> Result<(), Failure> {
-    say::step(format!("Adding node {new} to cluster {}", view.entry));
+    console::step(format!("Adding node {new} to cluster {}", view.entry));
     let health = check::check(links, view, false);
     if !health.is_good() {
         return Err("A node can only be added to a cluster that is in order.".into());
@@ -29,7 +29,7 @@ pub(super) fn add(
         (true, Some(id)) => Some(master(view, id).map_err(|_| format!("No such master ID {id}"))?),
         (true, None) => {
             let chosen = needy(view).ok_or("There is no master to follow.")?;
-            tell!("Automatically selected master {}", chosen.at);
+            outln!("Automatically selected master {}", chosen.at);
             Some(chosen)
         }
     };
@@ -37,16 +37,16 @@ pub(super) fn add(
     if chosen.is_none() {
         copy_functions(links, &view.entry, new)?;
     }
-    say::step(format!("Send CLUSTER MEET to node {new} to make it join the cluster."));
+    console::step(format!("Send CLUSTER MEET to node {new} to make it join the cluster."));
     meet(links, new, &view.entry)?;
     let mut all: Vec<Endpoint> = view.members.iter().map(|member| member.at.clone()).collect();
     all.push(new.clone());
     wait_for_join(links, &all)?;
     if let Some(master) = chosen {
-        say::step(format!("Configure node as replica of {}.", master.at));
+        console::step(format!("Configure node as replica of {}.", master.at));
         replicate(links, new, master.id)?;
     }
-    say::ok("New node added correctly.");
+    console::ok("New node added correctly.");
     Ok(())
 }
 
@@ -57,15 +57,15 @@ fn needy(view: &View) -> Option<&Member> {
 
 /// All masters of a cluster hold the same functions, so a new one has to get them. Not every server has functions.
 fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(), Failure> {
-    say::step("Getting functions from cluster");
+    console::step("Getting functions from cluster");
     let payload = match links.call(from, "FUNCTION DUMP")? {
         Frame::Bulk(payload) => payload,
         _ => {
-            tell!("There are none: {from} does not know functions.");
+            outln!("There are none: {from} does not know functions.");
             return Ok(());
         }
     };
-    say::step(format!("Send FUNCTION LIST to {to} to verify there is no functions in it"));
+    console::step(format!("Send FUNCTION LIST to {to} to verify there is no functions in it"));
     match links.call(to, "FUNCTION LIST")? {
         Frame::Array(list) if list.is_empty() => {}
         Frame::Array(_) => {
@@ -75,11 +75,11 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
             .into());
         }
         _ => {
-            say::warning(format!("{to} does not know functions, and gets none."));
+            console::warning(format!("{to} does not know functions, and gets none."));
             return Ok(());
         }
     }
-    say::step(format!("Send FUNCTION RESTORE to {to}"));
+    console::step(format!("Send FUNCTION RESTORE to {to}"));
     let command = vec![b"FUNCTION".to_vec(), b"RESTORE".to_vec(), payload.to_vec()];
     match links.round(vec![(to.clone(), command)]).pop() {
         Some(Ok(Frame::Error(why))) => Err(format!("{to} does not take the functions: {why}").into()),
@@ -91,19 +91,19 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
 
 /// A node without slots leaves: all others forget it, and it forgets them.
 pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Failure> {
-    say::step(format!("Removing node {id} from cluster {}", view.entry));
+    console::step(format!("Removing node {id} from cluster {}", view.entry));
     let id: NodeId = id.parse().map_err(|_| format!("No such node ID {id}"))?;
     let leaving = view.find(id).ok_or_else(|| format!("No such node ID {id}"))?;
     if !leaving.slots.is_empty() {
         return Err(format!("Node {} is not empty! Reshard data away and try again.", leaving.at).into());
     }
-    say::step("Sending CLUSTER FORGET messages to the cluster...");
+    console::step("Sending CLUSTER FORGET messages to the cluster...");
     for other in view.members.iter().filter(|member| member.id != id) {
         if other.master == Some(id) {
             let others =
                 View { members: others(view, id), entry: view.entry.clone(), unreachable: Vec::new() };
             let new = needy(&others).ok_or("There is no other master to follow.")?;
-            say::step(format!("{} as replica of {}", other.at, new.at));
+            console::step(format!("{} as replica of {}", other.at, new.at));
             replicate(links, &other.at, new.id)?;
         }
         match links.call(&other.at, format!("CLUSTER FORGET {id}"))? {
@@ -113,7 +113,7 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
             _ => {}
         }
     }
-    say::step("Sending CLUSTER RESET SOFT to the deleted node.");
+    console::step("Sending CLUSTER RESET SOFT to the deleted node.");
     links.must(&leaving.at, "CLUSTER RESET SOFT")?;
     Ok(())
 }

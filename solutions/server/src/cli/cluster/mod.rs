@@ -21,6 +21,7 @@
 mod args;
 mod call;
 mod check;
+mod console;
 mod create;
 mod fix;
 mod layout;
@@ -30,7 +31,6 @@ mod membership;
 mod mover;
 mod rebalance;
 mod reshard;
-mod say;
 mod view;
 
 use std::ffi::OsString;
@@ -41,9 +41,9 @@ use core_types::Endpoint;
 pub(super) use args::ClusterArgs;
 use args::{Entry, Moving, Task};
 use call::Which;
+use console::Failure;
 use links::Links;
-use mover::Manner;
-use say::Failure;
+use mover::MigrateOptions;
 use view::View;
 
 /// Runs one of the cluster's commands. False if it did not succeed; the user has been told why.
@@ -53,9 +53,9 @@ pub(super) fn run(mut args: ClusterArgs) -> bool {
     }
     match perform(args) {
         Ok(()) => true,
-        Err(Failure::Told) => false,
+        Err(Failure::Reported) => false,
         Err(Failure::Because(why)) => {
-            say::error(why);
+            console::error(why);
             false
         }
     }
@@ -80,7 +80,7 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             check::info(links, &view);
             let health = check::check(links, &view, false);
             let doubled = several_owners && !check::several_owners(&view).is_empty();
-            if health.is_good() && !doubled { Ok(()) } else { Err(Failure::Told) }
+            if health.is_good() && !doubled { Ok(()) } else { Err(Failure::Reported) }
         }
         Task::Info { entry } => {
             let view = View::load(links, &entry.endpoint()?)?;
@@ -89,12 +89,17 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         }
         Task::Fix { entry, several_owners, without_unreachable, moving } => {
             let view = View::load(links, &entry.endpoint()?)?;
-            fix::run(links, &view, fix::Wish { several_owners, without_unreachable }, manner(moving))
+            fix::run(
+                links,
+                &view,
+                fix::Options { several_owners, without_unreachable },
+                migrate_options(moving),
+            )
         }
         Task::Reshard { entry, from, to, slots, moving } => {
             let view = View::load(links, &entry.endpoint()?)?;
-            let wish = reshard::Wish { slots, from, to, yes: args.yes };
-            reshard::run(links, &view, &wish, manner(moving))
+            let options = reshard::Options { slots, from, to, yes: args.yes };
+            reshard::run(links, &view, &options, migrate_options(moving))
         }
         Task::Rebalance { entry, weight, use_empty, simulate, threshold, moving } => {
             // The option takes as many words as there are, and the address may stand behind it.
@@ -103,8 +108,8 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             let entry = Entry { words: [entry.words, words].concat() };
             let weights = weight.iter().map(|text| read_weight(text)).collect::<Result<_, _>>()?;
             let view = View::load(links, &entry.endpoint()?)?;
-            let wish = rebalance::Wish { weights, use_empty, simulate, threshold };
-            rebalance::run(links, &view, &wish, manner(moving))
+            let options = rebalance::Options { weights, use_empty, simulate, threshold };
+            rebalance::run(links, &view, &options, migrate_options(moving))
         }
         Task::AddNode { new, entry, replica, master } => {
             let view = View::load(links, &entry.0)?;
@@ -128,8 +133,8 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
     }
 }
 
-fn manner(moving: Moving) -> Manner {
-    Manner {
+fn migrate_options(moving: Moving) -> MigrateOptions {
+    MigrateOptions {
         timeout: Duration::from_millis(moving.timeout),
         keys: moving.keys as usize,
         replace: moving.replace,

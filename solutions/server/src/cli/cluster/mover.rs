@@ -15,8 +15,8 @@ use core_types::{Endpoint, Frame, NodeId, Slot};
 use indicatif::ProgressBar;
 use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 
+use super::console::{self, Failure};
 use super::links::{Links, Words, unreachable_text, words};
-use super::say::{self, Failure};
 use super::view::View;
 
 /// How many transfers are under way at once. More are hardly faster, and other clients of the source would have
@@ -28,7 +28,7 @@ const ATTEMPTS: u32 = 5;
 
 /// How keys are moved.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Manner {
+pub(super) struct MigrateOptions {
     /// How long a `MIGRATE` may take.
     pub(super) timeout: Duration,
     /// How many keys go into one `MIGRATE`.
@@ -58,10 +58,10 @@ pub(super) fn carry_out(
     links: &mut Links,
     view: &View,
     plan: &[Move<NodeId>],
-    manner: Manner,
+    migration: MigrateOptions,
 ) -> Result<Moved, Failure> {
-    let bar = say::bar(plan.len());
-    let result = Mover { links, view, manner, bar: &bar, moved: Moved::default() }.run(plan);
+    let bar = console::bar(plan.len());
+    let result = Mover { links, view, migration, bar: &bar, moved: Moved::default() }.run(plan);
     bar.finish_and_clear();
     result
 }
@@ -69,7 +69,7 @@ pub(super) fn carry_out(
 struct Mover<'a> {
     links: &'a mut Links,
     view: &'a View,
-    manner: Manner,
+    migration: MigrateOptions,
     bar: &'a ProgressBar,
     moved: Moved,
 }
@@ -90,8 +90,8 @@ impl Mover<'_> {
             let mut keep = Vec::with_capacity(running.len());
             let replies = self.send(&running);
             let mut slow = false;
-            for (mut one, told) in running.into_iter().zip(replies) {
-                match self.take(&mut one, told) {
+            for (mut one, outcome) in running.into_iter().zip(replies) {
+                match self.take(&mut one, outcome) {
                     Progress::GoOn => keep.push(one),
                     Progress::Again if one.failures < ATTEMPTS => {
                         slow |= one.failures > 1;
@@ -100,14 +100,14 @@ impl Mover<'_> {
                     Progress::Done => {
                         self.moved.slots += 1;
                         self.bar.inc(1);
-                        self.bar.set_message(say::count(self.moved.keys, "key"));
+                        self.bar.set_message(console::count(self.moved.keys, "key"));
                     }
                     Progress::Again | Progress::Stuck => stuck.push((one.transfer.slot, one.why)),
                 }
             }
             if slow {
                 // It may be busy, or just be starting again.
-                say::pause(Duration::from_millis(500));
+                console::pause(Duration::from_millis(500));
             }
             running = keep;
         }
@@ -135,7 +135,7 @@ impl Mover<'_> {
             .collect();
         let places: Vec<Endpoint> = orders.iter().map(|(place, _)| place.clone()).collect();
         let replies = self.links.round(orders);
-        let told = |(reply, place): (std::io::Result<Frame>, &Endpoint)| match reply {
+        let outcome = |(reply, place): (std::io::Result<Frame>, &Endpoint)| match reply {
             // A node that becomes a replica sends those away who wait for it: then it has to be asked again.
             Ok(Frame::Error(text)) if text.starts_with("UNBLOCKED") => {
                 (Told::Lost, format!("{place} says: {text}"))
@@ -147,19 +147,19 @@ impl Mover<'_> {
             Ok(_) => (Told::Ok, String::new()),
             Err(error) => (Told::Lost, unreachable_text(place, &error)),
         };
-        replies.into_iter().zip(&places).map(told).collect()
+        replies.into_iter().zip(&places).map(outcome).collect()
     }
 
-    fn take(&mut self, one: &mut Running, (told, why): (Told, String)) -> Progress {
+    fn take(&mut self, one: &mut Running, (outcome, why): (Told, String)) -> Progress {
         if !why.is_empty() {
             one.why = why;
         }
         let before = one.transfer.moved;
-        let progress = one.transfer.answered(told);
+        let progress = one.transfer.answered(outcome);
         self.moved.keys += one.transfer.moved - before;
         one.failures = if progress == Progress::Again { one.failures + 1 } else { 0 };
         if let Stage::Send { replace, .. } = &mut one.transfer.stage {
-            *replace |= self.manner.replace;
+            *replace |= self.migration.replace;
         }
         progress
     }
@@ -168,9 +168,9 @@ impl Mover<'_> {
         match order {
             Order::Importing { from, .. } => words(format!("CLUSTER SETSLOT {slot} IMPORTING {from}")),
             Order::Migrating { to, .. } => words(format!("CLUSTER SETSLOT {slot} MIGRATING {to}")),
-            Order::List { .. } => words(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.manner.keys)),
+            Order::List { .. } => words(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.migration.keys)),
             Order::Send { to, keys, replace, .. } => {
-                migrate(self.links, self.view.place(*to), keys, *replace, self.manner.timeout)
+                migrate(self.links, self.view.place(*to), keys, *replace, self.migration.timeout)
             }
             Order::Node { owner, .. } => words(format!("CLUSTER SETSLOT {slot} NODE {owner}")),
         }
@@ -178,21 +178,21 @@ impl Mover<'_> {
 
     fn explain(&self, stuck: &[(Slot, String)]) -> Failure {
         for (slot, why) in stuck {
-            say::error(format!("Slot {slot} could not be moved: {why}"));
+            console::error(format!("Slot {slot} could not be moved: {why}"));
         }
-        tell!(
+        outln!(
             "{} and {} have been moved before.",
-            say::count(self.moved.slots, "slot"),
-            say::count(self.moved.keys, "key")
+            console::count(self.moved.slots, "slot"),
+            console::count(self.moved.keys, "key")
         );
-        tell!(
+        outln!(
             "No key is lost: until a slot has changed hands, each of its keys is on one side or on the other."
         );
-        tell!(
+        outln!(
             "When all nodes are up again, `ha-cli --cluster fix {}` finishes what is half done.",
             self.view.entry
         );
-        Failure::Told
+        Failure::Reported
     }
 }
 

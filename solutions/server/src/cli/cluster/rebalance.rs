@@ -3,15 +3,15 @@
 use core_types::NodeId;
 use node::layers::redirection::{Share, moves, rebalance};
 
+use super::console::{self, Failure};
 use super::links::Links;
-use super::mover::Manner;
+use super::mover::MigrateOptions;
 use super::reshard::{execute, healthy, master};
-use super::say::{self, Failure};
 use super::view::View;
 
 /// What the user wants.
 #[derive(Clone, Debug)]
-pub(super) struct Wish {
+pub(super) struct Options {
     /// Nodes, by the beginnings of their ids, with their weights. All others weigh 1.
     pub(super) weights: Vec<(String, f32)>,
     /// Masters without slots get some, too.
@@ -22,15 +22,20 @@ pub(super) struct Wish {
     pub(super) threshold: f32,
 }
 
-pub(super) fn run(links: &mut Links, view: &View, wish: &Wish, manner: Manner) -> Result<(), Failure> {
+pub(super) fn run(
+    links: &mut Links,
+    view: &View,
+    options: &Options,
+    migration: MigrateOptions,
+) -> Result<(), Failure> {
     let mut weights = Vec::new();
-    for (id, weight) in &wish.weights {
+    for (id, weight) in &options.weights {
         weights.push((master(view, id)?.id, *weight));
     }
     let weight = |id: NodeId| weights.iter().rev().find(|(own, _)| *own == id).map(|(_, weight)| *weight);
     let shares: Vec<Share<NodeId>> = view
         .masters()
-        .filter(|master| wish.use_empty || !master.slots.is_empty())
+        .filter(|master| options.use_empty || !master.slots.is_empty())
         .map(|master| Share {
             node: master.id,
             slots: master.slots.clone(),
@@ -42,26 +47,26 @@ pub(super) fn run(links: &mut Links, view: &View, wish: &Wish, manner: Manner) -
         return Err("All weights are zero: nobody would be left to take the slots.".into());
     }
     healthy(links, view, true, "rebalancing")?;
-    let portions = rebalance(&shares, wish.threshold);
+    let portions = rebalance(&shares, options.threshold);
     if portions.is_empty() {
-        say::remark(format!(
+        console::remark(format!(
             "No rebalancing needed! All nodes are within the {:.2}% threshold.",
-            wish.threshold
+            options.threshold
         ));
         return Ok(());
     }
-    say::step(format!("Rebalancing across {} nodes. Total weight = {total:.2}", shares.len()));
+    console::step(format!("Rebalancing across {} nodes. Total weight = {total:.2}", shares.len()));
     for portion in &portions {
-        tell!(
+        outln!(
             "Moving {} slots from {} to {}",
             portion.count,
             view.place(portion.from),
             view.place(portion.to)
         );
     }
-    if wish.simulate {
-        tell!("Nothing has been moved (--cluster-simulate).");
+    if options.simulate {
+        outln!("Nothing has been moved (--cluster-simulate).");
         return Ok(());
     }
-    execute(links, view, &moves(&shares, &portions), manner)
+    execute(links, view, &moves(&shares, &portions), migration)
 }

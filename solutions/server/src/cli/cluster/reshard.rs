@@ -6,15 +6,15 @@ use core_types::{NodeId, Slot};
 use node::layers::redirection::{Move, Share, reshard};
 
 use super::check;
+use super::console::{self, Failure};
 use super::links::Links;
 use super::member::{Member, list};
-use super::mover::{Manner, carry_out};
-use super::say::{self, Failure};
+use super::mover::{MigrateOptions, carry_out};
 use super::view::View;
 
 /// What the user has said on the command line; the rest is asked for.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Wish {
+pub(super) struct Options {
     pub(super) slots: Option<usize>,
     pub(super) from: Option<String>,
     pub(super) to: Option<String>,
@@ -24,16 +24,21 @@ pub(super) struct Wish {
 /// How long nodes may take to agree before and after slots are moved.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-pub(super) fn run(links: &mut Links, view: &View, wish: &Wish, manner: Manner) -> Result<(), Failure> {
+pub(super) fn run(
+    links: &mut Links,
+    view: &View,
+    options: &Options,
+    migration: MigrateOptions,
+) -> Result<(), Failure> {
     healthy(links, view, false, "resharding")?;
-    let count = number_of_slots(wish)?;
-    let target = target(view, wish)?;
-    let sources = sources(view, wish, target)?;
-    tell!("\nReady to move {count} slots.\n  Source nodes:");
+    let count = number_of_slots(options)?;
+    let target = target(view, options)?;
+    let sources = sources(view, options, target)?;
+    outln!("\nReady to move {count} slots.\n  Source nodes:");
     for source in &sources {
         check::show_member(view, source, "    ");
     }
-    tell!("  Destination node:");
+    outln!("  Destination node:");
     check::show_member(view, target, "    ");
     let shares: Vec<Share<NodeId>> =
         sources.iter().map(|source| Share::new(source.id, source.slots.clone())).collect();
@@ -46,10 +51,10 @@ pub(super) fn run(links: &mut Links, view: &View, wish: &Wish, manner: Manner) -
     if plan.is_empty() {
         return Err("The source nodes have no slot to give.".into());
     }
-    if !say::confirm(wish.yes, "Do you want to proceed with the proposed reshard plan?") {
+    if !console::confirm(options.yes, "Do you want to proceed with the proposed reshard plan?") {
         return Err("Nothing has been moved.".into());
     }
-    execute(links, view, &plan, manner)
+    execute(links, view, &plan, migration)
 }
 
 /// A cluster in which something is open is not to be changed further.
@@ -59,8 +64,8 @@ pub(super) fn healthy(links: &mut Links, view: &View, quiet: bool, before: &str)
     if check::check(links, view, quiet).is_good() {
         return Ok(());
     }
-    say::remark(format!("Please fix your cluster problems before {before}"));
-    Err(Failure::Told)
+    console::remark(format!("Please fix your cluster problems before {before}"));
+    Err(Failure::Reported)
 }
 
 /// Moves, reports, and waits until everybody knows.
@@ -68,50 +73,56 @@ pub(super) fn execute(
     links: &mut Links,
     view: &View,
     plan: &[Move<NodeId>],
-    manner: Manner,
+    migration: MigrateOptions,
 ) -> Result<(), Failure> {
-    let moved = carry_out(links, view, plan, manner)?;
-    say::ok(format!("{} and {} moved.", say::count(moved.slots, "slot"), say::count(moved.keys, "key")));
+    let moved = carry_out(links, view, plan, migration)?;
+    console::ok(format!(
+        "{} and {} moved.",
+        console::count(moved.slots, "slot"),
+        console::count(moved.keys, "key")
+    ));
     if !view.wait_for_agreement(links, PATIENCE) {
-        say::warning("The nodes do not agree yet. Gossip needs a little longer; look again with `check`.");
+        console::warning(
+            "The nodes do not agree yet. Gossip needs a little longer; look again with `check`.",
+        );
     }
     Ok(())
 }
 
 fn show_plan(plan: &[Move<NodeId>]) {
-    tell!("  Resharding plan:");
+    outln!("  Resharding plan:");
     for part in plan.chunk_by(|one, next| one.from == next.from) {
         let slots = list(part.iter().map(|step| step.slot));
         let word = if part.len() == 1 { "slot" } else { "slots" };
-        tell!("    Moving {word} {slots} from {}", part[0].from);
+        outln!("    Moving {word} {slots} from {}", part[0].from);
     }
 }
 
-fn number_of_slots(wish: &Wish) -> Result<usize, Failure> {
+fn number_of_slots(options: &Options) -> Result<usize, Failure> {
     let allowed = 1..=usize::from(Slot::COUNT);
-    if let Some(count) = wish.slots {
+    if let Some(count) = options.slots {
         let wrong = || format!("--cluster-slots is a number from 1 to {}.", Slot::COUNT);
         return if allowed.contains(&count) { Ok(count) } else { Err(wrong().into()) };
     }
     loop {
-        let answer = say::ask(format!("How many slots do you want to move (from 1 to {})?", Slot::COUNT));
-        match answer.ok_or(Failure::Told)?.parse() {
+        let answer = console::ask(format!("How many slots do you want to move (from 1 to {})?", Slot::COUNT));
+        match answer.ok_or(Failure::Reported)?.parse() {
             Ok(count) if allowed.contains(&count) => return Ok(count),
             _ => {}
         }
     }
 }
 
-fn target<'a>(view: &'a View, wish: &Wish) -> Result<&'a Member, Failure> {
-    if let Some(id) = &wish.to {
+fn target<'a>(view: &'a View, options: &Options) -> Result<&'a Member, Failure> {
+    if let Some(id) = &options.to {
         return master(view, id);
     }
     loop {
-        let id = say::ask("What is the receiving node ID?").ok_or(Failure::Told)?;
+        let id = console::ask("What is the receiving node ID?").ok_or(Failure::Reported)?;
         match master(view, &id) {
             Ok(master) => return Ok(master),
-            Err(Failure::Because(why)) => say::remark(why),
-            Err(Failure::Told) => {}
+            Err(Failure::Because(why)) => console::remark(why),
+            Err(Failure::Reported) => {}
         }
     }
 }
@@ -126,8 +137,8 @@ pub(super) fn master<'a>(view: &'a View, id: &str) -> Result<&'a Member, Failure
     }
 }
 
-fn sources<'a>(view: &'a View, wish: &Wish, target: &Member) -> Result<Vec<&'a Member>, Failure> {
-    let words: Vec<String> = match &wish.from {
+fn sources<'a>(view: &'a View, options: &Options, target: &Member) -> Result<Vec<&'a Member>, Failure> {
+    let words: Vec<String> = match &options.from {
         Some(from) => from.split(',').map(str::to_owned).collect(),
         None => ask_for_sources()?,
     };
@@ -149,12 +160,12 @@ fn sources<'a>(view: &'a View, wish: &Wish, target: &Member) -> Result<Vec<&'a M
 }
 
 fn ask_for_sources() -> Result<Vec<String>, Failure> {
-    tell!("Please enter all the source node IDs.");
-    tell!("  Type 'all' to use all the nodes as source nodes for the hash slots.");
-    tell!("  Type 'done' once you entered all the source nodes IDs.");
+    outln!("Please enter all the source node IDs.");
+    outln!("  Type 'all' to use all the nodes as source nodes for the hash slots.");
+    outln!("  Type 'done' once you entered all the source nodes IDs.");
     let mut words = Vec::new();
     loop {
-        match say::ask(format!("Source node #{}:", words.len() + 1)).ok_or(Failure::Told)?.as_str() {
+        match console::ask(format!("Source node #{}:", words.len() + 1)).ok_or(Failure::Reported)?.as_str() {
             "done" => return Ok(words),
             "all" => return Ok(vec!["all".into()]),
             "" => {}

@@ -3,9 +3,9 @@ use std::time::Duration;
 
 use core_types::{Endpoint, Frame, NodeId, SlotSet};
 
+use super::console::{self, Failure, pause};
 use super::links::{Links, words};
 use super::member::Member;
-use super::say::{self, Failure, pause};
 
 /// The cluster as its nodes describe themselves.
 pub(super) struct View {
@@ -41,7 +41,7 @@ impl View {
         for member in &view.members {
             if let Some(master) = member.master.filter(|master| view.find(*master).is_none()) {
                 let at = &member.at;
-                say::remark(format!("WARNING: {at} claims to be slave of unknown node ID {master}."));
+                console::remark(format!("WARNING: {at} claims to be slave of unknown node ID {master}."));
             }
         }
         Ok(view)

@@ -6,18 +6,18 @@
 use core_types::Frame;
 
 use super::walk::{Walk, size};
-use super::{Manner, ask_all, shown};
+use super::{SurveyOptions, ask_all, shown};
 use crate::cli::client::Client;
 
 /// So many keys are listed (`HOTKEYS_SAMPLE` in `redis-cli`).
 const LISTED: usize = 16;
 
-pub(super) fn run(client: &mut Client, manner: &Manner) -> Result<(), String> {
-    tell!("\n# Scanning the entire keyspace to find hot keys as well as");
-    tell!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
-    tell!("# per 100 SCAN commands (not usually needed).\n");
+pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
+    outln!("\n# Scanning the entire keyspace to find hot keys as well as");
+    outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
+    outln!("# per 100 SCAN commands (not usually needed).\n");
     let in_all = size(client)?;
-    let mut walk = Walk::new(manner);
+    let mut walk = Walk::new(options);
     let (mut sampled, mut hottest) = (0_u64, Vec::<(u64, String)>::new());
     while let Some(keys) = walk.next_batch(client)? {
         let questions: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"OBJECT"[..], b"FREQ", key]).collect();
@@ -32,16 +32,16 @@ pub(super) fn run(client: &mut Client, manner: &Manner) -> Result<(), String> {
             };
             let place = hottest.partition_point(|(other, _)| *other >= counter);
             if place < LISTED && counter > 0 {
-                tell!("[{percent:05.2}%] Hot key '{}' found so far with counter {counter}", shown(key));
+                outln!("[{percent:05.2}%] Hot key '{}' found so far with counter {counter}", shown(key));
                 hottest.insert(place, (counter, shown(key)));
                 hottest.truncate(LISTED);
             }
         }
     }
-    tell!("\n-------- summary -------\n");
-    tell!("Sampled {sampled} keys in the keyspace!");
+    outln!("\n-------- summary -------\n");
+    outln!("Sampled {sampled} keys in the keyspace!");
     for (counter, key) in hottest {
-        tell!("hot key found with counter: {counter}\tkeyname: {key}");
+        outln!("hot key found with counter: {counter}\tkeyname: {key}");
     }
     Ok(())
 }

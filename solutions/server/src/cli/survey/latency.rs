@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::{Manner, ask, clock, pause, put, seconds};
+use super::{SurveyOptions, ask, clock, pause, put, seconds};
 use crate::cli::client::Client;
 
 /// Between two questions.
@@ -48,20 +48,20 @@ impl Answers {
     }
 }
 
-pub(super) fn run(client: &mut Client, history: bool, manner: &Manner) -> Result<(), String> {
+pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -> Result<(), String> {
     let usual = if history { HISTORY } else { 1.0 };
-    let span = seconds(if manner.interval > 0.0 { manner.interval } else { usual });
+    let span = seconds(if options.interval > 0.0 { options.interval } else { usual });
     let (mut begin, mut answers) = (clock(), Answers::NONE);
     loop {
         let asked = clock();
         ask(client, &["PING"])?;
         answers.add(u64::try_from(asked.elapsed().as_millis()).unwrap_or(u64::MAX));
         // The line is written over until its time is over.
-        if manner.on_terminal && !put(&format!("\x1b[0G\x1b[2K{}", answers.for_people())) {
+        if options.on_terminal && !put(&format!("\x1b[0G\x1b[2K{}", answers.for_people())) {
             return Ok(());
         }
-        if begin.elapsed() >= span && (history || !manner.on_terminal) {
-            let line = match manner.on_terminal {
+        if begin.elapsed() >= span && (history || !options.on_terminal) {
+            let line = match options.on_terminal {
                 true => format!(" -- {:.2} seconds range\n", begin.elapsed().as_secs_f64()),
                 false => answers.for_programs(),
             };

@@ -49,7 +49,7 @@ pub(super) enum Survey {
 
 /// How to look.
 #[derive(Clone, Debug)]
-pub(super) struct Manner {
+pub(super) struct SurveyOptions {
     /// Keys that match.
     pub(super) pattern: Option<String>,
     /// Seconds between lines, or between a hundred batches of keys; zero if nobody said.
@@ -59,15 +59,15 @@ pub(super) struct Manner {
 }
 
 /// Looks, and prints what there is. False if it did not work; the user has been told.
-pub(super) fn run(mut client: Client, survey: Survey, manner: &Manner) -> bool {
+pub(super) fn run(mut client: Client, survey: Survey, options: &SurveyOptions) -> bool {
     let ended = match survey {
-        Survey::Keys => walk::print_keys(&mut client, manner),
-        Survey::BigKeys => sizes::run(&mut client, sizes::By::Elements, manner),
-        Survey::MemKeys { samples } => sizes::run(&mut client, sizes::By::Memory { samples }, manner),
-        Survey::HotKeys => hot::run(&mut client, manner),
+        Survey::Keys => walk::print_keys(&mut client, options),
+        Survey::BigKeys => sizes::run(&mut client, sizes::By::Elements, options),
+        Survey::MemKeys { samples } => sizes::run(&mut client, sizes::By::Memory { samples }, options),
+        Survey::HotKeys => hot::run(&mut client, options),
         Survey::HotKeysFor(seconds) => monitor::run(client, seconds),
-        Survey::Stat => stat::run(&mut client, manner),
-        Survey::Latency { history } => latency::run(&mut client, history, manner),
+        Survey::Stat => stat::run(&mut client, options),
+        Survey::Latency { history } => latency::run(&mut client, history, options),
     };
     match ended {
         Ok(()) => true,

@@ -44,8 +44,11 @@ struct Count {
 pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
     let table = command_table(&mut client)?;
     let span = seconds(span);
-    tell!("\n# Counting every access for {} seconds. While MONITOR runs the server does", span.as_secs_f64());
-    tell!("# extra work for each command: expect it to answer more slowly.\n");
+    outln!(
+        "\n# Counting every access for {} seconds. While MONITOR runs the server does",
+        span.as_secs_f64()
+    );
+    outln!("# extra work for each command: expect it to answer more slowly.\n");
     ask(&mut client, &["MONITOR"])?;
     let (begin, mut count) = (clock(), Count::default());
     loop {
@@ -116,17 +119,17 @@ impl Count {
     }
 
     fn sum_up(&self) {
-        tell!("-------- summary -------\n");
-        tell!("Counted {} commands, {} of them without a key.", self.commands, self.keyless);
+        outln!("-------- summary -------\n");
+        outln!("Counted {} commands, {} of them without a key.", self.commands, self.keyless);
         if self.unclear > 0 {
-            tell!("{} commands may have had more keys than were counted.", self.unclear);
+            outln!("{} commands may have had more keys than were counted.", self.unclear);
         }
         let in_all: u64 = self.by_key.values().sum();
         let mut hottest: Vec<(&Vec<u8>, &u64)> = self.by_key.iter().collect();
         hottest.sort_by(|one, other| other.1.cmp(one.1).then(one.0.cmp(other.0)));
         for (key, count) in hottest.into_iter().take(LISTED) {
             let share = 100.0 * *count as f64 / in_all.max(1) as f64;
-            tell!("hot key used {count} times ({share:05.2}% of accesses)\tkeyname: {}", shown(key));
+            outln!("hot key used {count} times ({share:05.2}% of accesses)\tkeyname: {}", shown(key));
         }
     }
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use core_types::Frame;
 
 use super::walk::{Walk, size};
-use super::{Manner, ask_all, shown};
+use super::{SurveyOptions, ask_all, shown};
 use crate::cli::client::Client;
 
 /// What makes a key big.
@@ -54,15 +54,15 @@ struct Tallies {
 /// How many keys were looked at between two lines that say how far it is.
 const PROGRESS: u64 = 1_000_000;
 
-pub(super) fn run(client: &mut Client, by: By, manner: &Manner) -> Result<(), String> {
-    tell!("\n# Scanning the entire keyspace to find biggest keys as well as");
-    tell!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
-    tell!("# per 100 SCAN commands (not usually needed).\n");
+pub(super) fn run(client: &mut Client, by: By, options: &SurveyOptions) -> Result<(), String> {
+    outln!("\n# Scanning the entire keyspace to find biggest keys as well as");
+    outln!("# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec");
+    outln!("# per 100 SCAN commands (not usually needed).\n");
     let in_all = size(client)?;
-    let mut walk = Walk::new(manner);
+    let mut walk = Walk::new(options);
     let mut found = Tallies::default();
     while let Some(keys) = walk.next_batch(client)? {
-        found.look_at(client, &keys, by, in_all)?;
+        found.measure(client, &keys, by, in_all)?;
     }
     found.sum_up(by);
     Ok(())
@@ -91,7 +91,7 @@ fn known(kind: &str) -> Option<&'static Type> {
 }
 
 impl Tallies {
-    fn look_at(&mut self, client: &mut Client, keys: &[Bytes], by: By, in_all: u64) -> Result<(), String> {
+    fn measure(&mut self, client: &mut Client, keys: &[Bytes], by: By, in_all: u64) -> Result<(), String> {
         let questions: Vec<Vec<&[u8]>> = keys.iter().map(|key| vec![&b"TYPE"[..], key]).collect();
         let kinds: Vec<String> = ask_all(client, &questions)?.iter().map(text).collect();
         let samples = match by {
@@ -127,17 +127,17 @@ impl Tallies {
         if size > tally.biggest {
             (tally.biggest, tally.key) = (size, Some(key.clone()));
             let (name, unit) = (shown(key), by.unit(kind));
-            tell!("[{percent:05.2}%] Biggest {kind:<6} found so far '{name}' with {size} {unit}");
+            outln!("[{percent:05.2}%] Biggest {kind:<6} found so far '{name}' with {size} {unit}");
         }
         if self.keys.is_multiple_of(PROGRESS) {
-            tell!("[{percent:05.2}%] Sampled {} keys so far", self.keys);
+            outln!("[{percent:05.2}%] Sampled {} keys so far", self.keys);
         }
     }
 
     fn sum_up(&self, by: By) {
-        tell!("\n-------- summary -------\n");
-        tell!("Sampled {} keys in the keyspace!", self.keys);
-        tell!(
+        outln!("\n-------- summary -------\n");
+        outln!("Sampled {} keys in the keyspace!", self.keys);
+        outln!(
             "Total key length in bytes is {} (avg len {:.2})\n",
             self.key_bytes,
             ratio(self.key_bytes, self.keys)
@@ -145,10 +145,10 @@ impl Tallies {
         for (kind, tally) in self.in_order() {
             if let Some(key) = &tally.key {
                 let (name, size) = (shown(key), tally.biggest);
-                tell!("Biggest {kind:>6} found '{name}' has {size} {}", by.unit(kind));
+                outln!("Biggest {kind:>6} found '{name}' has {size} {}", by.unit(kind));
             }
         }
-        tell!("");
+        outln!("");
         let empty = Tally::default();
         let absent =
             TYPES.iter().filter(|kind| !self.by_type.contains_key(kind.name)).map(|kind| (kind.name, &empty));
@@ -156,7 +156,7 @@ impl Tallies {
             let share = 100.0 * ratio(tally.keys, self.keys);
             let Tally { keys, total, .. } = tally;
             let (unit, average) = (by.unit(kind), ratio(*total, *keys));
-            tell!("{keys} {kind}s with {total} {unit} ({share:05.2}% of keys, avg size {average:.2})");
+            outln!("{keys} {kind}s with {total} {unit} ({share:05.2}% of keys, avg size {average:.2})");
         }
     }
 

@@ -1,18 +1,18 @@
 //! `--stat`: what the server does, a line each interval.
 
-use super::{Manner, field, info, number, pause, put, seconds};
+use super::{SurveyOptions, field, info, number, pause, put, seconds};
 use crate::cli::client::Client;
 
 /// The head comes again after so many lines.
 const LINES: u64 = 20;
 
-pub(super) fn run(client: &mut Client, manner: &Manner) -> Result<(), String> {
-    let interval = seconds(if manner.interval > 0.0 { manner.interval } else { 1.0 });
+pub(super) fn run(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
+    let interval = seconds(if options.interval > 0.0 { options.interval } else { 1.0 });
     let mut before = None;
     for line in 0_u64.. {
         if line.is_multiple_of(LINES) {
-            tell!("------- data ------ --------------------- load -------------------- - child -");
-            tell!("keys       mem      clients blocked requests            connections          ");
+            outln!("------- data ------ --------------------- load -------------------- - child -");
+            outln!("keys       mem      clients blocked requests            connections          ");
         }
         let info = info(client, &[])?;
         let requests = number(&info, "total_commands_processed");

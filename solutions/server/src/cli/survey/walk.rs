@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use core_types::Frame;
 
-use super::{Manner, ask, pause, put, seconds};
+use super::{SurveyOptions, ask, pause, put, seconds};
 use crate::cli::client::Client;
 
 /// Batches between two pauses.
@@ -11,14 +11,14 @@ const BATCHES: u64 = 100;
 
 /// A walk over the key space by `SCAN`: every key that is there from beginning to end comes at least once.
 pub(super) struct Walk<'a> {
-    manner: &'a Manner,
+    options: &'a SurveyOptions,
     cursor: Bytes,
     batches: u64,
 }
 
 impl<'a> Walk<'a> {
-    pub(super) fn new(manner: &'a Manner) -> Walk<'a> {
-        Walk { manner, cursor: Bytes::from_static(b"0"), batches: 0 }
+    pub(super) fn new(options: &'a SurveyOptions) -> Walk<'a> {
+        Walk { options, cursor: Bytes::from_static(b"0"), batches: 0 }
     }
 
     /// The next keys, perhaps none; `None` if that was all.
@@ -26,12 +26,12 @@ impl<'a> Walk<'a> {
         if self.batches > 0 && self.cursor == "0" {
             return Ok(None);
         }
-        if self.batches > 0 && self.batches.is_multiple_of(BATCHES) && self.manner.interval > 0.0 {
-            pause(seconds(self.manner.interval));
+        if self.batches > 0 && self.batches.is_multiple_of(BATCHES) && self.options.interval > 0.0 {
+            pause(seconds(self.options.interval));
         }
         self.batches += 1;
         let mut command: Vec<&[u8]> = vec![b"SCAN", &self.cursor];
-        if let Some(pattern) = &self.manner.pattern {
+        if let Some(pattern) = &self.options.pattern {
             command.extend([&b"MATCH"[..], pattern.as_bytes()]);
         }
         let reply = ask(client, &command)?;
@@ -60,12 +60,12 @@ pub(super) fn size(client: &mut Client) -> Result<u64, String> {
 }
 
 /// `--scan`: a key a line.
-pub(super) fn print_keys(client: &mut Client, manner: &Manner) -> Result<(), String> {
-    let mut walk = Walk::new(manner);
+pub(super) fn print_keys(client: &mut Client, options: &SurveyOptions) -> Result<(), String> {
+    let mut walk = Walk::new(options);
     while let Some(keys) = walk.next_batch(client)? {
         let mut lines = String::new();
         for key in keys {
-            match manner.on_terminal {
+            match options.on_terminal {
                 true => lines += &super::shown(&key),
                 false => lines += &String::from_utf8_lossy(&key),
             }

@@ -1,4 +1,4 @@
-//! The data set as commands that make it: the base of an append-only file, for whoever wants to read it.
+//! The data set as the commands that rebuild it: the base of an append-only file that has no RDB preamble.
 
 use core_types::format_double;
 
@@ -20,21 +20,21 @@ pub(crate) fn write_entry(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     match &entry.value {
         Value::String(text) => write_parts(out, &[b"SET", key, text.as_bytes(&mut one)]),
         Value::List(list) => {
-            let mut command = Several::new(out, "RPUSH", key, list.len(), 1);
+            let mut command = Batches::new(out, "RPUSH", key, list.len(), 1);
             list.iter().for_each(|item| command.add(&[item.as_bytes(&mut one)]));
         }
         Value::Set(set) => {
-            let mut command = Several::new(out, "SADD", key, set.len(), 1);
+            let mut command = Batches::new(out, "SADD", key, set.len(), 1);
             set.iter().for_each(|member| command.add(&[member.as_bytes(&mut one)]));
         }
         Value::Hash(hash) => {
-            let mut command = Several::new(out, "HMSET", key, hash.len(), 2);
+            let mut command = Batches::new(out, "HMSET", key, hash.len(), 2);
             hash.iter().for_each(|(field, value)| {
                 command.add(&[field.as_bytes(&mut one), value.as_bytes(&mut two)]);
             });
         }
         Value::Zset(zset) => {
-            let mut command = Several::new(out, "ZADD", key, zset.len(), 2);
+            let mut command = Batches::new(out, "ZADD", key, zset.len(), 2);
             zset.iter().for_each(|(member, score)| {
                 command.add(&[format_double(score).as_bytes(), member.as_bytes(&mut one)]);
             });
@@ -46,7 +46,7 @@ pub(crate) fn write_entry(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
 }
 
 /// As many commands as the elements of a collection need.
-struct Several<'a> {
+struct Batches<'a> {
     out: &'a mut Vec<u8>,
     name: &'static str,
     key: &'a [u8],
@@ -57,21 +57,21 @@ struct Several<'a> {
     room: usize,
 }
 
-impl<'a> Several<'a> {
+impl<'a> Batches<'a> {
     fn new(
         out: &'a mut Vec<u8>,
         name: &'static str,
         key: &'a [u8],
         left: usize,
         width: usize,
-    ) -> Several<'a> {
-        Several { out, name, key, left, width, room: 0 }
+    ) -> Batches<'a> {
+        Batches { out, name, key, left, width, room: 0 }
     }
 
     fn add(&mut self, element: &[&[u8]]) {
         if self.room == 0 {
             self.room = self.left.min(ELEMENTS);
-            write_claim(self.out, b'*', 2 + self.room * self.width);
+            write_length(self.out, b'*', 2 + self.room * self.width);
             write_part(self.out, self.name.as_bytes());
             write_part(self.out, self.key);
         }
@@ -82,18 +82,18 @@ impl<'a> Several<'a> {
 }
 
 fn write_parts(out: &mut Vec<u8>, parts: &[&[u8]]) {
-    write_claim(out, b'*', parts.len());
+    write_length(out, b'*', parts.len());
     parts.iter().for_each(|part| write_part(out, part));
 }
 
 fn write_part(out: &mut Vec<u8>, part: &[u8]) {
-    write_claim(out, b'$', part.len());
+    write_length(out, b'$', part.len());
     out.extend_from_slice(part);
     out.extend_from_slice(b"\r\n");
 }
 
 /// A length with its sign.
-fn write_claim(out: &mut Vec<u8>, sign: u8, length: usize) {
+fn write_length(out: &mut Vec<u8>, sign: u8, length: usize) {
     out.push(sign);
     out.extend_from_slice(Digits::default().write(length));
     out.extend_from_slice(b"\r\n");

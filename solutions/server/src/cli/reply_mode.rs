@@ -2,7 +2,7 @@
 
 /// What kind of conversation a command begins.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Talk {
+pub(super) enum ReplyMode {
     /// One reply.
     Reply,
     /// Pushes, for ever.
@@ -13,13 +13,13 @@ pub(super) enum Talk {
     Monitor,
 }
 
-impl Talk {
-    pub(super) fn of(command: &[Vec<u8>]) -> Talk {
+impl ReplyMode {
+    pub(super) fn of(command: &[Vec<u8>]) -> ReplyMode {
         match command[0].to_ascii_lowercase().as_slice() {
-            b"subscribe" | b"psubscribe" | b"ssubscribe" => Talk::Subscribe,
-            b"unsubscribe" | b"punsubscribe" | b"sunsubscribe" => Talk::Unsubscribe,
-            b"monitor" => Talk::Monitor,
-            _ => Talk::Reply,
+            b"subscribe" | b"psubscribe" | b"ssubscribe" => ReplyMode::Subscribe,
+            b"unsubscribe" | b"punsubscribe" | b"sunsubscribe" => ReplyMode::Unsubscribe,
+            b"monitor" => ReplyMode::Monitor,
+            _ => ReplyMode::Reply,
         }
     }
 }
@@ -42,7 +42,7 @@ pub(super) fn take_repetition(command: &mut Vec<Vec<u8>>) -> u32 {
 }
 
 /// Commands whose reply is a text that is shown as it is.
-pub(super) fn is_text_for_people(command: &[Vec<u8>]) -> bool {
+pub(super) fn is_verbatim_text(command: &[Vec<u8>]) -> bool {
     let word = |index: usize| command.get(index).map(|word| word.to_ascii_lowercase()).unwrap_or_default();
     match (word(0).as_slice(), word(1).as_slice()) {
         (b"info" | b"lolwut", _) => true,

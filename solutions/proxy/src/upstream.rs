@@ -6,7 +6,7 @@ use core_types::{LogLevel, Protocol};
 use crate::Proxy;
 use crate::links::Link;
 use crate::proxy::Effect;
-use crate::server::{Asked, Server, Ticket};
+use crate::server::{Requester, Server, Ticket};
 
 /// Why a link that speaks RESP3 ends with an older server.
 const NO_RESP3: &str = "it speaks RESP2 only: let the client use protocol 2";
@@ -21,7 +21,7 @@ impl Proxy {
         self.outbox.push_back(Effect::Connect { link, to: pool.servers[server.place].at.clone() });
         let mut greet = |words: &[&str], refused| {
             core_types::write_command(&mut server.out, words.iter().map(|word| word.as_bytes()));
-            server.tickets.push_back(Ticket { asked: Asked::Greeting(refused), since: self.now });
+            server.tickets.push_back(Ticket { requester: Requester::Greeting(refused), since: self.now });
         };
         if let Some(password) = &pool.redis_auth {
             greet(&["AUTH", password], "it does not take the password of redis_auth");
@@ -35,13 +35,13 @@ impl Proxy {
     }
 
     /// Has `bytes` sent to a server, over a new link if there is none.
-    pub(crate) fn ask(&mut self, index: usize, asked: Asked, bytes: &[u8]) {
+    pub(crate) fn ask(&mut self, index: usize, requester: Requester, bytes: &[u8]) {
         if self.servers[index].link.is_none() {
             self.connect(index);
         }
         let server = &mut self.servers[index];
         server.out.extend_from_slice(bytes);
-        server.tickets.push_back(Ticket { asked, since: self.now });
+        server.tickets.push_back(Ticket { requester, since: self.now });
         if !server.has_room() {
             self.pools[server.pool].full = true;
         }
@@ -95,13 +95,13 @@ impl Proxy {
                 return Err("it sent a reply that nobody asked for");
             };
             self.pools[pool].keys.answered(place);
-            match ticket.asked {
-                Asked::Client { client, number, part } => self.give(client, number, part, reply),
-                Asked::Greeting(_) if reply.starts_with(b"-NOAUTH") => {
+            match ticket.requester {
+                Requester::Client { client, number, part } => self.give(client, number, part, reply),
+                Requester::Greeting(_) if reply.starts_with(b"-NOAUTH") => {
                     return Err("it wants a password, and the pool has no redis_auth");
                 }
-                Asked::Greeting(refused) if reply.starts_with(b"-") => return Err(refused),
-                Asked::Greeting(_) => {}
+                Requester::Greeting(refused) if reply.starts_with(b"-") => return Err(refused),
+                Requester::Greeting(_) => {}
             }
         }
     }
@@ -134,7 +134,7 @@ impl Proxy {
         let text = format!("-ERR the proxy's server {at} failed: {why}\r\n");
         self.make_room(pool);
         for ticket in owed {
-            if let Asked::Client { client, number, part } = ticket.asked {
+            if let Requester::Client { client, number, part } = ticket.requester {
                 self.give(client, number, part, text.as_bytes());
             }
         }

@@ -14,16 +14,16 @@ proc test {name code} {
     if {[ha_leaves_out $name]} { return }
     puts "[clock format [clock seconds] -format %H:%M:%S]> $name"
     flush stdout
-    ha_tell begins $name
+    ha_event begins $name
     incr ::ha_open
     set code [catch {uplevel 1 $code} result options]
     if {$code == 0} {
         incr ::ha_open -1
-        ha_tell passed $name
+        ha_event passed $name
         return
     }
     puts "FAILED: $result"
-    ha_tell failed $name [regsub {^assertion:} $result ""]
+    ha_event failed $name [regsub {^assertion:} $result ""]
     set ::ha_failed 1
     incr ::failed
     incr ::ha_open -1

@@ -21,7 +21,7 @@ const TO_ANSWER: Duration = Duration::from_secs(30);
 
 /// What came of a command.
 #[derive(Debug)]
-pub(super) enum Said {
+pub(super) enum Outcome {
     /// It was carried out.
     Reply(Frame),
     /// The server answered with an error.
@@ -34,7 +34,7 @@ pub(super) enum Said {
 
 /// Who knows where the right server is.
 #[derive(Debug)]
-enum Guide {
+enum Discovery {
     /// It is this one.
     Nobody,
     /// The cluster's nodes.
@@ -44,24 +44,24 @@ enum Guide {
 }
 
 #[derive(Debug)]
-pub(super) struct Way {
+pub(super) struct Router {
     settings: Settings,
-    guide: Guide,
+    discovery: Discovery,
     /// Where the last command went.
     here: Endpoint,
     clients: BTreeMap<Endpoint, Client>,
     redirections: u64,
 }
 
-impl Way {
-    pub(super) fn new(settings: Settings, sentinel: Option<String>) -> Way {
+impl Router {
+    pub(super) fn new(settings: Settings, sentinel: Option<String>) -> Router {
         let here = settings.start.clone();
-        let guide = match sentinel {
-            Some(name) => Guide::Sentinels { name, known: vec![here.clone()] },
-            None if settings.cluster_mode => Guide::Cluster(Cache::new([here.clone()])),
-            None => Guide::Nobody,
+        let discovery = match sentinel {
+            Some(name) => Discovery::Sentinels { name, known: vec![here.clone()] },
+            None if settings.cluster_mode => Discovery::Cluster(Cache::new([here.clone()])),
+            None => Discovery::Nobody,
         };
-        Way { settings, guide, here, clients: BTreeMap::new(), redirections: 0 }
+        Router { settings, discovery, here, clients: BTreeMap::new(), redirections: 0 }
     }
 
     /// How often it was sent elsewhere.
@@ -70,54 +70,54 @@ impl Way {
     }
 
     /// Sends a command to where it belongs, once: a command that may have been carried out is never sent again.
-    pub(super) fn call(&mut self, command: &[&str], slot: Option<Slot>) -> Said {
-        match std::mem::replace(&mut self.guide, Guide::Nobody) {
-            Guide::Nobody => self.call_here(command),
-            Guide::Cluster(mut cache) => {
-                let said = self.call_by_slot(&mut cache, command, slot);
-                self.guide = Guide::Cluster(cache);
-                said
+    pub(super) fn call(&mut self, command: &[&str], slot: Option<Slot>) -> Outcome {
+        match std::mem::replace(&mut self.discovery, Discovery::Nobody) {
+            Discovery::Nobody => self.call_here(command),
+            Discovery::Cluster(mut cache) => {
+                let outcome = self.call_by_slot(&mut cache, command, slot);
+                self.discovery = Discovery::Cluster(cache);
+                outcome
             }
-            Guide::Sentinels { name, mut known } => {
-                let said = self.call_by_name(&name, &mut known, command);
-                self.guide = Guide::Sentinels { name, known };
-                said
+            Discovery::Sentinels { name, mut known } => {
+                let outcome = self.call_by_name(&name, &mut known, command);
+                self.discovery = Discovery::Sentinels { name, known };
+                outcome
             }
         }
     }
 
-    fn call_here(&mut self, command: &[&str]) -> Said {
+    fn call_here(&mut self, command: &[&str]) -> Outcome {
         let here = self.here.clone();
         match self.exchange(&here, command, false) {
-            Said::Reply(Frame::Error(why)) => Said::Refused(why),
-            said => said,
+            Outcome::Reply(Frame::Error(why)) => Outcome::Refused(why),
+            outcome => outcome,
         }
     }
 
     /// Follows the cluster's redirections, as chapter 8 has it.
-    fn call_by_slot(&mut self, cache: &mut Cache, command: &[&str], slot: Option<Slot>) -> Said {
+    fn call_by_slot(&mut self, cache: &mut Cache, command: &[&str], slot: Option<Slot>) -> Outcome {
         self.refresh(cache);
-        let Some(mut errand) = cache.send(slot) else { return Said::Unsent("no node is known".into()) };
+        let Some(mut request) = cache.send(slot) else { return Outcome::Unsent("no node is known".into()) };
         loop {
-            let said = self.exchange(&errand.to, command, errand.asking);
-            let answer = match &said {
-                Said::Reply(Frame::Error(why)) => read_error(why, &errand.to),
-                Said::Unsent(_) => Answer::Broken,
-                Said::Nothing(_) => {
+            let outcome = self.exchange(&request.to, command, request.asking);
+            let answer = match &outcome {
+                Outcome::Reply(Frame::Error(why)) => read_error(why, &request.to),
+                Outcome::Unsent(_) => Answer::Broken,
+                Outcome::Nothing(_) => {
                     cache.stale = true;
-                    return said;
+                    return outcome;
                 }
                 _ => Answer::Reply,
             };
             self.redirections += u64::from(matches!(answer, Answer::Moved(..) | Answer::Ask(..)));
-            match (cache.answered(&mut errand, &answer), said) {
+            match (cache.answered(&mut request, &answer), outcome) {
                 (Next::Send, _) => {}
                 (Next::Wait, _) => {
                     pause(REST);
                     self.refresh(cache);
                 }
-                (_, Said::Reply(Frame::Error(why))) => return Said::Refused(why),
-                (_, said) => return said,
+                (_, Outcome::Reply(Frame::Error(why))) => return Outcome::Refused(why),
+                (_, outcome) => return outcome,
             }
         }
     }
@@ -129,7 +129,7 @@ impl Way {
         }
         let places: Vec<Endpoint> = cache.places.clone();
         for place in places {
-            let Said::Reply(table) = self.exchange(&place, &["CLUSTER", "SLOTS"], false) else { continue };
+            let Outcome::Reply(table) = self.exchange(&place, &["CLUSTER", "SLOTS"], false) else { continue };
             if let Some(topology) = Topology::from_slots(&table, &place)
                 && !topology.shards.is_empty()
             {
@@ -142,22 +142,22 @@ impl Way {
 
     /// Asks the sentinels whenever there is no connection, and ends the connection whenever something is refused: the server
     /// may be a master no more.
-    fn call_by_name(&mut self, name: &str, known: &mut Vec<Endpoint>, command: &[&str]) -> Said {
+    fn call_by_name(&mut self, name: &str, known: &mut Vec<Endpoint>, command: &[&str]) -> Outcome {
         if !self.clients.contains_key(&self.here) {
             match self.master(name, known) {
                 Ok(master) => self.here = master,
                 Err(why) => {
                     // Whoever was asked is not whom to write to.
                     self.clients.clear();
-                    return Said::Unsent(why);
+                    return Outcome::Unsent(why);
                 }
             }
         }
-        let said = self.call_here(command);
-        if !matches!(said, Said::Reply(_)) {
+        let outcome = self.call_here(command);
+        if !matches!(outcome, Outcome::Reply(_)) {
             self.clients.clear();
         }
-        said
+        outcome
     }
 
     /// The master that the first sentinel names that can be reached, if it calls itself one.
@@ -201,18 +201,19 @@ impl Way {
 
     fn ask(&mut self, place: &Endpoint, command: &[&str]) -> Result<Frame, String> {
         match self.exchange(place, command, false) {
-            Said::Reply(Frame::Error(why)) | Said::Refused(why) | Said::Unsent(why) | Said::Nothing(why) => {
-                Err(why)
-            }
-            Said::Reply(reply) => Ok(reply),
+            Outcome::Reply(Frame::Error(why))
+            | Outcome::Refused(why)
+            | Outcome::Unsent(why)
+            | Outcome::Nothing(why) => Err(why),
+            Outcome::Reply(reply) => Ok(reply),
         }
     }
 
     /// One command to one server, and what it says; an error is a reply here.
-    fn exchange(&mut self, place: &Endpoint, command: &[&str], asking: bool) -> Said {
+    fn exchange(&mut self, place: &Endpoint, command: &[&str], asking: bool) -> Outcome {
         let mut client = match self.clients.remove(place).map_or_else(|| self.connect(place), Ok) {
             Ok(client) => client,
-            Err(error) => return Said::Unsent(format!("{place}: {}", reason(&error))),
+            Err(error) => return Outcome::Unsent(format!("{place}: {}", reason(&error))),
         };
         if asking {
             client.queue(&["ASKING"]);
@@ -226,9 +227,9 @@ impl Way {
         match answered {
             Ok(reply) => {
                 self.clients.insert(place.clone(), client);
-                Said::Reply(reply)
+                Outcome::Reply(reply)
             }
-            Err(error) => Said::Nothing(format!("{place}: {}", reason(&error))),
+            Err(error) => Outcome::Nothing(format!("{place}: {}", reason(&error))),
         }
     }
 

@@ -19,18 +19,18 @@ proc test {name args} {
     if {[ha_leaves_out $name]} { return }
     set failed $::num_failed
     set passed $::num_passed
-    ha_tell begins $name
+    ha_event begins $name
     incr ::ha_open
     set code [catch {uplevel 1 [list ha_test $name {*}$args]} result options]
     incr ::ha_open -1
     if {$::num_failed > $failed} {
-        ha_tell failed $name [ha_why [lindex $::tests_failed end]]
+        ha_event failed $name [ha_why [lindex $::tests_failed end]]
     } elseif {$::num_passed > $passed} {
-        ha_tell passed $name
+        ha_event passed $name
     } elseif {$code != 0} {
-        ha_tell failed $name $result
+        ha_event failed $name $result
     } else {
-        ha_tell skipped $name
+        ha_event skipped $name
     }
     dict incr options -level 1
     return -options $options $result

@@ -22,57 +22,57 @@ pub(crate) fn scratch() -> RefCell<Box<[u8]>> {
     RefCell::new(vec![0; SCRATCH].into_boxed_slice())
 }
 
-/// The name of a connection. Slots are used again, names never.
-pub(crate) trait Name: Copy + Eq {
+/// The ID of a connection. Slots are used again, IDs never.
+pub(crate) trait Id: Copy + Eq {
     fn slot(self) -> usize;
 }
 
-impl Name for ConnId {
+impl Id for ConnId {
     fn slot(self) -> usize {
         ConnId::slot(self)
     }
 }
 
-impl Name for LinkId {
+impl Id for LinkId {
     fn slot(self) -> usize {
         LinkId::slot(self)
     }
 }
 
-/// A line and the connection it is for.
+/// A connection and its state.
 type Slot<N, L> = Option<(N, Rc<L>)>;
 
-/// What a driver keeps for each connection, by name.
-pub(crate) struct Lines<N, L>(RefCell<Vec<Slot<N, L>>>);
+/// What a driver keeps for each connection, by ID.
+pub(crate) struct Connections<N, L>(RefCell<Vec<Slot<N, L>>>);
 
-impl<N, L> Default for Lines<N, L> {
-    fn default() -> Lines<N, L> {
-        Lines(RefCell::default())
+impl<N, L> Default for Connections<N, L> {
+    fn default() -> Connections<N, L> {
+        Connections(RefCell::default())
     }
 }
 
-impl<N: Name, L: Default> Lines<N, L> {
-    pub(crate) fn add(&self, name: N) -> Rc<L> {
-        let mut lines = self.0.borrow_mut();
-        if lines.len() <= name.slot() {
-            lines.resize_with(name.slot() + 1, || None);
+impl<N: Id, L: Default> Connections<N, L> {
+    pub(crate) fn add(&self, id: N) -> Rc<L> {
+        let mut connections = self.0.borrow_mut();
+        if connections.len() <= id.slot() {
+            connections.resize_with(id.slot() + 1, || None);
         }
-        let line = Rc::<L>::default();
-        lines[name.slot()] = Some((name, Rc::clone(&line)));
-        line
+        let state = Rc::<L>::default();
+        connections[id.slot()] = Some((id, Rc::clone(&state)));
+        state
     }
 
     /// `None`: it is over, and its slot may belong to a successor already.
-    pub(crate) fn get(&self, name: N) -> Option<Rc<L>> {
-        match self.0.borrow().get(name.slot()) {
-            Some(Some((known, line))) if *known == name => Some(Rc::clone(line)),
+    pub(crate) fn get(&self, id: N) -> Option<Rc<L>> {
+        match self.0.borrow().get(id.slot()) {
+            Some(Some((known, state))) if *known == id => Some(Rc::clone(state)),
             _ => None,
         }
     }
 
-    pub(crate) fn remove(&self, name: N) {
-        if let Some(slot) = self.0.borrow_mut().get_mut(name.slot())
-            && slot.as_ref().is_some_and(|(known, _)| *known == name)
+    pub(crate) fn remove(&self, id: N) {
+        if let Some(slot) = self.0.borrow_mut().get_mut(id.slot())
+            && slot.as_ref().is_some_and(|(known, _)| *known == id)
         {
             *slot = None;
         }
@@ -80,16 +80,16 @@ impl<N: Name, L: Default> Lines<N, L> {
 
     /// Does something with every one. It must not add or remove any.
     pub(crate) fn each(&self, mut act: impl FnMut(N, &L)) {
-        self.0.borrow().iter().flatten().for_each(|(name, line)| act(*name, line));
+        self.0.borrow().iter().flatten().for_each(|(id, state)| act(*id, state));
     }
 }
 
 /// Wakes the task of a connection.
 #[derive(Default)]
-pub(crate) struct Bell(RefCell<Option<Waker>>);
+pub(crate) struct TaskWaker(RefCell<Option<Waker>>);
 
-impl Bell {
-    /// Makes later calls of `ring` poll the task of this waker.
+impl TaskWaker {
+    /// Makes later calls of `wake` poll the task of this waker.
     pub(crate) fn register(&self, waker: &Waker) {
         let mut known = self.0.borrow_mut();
         if !known.as_ref().is_some_and(|known| known.will_wake(waker)) {
@@ -97,7 +97,7 @@ impl Bell {
         }
     }
 
-    pub(crate) fn ring(&self) {
+    pub(crate) fn wake(&self) {
         if let Some(waker) = &*self.0.borrow() {
             waker.wake_by_ref();
         }
@@ -121,12 +121,12 @@ impl<N> Default for Writers<N> {
 }
 
 impl<N> Writers<N> {
-    pub(crate) fn push(&self, name: N) {
+    pub(crate) fn push(&self, id: N) {
         let mut list = self.list.borrow_mut();
         if list.is_empty() {
             self.work.notify_one();
         }
-        list.push_back(name);
+        list.push_back(id);
     }
 
     /// There is something else to do for that task.
@@ -143,8 +143,8 @@ impl<N> Writers<N> {
     pub(crate) async fn serve(&self, mut write: impl FnMut(N)) {
         let count = self.list.borrow().len();
         for _ in 0..count {
-            let Some(name) = self.list.borrow_mut().pop_front() else { break };
-            write(name);
+            let Some(id) = self.list.borrow_mut().pop_front() else { break };
+            write(id);
         }
         if !self.list.borrow().is_empty() {
             self.work.notify_one();

@@ -1,27 +1,27 @@
-//! What was told, and what is there.
+//! The reply to each write, compared with what the lists hold.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::{Duration, Instant};
 
-use super::way::Said;
+use super::router::Outcome;
 
 /// What became of a number that was not acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
+enum Status {
     Refused,
     Unsent,
     Unanswered,
 }
 
-/// Every number that was written, and what was told of it. Only the exceptions are kept one by one, so that an hour of
+/// Every number that was written, and the reply to it. Only the exceptions are kept one by one, so that an hour of
 /// writing takes no memory.
 #[derive(Debug)]
-pub(super) struct Book {
+pub(super) struct Ledger {
     lists: Vec<String>,
     /// How many numbers were handed out. The `n`th goes to list `n` modulo their count.
     next: u64,
-    exceptions: BTreeMap<u64, Fate>,
+    exceptions: BTreeMap<u64, Status>,
     began: Instant,
     last_done: Instant,
     /// The longest time between two acknowledgements, and when it ended.
@@ -30,9 +30,9 @@ pub(super) struct Book {
     trouble: Option<String>,
 }
 
-impl Book {
-    pub(super) fn new(lists: Vec<String>, now: Instant) -> Book {
-        Book {
+impl Ledger {
+    pub(super) fn new(lists: Vec<String>, now: Instant) -> Ledger {
+        Ledger {
             lists,
             next: 0,
             exceptions: BTreeMap::new(),
@@ -55,12 +55,12 @@ impl Book {
 
     /// What was said of the number that [`next`](Book::next) gave. Returns a line for the user if something else is wrong
     /// than before, or nothing any more.
-    pub(super) fn enter(&mut self, said: Said, now: Instant) -> Option<String> {
+    pub(super) fn enter(&mut self, outcome: Outcome, now: Instant) -> Option<String> {
         let number = self.next;
         self.next += 1;
         let at = now - self.began;
-        let (fate, words) = match said {
-            Said::Reply(_) => {
+        let (status, words) = match outcome {
+            Outcome::Reply(_) => {
                 let gap = now - self.last_done;
                 self.last_done = now;
                 if gap > self.gap.0 {
@@ -70,11 +70,11 @@ impl Book {
                 return was_wrong
                     .then(|| format!("{} acknowledged again, after {}", seconds(at), seconds(gap)));
             }
-            Said::Refused(words) => (Fate::Refused, format!("refused: {words}")),
-            Said::Unsent(words) => (Fate::Unsent, format!("not sent: {words}")),
-            Said::Nothing(words) => (Fate::Unanswered, format!("no answer: {words}")),
+            Outcome::Refused(words) => (Status::Refused, format!("refused: {words}")),
+            Outcome::Unsent(words) => (Status::Unsent, format!("not sent: {words}")),
+            Outcome::Nothing(words) => (Status::Unanswered, format!("no answer: {words}")),
         };
-        self.exceptions.insert(number, fate);
+        self.exceptions.insert(number, status);
         let is_new = self.trouble.as_ref() != Some(&words);
         let line = is_new.then(|| format!("{} {words}", seconds(at)));
         self.trouble = Some(words);
@@ -83,11 +83,11 @@ impl Book {
 
     /// The balance, before anything was found.
     pub(super) fn balance(&self) -> Balance<'_> {
-        Balance { book: self, last: BTreeMap::new(), done: 0, unanswered: 0, strangers: 0, disorder: 0 }
+        Balance { ledger: self, last: BTreeMap::new(), done: 0, unanswered: 0, unexpected: 0, disorder: 0 }
     }
 
-    fn count(&self, fate: Fate) -> u64 {
-        self.exceptions.values().filter(|other| **other == fate).count() as u64
+    fn count(&self, status: Status) -> u64 {
+        self.exceptions.values().filter(|other| **other == status).count() as u64
     }
 
     fn acknowledged(&self) -> u64 {
@@ -99,18 +99,18 @@ fn seconds(time: Duration) -> String {
     format!("{:.3} s", time.as_secs_f64())
 }
 
-/// What was told beside what is there.
+/// The replies beside what the lists hold.
 #[derive(Debug)]
 pub(super) struct Balance<'a> {
-    book: &'a Book,
+    ledger: &'a Ledger,
     /// The number found last, by list.
     last: BTreeMap<String, u64>,
     /// Acknowledged ones that were found.
     done: u64,
     /// Unanswered ones that were found.
     unanswered: u64,
-    /// What nobody was told to be there.
-    strangers: u64,
+    /// Numbers in the lists whose write was refused, or never sent.
+    unexpected: u64,
     /// What is there twice, or behind a later one.
     disorder: u64,
 }
@@ -119,8 +119,8 @@ impl Balance<'_> {
     /// The next element of a list.
     pub(super) fn found(&mut self, list: &str, element: &[u8]) {
         let number = std::str::from_utf8(element).ok().and_then(|text| text.parse::<u64>().ok());
-        let Some(number) = number.filter(|number| *number < self.book.next) else {
-            self.strangers += 1;
+        let Some(number) = number.filter(|number| *number < self.ledger.next) else {
+            self.unexpected += 1;
             return;
         };
         if self.last.get(list).is_some_and(|last| *last >= number) {
@@ -128,34 +128,34 @@ impl Balance<'_> {
             return;
         }
         self.last.insert(list.to_owned(), number);
-        match self.book.exceptions.get(&number) {
+        match self.ledger.exceptions.get(&number) {
             None => self.done += 1,
-            Some(Fate::Unanswered) => self.unanswered += 1,
-            Some(Fate::Refused | Fate::Unsent) => self.strangers += 1,
+            Some(Status::Unanswered) => self.unanswered += 1,
+            Some(Status::Refused | Status::Unsent) => self.unexpected += 1,
         }
     }
 
-    /// True if everything that was told is so.
+    /// True if the lists agree with every reply.
     pub(super) fn is_even(&self) -> bool {
-        self.done == self.book.acknowledged() && self.strangers + self.disorder == 0
+        self.done == self.ledger.acknowledged() && self.unexpected + self.disorder == 0
     }
 
     pub(super) fn report(&self, redirections: u64) -> String {
-        let book = self.book;
-        let (acknowledged, unanswered) = (book.acknowledged(), book.count(Fate::Unanswered));
+        let ledger = self.ledger;
+        let (acknowledged, unanswered) = (ledger.acknowledged(), ledger.count(Status::Unanswered));
         let mut text = String::new();
         let mut line = |name: &str, value: String| {
             let _ = writeln!(text, "{name:<20}{value}");
         };
-        line("acknowledged", format!("{acknowledged} in {}", seconds(book.last_done - book.began)));
-        line("longest gap", format!("{}, {} after the start", seconds(book.gap.0), seconds(book.gap.1)));
+        line("acknowledged", format!("{acknowledged} in {}", seconds(ledger.last_done - ledger.began)));
+        line("longest gap", format!("{}, {} after the start", seconds(ledger.gap.0), seconds(ledger.gap.1)));
         line("redirected", redirections.to_string());
-        line("refused", book.count(Fate::Refused).to_string());
-        line("not sent", book.count(Fate::Unsent).to_string());
+        line("refused", ledger.count(Status::Refused).to_string());
+        line("not sent", ledger.count(Status::Unsent).to_string());
         line("without an answer", format!("{unanswered}, of which {} are there", self.unanswered));
         line("there", self.done.to_string());
-        if self.strangers + self.disorder > 0 {
-            line("there, and no right", self.strangers.to_string());
+        if self.unexpected + self.disorder > 0 {
+            line("there, and no right", self.unexpected.to_string());
             line("twice, or disorder", self.disorder.to_string());
         }
         line("lost", (acknowledged - self.done).to_string());
@@ -170,23 +170,23 @@ mod tests {
 
     use super::*;
 
-    fn book(told: &[&str]) -> Book {
+    fn ledger(outcomes: &[&str]) -> Ledger {
         let start = Instant::now();
-        let mut book = Book::new(vec!["a".into(), "b".into()], start);
-        for (index, word) in told.iter().enumerate() {
-            let said = match *word {
-                "ok" => Said::Reply(Frame::Integer(1)),
-                "refused" => Said::Refused("READONLY".into()),
-                "unsent" => Said::Unsent("no connection".into()),
-                _ => Said::Nothing("closed".into()),
+        let mut ledger = Ledger::new(vec!["a".into(), "b".into()], start);
+        for (index, word) in outcomes.iter().enumerate() {
+            let outcome = match *word {
+                "ok" => Outcome::Reply(Frame::Integer(1)),
+                "refused" => Outcome::Refused("READONLY".into()),
+                "unsent" => Outcome::Unsent("no connection".into()),
+                _ => Outcome::Nothing("closed".into()),
             };
-            book.enter(said, start + Duration::from_millis(100 * index as u64));
+            ledger.enter(outcome, start + Duration::from_millis(100 * index as u64));
         }
-        book
+        ledger
     }
 
-    fn balance(book: &Book, a: &[&str], b: &[&str]) -> (bool, String) {
-        let mut balance = book.balance();
+    fn balance(ledger: &Ledger, a: &[&str], b: &[&str]) -> (bool, String) {
+        let mut balance = ledger.balance();
         a.iter().for_each(|element| balance.found("a", element.as_bytes()));
         b.iter().for_each(|element| balance.found("b", element.as_bytes()));
         (balance.is_even(), balance.report(0).lines().last().unwrap_or_default().to_owned())
@@ -194,30 +194,30 @@ mod tests {
 
     #[test]
     fn what_was_acknowledged_must_be_there_and_what_was_refused_must_not() {
-        let book = book(&["ok", "ok", "refused", "nothing", "unsent", "ok"]);
+        let ledger = ledger(&["ok", "ok", "refused", "nothing", "unsent", "ok"]);
         let lost = |count: u32| format!("{:<20}{count}", "lost");
-        assert_eq!(balance(&book, &["0"], &["1", "5"]), (true, lost(0)));
-        assert_eq!(balance(&book, &["0"], &["1", "3", "5"]), (true, lost(0)), "it may be there");
-        assert_eq!(balance(&book, &["0"], &["1"]), (false, lost(1)));
-        assert_eq!(balance(&book, &["0", "2"], &["1", "5"]), (false, lost(0)), "it was refused");
-        assert_eq!(balance(&book, &["0", "4"], &["1", "5"]), (false, lost(0)), "it was never sent");
-        assert_eq!(balance(&book, &["0", "0"], &["1", "5"]), (false, lost(0)), "twice");
-        assert_eq!(balance(&book, &["0"], &["5", "1"]), (false, lost(1)), "disorder");
-        assert_eq!(balance(&book, &["0", "x"], &["1", "5", "7"]), (false, lost(0)), "never written");
+        assert_eq!(balance(&ledger, &["0"], &["1", "5"]), (true, lost(0)));
+        assert_eq!(balance(&ledger, &["0"], &["1", "3", "5"]), (true, lost(0)), "it may be there");
+        assert_eq!(balance(&ledger, &["0"], &["1"]), (false, lost(1)));
+        assert_eq!(balance(&ledger, &["0", "2"], &["1", "5"]), (false, lost(0)), "it was refused");
+        assert_eq!(balance(&ledger, &["0", "4"], &["1", "5"]), (false, lost(0)), "it was never sent");
+        assert_eq!(balance(&ledger, &["0", "0"], &["1", "5"]), (false, lost(0)), "twice");
+        assert_eq!(balance(&ledger, &["0"], &["5", "1"]), (false, lost(1)), "disorder");
+        assert_eq!(balance(&ledger, &["0", "x"], &["1", "5", "7"]), (false, lost(0)), "never written");
     }
 
     #[test]
     fn trouble_is_told_once_and_so_is_its_end() {
         let start = Instant::now();
-        let mut book = Book::new(vec!["a".into()], start);
+        let mut ledger = Ledger::new(vec!["a".into()], start);
         let at = |millis| start + Duration::from_millis(millis);
-        let ok = || Said::Reply(Frame::Integer(1));
-        let no = || Said::Refused("no".into());
-        assert_eq!(book.enter(ok(), at(10)), None);
-        assert_eq!(book.enter(no(), at(20)).as_deref(), Some("0.020 s refused: no"));
-        assert_eq!(book.enter(no(), at(30)), None);
-        assert_eq!(book.enter(ok(), at(510)).as_deref(), Some("0.510 s acknowledged again, after 0.500 s"));
-        let text = book.balance().report(3);
+        let ok = || Outcome::Reply(Frame::Integer(1));
+        let no = || Outcome::Refused("no".into());
+        assert_eq!(ledger.enter(ok(), at(10)), None);
+        assert_eq!(ledger.enter(no(), at(20)).as_deref(), Some("0.020 s refused: no"));
+        assert_eq!(ledger.enter(no(), at(30)), None);
+        assert_eq!(ledger.enter(ok(), at(510)).as_deref(), Some("0.510 s acknowledged again, after 0.500 s"));
+        let text = ledger.balance().report(3);
         assert!(
             text.starts_with("acknowledged        2 in 0.510 s\nlongest gap         0.500 s, 0.510 s after")
         );

@@ -1,4 +1,4 @@
-//! How the cluster commands talk: the marks and colours that people know from `redis-cli --cluster`.
+//! What the cluster commands print and ask: the prefixes and colours that people know from `redis-cli --cluster`.
 
 use std::fmt::Display;
 use std::io::{self, BufRead, Write};
@@ -10,10 +10,10 @@ use indicatif::{ProgressBar, ProgressStyle};
 /// Why a command ends without having done its work.
 #[derive(Debug)]
 pub(super) enum Failure {
-    /// To be told.
+    /// The reason has still to be printed.
     Because(String),
-    /// It has been told already.
-    Told,
+    /// The reason has been printed already.
+    Reported,
 }
 
 impl<T: Into<String>> From<T> for Failure {
@@ -24,27 +24,27 @@ impl<T: Into<String>> From<T> for Failure {
 
 /// What is being done now.
 pub(super) fn step(text: impl Display) {
-    tell!("{}", format!(">>> {text}").bold());
+    outln!("{}", format!(">>> {text}").bold());
 }
 
 /// A question that was looked into, with a good answer.
 pub(super) fn ok(text: impl Display) {
-    tell!("{}", format!("[OK] {text}").green().bold());
+    outln!("{}", format!("[OK] {text}").green().bold());
 }
 
 /// Something that the user should know, and that does not stop us.
 pub(super) fn warning(text: impl Display) {
-    tell!("{}", format!("[WARNING] {text}").yellow().bold());
+    outln!("{}", format!("[WARNING] {text}").yellow().bold());
 }
 
 /// Something is wrong.
 pub(super) fn error(text: impl Display) {
-    tell!("{}", format!("[ERR] {text}").red().bold());
+    outln!("{}", format!("[ERR] {text}").red().bold());
 }
 
 /// Neither good nor bad, but it is the answer.
 pub(super) fn remark(text: impl Display) {
-    tell!("{}", format!("*** {text}").yellow().bold());
+    outln!("{}", format!("*** {text}").yellow().bold());
 }
 
 /// Puts a question. `None` at the end of the input.

@@ -4,7 +4,7 @@
 set ::ha_left_out [split [string trim $::env(HA_SUITE_LEFT_OUT)] "\n"]
 set ::ha_open 0
 
-proc ha_tell {event {name ""} {why ""}} {
+proc ha_event {event {name ""} {why ""}} {
     set out [open $::env(HA_SUITE_EVENTS) a]
     fconfigure $out -encoding utf-8
     set fields [list $event]
@@ -16,7 +16,7 @@ proc ha_tell {event {name ""} {why ""}} {
 # Whether a case is to be left out; says so if it is.
 proc ha_leaves_out {name} {
     if {$name ni $::ha_left_out} { return 0 }
-    ha_tell left-out $name
+    ha_event left-out $name
     return 1
 }
 
@@ -29,5 +29,5 @@ proc ha_why {entry} {
 
 # A failure that no case has caught: what follows it may not be played.
 proc ha_failed_outside {why} {
-    if {$::ha_open == 0} { ha_tell outside "" $why }
+    if {$::ha_open == 0} { ha_event outside "" $why }
 }

@@ -1,4 +1,4 @@
-//! Where others connect: the open ports and the socket in the file system. They may change while the server runs.
+//! The listening sockets: TCP ports and the Unix socket. They may change while the server runs.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -7,13 +7,13 @@ use std::task::{Context, Poll};
 
 use node::Peer;
 
-use crate::lines::Bell;
 use crate::listen::Opened;
 use crate::socket::Socket;
+use crate::tasks::TaskWaker;
 
 /// Who connects to a port.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Whom {
+pub(crate) enum PortKind {
     /// Clients, replicas, sentinels.
     Clients,
     /// Other nodes of the cluster.
@@ -47,54 +47,54 @@ impl Listener {
     }
 }
 
-/// All that is open.
+/// All listening sockets.
 #[derive(Default)]
-pub(crate) struct Doors {
-    open: RefCell<Vec<(Listener, Whom)>>,
-    /// Where to look first, so that a crowd at one door does not keep the others out.
+pub(crate) struct Listeners {
+    open: RefCell<Vec<(Listener, PortKind)>>,
+    /// The listener to poll first, so that a busy one does not starve the others.
     next: Cell<usize>,
     /// The task that waits here.
-    bell: Bell,
+    waker: TaskWaker,
 }
 
-impl Doors {
+impl Listeners {
     /// Opens what the start has found free.
     pub(crate) fn open(&self, opened: Opened) -> io::Result<()> {
-        self.add(opened.clients, Whom::Clients)?;
-        self.add(opened.nodes, Whom::Nodes)?;
+        self.add(opened.clients, PortKind::Clients)?;
+        self.add(opened.nodes, PortKind::Nodes)?;
         #[cfg(unix)]
         if let Some((listener, path)) = opened.unix {
             let listener = tokio::net::UnixListener::from_std(listener)?;
-            self.open.borrow_mut().push((Listener::Unix(listener, path), Whom::Clients));
+            self.open.borrow_mut().push((Listener::Unix(listener, path), PortKind::Clients));
         }
         Ok(())
     }
 
-    pub(crate) fn add(&self, listeners: Vec<TcpListener>, whom: Whom) -> io::Result<()> {
+    pub(crate) fn add(&self, listeners: Vec<TcpListener>, kind: PortKind) -> io::Result<()> {
         for listener in listeners {
             let listener = tokio::net::TcpListener::from_std(listener)?;
-            self.open.borrow_mut().push((Listener::Tcp(listener), whom));
+            self.open.borrow_mut().push((Listener::Tcp(listener), kind));
         }
-        self.bell.ring();
+        self.waker.wake();
         Ok(())
     }
 
-    /// Closes the ports for clients. Who has come in stays.
+    /// Closes the ports for clients. Accepted connections stay open.
     pub(crate) fn close_ports(&self) {
         let mut open = self.open.borrow_mut();
-        open.retain(|(listener, whom)| *whom == Whom::Nodes || !matches!(listener, Listener::Tcp(_)));
+        open.retain(|(listener, kind)| *kind == PortKind::Nodes || !matches!(listener, Listener::Tcp(_)));
     }
 
-    /// The next who comes in, at whichever door.
-    pub(crate) fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<(Whom, io::Result<(Socket, Peer)>)> {
-        self.bell.register(cx.waker());
+    /// The next connection on any listener.
+    pub(crate) fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<(PortKind, io::Result<(Socket, Peer)>)> {
+        self.waker.register(cx.waker());
         let open = self.open.borrow();
         for turn in 0..open.len() {
             let at = (self.next.get() + turn) % open.len();
-            let (listener, whom) = &open[at];
+            let (listener, kind) = &open[at];
             if let Poll::Ready(accepted) = listener.poll_accept(cx) {
                 self.next.set(at + 1);
-                return Poll::Ready((*whom, accepted));
+                return Poll::Ready((*kind, accepted));
             }
         }
         Poll::Pending

@@ -8,7 +8,7 @@ use node::layers::wire::Limits;
 use crate::config::Spread;
 use crate::links::Link;
 use crate::proxy::Effect;
-use crate::server::Asked;
+use crate::server::Requester;
 use crate::{LinkId, Proxy, own};
 
 /// The log tells of HTTP requests no more often: a web page may send many.
@@ -92,14 +92,14 @@ impl Proxy {
             Route::Forward(place) => {
                 let server = pool.server(place, protocol);
                 let number = client.expect();
-                let asked = Asked::Client { client: link, number, part: 0 };
+                let requester = Requester::Client { client: link, number, part: 0 };
                 if raw.first() == Some(&b'*') {
-                    self.ask(server, asked, raw);
+                    self.ask(server, requester, raw);
                 } else {
                     // An inline command: a server gets it as an array.
                     let mut bytes = BytesMut::new();
                     core_types::write_command(&mut bytes, args.iter());
-                    self.ask(server, asked, &bytes);
+                    self.ask(server, requester, &bytes);
                 }
             }
             Route::Split { join, parts } => {
@@ -113,8 +113,8 @@ impl Proxy {
                     .collect();
                 let number = client.expect_parts(join, parts);
                 for (part, (server, bytes)) in wanted.into_iter().enumerate() {
-                    let asked = Asked::Client { client: link, number, part: part as u32 };
-                    self.ask(server, asked, &bytes);
+                    let requester = Requester::Client { client: link, number, part: part as u32 };
+                    self.ask(server, requester, &bytes);
                 }
             }
             // What a client asks when it connects is answered here, even if one server could not do it for all.
