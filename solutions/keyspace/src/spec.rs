@@ -154,9 +154,10 @@ impl Flags {
         Flags(self.0 | other.0)
     }
 
-    /// The names, in the order in which `COMMAND INFO` prints them.
+    /// The names, in the order in which `COMMAND INFO` prints them. Redis keeps `MAY_REPLICATE` to itself.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
-        Flags::NAMES.iter().filter(move |(flag, _)| self.contains(*flag)).map(|(_, name)| *name)
+        let is_shown = move |flag| self.contains(flag) && flag != Flags::MAY_REPLICATE;
+        Flags::NAMES.iter().filter(move |(flag, _)| is_shown(*flag)).map(|(_, name)| *name)
     }
 }
 
