@@ -3,12 +3,12 @@
 //! ```text
 //! # A comment. Each paragraph begins with an empty data set.
 //! SET k "two words"                            ⇒ OK
-//! 512 times: SADD s $n                         ⇒ 1
+//! 512 times: SADD s $n                         ⇒ 512
 //! sorted: KEYS *                               ⇒ ["k" "s"]
 //! resp3: HGETALL none                          ⇒ {}
 //! ```
 //!
-//! - `512 times:` repeats the command with `$n` from 0 to 511, and shows the last reply.
+//! - `512 times:` repeats the arguments after the key, with `$n` from 0 to 511.
 //! - `sorted:` sorts a reply whose order Redis leaves open.
 //! - `resp3:` asks for the reply in RESP3.
 //!
@@ -47,16 +47,21 @@ fn play_line(line: &str, call: &mut impl FnMut(Protocol, Args<'_>) -> Frame) -> 
     let request = line.split_once(ARROW).map_or(line, |(request, _)| request).trim_end();
     let (prefix, command) = request.split_once(": ").unwrap_or(("", request));
     let protocol = if prefix == "resp3" { Protocol::Resp3 } else { Protocol::Resp2 };
-    let times = prefix.strip_suffix(" times").map_or(1, |times| times.parse().expect("a count"));
-    let mut reply = Frame::Null;
-    for n in 0..times {
-        let words = split_inline(command.replace("$n", &n.to_string()).as_bytes()).expect("balanced quotes");
-        reply = call(protocol, words.as_args());
-    }
+    let command = match prefix.strip_suffix(" times") {
+        Some(times) => repeat_arguments(command, times.parse().expect("a count")),
+        None => command.to_owned(),
+    };
+    let mut reply = call(protocol, split_inline(command.as_bytes()).expect("balanced quotes").as_args());
     if prefix == "sorted" {
         sort(&mut reply);
     }
     format!("{request:44}{ARROW}{}", show(&reply))
+}
+
+fn repeat_arguments(command: &str, times: usize) -> String {
+    let (after_key, _) = command.match_indices(' ').nth(1).expect("a name, a key and arguments");
+    let (head, arguments) = command.split_at(after_key);
+    (0..times).fold(head.to_owned(), |command, n| command + &arguments.replace("$n", &n.to_string()))
 }
 
 fn sort(reply: &mut Frame) {
