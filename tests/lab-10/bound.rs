@@ -56,7 +56,7 @@ pub(crate) fn judge_bound(
 ) -> Result<(), Broken> {
     only_directives(settings, &["min-replicas-to-write", "min-replicas-max-lag"])?;
     let mut rng = Rng::new(seed ^ 0xca);
-    let scene = Scene::watched(shop.replicas as usize, 3, latency(seed)).settings(settings.clone());
+    let scene = Deployment::watched(shop.replicas as usize, 3, latency(seed)).settings(settings.clone());
     let names: Vec<String> = (1..=shop.replicas).map(|number| format!("replica-{number}")).collect();
     let mut hall = vec!["master", "client"];
     hall.extend(names[..shop.beside as usize].iter().map(String::as_str));

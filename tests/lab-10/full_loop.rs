@@ -21,7 +21,7 @@ fn looped_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 /// Does this day end in a loop?
 pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let scene = Scene::star(1, latency(seed)).filled(DATA).wire("master", WIRE).given(|lines| {
+    let scene = Deployment::star(1, latency(seed)).filled(DATA).wire("master", WIRE).given(|lines| {
         lines
             .of("master", "client-output-buffer-limit replica 128kb 0 0")
             .of("master", "repl-backlog-size 32kb")

@@ -38,7 +38,7 @@ struct LossSeen {
 
 impl LossDay {
     fn play(&self, schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<LossSeen, Broken> {
-        let scene = Scene::watched(2, 3, latency(seed));
+        let scene = Deployment::watched(2, 3, latency(seed));
         let sorts =
             vec![Sort::Cut, Sort::Mend, Sort::Kill, Sort::Restart, Sort::Pause, Sort::Slow, Sort::Say];
         let length = Millis::from_secs(120);

@@ -49,7 +49,7 @@ pub(crate) fn judge_sizes(
     trace: &mut Trace,
 ) -> Result<(), Broken> {
     only_directives(settings, &["client-output-buffer-limit", "repl-backlog-size"])?;
-    let scene = Scene::star(1, latency(seed))
+    let scene = Deployment::star(1, latency(seed))
         .filled(load.data)
         .wire("master", load.wire)
         .settings(settings.clone())

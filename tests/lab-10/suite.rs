@@ -12,7 +12,7 @@ use sim::Fault;
 use sim::nodes::drills::cluster::racks::Weakness;
 use sim::nodes::drills::cluster::survey::{Asker, Town, Truth};
 use sim::nodes::drills::cluster::{cures, racks, stop, survey};
-use sim::nodes::drills::{Drill, Said, Scene, Write, stale, told};
+use sim::nodes::drills::{Deployment, Drill, Said, Write, stale, told};
 use sim::trace::Trace;
 
 include!("loss.rs");

@@ -8,7 +8,7 @@
 //!   sentinels where the master is.
 //! - [`clusters`] are what must hold among the nodes of a cluster; a [`ClusterClient`](clusters::ClusterClient) is its client.
 //! - [`tamper`] makes known-bad nodes, to see that the rules notice.
-//! - [`stories`] are runs to read; [`drills`] are played from a schedule that somebody wrote.
+//! - A [`Group`] is a few hosts that a script drives, as the [`experiments`] do; [`drills`] play a learner's schedule.
 
 mod client;
 pub mod clusters;
@@ -17,12 +17,14 @@ mod digest;
 mod disk;
 pub mod drills;
 pub mod experiments;
+mod group;
 pub mod ledger;
 pub mod load;
 pub mod resync;
 pub mod rules;
 mod sentinel_client;
 pub mod sentinels;
+mod setup;
 pub mod stories;
 pub mod tamper;
 mod witness;
@@ -37,9 +39,11 @@ use crate::world::{Boot, Conn, Host, Input, Io};
 
 pub use client::{Client, Load};
 pub use digest::digest;
+pub use group::Group;
 pub use ledger::Ledger;
 pub use sentinel_client::SentinelClient;
 pub use sentinels::Scrutiny;
+pub use setup::{BUS_PORT, NODES_FILE, PORT, SENTINEL_PORT, SHOP, config, run_id};
 pub use witness::Witness;
 
 use clusters::Wiretap;
@@ -275,12 +279,11 @@ impl NodeHost {
                 }
                 self.node.closed(now, conn);
             }
-            Effect::Log { level, role, text } => {
+            Effect::Log { level, text, .. } => {
                 if let Some(overheard) = &mut self.overheard {
                     overheard.logged(&text);
                 }
                 if self.log.is_some_and(|shown| level >= shown) {
-                    let _ = role;
                     io.note(text);
                 }
             }

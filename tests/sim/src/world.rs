@@ -35,6 +35,14 @@ use net::{Address, Event, Net};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct HostId(pub usize);
 
+impl HostId {
+    /// The address that this host has in every world, so that a file can name a host before it is added.
+    pub fn ip(self) -> String {
+        let number = self.0 + 1;
+        format!("10.0.{}.{}", number >> 8, number & 255)
+    }
+}
+
 /// How the network behaves when nothing is broken.
 #[derive(Clone, Debug)]
 pub struct Profile {
@@ -66,6 +74,19 @@ impl Default for Profile {
 }
 
 impl Profile {
+    /// An [`epoch`](Profile::epoch) in 2023. Wall clocks don't start at zero, and expiry times must not look like small numbers.
+    pub const WALL_CLOCK: Millis = Millis(1_700_000_000_000);
+
+    /// A local network of hosts with wall clocks. A segment takes between one millisecond and `slowest`.
+    pub fn lan(slowest: Millis) -> Profile {
+        Profile {
+            latency: (Millis(1), slowest),
+            connect_timeout: Millis::from_secs(10),
+            epoch: Profile::WALL_CLOCK,
+            ..Profile::default()
+        }
+    }
+
     /// Every message takes one millisecond and arrives whole: for transcripts that people read.
     pub fn calm() -> Profile {
         Profile { latency: (Millis(1), Millis(1)), split_percent: 0, ..Profile::default() }
@@ -130,9 +151,7 @@ impl<'t> World<'t> {
         if let Some(trace) = self.net.trace.as_deref_mut() {
             trace.host(name);
         }
-        let number = id.0 + 1;
-        let ip = format!("10.0.{}.{}", number >> 8, number & 255);
-        self.net.addresses.push(Address { name: name.into(), ip, ports: ports.to_vec() });
+        self.net.addresses.push(Address { name: name.into(), ip: id.ip(), ports: ports.to_vec() });
         self.net.wires.add_host();
         let rng = self.net.rng.fork();
         self.slots.push(Slot {
@@ -240,6 +259,14 @@ impl<'t> World<'t> {
     /// A host's name.
     pub fn name(&self, id: HostId) -> &str {
         &self.net.addresses[id.0].name
+    }
+
+    /// The host of this name.
+    ///
+    /// # Panics
+    /// If there is none: check a name that comes from a learner or a reader first.
+    pub fn id(&self, name: &str) -> HostId {
+        self.hosts().find(|id| self.name(*id) == name).unwrap_or_else(|| panic!("there is no host {name}"))
     }
 
     /// The process on a host, if it runs and is an `H`.
@@ -373,6 +400,27 @@ impl<'t> World<'t> {
                 return Err(Broken::new(what, format!("still not so after {limit}")));
             }
         }
+    }
+
+    /// As [`run_to`](World::run_to), for a condition that is expensive: it is checked at most once in `every`.
+    ///
+    /// # Errors
+    /// As [`run_to`](World::run_to).
+    pub fn poll_to(
+        &mut self,
+        every: Millis,
+        limit: Millis,
+        what: &str,
+        mut condition: impl FnMut(&World<'t>) -> bool,
+    ) -> Result<Millis, Broken> {
+        let mut next = Millis::ZERO;
+        self.run_to(limit, what, |world| {
+            if world.now() < next {
+                return false;
+            }
+            next = world.now() + every;
+            condition(world)
+        })
     }
 }
 

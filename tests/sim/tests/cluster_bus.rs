@@ -12,43 +12,30 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Broken, Millis, Rng, Slot};
 use node::config::Config;
-use sim::nodes::{NodeHost, rules};
+use sim::nodes::{BUS_PORT, NodeHost, PORT, config, rules};
 use sim::{FaultMix, FaultPlan, HostId, Profile, Trace, World, family};
 
-const PORT: u16 = 7000;
-const BUS_PORT: u16 = 17000;
 const NODES: usize = 6;
 const SEEDS: u64 = 60;
 
-fn config(timeout: Millis) -> Config {
-    Config {
-        port: PORT,
+fn add_nodes(world: &mut World<'_>, count: usize, timeout: Millis) -> Vec<HostId> {
+    let config = Config {
         cluster_enabled: true,
         cluster_node_timeout: timeout,
         // Failures are not agreed on here: nodes go on serving what they can.
         cluster_require_full_coverage: false,
-        repl_diskless_sync_delay: Millis::ZERO,
         repl_timeout: Millis::from_secs(5),
-        ..Config::default()
-    }
-}
-
-fn add_nodes(world: &mut World<'_>, count: usize, timeout: Millis) -> Vec<HostId> {
-    let add = |index: usize| {
-        let name = format!("node-{}", index + 1);
-        world.add(&name, &[PORT, BUS_PORT], move |boot| NodeHost::with_files(config(timeout), boot))
+        ..config(None)
     };
-    (0..count).map(add).collect()
+    let add = |number| world.add_node(&format!("node-{number}"), config.clone(), NodeHost::with_files);
+    (1..=count).map(add).collect()
 }
 
-fn ip(host: HostId) -> String {
-    format!("10.0.0.{}", host.0 + 1)
-}
-
-/// Gives a node an order; its answer without the RESP around it. Empty while the node is down.
-fn order(world: &mut World<'_>, host: HostId, command: &str) -> Result<String, Broken> {
-    let said = world.act(host, |node: &mut NodeHost, io| node.order(io, command))?.unwrap_or_default();
-    Ok(said.split_once("\r\n").map_or(said.clone(), |(_, body)| body.trim_end().to_string()))
+/// The first node is told to meet all others.
+fn meet_all(world: &mut World<'_>, hosts: &[HostId]) -> Result<(), Broken> {
+    let meet =
+        |other: &HostId| world.order(hosts[0], &format!("CLUSTER MEET {} {PORT}", other.ip())).map(drop);
+    hosts[1..].iter().try_for_each(meet)
 }
 
 /// What a node says of everybody: id, address, role, master, epoch and slots. Times, and who is meant by `myself`, are
@@ -60,7 +47,7 @@ fn order(world: &mut World<'_>, host: HostId, command: &str) -> Result<String, B
 /// other, and nothing is decided by it. It is so with `redis-server` 7.0.15:
 /// [`the_replica_of_a_replica_is_told_of_with_two_epochs_as_in_redis`] plays what was tried with it.
 fn story(world: &mut World<'_>, host: HostId) -> Result<BTreeMap<String, String>, Broken> {
-    let text = order(world, host, "CLUSTER NODES")?;
+    let text = world.query(host, "CLUSTER NODES")?;
     let lines: Vec<Vec<&str>> = text.lines().map(|line| line.split(' ').collect()).collect();
     let is_replica = |id: &str| lines.iter().any(|words| words[0] == id && words[2].contains("slave"));
     let told = lines.iter().map(|words| {
@@ -114,47 +101,45 @@ fn epochs_differ(story: &BTreeMap<String, String>) -> bool {
 
 #[test]
 fn six_nodes_meet_by_one_and_agree_on_everything() {
-    let mut world = World::new(11, Profile { epoch: Millis(1_700_000_000_000), ..Profile::default() }, None);
+    let mut world = World::new(11, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
     let hosts = add_nodes(&mut world, NODES, Millis::from_secs(5));
     let run = |world: &mut World<'_>| -> Result<(), Broken> {
         world.start_all()?;
-        for other in &hosts[1..] {
-            order(world, hosts[0], &format!("CLUSTER MEET {} {PORT}", ip(*other)))?;
-        }
+        meet_all(world, &hosts)?;
         let story =
             settle(world, &hosts, Millis::from_secs(10), |story| complete(story) && epochs_differ(story))?;
         let addresses: BTreeSet<String> =
             story.values().filter_map(|told| Some(told.split(' ').next()?.to_string())).collect();
-        let expected = hosts.iter().map(|host| format!("{}:{PORT}@{BUS_PORT}", ip(*host))).collect();
+        let expected = hosts.iter().map(|host| format!("{}:{PORT}@{BUS_PORT}", host.ip())).collect();
         assert_eq!(addresses, expected, "each has learned its own address from the others");
 
         // Slots spread, and roles.
         for (index, range) in ["0 5460", "5461 10922", "10923 16383"].into_iter().enumerate() {
-            order(world, hosts[index], &format!("CLUSTER ADDSLOTSRANGE {range}"))?;
+            world.order(hosts[index], &format!("CLUSTER ADDSLOTSRANGE {range}"))?;
         }
         let ids: Vec<String> =
-            hosts.iter().map(|host| order(world, *host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
+            hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
         settle(world, &hosts, Millis::from_secs(10), |story| story[&ids[2]].ends_with("10923-16383"))?;
         for index in 3..6 {
-            order(world, hosts[index], &format!("CLUSTER REPLICATE {}", ids[index - 3]))?;
+            world.order(hosts[index], &format!("CLUSTER REPLICATE {}", ids[index - 3]))?;
         }
         let story = settle(world, &hosts, Millis::from_secs(10), |story| {
             (3..6).all(|index| story[&ids[index]].contains(&format!(" slave {} ", ids[index - 3])))
         })?;
         assert!(story[&ids[0]].ends_with(" 0-5460"));
         for host in &hosts {
-            let info = order(world, *host, "CLUSTER INFO")?;
+            let info = world.query(*host, "CLUSTER INFO")?;
             assert!(info.contains("cluster_slots_ok:16384") && info.contains("cluster_size:3"), "{info}");
         }
 
         // A replica follows its master's data.
-        order(world, hosts[0], "SET {slot-of-the-first-3} value")?;
-        order(world, hosts[1], "SET key value")?;
+        world.order(hosts[0], "SET {slot-of-the-first-3} value")?;
+        world.order(hosts[1], "SET key value")?;
         world.run_for(Millis::from_secs(10))?;
         for index in 0..3 {
             let (master, replica) = (hosts[index], hosts[index + 3]);
-            let size = order(world, master, "DBSIZE")?;
-            assert_eq!(size, order(world, replica, "DBSIZE")?);
+            let size = world.order(master, "DBSIZE")?;
+            assert_eq!(size, world.order(replica, "DBSIZE")?);
         }
 
         // A restart loses nothing of it.
@@ -169,24 +154,22 @@ fn six_nodes_meet_by_one_and_agree_on_everything() {
 /// Four nodes know each other, and the first has a slot. The third follows the second, which follows the first then.
 #[test]
 fn the_replica_of_a_replica_is_told_of_with_two_epochs_as_in_redis() {
-    let mut world = World::new(5, Profile { epoch: Millis(1_700_000_000_000), ..Profile::default() }, None);
+    let mut world = World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
     let hosts = add_nodes(&mut world, 4, Millis::from_secs(3));
     let run = |world: &mut World<'_>| -> Result<(), Broken> {
         world.start_all()?;
-        for other in &hosts[1..] {
-            order(world, hosts[0], &format!("CLUSTER MEET {} {PORT}", ip(*other)))?;
-        }
+        meet_all(world, &hosts)?;
         settle(world, &hosts, Millis::from_secs(10), |story| story.len() == 4 && epochs_differ(story))?;
-        order(world, hosts[0], "CLUSTER ADDSLOTS 0")?;
+        world.order(hosts[0], "CLUSTER ADDSLOTS 0")?;
         // The first one's epoch is to be greater than the second one's was.
-        order(world, hosts[3], "CLUSTER BUMPEPOCH")?;
+        world.order(hosts[3], "CLUSTER BUMPEPOCH")?;
         world.run_for(Millis::from_secs(2))?;
-        order(world, hosts[0], "CLUSTER BUMPEPOCH")?;
+        world.order(hosts[0], "CLUSTER BUMPEPOCH")?;
         world.run_for(Millis::from_secs(2))?;
         let ids: Vec<String> =
-            hosts.iter().map(|host| order(world, *host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
+            hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
         let shown = |world: &mut World<'_>, by: HostId, of: usize| -> Result<(String, u64), Broken> {
-            let text = order(world, by, "CLUSTER NODES")?;
+            let text = world.query(by, "CLUSTER NODES")?;
             let line = text.lines().find(|line| line.starts_with(&ids[of])).expect("it is known");
             let words: Vec<&str> = line.split(' ').collect();
             Ok((words[3].to_string(), words[6].parse().expect("an epoch")))
@@ -194,7 +177,7 @@ fn the_replica_of_a_replica_is_told_of_with_two_epochs_as_in_redis() {
         let before = [shown(world, hosts[0], 0)?.1, shown(world, hosts[0], 1)?.1];
         assert!(before[0] > before[1], "{before:?}");
         for (replica, master) in [(2, 1), (1, 0)] {
-            order(world, hosts[replica], &format!("CLUSTER REPLICATE {}", ids[master]))?;
+            world.order(hosts[replica], &format!("CLUSTER REPLICATE {}", ids[master]))?;
             world.run_for(Millis::from_secs(5))?;
         }
         world.run_for(Millis::from_secs(60))?;
@@ -224,7 +207,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
         split_percent: rng.below(80),
         buffer: rng.between(1000, 64 * 1024) as usize,
         connect_timeout: Millis::from_secs(20),
-        epoch: Millis(1_700_000_000_000),
+        epoch: Profile::WALL_CLOCK,
         ..Profile::default()
     };
     let timeout = Millis::from_secs(rng.between(2, 6));
@@ -239,25 +222,25 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
         let host = hosts[rng.below(NODES as u64) as usize];
         let other = hosts[rng.below(NODES as u64) as usize];
         match rng.below(6) {
-            0 | 1 => drop(order(&mut world, host, &format!("CLUSTER MEET {} {PORT}", ip(other)))?),
+            0 | 1 => drop(world.order(host, &format!("CLUSTER MEET {} {PORT}", other.ip()))?),
             // To a replica an operator should not do that, and Redis does not keep one from it.
             2 | 3 if story(&mut world, host)?.values().all(|told| !told.contains(" slave ")) => {
                 let first = host.0 as u64 * 2700 + rng.below(2300);
                 let last = first + rng.below(384);
                 let command = format!("CLUSTER ADDSLOTSRANGE {first} {last}");
-                let said = world.act(host, |node: &mut NodeHost, io| node.order(io, &command))?;
+                let reply = world.order(host, &command)?;
                 // The answer may wait for the disk.
-                if said.is_some_and(|said| !said.starts_with('-')) {
+                if world.is_up(host) && !reply.starts_with('-') {
                     given.entry(host).or_default().extend(first as u16..=last as u16);
                 }
             }
             4 if rng.chance(30) => {
-                let id = order(&mut world, other, "CLUSTER MYID")?;
+                let id = world.query(other, "CLUSTER MYID")?;
                 if !id.is_empty() {
-                    order(&mut world, host, &format!("CLUSTER REPLICATE {id}"))?;
+                    world.order(host, &format!("CLUSTER REPLICATE {id}"))?;
                 }
             }
-            _ => drop(order(&mut world, host, "CLUSTER BUMPEPOCH")?),
+            _ => drop(world.order(host, "CLUSTER BUMPEPOCH")?),
         }
         world.run_for(Millis(rng.between(50, 2000)))?;
     }
@@ -265,9 +248,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     // A handshake that was given up during a fault is the operator's to repeat. Twice: who stood still with one under way
     // says OK to the first, as there is one already, and gives that up a moment later.
     for _ in 0..2 {
-        for other in &hosts[1..] {
-            order(&mut world, hosts[0], &format!("CLUSTER MEET {} {PORT}", ip(*other)))?;
-        }
+        meet_all(&mut world, &hosts)?;
         // Files are read, and masters have heard who their replicas are.
         world.run_for(Millis::from_secs(3))?;
     }
@@ -288,7 +269,7 @@ fn give_again(world: &mut World<'_>, host: HostId, given: &BTreeSet<u16>) -> Res
         given.iter().copied().filter_map(Slot::new).filter(|slot| !myself.slots().contains(*slot));
     let words: Vec<String> = forgotten.map(|slot| slot.to_string()).collect();
     if !words.is_empty() {
-        order(world, host, &format!("CLUSTER ADDSLOTS {}", words.join(" ")))?;
+        world.order(host, &format!("CLUSTER ADDSLOTS {}", words.join(" ")))?;
     }
     Ok(())
 }

@@ -108,7 +108,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     let mut world = World::new(seed, Profile::calm(), trace);
     let text = format!("{SETTINGS}enable-debug-command yes\n");
     let config = Config::from_text(&text).expect("a sound configuration");
-    let node = world.add("node", &[7000], move |boot| NodeHost::with_files(config.clone(), boot));
+    let node = world.add_node("node", config, NodeHost::with_files);
     world.start_all()?;
     world.run_for(Millis(200))?;
     let mut play = Play { world: &mut world, node, rng: Rng::new(seed), next: 0 };

@@ -7,10 +7,9 @@
 use core_types::{ArgsBuf, Broken, Endpoint, Millis, Rng};
 use node::config::Config;
 use node::{Node, Peer};
-use sim::nodes::{Client, Load, NodeHost, rules};
+use sim::nodes::{Client, Load, NodeHost, PORT, config, rules};
 use sim::{Boot, Fault, FaultMix, FaultPlan, HostId, Io, Profile, Trace, World, family};
 
-const PORT: u16 = 7000;
 const SEEDS: u64 = 300;
 
 /// What a seed decides before the run begins.
@@ -32,13 +31,10 @@ impl Setting {
         let slow = rng.between(1, 40);
         Setting {
             profile: Profile {
-                latency: (Millis(1), Millis(slow)),
                 split_percent: rng.below(80),
                 buffer: rng.between(200, 64 * 1024) as usize,
                 connect_timeout: Millis::from_secs(20),
-                // Wall clocks don't start at zero, and expiry times must not look like small numbers.
-                epoch: Millis(1_700_000_000_000),
-                ..Profile::default()
+                ..Profile::lan(Millis(slow))
             },
             timeout: Millis::from_secs(rng.between(3, 15)),
             delay: Millis::from_secs(rng.below(2)),
@@ -52,15 +48,13 @@ impl Setting {
 
     fn config(&self, master: Option<&str>) -> Config {
         Config {
-            port: PORT,
             requirepass: self.password.then(|| "secret".into()),
             masterauth: self.password.then(|| "secret".into()),
-            replicaof: master.map(|master| Endpoint::new(master, PORT)),
             repl_timeout: self.timeout,
             repl_ping_replica_period: Millis::from_secs(1),
             repl_diskless_sync: self.diskless,
             repl_diskless_sync_delay: self.delay,
-            ..Config::default()
+            ..config(master)
         }
     }
 }
@@ -105,15 +99,14 @@ fn stage<'t>(
     let mut rng = Rng::new(seed);
     let setting = Setting::draw(&mut rng);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let config = setting.config(None);
-    let master = world.add("master", &[PORT], move |boot| NodeHost::new(config.clone(), boot));
-    let mut replicas = [master; 2];
-    for (index, name) in ["replica-1", "replica-2"].into_iter().enumerate() {
-        let upstream = if setting.chained && index == 1 { "replica-1" } else { "master" };
-        let config = setting.config(Some(upstream));
+    let master = world.add_node("master", setting.config(None), NodeHost::new);
+    let second_follows = if setting.chained { "replica-1" } else { "master" };
+    let replicas = [("replica-1", "master"), ("replica-2", second_follows)].map(|(name, follows)| {
         let change = change.clone();
-        replicas[index] = world.add(name, &[PORT], move |boot| change(NodeHost::new(config.clone(), boot)));
-    }
+        world.add_node(name, setting.config(Some(follows)), move |config, boot| {
+            change(NodeHost::new(config, boot))
+        })
+    });
     let (size, password) = (setting.value_size, setting.password);
     let mut greeted = !password;
     let client = world.add("client", &[], move |boot: &Boot| {
@@ -177,13 +170,8 @@ fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Brok
     let (mut world, cast, setting) = stage(seed, trace, |node| node);
     let Cast { client, master, replicas: [one, two] } = cast;
     let password = setting.password;
-    let mut operators = Vec::new();
-    for (node, name) in [(one, "replica-1"), (two, "replica-2")] {
-        let operator = world.add(&format!("operator of {name}"), &[], move |boot| {
-            Client::new(Endpoint::new(name, PORT), boot)
-        });
-        operators.push((operator, node));
-    }
+    let operators = [(one, "replica-1"), (two, "replica-2")]
+        .map(|(node, name)| (world.add_client(&format!("operator of {name}"), name), node));
     for (upper, lower) in [(master, one), (master, two), (one, two), (two, one)] {
         world.always(move |world| {
             let follows = rules::follows(world, lower, upper);
@@ -237,44 +225,34 @@ fn replicas_that_are_ordered_about_equal_their_master_in_the_end() {
 /// replica's connection. So it is in Redis. Until the replica hears of that end, it stands further than its master.
 #[test]
 fn a_replica_in_a_ring_goes_back_and_ends_its_replicas_links() -> Result<(), Broken> {
-    let mut world = World::new(1, Profile { epoch: Millis(1_700_000_000_000), ..Profile::calm() }, None);
+    let mut world = World::new(1, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
     let [master, one, two] =
-        [("master", None), ("replica-1", Some("master")), ("replica-2", Some("replica-1"))].map(
-            |(name, of)| {
-                let replicaof = of.map(|of| Endpoint::new(of, PORT));
-                let delay = Millis::ZERO;
-                let config =
-                    Config { port: PORT, replicaof, repl_diskless_sync_delay: delay, ..Config::default() };
-                world.add(name, &[PORT], move |boot| NodeHost::new(config.clone(), boot))
-            },
-        );
+        [("master", None), ("replica-1", Some("master")), ("replica-2", Some("replica-1"))]
+            .map(|(name, follows)| world.add_node(name, config(follows), NodeHost::new));
     for (upper, lower) in [(master, one), (one, two), (two, one)] {
         world.always(move |world| match rules::follows(world, lower, upper) {
             true => rules::replica_equals_master_at_equal_offset(world, upper, lower),
             false => Ok(()),
         });
     }
-    let order = |world: &mut World<'_>, node: HostId, command: &str| {
-        world.act(node, |host: &mut NodeHost, io: &mut Io<'_, '_>| host.order(io, command)).map(drop)
-    };
     let offset = |world: &World<'_>, id| rules::node(world, id).map(node::Node::replication_offset);
     let level = |world: &World<'_>| rules::in_sync(world, master, one) && rules::in_sync(world, one, two);
     world.start_all()?;
     world.run_to(Millis::from_secs(20), "a chain comes in step", level)?;
 
     world.inflict(Fault::Slow(one, two, Millis::from_secs(5)))?;
-    order(&mut world, master, "SET key newer")?;
+    world.order(master, "SET key newer")?;
     world.run_to(Millis::from_secs(1), "a write arrives", |world| {
         offset(world, one) == offset(world, master)
     })?;
     world.inflict(Fault::Fast(one, two))?;
-    order(&mut world, one, &format!("REPLICAOF replica-2 {PORT}"))?;
+    world.order(one, &format!("REPLICAOF replica-2 {PORT}"))?;
     world.run_to(Millis::from_secs(4), "it goes back", |world| offset(world, one) < offset(world, master))?;
     world.run_to(Millis::from_secs(9), "its replica goes on", |world| {
         offset(world, two) > offset(world, one)
     })?;
 
-    order(&mut world, one, &format!("REPLICAOF master {PORT}"))?;
+    world.order(one, &format!("REPLICAOF master {PORT}"))?;
     world.run_to(Millis::from_secs(20), "out of the ring, all are equal again", level).map(drop)
 }
 

@@ -1,10 +1,29 @@
 //! An operator at the machine itself: orders that reach the node whatever the network does.
 
-use core_types::{ArgsBuf, Millis, write_command};
+use core_types::{ArgsBuf, Broken, Millis, write_command};
 use node::{ConnId, Peer};
 
 use super::NodeHost;
-use crate::world::Io;
+use crate::world::{HostId, Io, World};
+
+impl World<'_> {
+    /// Gives the node on a host an [order](NodeHost::order), and returns its reply in RESP. Empty while the node is down.
+    ///
+    /// # Errors
+    /// If an invariant doesn't hold afterwards.
+    pub fn order(&mut self, host: HostId, command: &str) -> Result<String, Broken> {
+        Ok(self.act(host, |node: &mut NodeHost, io| node.order(io, command))?.unwrap_or_default())
+    }
+
+    /// As [`order`](World::order), for a command whose reply is a bulk string: returns its text.
+    ///
+    /// # Errors
+    /// If an invariant doesn't hold afterwards.
+    pub fn query(&mut self, host: HostId, command: &str) -> Result<String, Broken> {
+        let reply = self.order(host, command)?;
+        Ok(reply.split_once("\r\n").map_or(reply.as_str(), |(_, body)| body.trim_end()).to_string())
+    }
+}
 
 impl NodeHost {
     /// Gives the node one command, its words separated by spaces (a `"quoted part"` is one word), on a connection of its own that is closed again,

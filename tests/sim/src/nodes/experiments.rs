@@ -8,21 +8,19 @@
 mod backlog;
 mod buffer;
 mod fanout;
-mod fleet;
 pub mod gossip;
-mod group;
 mod partition;
 mod resync;
 mod rules_of_thumb;
+mod tree;
 
 pub use backlog::{Outage, outage};
 pub use buffer::{SETTING, Sample, Struggle, struggle};
 pub use fanout::{Layer, Tree, layers, outgoing, spread};
-pub use fleet::{Fleet, WIRE, write_of};
-pub use group::{Group, SENTINEL_PORT, run_id};
 pub use partition::{Loss, Partition, partition};
 pub use resync::{Cost, Parts, full, partial, parts};
 pub use rules_of_thumb::{Healing, flapping, heals};
+pub use tree::WIRE;
 
 /// A kibibyte.
 pub const KIB: u64 = 1024;

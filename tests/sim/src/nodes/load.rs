@@ -1,8 +1,38 @@
 //! What a busy client says: writes of all kinds, over several databases, some with a time to live, some together.
 
-use core_types::{ArgsBuf, Millis, Rng};
+use core_types::{ArgsBuf, Millis, Rng, write_command};
 
 use super::Load;
+
+/// The commands that write a data set of so many bytes.
+pub(super) fn data_set(bytes: u64) -> impl Iterator<Item = ArgsBuf> {
+    const VALUE: u64 = 4096;
+    (0..bytes.div_ceil(VALUE)).map(move |number| {
+        let value = "v".repeat(VALUE.min(bytes - number * VALUE) as usize);
+        ArgsBuf::from_parts(["SET", &format!("data:{number}"), &value])
+    })
+}
+
+/// A write that takes exactly `length` bytes of the stream. Its key is one of sixteen, so that the data set does not
+/// grow with time.
+///
+/// # Panics
+/// If that is too short for a command.
+pub(super) fn write_of(length: usize, number: u64) -> ArgsBuf {
+    let key = format!("hot:{:02}", number % 16);
+    let written = |value: &str| {
+        let mut bytes = bytes::BytesMut::new();
+        write_command(&mut bytes, ["SET", &key, value].map(str::as_bytes).into_iter());
+        bytes.len()
+    };
+    let mut value =
+        "w".repeat(length.checked_sub(written("")).expect("a rate that leaves room for a command"));
+    // The length of the length counts too.
+    while written(&value) > length {
+        value.pop();
+    }
+    ArgsBuf::from_parts(["SET", &key, &value])
+}
 
 /// A random mixture of commands.
 #[derive(Clone, Debug)]

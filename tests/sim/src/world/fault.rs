@@ -31,6 +31,32 @@ pub enum Fault {
     ClockJump(HostId, i64),
 }
 
+impl Fault {
+    /// What ends this fault. `None` for a fault that is over at once, and for a repair.
+    pub fn repair(self) -> Option<Fault> {
+        match self {
+            Fault::Partition(one, other) | Fault::OneWay(one, other) => Some(Fault::Heal(one, other)),
+            Fault::Slow(one, other, _) => Some(Fault::Fast(one, other)),
+            Fault::Pause(host) => Some(Fault::Resume(host)),
+            Fault::Crash(host) => Some(Fault::Restart(host)),
+            Fault::Reset(..) | Fault::ClockJump(..) => None,
+            Fault::Heal(..) | Fault::Fast(..) | Fault::Resume(_) | Fault::Restart(_) => None,
+        }
+    }
+
+    /// The same fault on every link from a host of `one` to a different host of `other`.
+    pub fn between(one: &[HostId], other: &[HostId], fault: impl Fn(HostId, HostId) -> Fault) -> Vec<Fault> {
+        let links = one.iter().flat_map(|from| other.iter().map(move |to| (*from, *to)));
+        links.filter(|(from, to)| from != to).map(|(from, to)| fault(from, to)).collect()
+    }
+
+    /// A clock jumps by `by` milliseconds, in a random direction.
+    pub fn random_jump(host: HostId, by: u64, rng: &mut Rng) -> Fault {
+        let by = by as i64;
+        Fault::ClockJump(host, if rng.chance(50) { by } else { -by })
+    }
+}
+
 /// Faults with their times.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultPlan {
@@ -89,9 +115,48 @@ impl FaultPlan {
     /// Adds a fault at a time.
     #[must_use]
     pub fn at(mut self, time: Millis, fault: Fault) -> FaultPlan {
-        self.faults.push((time, fault));
-        self.faults.sort_by_key(|&(time, _)| time);
+        self.insert(time, fault);
         self
+    }
+
+    /// Adds a fault at the first time, and its [`repair`](Fault::repair) at the second.
+    pub fn during(&mut self, (begin, end): (Millis, Millis), fault: Fault) {
+        self.insert(begin, fault);
+        if let Some(repair) = fault.repair() {
+            self.insert(end, repair);
+        }
+    }
+
+    /// Cuts `some` hosts off from the rest of `all` for a while: in both directions, or in a random one.
+    pub fn isolate(&mut self, rng: &mut Rng, span: (Millis, Millis), some: &[HostId], all: &[HostId]) {
+        let rest: Vec<HostId> = all.iter().copied().filter(|host| !some.contains(host)).collect();
+        let direction = rng.below(4);
+        for one in some.iter().copied() {
+            for other in rest.iter().copied() {
+                let fault = match direction {
+                    0 => Fault::OneWay(one, other),
+                    1 => Fault::OneWay(other, one),
+                    _ => Fault::Partition(one, other),
+                };
+                self.insert(span.0, fault);
+                self.insert(span.1, Fault::Heal(one, other));
+            }
+        }
+    }
+
+    /// Takes a host away from `all` others for a while, in a random way: it is killed, paused or isolated.
+    pub fn take_away(&mut self, rng: &mut Rng, span: (Millis, Millis), host: HostId, all: &[HostId]) {
+        match rng.below(4) {
+            0..=1 => self.during(span, Fault::Crash(host)),
+            2 => self.during(span, Fault::Pause(host)),
+            _ => self.isolate(rng, span, &[host], all),
+        }
+    }
+
+    /// Faults of the same millisecond stay in the order in which they were added.
+    fn insert(&mut self, time: Millis, fault: Fault) {
+        let place = self.faults.partition_point(|(other, _)| *other <= time);
+        self.faults.insert(place, (time, fault));
     }
 
     /// A random plan that follows from `rng` alone: each fault hits some of `hosts`, and is repaired later.
@@ -115,28 +180,22 @@ impl FaultPlan {
                 draw = draw.wrapping_sub(weight);
                 hit
             });
-            let (fault, repair) = match kind {
+            let fault = match kind {
                 Some(0 | 1 | 5 | 6) if one == other => continue,
-                Some(0) => (Fault::Partition(one, other), Some(Fault::Heal(one, other))),
-                Some(1) => (Fault::OneWay(one, other), Some(Fault::Heal(one, other))),
-                Some(2) => (Fault::Pause(one), Some(Fault::Resume(one))),
-                Some(3) => (Fault::Crash(one), Some(Fault::Restart(one))),
-                Some(5) => (Fault::Reset(one, other), None),
+                Some(0) => Fault::Partition(one, other),
+                Some(1) => Fault::OneWay(one, other),
+                Some(2) => Fault::Pause(one),
+                Some(3) => Fault::Crash(one),
+                Some(5) => Fault::Reset(one, other),
                 Some(6) => {
                     // Two seconds a segment is a link that hardly works.
                     let longest = 1 << rng.between(4, 11);
-                    let latency = Millis(rng.between(1, longest));
-                    (Fault::Slow(one, other, latency), Some(Fault::Fast(one, other)))
+                    Fault::Slow(one, other, Millis(rng.between(1, longest)))
                 }
-                _ => {
-                    let by = rng.between(1, mix.longest.0.max(1)) as i64;
-                    (Fault::ClockJump(one, if rng.chance(50) { by } else { -by }), None)
-                }
+                _ => Fault::random_jump(one, rng.between(1, mix.longest.0.max(1)), rng),
             };
-            plan.faults.push((begin, fault));
-            plan.faults.extend(repair.map(|repair| (end, repair)));
+            plan.during((begin, end), fault);
         }
-        plan.faults.sort_by_key(|&(time, _)| time);
         plan
     }
 }

@@ -4,6 +4,7 @@ use core_types::{Broken, Millis};
 
 use super::net::Event;
 use super::{Conn, Fault, HostId, World};
+use crate::trace::Kind;
 
 impl<'t> World<'t> {
     /// Safety first, then liveness: repairs everything (partitions, pauses, crashes), then `condition` must come
@@ -115,6 +116,22 @@ impl<'t> World<'t> {
                 let slot = &mut self.slots[id.0];
                 slot.skew = slot.skew.saturating_add(by);
             }
+        }
+        Ok(())
+    }
+
+    /// Inflicts several faults now. The trace has one line for all of them, in these `words`.
+    ///
+    /// # Errors
+    /// If an invariant doesn't hold afterwards.
+    pub fn inflict_as(&mut self, words: &str, faults: Vec<Fault>) -> Result<(), Broken> {
+        self.record_fault(words.into());
+        let before = self.recorded().map_or(0, |trace| trace.events.len());
+        faults.into_iter().try_for_each(|fault| self.inflict(fault))?;
+        if let Some(trace) = self.trace() {
+            let mut since = trace.events.split_off(before);
+            since.retain(|event| !matches!(event.kind, Kind::Fault { .. }));
+            trace.events.append(&mut since);
         }
         Ok(())
     }

@@ -11,93 +11,42 @@ pub(crate) const LONGEST: Millis = Millis(4500);
 
 /// A plan for a bad day that begins at `begin`. `masters`: who they are by then.
 pub(crate) fn bad_day(rng: &mut Rng, begin: Millis, cast: &Cast, masters: &[HostId]) -> FaultPlan {
-    let mut day = Day { plan: FaultPlan::none(), begin, cast };
+    let all: Vec<HostId> = cast.nodes.iter().chain(&cast.clients).copied().collect();
+    let mut plan = FaultPlan::none();
     // Without a master's end there is little to see.
     if let Some(master) = rng.pick(masters).copied().filter(|_| rng.chance(75)) {
         let at = begin + Millis(rng.below(BUSY.0 / 4));
         let span = (at, at + Millis(rng.between(500, LONGEST.0)));
-        match rng.below(4) {
-            0..=1 => day.both(span, Fault::Crash(master), Fault::Restart(master)),
-            2 => day.both(span, Fault::Pause(master), Fault::Resume(master)),
-            _ => day.cut_off(rng, span, &[master]),
-        }
+        plan.take_away(rng, span, master, &all);
     }
     for _ in 0..rng.between(1, 7) {
-        day.add(rng, masters);
-    }
-    day.plan.faults.sort_by_key(|&(time, _)| time);
-    day.plan
-}
-
-struct Day<'a> {
-    plan: FaultPlan,
-    begin: Millis,
-    cast: &'a Cast,
-}
-
-type Span = (Millis, Millis);
-
-impl Day<'_> {
-    /// When a fault begins and ends. Short ones are as interesting as long ones: the magnitude is drawn first.
-    fn span(&self, rng: &mut Rng) -> Span {
-        let begin = self.begin + Millis(rng.below(BUSY.0 * 3 / 4));
+        // Short faults are as interesting as long ones: the magnitude is drawn first.
+        let at = begin + Millis(rng.below(BUSY.0 * 3 / 4));
         let longest = rng.between(300, LONGEST.0);
-        (begin, begin + Millis(rng.between(100, longest)))
-    }
-
-    fn both(&mut self, (begin, end): Span, fault: Fault, repair: Fault) {
-        self.plan.faults.extend([(begin, fault), (end, repair)]);
-    }
-
-    /// These and the rest don't hear each other; or only one of the two hears the other.
-    fn cut_off(&mut self, rng: &mut Rng, span: Span, some: &[HostId]) {
-        let way = rng.below(4);
-        let all: Vec<HostId> = self.cast.nodes.iter().chain(&self.cast.clients).copied().collect();
-        for one in some {
-            for other in all.iter().filter(|other| !some.contains(other)) {
-                let fault = match way {
-                    0 => Fault::OneWay(*one, *other),
-                    1 => Fault::OneWay(*other, *one),
-                    _ => Fault::Partition(*one, *other),
-                };
-                self.both(span, fault, Fault::Heal(*one, *other));
-            }
-        }
-    }
-
-    fn add(&mut self, rng: &mut Rng, masters: &[HostId]) {
-        let span = self.span(rng);
-        let nodes = &self.cast.nodes;
-        let (one, other) = (*rng.pick(nodes).expect("nodes"), *rng.pick(nodes).expect("nodes"));
-        let master = *rng.pick(masters).expect("masters");
+        let span = (at, at + Millis(rng.between(100, longest)));
+        let [one, other, master] =
+            [&cast.nodes, &cast.nodes, masters].map(|of| *rng.pick(of).expect("nodes"));
         match rng.below(20) {
             0..=3 => {
-                let all = nodes.iter().chain(&self.cast.clients);
-                let some: Vec<HostId> = all.copied().filter(|_| rng.chance(40)).collect();
-                self.cut_off(rng, span, &some);
+                let some: Vec<HostId> = all.iter().copied().filter(|_| rng.chance(40)).collect();
+                plan.isolate(rng, span, &some, &all);
             }
-            4..=5 => self.cut_off(rng, span, &[one]),
-            6 if one != other => self.both(span, Fault::Partition(one, other), Fault::Heal(one, other)),
-            7..=8 if one != other => self.both(span, Fault::OneWay(one, other), Fault::Heal(one, other)),
-            9 => self.both(span, Fault::Pause(one), Fault::Resume(one)),
+            4..=5 => plan.isolate(rng, span, &[one], &all),
+            6 if one != other => plan.during(span, Fault::Partition(one, other)),
+            7..=8 if one != other => plan.during(span, Fault::OneWay(one, other)),
+            9 => plan.during(span, Fault::Pause(one)),
             10..=11 => {
-                // Longer than the timeout, so that it wakes up as somebody who was replaced.
-                let end = span.0 + Millis(rng.between(self.cast.timeout.0 * 3 / 2, LONGEST.0));
-                self.both((span.0, end), Fault::Pause(master), Fault::Resume(master));
+                // Longer than the timeout, so that the master has been replaced when it wakes up.
+                let end = at + Millis(rng.between(cast.timeout.0 * 3 / 2, LONGEST.0));
+                plan.during((at, end), Fault::Pause(master));
             }
-            12..=13 => self.both(span, Fault::Crash(one), Fault::Restart(one)),
-            14..=15 => self.both(span, Fault::Crash(master), Fault::Restart(master)),
-            16 if one != other => self.plan.faults.push((span.0, Fault::Reset(one, other))),
-            17 if one != other => {
-                let latency = Millis(rng.between(20, 1500));
-                self.both(span, Fault::Slow(one, other, latency), Fault::Fast(one, other));
-            }
-            18..=19 => {
-                let by = rng.between(100, 5000) as i64;
-                let by = if rng.chance(50) { by } else { -by };
-                self.plan.faults.push((span.0, Fault::ClockJump(one, by)));
-            }
+            12..=13 => plan.during(span, Fault::Crash(one)),
+            14..=15 => plan.during(span, Fault::Crash(master)),
+            16 if one != other => plan.during(span, Fault::Reset(one, other)),
+            17 if one != other => plan.during(span, Fault::Slow(one, other, Millis(rng.between(20, 1500)))),
+            18..=19 => plan.during(span, Fault::random_jump(one, rng.between(100, 5000), rng)),
             _ => {}
         }
     }
+    plan
 }

@@ -8,7 +8,7 @@ use sim::nodes::rules;
 use sim::{Fault, FaultPlan, HostId, World};
 
 use crate::chaos;
-use crate::play::{AGREED, Run, order};
+use crate::play::{AGREED, Run};
 
 const REPLACED: &str = "with nothing else broken, a master that died is replaced";
 const STOPS: &str = "a master that is cut off from all others stops after a node timeout";
@@ -88,7 +88,7 @@ impl Run {
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
             let Some(replica) = self.rng.pick(&able).copied() else { return Ok(()) };
             self.hands.ordered += 1;
-            order(world, replica, "CLUSTER FAILOVER")?;
+            world.order(replica, "CLUSTER FAILOVER")?;
             let promoted = |world: &World<'_>| {
                 let view = rules::node(world, replica).and_then(|node| node.cluster_view());
                 view.is_some_and(|view| view.myself().votes())

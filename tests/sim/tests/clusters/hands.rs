@@ -11,11 +11,11 @@ use core_types::{Broken, Endpoint, Millis, NodeId, Slot, SlotSet};
 use node::layers::election::manual;
 use node::layers::redirection::transfer::Transfer;
 use sim::nodes::clusters::{ClusterClient, Mover};
-use sim::nodes::rules;
+use sim::nodes::{PORT, rules};
 use sim::{HostId, World};
 
-use crate::play::{Run, order};
-use crate::setting::{Day, PORT, Setting};
+use crate::play::Run;
+use crate::setting::Day;
 
 const OVER: &str = "a manual failover ends, at the latest when its time is over";
 const MENDED: &str = "after all is repaired, slots on the move come to rest";
@@ -60,11 +60,11 @@ impl Run {
             0..=2 => self.order_failover(world, host, "CLUSTER FAILOVER")?,
             3..=4 => self.order_failover(world, host, "CLUSTER FAILOVER FORCE")?,
             5..=6 => self.order_failover(world, host, "CLUSTER FAILOVER TAKEOVER")?,
-            7 => drop(order(world, host, "CLUSTER BUMPEPOCH")?),
+            7 => drop(world.order(host, "CLUSTER BUMPEPOCH")?),
             8..=9 if self.joined.len() < self.cast.nodes.len() => {
                 let new = self.cast.nodes[self.joined.len()];
                 self.joined.push(new);
-                drop(order(world, host, &format!("CLUSTER MEET {} {PORT}", Setting::ip(new.0)))?);
+                world.order(host, &format!("CLUSTER MEET {} {PORT}", new.ip()))?;
             }
             10..=17 => self.move_a_slot(world, host)?,
             _ => {}
@@ -75,7 +75,7 @@ impl Run {
     fn order_failover(&mut self, world: &mut World<'_>, host: HostId, command: &str) -> Result<(), Broken> {
         self.hands.ordered += 1;
         self.hands.orders.insert(host, world.clock(host) + manual::TIMEOUT);
-        order(world, host, command).map(drop)
+        world.order(host, command).map(drop)
     }
 
     /// A slot with some keys, from one master to another, as far as `host` knows who they are.
@@ -122,8 +122,8 @@ impl Run {
         // Files are read.
         world.run_for(Millis(500))?;
         // A handshake that was given up during a fault is the operator's to repeat.
-        for new in self.joined[self.setting.members..].iter().copied() {
-            drop(order(world, self.joined[0], &format!("CLUSTER MEET {} {PORT}", Setting::ip(new.0)))?);
+        for new in self.joined[self.setting.members()..].iter().copied() {
+            world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", new.ip()))?;
         }
         // A manual failover that was ordered a moment ago may still be done; and later than that where the clock has been
         // set back since, as a node goes by its clock, in Redis as here.
@@ -146,7 +146,7 @@ impl Run {
                 return Ok(());
             }
             for (replica, master) in strays {
-                order(world, replica, &format!("CLUSTER REPLICATE {master}"))?;
+                world.order(replica, &format!("CLUSTER REPLICATE {master}"))?;
             }
             for mark in &marks {
                 let is_bare = bare.contains(&mark.slot);
@@ -187,7 +187,7 @@ impl Run {
     pub(crate) fn cut_chains(&mut self, world: &mut World<'_>) -> Result<u64, Broken> {
         let chained = self.replicas_of_replicas(world);
         for (replica, master) in &chained {
-            order(world, *replica, &format!("CLUSTER REPLICATE {master}"))?;
+            world.order(*replica, &format!("CLUSTER REPLICATE {master}"))?;
         }
         Ok(chained.len() as u64)
     }
@@ -213,9 +213,9 @@ impl Run {
         let Some((_, master)) = masters.max_by_key(|(worth, _)| *worth) else { return Ok(()) };
         self.audit.borrow_mut().set_free_hand(true);
         // It may take somebody else for the owner.
-        order(world, master, &format!("CLUSTER DELSLOTS {slot}"))?;
-        order(world, master, &format!("CLUSTER ADDSLOTS {slot}"))?;
-        order(world, master, "CLUSTER BUMPEPOCH").map(drop)
+        world.order(master, &format!("CLUSTER DELSLOTS {slot}"))?;
+        world.order(master, &format!("CLUSTER ADDSLOTS {slot}"))?;
+        world.order(master, "CLUSTER BUMPEPOCH").map(drop)
     }
 
     /// Slots on their way, as each node sees it.
@@ -252,21 +252,21 @@ impl Run {
         match (owner, me) {
             // Whom the others take for its owner does not know of it, and could not give it away: it is to be covered.
             (Some(owner), Some(me)) if arrives && owner != me && is_bare => {
-                order(world, at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
+                world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
             }
             (Some(owner), Some(me)) if arrives && owner != me && known == Some(owner) => {
                 self.begin_move(world, slot, owner, me)
             }
             // As long as a slot is marked, a node hears nothing of whom it has gone to.
             (Some(owner), Some(me)) if arrives && owner != me => {
-                order(world, at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
+                world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
             }
             // The move was done, and the machine died before its disk had that: the others know who has got the slot.
             (Some(_), Some(me)) if arrives => {
-                order(world, at, &format!("CLUSTER SETSLOT {slot} NODE {me}")).map(drop)
+                world.order(at, &format!("CLUSTER SETSLOT {slot} NODE {me}")).map(drop)
             }
             _ if !arrives && all.iter().any(|other| other.slot == slot && other.arrives) => Ok(()),
-            _ => order(world, at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop),
+            _ => world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop),
         }
     }
 }

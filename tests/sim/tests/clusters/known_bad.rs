@@ -7,16 +7,16 @@ mod caught;
 
 use caught::caught;
 use core_types::{Broken, Rng};
-use sim::nodes::NodeHost;
 use sim::nodes::clusters::{
     BEST, FAIL_BY_MAJORITY, HEIR, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER, ONE_VOTE, ONE_WINNER, RIGHT_TO_VOTE,
 };
 use sim::nodes::tamper::{Passing, Way};
+use sim::nodes::{NODES_FILE, NodeHost};
 use sim::{Boot, Trace};
 
 use crate::hostile::each_packet;
 use crate::play::{Spoil, play, play_changed};
-use crate::setting::{Day, FILE, Setting};
+use crate::setting::{Day, Setting};
 
 fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     play(seed, trace).map(|outcome| outcome.steps)
@@ -67,9 +67,9 @@ fn an_heir_without_what_it_had_received_is_caught() {
 
 /// A node whose file does not say in which epoch it has voted.
 fn forgets_its_vote(host: NodeHost, boot: &Boot) -> NodeHost {
-    let file = String::from_utf8_lossy(boot.disk.read(FILE).unwrap_or_default());
+    let file = String::from_utf8_lossy(boot.disk.read(NODES_FILE).unwrap_or_default());
     match file.split_once("lastVoteEpoch") {
-        Some((before, _)) => host.with_file(FILE, &format!("{before}lastVoteEpoch 0\n")),
+        Some((before, _)) => host.with_file(NODES_FILE, &format!("{before}lastVoteEpoch 0\n")),
         None => host,
     }
 }

@@ -1,18 +1,18 @@
 //! One run: a cluster is formed, something happens, everything is repaired, and all agree.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use sim::nodes::clusters::{self, Audit, COLLISIONS_END, Cast, ClusterClient, Shard};
-use sim::nodes::{NodeHost, rules};
+use sim::nodes::{NODES_FILE, NodeHost, PORT, rules};
 use sim::{Boot, HostId, Trace, World};
 
 use crate::chaos;
 use crate::hands::Hands;
 use crate::hostile;
 use crate::report::Outcome;
-use crate::setting::{BUS_PORT, Day, FILE, PORT, Setting};
+use crate::setting::{Day, Setting};
 
 const FORMED: &str = "with nothing broken, a cluster is formed";
 const NOTHING_LOST: &str = "with nothing broken, CLUSTER FAILOVER loses nothing";
@@ -21,6 +21,9 @@ const STAYS: &str = "once all agree, it stays so";
 const WRITABLE: &str = "after all is repaired, clients can write";
 const ANSWERS: &str = "whatever a member says, all others go on answering";
 const EQUAL: &str = "after all is repaired, all replicas hold their master's data";
+
+/// How often a condition that is expensive is checked.
+const POLL: Millis = Millis(50);
 
 /// Changes a process as it starts.
 pub(crate) type Spoil = fn(NodeHost, &Boot) -> NodeHost;
@@ -41,7 +44,7 @@ pub(crate) fn play_changed(
     let mut setting = Setting::draw(&mut rng);
     change(&mut setting);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let mut run = Run::stage(&mut world, setting, rng, spoil);
+    let mut run = Run::stage(&mut world, setting, rng, spoil, None);
     world.start_all()?;
     let shards = run.form(&mut world)?;
     run.audit.borrow_mut().set_free_hand(run.setting.day == Day::Worst);
@@ -59,14 +62,9 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Milli
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
     (setting.day, setting.from_files) = (Day::Worst, true);
-    let setting = Rc::new(setting);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let liar = rng.below(setting.members as u64) as usize;
-    let cast = stage(&mut world, &setting, |host, _| host, Some(liar));
-    let audit = Audit::watch(&mut world, cast.clone(), true);
-    let joined = cast.nodes[..setting.members].to_vec();
-    let hands = Hands::new(&mut world, &cast.nodes);
-    let mut run = Run { setting, cast, audit, rng, joined, hands, struck_down: (0, 0), last_words: None };
+    let liar = rng.below(setting.members() as u64) as usize;
+    let mut run = Run::stage(&mut world, setting, rng, |host, _| host, Some(liar));
     let plan = chaos::bad_day(&mut run.rng, Millis::from_secs(1), &run.cast, &run.joined);
     world.plan(&plan);
     world.start_all()?;
@@ -80,7 +78,7 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Milli
         // What another client has just written may be on its way to the disk, and then all answers wait for it.
         let mut said = String::new();
         for _ in 0..20 {
-            said = world.act(*host, |node: &mut NodeHost, io| node.order(io, "PING"))?.unwrap_or_default();
+            said = world.order(*host, "PING")?;
             if !said.is_empty() {
                 break;
             }
@@ -95,12 +93,18 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Milli
 
 impl Run {
     /// Puts everybody into the world, under the eyes of an audit.
-    pub(crate) fn stage(world: &mut World<'_>, setting: Setting, rng: Rng, spoil: Spoil) -> Run {
+    pub(crate) fn stage(
+        world: &mut World<'_>,
+        setting: Setting,
+        rng: Rng,
+        spoil: Spoil,
+        liar: Option<usize>,
+    ) -> Run {
         let setting = Rc::new(setting);
-        let cast = stage(world, &setting, spoil, None);
-        // An operator who forms a cluster by hand gives all masters the same epoch.
-        let audit = Audit::watch(world, cast.clone(), !setting.from_files);
-        let joined = cast.nodes[..setting.members].to_vec();
+        let cast = stage(world, &setting, spoil, liar);
+        // An operator who forms a cluster by hand gives all masters the same epoch, and a liar takes any.
+        let audit = Audit::watch(world, cast.clone(), !setting.from_files || liar.is_some());
+        let joined = cast.nodes[..setting.members()].to_vec();
         let hands = Hands::new(world, &cast.nodes);
         Run { setting, cast, audit, rng, joined, hands, struck_down: (0, 0), last_words: None }
     }
@@ -110,15 +114,14 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Optio
     let nodes: Vec<HostId> = (0..setting.nodes.len())
         .map(|place| {
             let setting = Rc::clone(setting);
-            let name = setting.nodes[place].name.clone();
-            world.add(&name, &[PORT, BUS_PORT], move |boot| {
-                let host = NodeHost::with_files(setting.config(place), boot)
+            world.add_node(&format!("n{place}"), setting.config(place), move |config, boot| {
+                let host = NodeHost::with_files(config, boot)
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Notice)
                     .with_wiretap();
-                let host = match boot.disk.read(FILE) {
-                    None if setting.from_files && place < setting.members => {
-                        host.with_file(FILE, &setting.file(place))
+                let host = match boot.disk.read(NODES_FILE) {
+                    None if setting.from_files && place < setting.members() => {
+                        host.with_file(NODES_FILE, &setting.layout.file(place))
                     }
                     _ => host,
                 };
@@ -133,7 +136,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Optio
         })
         .collect();
     let seeds: Vec<Endpoint> =
-        nodes[..setting.members].iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
+        nodes[..setting.members()].iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
     let clients = (0..setting.clients).map(|place| {
         let (seeds, pace, name) = (seeds.clone(), setting.pace, format!("c{place}"));
         let tag = setting.cut_off.as_ref().filter(|_| place == 0).map_or("", |(_, tag)| tag);
@@ -163,26 +166,6 @@ pub(crate) struct Run {
     pub(crate) last_words: Option<Millis>,
 }
 
-/// A condition that costs something is not looked at after each event.
-#[derive(Default)]
-struct Rarely(Cell<Millis>);
-
-impl Rarely {
-    fn is_time(&self, world: &World<'_>) -> bool {
-        let due = world.now() >= self.0.get();
-        if due {
-            self.0.set(world.now() + Millis(50));
-        }
-        due
-    }
-}
-
-/// Gives a node an order; its answer without the RESP around it. Empty while the node is down.
-pub(crate) fn order(world: &mut World<'_>, host: HostId, command: &str) -> Result<String, Broken> {
-    let said = world.act(host, |node: &mut NodeHost, io| node.order(io, command))?.unwrap_or_default();
-    Ok(said.split_once("\r\n").map_or(said.clone(), |(_, body)| body.trim_end().to_string()))
-}
-
 impl Run {
     /// Until all nodes agree, and are at peace.
     pub(crate) fn peace(
@@ -191,10 +174,9 @@ impl Run {
         limit: Millis,
         rule: &str,
     ) -> Result<Vec<Shard>, Broken> {
-        let rarely = Rarely::default();
         let nodes = &self.joined;
-        let agreed = |world: &World<'_>| rarely.is_time(world) && clusters::settled(world, nodes).is_ok();
-        let waited = world.run_to(limit, rule, agreed);
+        let agreed = |world: &World<'_>| clusters::settled(world, nodes).is_ok();
+        let waited = world.poll_to(POLL, limit, rule, agreed);
         let why = clusters::settled(world, nodes);
         match (waited, why) {
             (Ok(_), Ok(shards)) => Ok(shards),
@@ -216,31 +198,30 @@ impl Run {
                 nodes.iter().all(|id| rules::node(world, *id).is_some_and(|node| !node.is_loading()))
             };
             world.run_to(Millis::from_secs(10), FORMED, awake)?;
-            for place in 1..setting.members {
-                order(world, self.joined[0], &format!("CLUSTER MEET {} {PORT}", Setting::ip(place)))?;
+            for place in 1..setting.members() {
+                world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", HostId(place).ip()))?;
             }
-            for (place, node) in setting.nodes[..setting.members].iter().enumerate() {
-                if let Some((first, last)) = node.slots {
-                    order(world, self.joined[place], &format!("CLUSTER ADDSLOTSRANGE {first} {last}"))?;
+            for (place, node) in setting.layout.0.iter().enumerate() {
+                if let Some(slots) = &node.slots {
+                    let (first, last) = (slots.start(), slots.end());
+                    world.order(self.joined[place], &format!("CLUSTER ADDSLOTSRANGE {first} {last}"))?;
                 }
             }
-            let rarely = Rarely::default();
             let nodes = self.joined.clone();
             let count = nodes.len();
             let acquainted = move |world: &World<'_>| {
-                rarely.is_time(world)
-                    && nodes.iter().all(|id| {
-                        let view = rules::node(world, *id).and_then(|node| node.cluster_view());
-                        view.is_some_and(|view| {
-                            view.members().filter(|member| member.is_known()).count() == count
-                        })
+                nodes.iter().all(|id| {
+                    let view = rules::node(world, *id).and_then(|node| node.cluster_view());
+                    view.is_some_and(|view| {
+                        view.members().filter(|member| member.is_known()).count() == count
                     })
+                })
             };
-            world.run_to(Millis::from_secs(60), FORMED, acquainted)?;
-            for (place, node) in setting.nodes[..setting.members].iter().enumerate() {
+            world.poll_to(POLL, Millis::from_secs(60), FORMED, acquainted)?;
+            for (place, node) in setting.layout.0.iter().enumerate() {
                 let Some(master) = node.master else { continue };
-                let id = order(world, self.joined[master], "CLUSTER MYID")?;
-                order(world, self.joined[place], &format!("CLUSTER REPLICATE {id}"))?;
+                let id = world.query(self.joined[master], "CLUSTER MYID")?;
+                world.order(self.joined[place], &format!("CLUSTER REPLICATE {id}"))?;
             }
         }
         let shards = self.peace(world, Millis::from_secs(60), FORMED)?;
@@ -298,18 +279,16 @@ impl Run {
             let detail = format!("from {:?} to {:?}", owners(&shards), owners(&wandered));
             return Err(Broken::new(STAYS, detail));
         }
-        let rarely = Rarely::default();
-        let level =
-            |world: &World<'_>| rarely.is_time(world) && clusters::unequal(world, &wandered).is_none();
-        world.run_to(Millis::from_secs(60), EQUAL, level).map_err(|broken| {
-            match clusters::unequal(world, &wandered).filter(|_| broken.rule == EQUAL) {
+        let level = |world: &World<'_>| clusters::unequal(world, &wandered).is_none();
+        world.poll_to(POLL, Millis::from_secs(60), EQUAL, level).map_err(
+            |broken| match clusters::unequal(world, &wandered).filter(|_| broken.rule == EQUAL) {
                 Some((master, replica)) => {
                     let pair = format!("{} and its master {}", world.name(replica), world.name(master));
                     Broken::new(EQUAL, format!("{}: {pair} differ", broken.detail))
                 }
                 None => broken,
-            }
-        })?;
+            },
+        )?;
         self.outcome(world, &wandered, settled_in)
     }
 

@@ -1,11 +1,11 @@
 //! Runs that seeds have found, each played on purpose: what happens, and how it ends.
 
-use core_types::{Broken, Endpoint, Epoch, Frame, Millis, Rng};
+use core_types::{Broken, Epoch, Frame, Millis, Rng};
 use sim::nodes::{Client, clusters, rules};
 use sim::{Fault, HostId, World};
 
-use crate::play::{Run, order};
-use crate::setting::{PORT, Setting};
+use crate::play::Run;
+use crate::setting::Setting;
 
 const TAKES_OVER: &str = "with a majority on its side, a replica replaces its master";
 
@@ -14,7 +14,7 @@ fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken>
     let mut rng = Rng::new(seed);
     let setting = Setting::plain(&mut rng, replicas);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), None);
-    let mut run = Run::stage(&mut world, setting, rng, |host, _| host);
+    let mut run = Run::stage(&mut world, setting, rng, |host, _| host, None);
     world.start_all()?;
     run.form(&mut world)?;
     Ok((world, run))
@@ -61,9 +61,8 @@ fn a_write_is_answered_once_the_disk_has_the_takeover_before_it() -> Result<(), 
     for seed in 0..20 {
         let (mut world, run) = formed(seed, &[0, 1, 2])?;
         let (master, heir) = (run.joined[0], run.joined[3]);
-        order(&mut world, heir, "CONFIG SET appendonly yes")?;
-        let to = Endpoint::new(world.ip(heir), PORT);
-        let client = world.add("early", &[], move |boot| Client::new(to.clone(), boot));
+        world.order(heir, "CONFIG SET appendonly yes")?;
+        let client = world.add_client("early", &heir.ip());
         world.start(client)?;
         world.run_for(Millis::from_secs(2))?;
         world.inflict(Fault::Crash(master))?;
@@ -115,7 +114,7 @@ fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Bro
     for voter in &run.joined[1..3] {
         world.inflict(Fault::Partition(replica, *voter))?;
     }
-    order(&mut world, replica, "CLUSTER FAILOVER")?;
+    world.order(replica, "CLUSTER FAILOVER")?;
     world.run_for(Millis(200))?;
     let objection = clusters::settled(&world, &run.joined).err();
     assert_eq!(objection.as_deref(), Some("n0 still waits for a manual failover"));

@@ -2,15 +2,9 @@
 
 use core_types::{Millis, NodeId, Rng, Slot};
 use node::config::Config;
-use node::layers::sharding::key_slot;
 use sim::Profile;
-
-/// The port for clients.
-pub(crate) const PORT: u16 = 7000;
-/// The port for other nodes.
-pub(crate) const BUS_PORT: u16 = 17000;
-/// What a node keeps of its cluster.
-pub(crate) const FILE: &str = "nodes.conf";
+use sim::nodes::clusters::{Layout, Member};
+use sim::nodes::config;
 
 /// What kind of day it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,9 +27,8 @@ pub(crate) struct Setting {
     pub(crate) profile: Profile,
     pub(crate) day: Day,
     pub(crate) nodes: Vec<NodeSetting>,
-    pub(crate) masters: usize,
-    /// How many of them are in the cluster when it begins; the others are there to be met.
-    pub(crate) members: usize,
+    /// Those of them that are in the cluster when it begins; the others are there to be met.
+    pub(crate) layout: Layout,
     pub(crate) timeout: Millis,
     /// The cluster is what files say; otherwise it is formed by orders.
     pub(crate) from_files: bool,
@@ -57,12 +50,7 @@ pub(crate) struct Setting {
 /// A node.
 #[derive(Debug)]
 pub(crate) struct NodeSetting {
-    pub(crate) name: String,
-    pub(crate) id: NodeId,
-    /// Of a replica: the place of its master.
-    pub(crate) master: Option<usize>,
-    /// The first and the last of a master's slots.
-    pub(crate) slots: Option<(u16, u16)>,
+    member: Member,
     pub(crate) no_failover: bool,
     appendonly: bool,
 }
@@ -80,9 +68,8 @@ impl Setting {
         let spares = if day == Day::Worst { rng.below(3) as usize } else { 0 };
         let mut nodes: Vec<NodeSetting> = Vec::new();
         for place in 0..masters {
-            let cut = |place: usize| (place * usize::from(Slot::COUNT) / masters) as u16;
-            let mut node = NodeSetting::draw(rng, place);
-            node.slots = Some((cut(place), cut(place + 1) - 1));
+            let mut node = NodeSetting::draw(rng);
+            node.member.slots = Some(Layout::share(place, masters));
             nodes.push(node);
         }
         for master in 0..masters {
@@ -90,45 +77,33 @@ impl Setting {
             // The first one has a replica at least: somebody must be able to take over.
             let replicas = rng.below(most + 1).max(u64::from(master == 0));
             for _ in 0..replicas {
-                let mut node = NodeSetting::draw(rng, nodes.len());
-                node.master = Some(master);
+                let mut node = NodeSetting::draw(rng);
+                node.member.master = Some(master);
                 // Somebody else must be able to.
                 node.no_failover = day != Day::Orders && replicas > 1 && rng.chance(5);
                 nodes.push(node);
             }
         }
         while nodes.len() < 6 {
-            let mut node = NodeSetting::draw(rng, nodes.len());
-            node.master = Some(rng.below(masters as u64) as usize);
+            let mut node = NodeSetting::draw(rng);
+            node.member.master = Some(rng.below(masters as u64) as usize);
             nodes.push(node);
         }
         nodes.truncate(20 - spares);
-        let members = nodes.len();
+        let layout = layout(&nodes);
         for _ in 0..spares {
-            nodes.push(NodeSetting::draw(rng, nodes.len()));
+            nodes.push(NodeSetting::draw(rng));
         }
         let cut_off = (day == Day::Minority).then(|| {
             let place = rng.below(masters as u64) as usize;
-            let is_its = |slot: Slot| {
-                let (first, last) = nodes[place].slots.unwrap_or((0, 0));
-                (first..=last).contains(&slot.number())
-            };
-            let mut tags = (0..).map(|number| format!("{{{number}}}"));
-            (place, tags.find(|tag| is_its(key_slot(tag.as_bytes()))).unwrap_or_default())
+            (place, layout.tag(place))
         });
         let slow = rng.between(2, 20);
         Setting {
-            profile: Profile {
-                latency: (Millis(1), Millis(slow)),
-                split_percent: rng.below(30),
-                connect_timeout: Millis::from_secs(10),
-                epoch: Millis(1_700_000_000_000),
-                ..Profile::default()
-            },
+            profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
             day,
             nodes,
-            masters,
-            members,
+            layout,
             timeout: Millis(rng.between(400, 1500)),
             from_files: rng.chance(75),
             clients: rng.between(1, 2) as usize,
@@ -149,20 +124,17 @@ impl Setting {
     /// For a scenario: three masters, and replicas of these of them. Nothing is drawn that could matter.
     pub(crate) fn plain(rng: &mut Rng, replicas: &[usize]) -> Setting {
         let cuts = [0, 5461, 10923, Slot::COUNT];
-        let masters = cuts.windows(2).map(|cut| (None, Some((cut[0], cut[1] - 1))));
+        let masters = cuts.windows(2).map(|cut| (None, Some(cut[0]..=cut[1] - 1)));
         let roles = masters.chain(replicas.iter().map(|master| (Some(*master), None)));
-        let nodes = roles.enumerate().map(|(place, (master, slots))| NodeSetting {
-            master,
-            slots,
-            appendonly: false,
-            ..NodeSetting::draw(rng, place)
+        let nodes = roles.map(|(master, slots)| {
+            let id = NodeSetting::draw(rng).member.id;
+            NodeSetting { member: Member { id, master, slots }, no_failover: false, appendonly: false }
         });
         let nodes: Vec<NodeSetting> = nodes.collect();
         Setting {
-            profile: Profile { epoch: Millis(1_700_000_000_000), ..Profile::calm() },
+            profile: Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() },
             day: Day::Bad,
-            masters: 3,
-            members: nodes.len(),
+            layout: layout(&nodes),
             nodes,
             timeout: Millis(1000),
             from_files: true,
@@ -177,19 +149,17 @@ impl Setting {
         }
     }
 
-    /// The address of the node at this place; the nodes are the first hosts of the world.
-    pub(crate) fn ip(place: usize) -> String {
-        format!("10.0.0.{}", place + 1)
+    /// How many nodes are in the cluster when it begins.
+    pub(crate) fn members(&self) -> usize {
+        self.layout.0.len()
     }
 
     /// How the node at this place is set.
     pub(crate) fn config(&self, place: usize) -> Config {
         let node = &self.nodes[place];
         Config {
-            port: PORT,
             databases: 1,
             cluster_enabled: true,
-            cluster_config_file: FILE.into(),
             cluster_node_timeout: self.timeout,
             cluster_require_full_coverage: self.full_coverage,
             cluster_replica_validity_factor: self.validity,
@@ -198,45 +168,20 @@ impl Setting {
             cluster_replica_no_failover: node.no_failover,
             appendonly: node.appendonly,
             save: Vec::new(),
-            repl_diskless_sync_delay: Millis::ZERO,
             repl_timeout: Millis::from_secs(5),
             repl_ping_replica_period: Millis::from_secs(1),
-            ..Config::default()
+            ..config(None)
         }
-    }
-
-    /// What the node at this place has in its file.
-    pub(crate) fn file(&self, place: usize) -> String {
-        let mut text = String::new();
-        for (other, node) in self.nodes[..self.members].iter().enumerate() {
-            let myself = if other == place { "myself," } else { "" };
-            let (flags, master, epoch) = match node.master {
-                None => ("master", "-", other + 1),
-                Some(master) => ("slave", self.nodes[master].id.as_str(), master + 1),
-            };
-            text += &format!(
-                "{} {}:{PORT}@{BUS_PORT} {myself}{flags} {master} 0 0 {epoch} connected",
-                node.id,
-                Setting::ip(other)
-            );
-            if let Some((first, last)) = node.slots {
-                text += &format!(" {first}-{last}");
-            }
-            text.push('\n');
-        }
-        text + &format!("vars currentEpoch {} lastVoteEpoch 0\n", self.masters)
     }
 }
 
 impl NodeSetting {
-    fn draw(rng: &mut Rng, place: usize) -> NodeSetting {
-        NodeSetting {
-            name: format!("n{place}"),
-            id: NodeId::random(rng),
-            master: None,
-            slots: None,
-            no_failover: false,
-            appendonly: rng.chance(25),
-        }
+    fn draw(rng: &mut Rng) -> NodeSetting {
+        let member = Member { id: NodeId::random(rng), master: None, slots: None };
+        NodeSetting { member, no_failover: false, appendonly: rng.chance(25) }
     }
+}
+
+fn layout(nodes: &[NodeSetting]) -> Layout {
+    Layout(nodes.iter().map(|node| node.member.clone()).collect())
 }

@@ -1,6 +1,6 @@
 //! One sentinel has a much shorter `down-after-milliseconds` than the two others.
 
-use sim::nodes::experiments::Group;
+use sim::nodes::Group;
 use sim::{Fault, Profile};
 
 /// The master hangs for five seconds. Is its replica promoted?

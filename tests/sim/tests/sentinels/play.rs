@@ -1,16 +1,16 @@
 //! One run: they get to know each other, something happens, everything is repaired, and all agree.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use sim::nodes::sentinels::{self, Cast, NAME, Scrutiny};
-use sim::nodes::{NodeHost, SentinelClient, digest, rules};
+use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, digest, rules};
 use sim::{Boot, Fault, HostId, Trace, World};
 
 use crate::chaos;
 use crate::report::Outcome;
-use crate::setting::{PORT, Setting, WATCH_PORT};
+use crate::setting::Setting;
 
 pub(crate) const CONF: &str = "node.conf";
 const ACQUAINTED: &str = "with nothing broken, all sentinels find each other and all replicas";
@@ -19,6 +19,9 @@ const AGREED: &str = "after all is repaired, all sentinels agree on one master t
 const STAYS: &str = "once all agree, it stays so";
 const WRITABLE: &str = "after all is repaired, the client can write to the master";
 const EQUAL: &str = "after all is repaired, all nodes hold the master's data";
+
+/// How often a condition that is expensive is checked.
+const POLL: Millis = Millis(40);
 
 /// Changes a sentinel as it starts. It gets a seed of its own.
 type Spoil = fn(NodeHost, u64) -> NodeHost;
@@ -72,7 +75,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
         .map(|place| {
             let setting = Rc::clone(setting);
             let name = setting.sentinels[place].name.clone();
-            world.add(&name, &[WATCH_PORT], move |boot| {
+            world.add(&name, &[SENTINEL_PORT], move |boot| {
                 let host = NodeHost::configured(boot, CONF, &setting.sentinel_file(place), true)
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Warning)
@@ -82,7 +85,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
         })
         .collect();
     let targets: Vec<Endpoint> =
-        sentinels.iter().map(|id| Endpoint::new(world.ip(*id), WATCH_PORT)).collect();
+        sentinels.iter().map(|id| Endpoint::new(world.ip(*id), SENTINEL_PORT)).collect();
     let pace = setting.pace;
     let client = world.add("client", &[], move |boot| SentinelClient::new(targets.clone(), NAME, pace, boot));
     Cast {
@@ -105,20 +108,6 @@ struct Run {
     struck_down: u64,
 }
 
-/// A condition that costs something is not looked at after each event.
-#[derive(Default)]
-struct Rarely(Cell<Millis>);
-
-impl Rarely {
-    fn is_time(&self, world: &World<'_>) -> bool {
-        let due = world.now() >= self.0.get();
-        if due {
-            self.0.set(world.now() + Millis(40));
-        }
-        due
-    }
-}
-
 impl Run {
     /// Nothing is broken yet: all sentinels find all others, and have heard from every replica.
     fn get_acquainted(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
@@ -136,8 +125,7 @@ impl Run {
             };
             cast.sentinels.iter().all(knows) && sentinels::settled(world, &cast).is_some()
         };
-        let rarely = Rarely::default();
-        world.run_to(Millis::from_secs(60), ACQUAINTED, |world| rarely.is_time(world) && knows_all(world))?;
+        world.poll_to(POLL, Millis::from_secs(60), ACQUAINTED, knows_all)?;
         Ok(())
     }
 
@@ -188,9 +176,8 @@ impl Run {
     fn settle(&mut self, world: &mut World<'_>) -> Result<(u64, u64), Broken> {
         world.heal_all()?;
         let cast = self.cast.clone();
-        let rarely = Rarely::default();
-        let agreed = |world: &World<'_>| rarely.is_time(world) && sentinels::settled(world, &cast).is_some();
-        world.run_to(Millis::from_secs(300), AGREED, agreed)?;
+        let agreed = |world: &World<'_>| sentinels::settled(world, &cast).is_some();
+        world.poll_to(POLL, Millis::from_secs(300), AGREED, agreed)?;
         let client = self.cast.client.expect("there is a client");
         let written = |world: &World<'_>| {
             world.get::<SentinelClient>(client).map_or(0, |client| client.acknowledged().len())

@@ -1,13 +1,9 @@
 //! What a seed decides before the run begins: how many, how they are set, the network.
 
 use core_types::{Millis, Periods, Rng};
-use sim::Profile;
 use sim::nodes::sentinels::NAME;
-
-/// The port of a node that is watched.
-pub(crate) const PORT: u16 = 7000;
-/// The port of a sentinel.
-pub(crate) const WATCH_PORT: u16 = 26379;
+use sim::nodes::{PORT, SENTINEL_PORT};
+use sim::{HostId, Profile};
 
 /// Everything that is drawn from the seed, the faults excepted.
 #[derive(Debug)]
@@ -75,13 +71,7 @@ impl Setting {
         });
         let ids = ids.collect();
         Setting {
-            profile: Profile {
-                latency: (Millis(1), Millis(slow)),
-                split_percent: rng.below(30),
-                connect_timeout: Millis::from_secs(10),
-                epoch: Millis(1_700_000_000_000),
-                ..Profile::default()
-            },
+            profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
             nodes,
             sentinels: ids,
             rhythm,
@@ -96,11 +86,6 @@ impl Setting {
         }
     }
 
-    /// The address of the node at this place; the nodes are the first hosts of the world.
-    pub(crate) fn node_ip(place: usize) -> String {
-        format!("10.0.0.{}", place + 1)
-    }
-
     /// Can anybody take the master's place?
     pub(crate) fn has_heir(&self) -> bool {
         self.nodes[1..].iter().any(|node| node.priority > 0)
@@ -113,7 +98,7 @@ impl Setting {
         lines.push(format!("port {PORT}"));
         lines.push(format!("replica-priority {}", node.priority));
         if place > 0 {
-            lines.push(format!("replicaof {} {PORT}", Setting::node_ip(0)));
+            lines.push(format!("replicaof {} {PORT}", HostId(0).ip()));
         }
         lines.join("\n")
     }
@@ -121,20 +106,20 @@ impl Setting {
     /// The configuration file of a sentinel, as it was installed.
     pub(crate) fn sentinel_file(&self, place: usize) -> String {
         let mut lines = vec![
-            format!("port {WATCH_PORT}"),
+            format!("port {SENTINEL_PORT}"),
             format!("sentinel myid {}", self.sentinels[place].id),
-            format!("sentinel monitor {NAME} {} {PORT} {}", Setting::node_ip(0), self.quorum),
+            format!("sentinel monitor {NAME} {} {PORT} {}", HostId(0).ip(), self.quorum),
             format!("sentinel down-after-milliseconds {NAME} {}", self.down_after.0),
             format!("sentinel failover-timeout {NAME} {}", self.failover_timeout.0),
             format!("sentinel parallel-syncs {NAME} {}", self.parallel_syncs),
         ];
         if self.old_acquaintances {
-            let replicas = (1..self.nodes.len()).map(Setting::node_ip);
+            let replicas = (1..self.nodes.len()).map(|place| HostId(place).ip());
             lines.extend(replicas.map(|ip| format!("sentinel known-replica {NAME} {ip} {PORT}")));
             let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
             lines.extend(others.map(|(other, sentinel)| {
-                let ip = Setting::node_ip(self.nodes.len() + other);
-                format!("sentinel known-sentinel {NAME} {ip} {WATCH_PORT} {}", sentinel.id)
+                let ip = HostId(self.nodes.len() + other).ip();
+                format!("sentinel known-sentinel {NAME} {ip} {SENTINEL_PORT} {}", sentinel.id)
             }));
         }
         lines.join("\n")

@@ -11,24 +11,23 @@
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use node::layers::failover::Stage;
 use sim::nodes::sentinels::{self, Cast, NAME, Scrutiny};
-use sim::nodes::{NodeHost, SentinelClient, rules};
+use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, rules};
 use sim::{Fault, HostId, Profile, World};
 
 use crate::play::CONF;
-use crate::setting::{PORT, Setting, WATCH_PORT};
 
 /// `down-after-milliseconds`
 const DOWN_AFTER: u64 = 1000;
 
 /// A master, two replicas, three sentinels with Redis's own rhythm, and nothing broken.
 fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Cast), Broken> {
-    let profile = Profile { epoch: Millis(1_700_000_000_000), ..Profile::default() };
+    let profile = Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() };
     let mut world = World::new(seed, profile, None);
     let nodes: Vec<HostId> = (0..3)
         .map(|place| {
             let mut file = format!("port {PORT}\nsave \"\"\nrepl-diskless-sync-delay 0\n");
             if place > 0 {
-                file += &format!("replicaof {} {PORT}\n", Setting::node_ip(0));
+                file += &format!("replicaof {} {PORT}\n", HostId(0).ip());
             }
             world.add(&format!("n{place}"), &[PORT], move |boot| {
                 NodeHost::configured(boot, CONF, &file, false)
@@ -38,11 +37,11 @@ fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Cast), Broken>
     let sentinels: Vec<HostId> = (0..3)
         .map(|place| {
             let file = format!(
-                "port {WATCH_PORT}\nsentinel monitor {NAME} {} {PORT} 2\n\
+                "port {SENTINEL_PORT}\nsentinel monitor {NAME} {} {PORT} 2\n\
                  sentinel down-after-milliseconds {NAME} {DOWN_AFTER}\nsentinel failover-timeout {NAME} 10000\n",
-                Setting::node_ip(0)
+                HostId(0).ip()
             );
-            world.add(&format!("s{place}"), &[WATCH_PORT], move |boot| {
+            world.add(&format!("s{place}"), &[SENTINEL_PORT], move |boot| {
                 NodeHost::configured(boot, CONF, &file, true)
                     .with_log(LogLevel::Warning)
                     .with_order(&format!("SENTINEL DEBUG tilt-period {}", tilt.0))
@@ -50,7 +49,7 @@ fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Cast), Broken>
         })
         .collect();
     let targets: Vec<Endpoint> =
-        sentinels.iter().map(|id| Endpoint::new(world.ip(*id), WATCH_PORT)).collect();
+        sentinels.iter().map(|id| Endpoint::new(world.ip(*id), SENTINEL_PORT)).collect();
     let pace = (Millis(50), Millis(100));
     let client = world.add("client", &[], move |boot| SentinelClient::new(targets.clone(), NAME, pace, boot));
     let cast = Cast {
@@ -140,6 +139,6 @@ fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() {
         let agreed = world.heal_and_settle(Millis::from_secs(120), "all sentinels agree again", settled);
         agreed.unwrap_or_else(|broken| panic!("seed {seed}: {broken}"));
         let watched = rules::node(&world, leader).and_then(|node| node.watched(NAME)).expect("it watches");
-        assert_ne!(watched.address().host, Setting::node_ip(0), "seed {seed}");
+        assert_ne!(watched.address().host, HostId(0).ip(), "seed {seed}");
     }
 }

@@ -5,10 +5,10 @@ use std::rc::Rc;
 use core_types::{Broken, Endpoint, Millis, Rng, Role};
 use sim::nodes::ledger::Totals;
 use sim::nodes::load::Mixture;
-use sim::nodes::{Client, Ledger, NodeHost, Witness, rules};
-use sim::{FaultPlan, HostId, Io, Trace, World};
+use sim::nodes::{Client, Ledger, NodeHost, PORT, Witness, rules};
+use sim::{FaultPlan, HostId, Trace, World};
 
-use crate::setting::{PORT, Setting};
+use crate::setting::Setting;
 
 /// Plays the run of a seed. `change` may spoil nodes; it is told which one it is. Returns the number of steps and
 /// what was seen.
@@ -51,7 +51,8 @@ impl Run {
         let nodes = (0..setting.nodes.len()).map(|index| {
             let (change, config) = (change.clone(), setting.config(index));
             let name = &setting.nodes[index].name;
-            world.add(name, &[PORT], move |boot| change(index, NodeHost::with_files(config.clone(), boot)))
+            world
+                .add_node(name, config, move |config, boot| change(index, NodeHost::with_files(config, boot)))
         });
         let nodes = nodes.collect();
         let root = Endpoint::new(setting.nodes[0].name.clone(), PORT);
@@ -79,7 +80,7 @@ impl Run {
     fn order(&self, world: &mut World<'_>, index: usize, command: &str) -> Result<(), Broken> {
         let id = self.nodes[index];
         if !world.is_paused(id) {
-            world.act(id, |host: &mut NodeHost, io: &mut Io<'_, '_>| host.order(io, command))?;
+            world.order(id, command)?;
         }
         Ok(())
     }

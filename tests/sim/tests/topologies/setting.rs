@@ -2,9 +2,8 @@
 
 use core_types::{Millis, Rng};
 use node::config::Config;
+use sim::nodes::PORT;
 use sim::{FaultMix, Profile};
-
-pub(crate) const PORT: u16 = 7000;
 
 /// Everything that is drawn from the seed.
 pub(crate) struct Setting {
@@ -49,12 +48,9 @@ impl Setting {
             .collect();
         Setting {
             profile: Profile {
-                latency: (Millis(1), Millis(slow)),
                 split_percent: rng.below(80),
                 buffer: if rng.chance(30) { rng.between(300, 3000) } else { 64 * 1024 } as usize,
-                connect_timeout: Millis::from_secs(10),
-                epoch: Millis(1_700_000_000_000),
-                ..Profile::default()
+                ..Profile::lan(Millis(slow))
             },
             nodes,
             busy,

@@ -13,22 +13,16 @@ pub mod racks;
 pub mod stop;
 pub mod survey;
 
-use core_types::{Broken, LogLevel, Millis, NodeId, Rng, Slot};
+use core_types::{Broken, LogLevel, Millis, Rng};
 use drill::{Map, Settings};
-use node::config::{Config, LoadError};
-use node::layers::sharding::key_slot;
+use node::config::Config;
 
-use super::{Drill, Part};
+use super::Drill;
+use super::deployment::read_config;
 use crate::Trace;
-use crate::nodes::{NodeHost, clusters, rules};
-use crate::world::{Fault, HostId, Profile, World};
-
-/// The port for clients.
-pub const PORT: u16 = 7000;
-/// The port for other nodes.
-const BUS_PORT: u16 = 17000;
-/// What a node keeps of its cluster.
-const FILE: &str = "nodes.conf";
+use crate::nodes::clusters::{self, Layout};
+use crate::nodes::{NODES_FILE, NodeHost, PORT};
+use crate::world::{Profile, World};
 
 /// The rule that lines break which a node does not take.
 pub const READABLE: &str = "Every line of a configuration file is one that the node takes.";
@@ -44,14 +38,14 @@ pub struct Plan {
     pub timeout: Millis,
     /// Lines that stand in the nodes' files besides.
     pub settings: Settings,
-    /// How fast the network is.
-    pub latency: (Millis, Millis),
+    /// The longest time that a message takes.
+    pub latency: Millis,
 }
 
 impl Plan {
     /// A healthy cluster with a fast network, and a `cluster-node-timeout` of two seconds.
     pub fn new(map: Map) -> Plan {
-        Plan { map, timeout: Millis(2000), settings: Settings::new(), latency: (Millis(1), Millis(3)) }
+        Plan { map, timeout: Millis(2000), settings: Settings::new(), latency: Millis(3) }
     }
 }
 
@@ -61,59 +55,41 @@ pub struct Cluster<'t> {
     pub drill: Drill<'t>,
     map: Map,
     /// In the order of [`Map::nodes`].
-    hosts: Vec<HostId>,
+    layout: Layout,
     /// For each shard, what makes a key its own.
     tags: Vec<String>,
     writes: u64,
 }
 
-/// What a node says to a write.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Said {
-    /// It has taken it.
-    Ok,
-    /// It has not: its words.
-    Refused(String),
-    /// It is down, or stands still.
-    Nothing,
-}
-
 impl<'t> Cluster<'t> {
-    /// Sets the scene: all nodes run, and the cluster serves. With a trace the run is recorded.
+    /// Puts all nodes into a world; none of them runs yet. With a trace the run is recorded.
     ///
     /// # Errors
     /// [`READABLE`] for a line that a node does not take; or a fault of the workbook.
     pub fn new(plan: &Plan, seed: u64, trace: Option<&'t mut Trace>) -> Result<Cluster<'t>, Broken> {
         let mut rng = Rng::new(seed);
-        let profile = Profile {
-            latency: plan.latency,
-            split_percent: 0,
-            connect_timeout: Millis::from_secs(10),
-            epoch: Millis(1_700_000_000_000),
-            ..Profile::default()
-        };
-        let mut world = World::new(rng.next_u64(), profile, trace);
-        let files = Files::draw(plan, &mut rng);
-        let names = plan.map.nodes();
-        let mut hosts = Vec::new();
-        for (place, name) in names.iter().enumerate() {
-            let (config, file) = (config(plan, name)?, files.of(place));
-            let host = world.add(name, &[PORT, BUS_PORT], move |boot| {
+        let mut world =
+            World::new(rng.next_u64(), Profile { split_percent: 0, ..Profile::lan(plan.latency) }, trace);
+        let shards = &plan.map.shards;
+        let replicas = shards.iter().enumerate().flat_map(|(place, shard)| vec![place; shard.replicas.len()]);
+        let layout = Layout::draw(&mut rng, shards.len(), replicas);
+        for (place, name) in plan.map.nodes().into_iter().enumerate() {
+            let file = layout.file(place);
+            world.add_node(name, config(plan, name)?, move |config, boot| {
                 // What a node checks about itself after each step is not what a drill is about.
-                let host = NodeHost::with_files(config.clone(), boot);
-                let host = host.with_log(LogLevel::Notice).without_checks();
-                if boot.disk.read(FILE).is_some() { host } else { host.with_file(FILE, &file) }
+                let host = NodeHost::with_files(config, boot).with_log(LogLevel::Notice).without_checks();
+                if boot.disk.read(NODES_FILE).is_some() { host } else { host.with_file(NODES_FILE, &file) }
             });
-            hosts.push(host);
         }
-        let tags = (0..plan.map.shards.len()).map(|shard| files.tag(shard)).collect();
-        let parts = names
-            .iter()
-            .zip(&hosts)
-            .map(|(name, host)| ((*name).to_string(), *host, Part::Node { follows: None }));
-        let drill = Drill::around(world, parts.collect());
-        let map = plan.map.clone();
-        Ok(Cluster { drill, map, hosts, tags, writes: 0 })
+        let tags = (0..shards.len()).map(|shard| layout.tag(shard)).collect();
+        let nodes = world.hosts().collect();
+        Ok(Cluster {
+            drill: Drill::around(world, nodes, Vec::new()),
+            map: plan.map.clone(),
+            layout,
+            tags,
+            writes: 0,
+        })
     }
 
     /// Starts everybody and waits until all agree and serve.
@@ -123,10 +99,10 @@ impl<'t> Cluster<'t> {
     pub fn form(&mut self) -> Result<(), Broken> {
         self.drill.world.start_all()?;
         self.wait_to(Millis::from_secs(60), |cluster| {
-            clusters::settled(&cluster.drill.world, &cluster.hosts).is_ok()
+            clusters::settled(&cluster.drill.world, &cluster.drill.nodes).is_ok()
         })?
         .ok_or_else(|| {
-            let why = clusters::settled(&self.drill.world, &self.hosts).err().unwrap_or_default();
+            let why = clusters::settled(&self.drill.world, &self.drill.nodes).err().unwrap_or_default();
             Broken::new(FORMED, why)
         })?;
         self.drill.begin_now();
@@ -136,15 +112,6 @@ impl<'t> Cluster<'t> {
     /// Who is who.
     pub fn map(&self) -> &Map {
         &self.map
-    }
-
-    /// The host of a name.
-    ///
-    /// # Panics
-    /// If there is none.
-    pub fn host(&self, name: &str) -> HostId {
-        let place = self.map.nodes().iter().position(|other| *other == name).expect("a node of the scene");
-        self.hosts[place]
     }
 
     /// Lets time pass until something is so, looked at four times a second. `None` if it never is.
@@ -168,40 +135,20 @@ impl<'t> Cluster<'t> {
         }
     }
 
-    /// Kills a node, if it is up.
-    ///
-    /// # Errors
-    /// A rule of the simulator that broke.
-    pub fn kill(&mut self, name: &str) -> Result<(), Broken> {
-        self.drill.world.inflict(Fault::Crash(self.host(name)))
-    }
-
-    /// Somebody on a node's own machine gives it an order. What it says, without the RESP around it; `None` if it is down
-    /// or stands still.
-    pub fn order(&mut self, name: &str, command: &str) -> Option<String> {
-        let host = self.host(name);
+    /// An operator on a node's own machine gives it an order. Returns the reply in RESP; empty if the node is down or paused.
+    pub fn order(&mut self, name: &str, command: &str) -> String {
+        let host = self.drill.id(name);
         if self.drill.world.is_paused(host) {
-            return None;
+            return String::new();
         }
         // A rule of the simulator would show in the next step, too.
-        let said =
-            self.drill.world.act(host, |node: &mut NodeHost, io| node.order(io, command)).ok().flatten()?;
-        Some(match said.split_once("\r\n") {
-            Some((head, "")) => head.to_string(),
-            Some((_, body)) => body.trim_end().to_string(),
-            None => said,
-        })
+        self.drill.world.order(host, command).unwrap_or_default()
     }
 
-    /// Somebody on a node's own machine writes to one of the keys of a shard.
-    pub fn write(&mut self, name: &str, shard: usize) -> Said {
+    /// Writes to a key of a shard, on a node's own machine. True if the node takes the write.
+    pub fn write(&mut self, name: &str, shard: usize) -> bool {
         self.writes += 1;
-        let command = format!("SET {}probe {}", self.tags[shard], self.writes);
-        match self.order(name, &command) {
-            Some(said) if said == "+OK" => Said::Ok,
-            Some(said) => Said::Refused(said.trim_start_matches('-').to_string()),
-            None => Said::Nothing,
-        }
+        self.order(name, &format!("SET {}probe {}", self.tags[shard], self.writes)) == "+OK\r\n"
     }
 
     /// A key of a shard: with `name` behind what makes it the shard's own.
@@ -212,7 +159,7 @@ impl<'t> Cluster<'t> {
     /// Who takes a write to this shard, if anybody does.
     pub fn server(&mut self, shard: usize) -> Option<String> {
         let names: Vec<String> = self.map.nodes().iter().map(|name| (*name).to_string()).collect();
-        names.into_iter().find(|name| self.write(name, shard) == Said::Ok)
+        names.into_iter().find(|name| self.write(name, shard))
     }
 
     /// The masters of the first hour whose slots nobody serves now.
@@ -226,72 +173,12 @@ impl<'t> Cluster<'t> {
         }
         without
     }
-
-    /// Does the cluster serve in the eyes of this node? `None` while it is down.
-    pub fn serves(&self, name: &str) -> Option<bool> {
-        let node = rules::node(&self.drill.world, self.host(name))?;
-        node.cluster_view().map(|view| view.serves())
-    }
 }
 
-/// The files of a cluster that has been there for a while.
-struct Files {
-    ids: Vec<NodeId>,
-    /// Of each node: the place of its master.
-    masters: Vec<Option<usize>>,
-    shards: usize,
-}
-
-impl Files {
-    fn draw(plan: &Plan, rng: &mut Rng) -> Files {
-        let shards = plan.map.shards.len();
-        let replicas = plan.map.shards.iter().enumerate();
-        let replicas = replicas.flat_map(|(place, shard)| shard.replicas.iter().map(move |_| Some(place)));
-        let masters: Vec<Option<usize>> = (0..shards).map(|_| None).chain(replicas).collect();
-        Files { ids: masters.iter().map(|_| NodeId::random(rng)).collect(), masters, shards }
-    }
-
-    /// The first and the last slot of a shard.
-    fn slots(&self, shard: usize) -> (u16, u16) {
-        let cut = |place: usize| (place * usize::from(Slot::COUNT) / self.shards) as u16;
-        (cut(shard), cut(shard + 1) - 1)
-    }
-
-    /// What makes a key one of this shard's.
-    fn tag(&self, shard: usize) -> String {
-        let (first, last) = self.slots(shard);
-        let mut tags = (0..).map(|number| format!("{{{number}}}"));
-        let is_its = |tag: &String| (first..=last).contains(&key_slot(tag.as_bytes()).number());
-        tags.find(is_its).expect("a shard owns slots")
-    }
-
-    /// What the node at this place has in its `nodes.conf`.
-    fn of(&self, place: usize) -> String {
-        let mut text = String::new();
-        for (other, (id, master)) in self.ids.iter().zip(&self.masters).enumerate() {
-            let myself = if other == place { "myself," } else { "" };
-            let (flags, follows, epoch) = match master {
-                None => ("master", "-", other + 1),
-                Some(master) => ("slave", self.ids[*master].as_str(), master + 1),
-            };
-            text += &format!(
-                "{id} 10.0.0.{}:{PORT}@{BUS_PORT} {myself}{flags} {follows} 0 0 {epoch} connected",
-                other + 1
-            );
-            if master.is_none() {
-                let (first, last) = self.slots(other);
-                text += &format!(" {first}-{last}");
-            }
-            text.push('\n');
-        }
-        text + &format!("vars currentEpoch {} lastVoteEpoch 0\n", self.shards)
-    }
-}
-
-/// How a node is set: the scene's own lines, then the plan's. What comes later wins.
+/// How a node is set: the lines that every node needs, then the plan's. What comes later wins.
 fn config(plan: &Plan, name: &str) -> Result<Config, Broken> {
     let mut text = format!(
-        "port {PORT}\ndatabases 1\ncluster-enabled yes\ncluster-config-file {FILE}\ncluster-node-timeout {}\n\
+        "port {PORT}\ndatabases 1\ncluster-enabled yes\ncluster-config-file {NODES_FILE}\ncluster-node-timeout {}\n\
          repl-diskless-sync-delay 0\nprotected-mode no\n",
         plan.timeout.0
     );
@@ -300,12 +187,5 @@ fn config(plan: &Plan, name: &str) -> Result<Config, Broken> {
         text += &line.replace(['\n', '\r'], " ");
         text.push('\n');
     }
-    let config = Config::from_args(&["node.conf"], &mut |_| Ok(text.clone().into()));
-    config.map_err(|error| {
-        let why = match &error {
-            LoadError::Lines(lines) => format!("'{}'\n{}", lines[0].text, lines[0].why),
-            LoadError::File { .. } | LoadError::Users(_) => error.to_string(),
-        };
-        Broken::new(READABLE, format!("{name} does not start:\n>>> {why}"))
-    })
+    read_config(name, &["node.conf"], &text).map_err(|why| Broken::new(READABLE, why))
 }

@@ -6,7 +6,7 @@ use core_types::{ArgsBuf, Endpoint, Frame, Millis};
 
 use crate::nodes::Client;
 use crate::nodes::console::words;
-use crate::nodes::experiments::write_of;
+use crate::nodes::load::{data_set, write_of};
 use crate::world::{Boot, Host, Input, Io};
 
 /// A command and its answer. Times are the client's, whose clock nobody sets.
@@ -73,9 +73,7 @@ impl Customer {
 
     /// Writes a data set of so many bytes, at once.
     pub fn fill(&mut self, io: &mut Io<'_, '_>, bytes: u64) {
-        for number in 0..bytes.div_ceil(VALUE) {
-            let value = "v".repeat(VALUE.min(bytes - number * VALUE) as usize);
-            let command = ArgsBuf::from_parts(["SET", &format!("data:{number}"), &value]);
+        for command in data_set(bytes) {
             if self.client.send_command(io, command) {
                 self.open.push_back(None);
             }
@@ -122,9 +120,6 @@ impl Customer {
         }
     }
 }
-
-/// Values of a data set are so long.
-const VALUE: u64 = 4096;
 
 /// No command of a load is shorter.
 const SHORTEST: usize = 64;

@@ -4,16 +4,16 @@ use core_types::{Broken, Frame, Millis, Rng};
 use drill::{Limits, Schedule, Sort, say};
 
 use super::timeline::since;
-use super::{Drill, Part, Scene};
+use super::{Deployment, Drill, Part};
 use crate::Trace;
 
-/// `repl-timeout` in this scene, in seconds.
+/// `repl-timeout` in this drill, in seconds.
 pub const REPL_TIMEOUT: u64 = 15;
 /// The price is written so often, and read as often.
 pub const PACE: Millis = Millis(250);
 /// No event happens later.
 pub const LENGTH: Millis = Millis::from_secs(60);
-/// So long the scene lasts.
+/// So long the drill lasts.
 const END: Millis = Millis::from_secs(90);
 
 /// An answer of the replica.
@@ -59,9 +59,9 @@ impl Outcome {
 }
 
 /// Who is there: the master with a client that writes, `replica-1` with a reader.
-pub fn scene(seed: u64) -> Scene {
+fn deployment(seed: u64) -> Deployment {
     let latency = Millis(Rng::new(seed).between(1, 8));
-    Scene::star(1, latency).part("reader", Part::Client { of: "replica-1".into() }).given(|lines| {
+    Deployment::star(1, latency).part("reader", Part::Client { of: "replica-1".into() }).given(|lines| {
         lines.nodes(format!("repl-timeout {REPL_TIMEOUT}")).nodes("repl-ping-replica-period 1")
     })
 }
@@ -77,12 +77,12 @@ pub fn limits() -> Limits<'static> {
     }
 }
 
-/// Plays a schedule. With a trace the run is recorded, from the moment on at which the scene is set.
+/// Plays a schedule. With a trace the run is recorded, from the moment on at which the drill begins.
 ///
 /// # Errors
 /// A fault of the workbook.
 pub fn play(schedule: &Schedule, seed: u64, mut trace: Option<&mut Trace>) -> Result<Outcome, Broken> {
-    let mut drill = Drill::set(&scene(seed), seed, trace.as_deref_mut())?;
+    let mut drill = Drill::set(&deployment(seed), seed, trace.as_deref_mut())?;
     let mut moments = schedule.moments().iter().peekable();
     let mut number = 0;
     while drill.now() < END {

@@ -2,7 +2,10 @@
 
 use core_types::Millis;
 
-use super::{Fleet, KIB, MIB};
+use super::tree::{MASTER, REPLICA, pair};
+use super::{KIB, MIB};
+use crate::nodes::Group;
+use crate::world::Fault;
 
 /// Sizes are tried in steps of this: the backlog is made of blocks of it.
 const STEP: u64 = 16 * KIB;
@@ -38,24 +41,23 @@ pub fn outage(length: Millis, rate: u64) -> Outage {
 
 /// One outage with one size. Returns the silence, what was missed, and whether a partial resynchronisation ended it.
 fn run(length: Millis, rate: u64, size: u64) -> (Millis, u64, bool) {
-    let mut fleet =
-        Fleet::new(Fleet::profile(), &[None, Some(0)], |_, config| config.repl_backlog_size = size as usize);
-    fleet.start_all();
-    fleet.write_steadily(rate, Millis(250));
-    fleet.wait(2000);
-    let begin = fleet.world.now();
-    fleet.cut(0, 1);
-    fleet.wait(length.0);
-    fleet.heal(0, 1);
-    let [full, partial, _] = fleet.syncs(0);
-    let asked = |fleet: &Fleet| {
-        let [now_full, now_partial, _] = fleet.syncs(0);
+    let mut group = pair(|config| config.repl_backlog_size = size as usize);
+    group.start_replicas();
+    group.write_steadily(rate, Millis(250));
+    group.wait(2000);
+    let begin = group.world.now();
+    group.reset_and_cut(MASTER, REPLICA);
+    group.wait(length.0);
+    group.inflict(Fault::Heal(MASTER, REPLICA));
+    let [full, partial, _] = group.syncs();
+    let asked = |group: &Group<'_>| {
+        let [now_full, now_partial, _] = group.syncs();
         now_full + now_partial > full + partial
     };
-    fleet.wait_to("the replica asks to go on", asked);
-    let silence = fleet.world.now().since(begin);
-    let missed = fleet.node(0).replication_offset().0 - fleet.node(1).replication_offset().0;
-    let healed = fleet.syncs(0)[1] > partial;
+    group.wait_to("the replica asks to go on", asked);
+    let silence = group.world.now().since(begin);
+    let missed = group.offset(MASTER) - group.offset(REPLICA);
+    let healed = group.syncs()[1] > partial;
     (silence, missed, healed)
 }
 

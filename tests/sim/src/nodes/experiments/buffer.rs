@@ -3,7 +3,9 @@
 use core_types::Millis;
 use node::config::OutputLimit;
 
-use super::{Fleet, KIB, MIB};
+use super::tree::{MASTER, REPLICA, pair};
+use super::{KIB, MIB};
+use crate::nodes::Group;
 
 /// A moment in a replica's first synchronisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,39 +37,37 @@ pub const SETTING: [u64; 3] = [8 * MIB, MIB, 64 * KIB];
 /// Watched for so long, every so often.
 pub fn struggle(limit: u64, length: Millis, every: Millis) -> Struggle {
     let [data, wire, rate] = SETTING;
-    let mut fleet = Fleet::new(Fleet::profile(), &[None, Some(0)], |_, config| {
+    let mut group = pair(|config| {
         // The limit is never below the backlog's size: a small one, so that the limit counts.
         config.repl_backlog_size = 64 * KIB as usize;
         config.client_output_buffer_limit[1] = OutputLimit { hard: limit, soft: 0, patience: Millis::ZERO };
     });
-    fleet.fill(data);
-    fleet.world.set_bandwidth(fleet.nodes[0], Some(wire));
-    fleet.write_steadily(rate, Millis(100));
-    fleet.wait(500);
-    fleet.start(1);
-    let begin = fleet.world.now();
+    group.fill(data);
+    group.world.set_bandwidth(MASTER, Some(wire));
+    group.write_steadily(rate, Millis(100));
+    group.wait(500);
+    group.start(&[REPLICA]);
+    let begin = group.world.now();
     let (mut samples, mut in_sync) = (Vec::new(), None);
     loop {
-        let at = fleet.world.now().since(begin);
-        samples.push(Sample { at, waiting: fleet.waiting(), sent: fleet.sent(0, 1) });
-        if in_sync.is_none() && fleet.is_online(1) && fleet.waiting() == 0 {
+        let at = group.world.now().since(begin);
+        samples.push(Sample { at, waiting: waiting(&group), sent: group.sent_to(REPLICA) });
+        if in_sync.is_none() && group.is_online() && waiting(&group) == 0 {
             in_sync = Some(at);
         }
         if at >= length {
             break;
         }
-        fleet.wait(every.0);
+        group.wait(every.0);
     }
-    Struggle { samples, full_syncs: fleet.syncs(0)[0], in_sync }
+    Struggle { samples, full_syncs: group.syncs()[0], in_sync }
 }
 
-impl Fleet {
-    /// Bytes of the stream that the first node keeps for its first replica.
-    fn waiting(&self) -> u64 {
-        let master = self.node(0);
-        let cursor = master.replicas().first().and_then(|&id| master.replica_cursor(id));
-        cursor.map_or(0, |at| master.replication_offset().0 - at.0)
-    }
+/// Bytes of the stream that the master keeps for its replica.
+fn waiting(group: &Group<'_>) -> u64 {
+    let master = group.get(MASTER);
+    let cursor = master.replicas().first().and_then(|&id| master.replica_cursor(id));
+    cursor.map_or(0, |at| master.replication_offset().0 - at.0)
 }
 
 #[cfg(test)]

@@ -2,8 +2,10 @@
 
 use core_types::{ArgsBuf, Millis};
 
-use super::{Fleet, KIB};
-use crate::world::Profile;
+use super::KIB;
+use super::tree::{MASTER, network, tree};
+use crate::nodes::Group;
+use crate::world::{HostId, Profile};
 
 /// Who follows whom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,27 +28,27 @@ impl Tree {
 }
 
 /// Bytes that leave the master for its replicas while its stream grows by `written` bytes.
-pub fn outgoing(tree: Tree, replicas: usize, written: u64) -> u64 {
-    let upstream = tree.upstream(replicas);
-    let mut fleet = Fleet::new(Fleet::profile(), &upstream, |_, _| {});
-    fleet.start_all();
+pub fn outgoing(shape: Tree, replicas: usize, written: u64) -> u64 {
+    let upstream = shape.upstream(replicas);
+    let mut group = tree(network(), &upstream, |_, _| {});
+    group.start_replicas();
     let direct: Vec<usize> = (1..=replicas).filter(|&place| upstream[place] == Some(0)).collect();
-    let so_far = |fleet: &Fleet| direct.iter().map(|&place| fleet.sent(0, place)).sum::<u64>();
-    let before = so_far(&fleet);
-    fleet.send(writes(written));
-    fleet.wait_to("all are in sync", |fleet| (1..=replicas).all(|place| fleet.is_in_sync(place)));
-    so_far(&fleet) - before
+    let so_far = |group: &Group<'_>| direct.iter().map(|&place| group.sent_to(HostId(place))).sum::<u64>();
+    let before = so_far(&group);
+    group.write(writes(written));
+    group.wait_for_replicas();
+    so_far(&group) - before
 }
 
 /// How long it takes until the last replica has `written` bytes that the master is sent at once, when every node can
 /// send [`WIRE`](super::WIRE).
-pub fn spread(tree: Tree, replicas: usize, written: u64) -> Millis {
-    let mut fleet = Fleet::new(Fleet::profile(), &tree.upstream(replicas), |_, _| {});
-    fleet.start_all();
-    let begin = fleet.world.now();
-    fleet.send(writes(written));
-    fleet.wait_to("all are in sync", |fleet| (1..=replicas).all(|place| fleet.is_in_sync(place)));
-    fleet.world.now().since(begin)
+pub fn spread(shape: Tree, replicas: usize, written: u64) -> Millis {
+    let mut group = tree(network(), &shape.upstream(replicas), |_, _| {});
+    group.start_replicas();
+    let begin = group.world.now();
+    group.write(writes(written));
+    group.wait_for_replicas();
+    group.world.now().since(begin)
 }
 
 /// Commands that make about so many bytes of stream.
@@ -67,21 +69,21 @@ pub struct Layer {
 /// How long a small write takes from the master to each layer of a chain, over `writes` writes. Each message takes
 /// between one millisecond and five.
 pub fn layers(depth: usize, writes: usize) -> Vec<Layer> {
-    let profile = Profile { latency: (Millis(1), Millis(5)), split_percent: 0, ..Fleet::profile() };
-    let mut fleet = Fleet::new(profile, &Tree::Layers(1).upstream(depth), |_, _| {});
-    fleet.start_all();
+    let profile = Profile { latency: (Millis(1), Millis(5)), split_percent: 0, ..network() };
+    let mut group = tree(profile, &Tree::Layers(1).upstream(depth), |_, _| {});
+    group.start_replicas();
     let mut delays: Vec<Vec<Millis>> = vec![Vec::new(); depth];
     for number in 0..writes {
         // A gap that is no multiple of anything, so that writes meet the heartbeats in every phase.
-        fleet.wait(37 + number as u64 % 11);
-        let before = fleet.node(0).replication_offset();
-        fleet.send_at_once([ArgsBuf::from_parts(["INCR", "counter"])]);
-        fleet.wait_to("the master writes", |fleet| fleet.node(0).replication_offset() > before);
-        let (written, goal) = (fleet.world.now(), fleet.node(0).replication_offset());
+        group.wait(37 + number as u64 % 11);
+        let before = group.offset(MASTER);
+        group.say(group.world.id("client"), "INCR counter");
+        group.wait_to("the master writes", |group| group.offset(MASTER) > before);
+        let (written, goal) = (group.world.now(), group.offset(MASTER));
         for (layer, delays) in delays.iter_mut().enumerate() {
-            let arrived = |fleet: &Fleet| fleet.node(layer + 1).replication_offset() >= goal;
-            fleet.wait_to("the write arrives", arrived);
-            delays.push(fleet.world.now().since(written));
+            let arrived = |group: &Group<'_>| group.offset(HostId(layer + 1)) >= goal;
+            group.wait_to("the write arrives", arrived);
+            delays.push(group.world.now().since(written));
         }
     }
     delays

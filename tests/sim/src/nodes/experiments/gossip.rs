@@ -9,10 +9,14 @@
 
 mod bare;
 pub mod record;
-mod setting;
 mod whole;
 
-use core_types::Millis;
+use core_types::{Millis, Rng};
+use node::MemberView;
+use node::config::Config;
+use node::layers::gossip::heartbeat::LOOK_AROUND;
+
+use crate::nodes::clusters::Layout;
 
 pub use bare::{Hearsay, bare, deaths};
 pub use whole::{whole, whole_deaths};
@@ -48,6 +52,23 @@ impl Size {
     pub fn master_of(&self, node: usize) -> Option<usize> {
         // The next one's, so that the two are on different machines.
         node.checked_sub(self.masters()).map(|place| (place + 1) % self.masters())
+    }
+
+    /// What the nodes know when they start: all the others. The ids are the same in every run.
+    fn layout(&self) -> Layout {
+        let replicas = (0..self.nodes).filter_map(|node| self.master_of(node));
+        Layout::draw(&mut Rng::new(7), self.masters(), replicas)
+    }
+
+    /// Nothing but heartbeats: no elections, and replicas that say little.
+    fn config(&self) -> Config {
+        Config {
+            cluster_enabled: true,
+            cluster_node_timeout: self.timeout,
+            cluster_require_full_coverage: false,
+            cluster_replica_no_failover: true,
+            ..crate::nodes::config(None)
+        }
     }
 }
 
@@ -97,6 +118,52 @@ pub struct Detection {
     pub agreed: Millis,
     /// Every node that is up knows.
     pub known: Millis,
+}
+
+/// A cluster whose nodes can be killed: [`whole`] nodes, or [`bare`] ones.
+trait Mortal {
+    /// Lets time pass.
+    fn wait(&mut self, time: Millis);
+    fn kill(&mut self, node: usize);
+    fn restart(&mut self, node: usize);
+    /// How each node that is up sees this one.
+    fn views_of(&self, node: usize) -> impl Iterator<Item = MemberView<'_>>;
+
+    /// How many nodes flag this one as `PFAIL` or `FAIL`, and how many of them as `FAIL`.
+    fn flags(&self, node: usize) -> (usize, usize) {
+        let flagged = self.views_of(node).filter(|view| view.has_failed() || view.may_have_failed());
+        flagged.fold((0, 0), |(any, failed), view| (any + 1, failed + usize::from(view.has_failed())))
+    }
+
+    /// A node dies, and comes back when every other one knows. When was it noticed? Ends when no node flags it any more, so
+    /// that the next death finds a quiet cluster. `first` is the time that the first millisecond counts as.
+    fn detect(&mut self, size: Size, victim: usize, first: Millis) -> Detection {
+        let limit = Millis(size.timeout.0 * 10);
+        let (mut since, mut suspected, mut agreed) = (first, None, None);
+        self.kill(victim);
+        let known = loop {
+            self.wait(Millis(1));
+            let (flagged, failed) = self.flags(victim);
+            if flagged > 0 {
+                suspected.get_or_insert(since);
+            }
+            if failed > 0 {
+                agreed.get_or_insert(since);
+            }
+            if failed == size.nodes - 1 {
+                break since;
+            }
+            assert!(since < limit, "a death is noticed");
+            since += Millis(1);
+        };
+        self.restart(victim);
+        while self.flags(victim) != (0, 0) {
+            self.wait(LOOK_AROUND);
+            since += LOOK_AROUND;
+            assert!(since < limit, "a node that is back is not taken for failed for ever");
+        }
+        Detection { suspected: suspected.unwrap_or(known), agreed: agreed.unwrap_or(known), known }
+    }
 }
 
 /// Who starts together pings together. It takes a few timeouts until that has worn off.

@@ -4,10 +4,8 @@
 use core_types::{Endpoint, Frame, Millis};
 use node::config::Config;
 
-use super::Group;
 use crate::Trace;
-use crate::nodes::Client;
-use crate::nodes::stories::PORT;
+use crate::nodes::{Group, PORT};
 use crate::world::{HostId, Profile};
 
 /// What is set in such a run.
@@ -98,7 +96,7 @@ pub fn partition(setting: Partition, trace: Option<&mut Trace>) -> Loss {
             group.wait(1);
             let now = group.world.now().since(cut);
             if loss.promoted == Millis::ZERO
-                && sentinels.iter().any(|&host| group.has_said(host, "+switch-master"))
+                && sentinels.iter().any(|&host| group.has_logged(host, "+switch-master"))
             {
                 loss.promoted = now;
                 group.retarget(theirs, &Endpoint::new("a", PORT));
@@ -112,7 +110,7 @@ pub fn partition(setting: Partition, trace: Option<&mut Trace>) -> Loss {
     // At most once refused: the connection was closed with the change of role.
     write(&mut group, ours, "order:late");
     let command = acknowledged.iter().fold("EXISTS".to_string(), |command, key| command + " " + key);
-    let left = match ask(&mut group, theirs, &command) {
+    let left = match group.ask(theirs, &command) {
         Some(Frame::Integer(left)) => usize::try_from(left).expect("a count"),
         other => panic!("the new master says {other:?}"),
     };
@@ -123,20 +121,7 @@ pub fn partition(setting: Partition, trace: Option<&mut Trace>) -> Loss {
 
 /// True if the write is answered with `OK`.
 fn write(group: &mut Group<'_>, client: HostId, key: &str) -> bool {
-    ask(group, client, &format!("SET {key} lamp")) == Some(Frame::Simple("OK".into()))
-}
-
-/// The answer, if there is one in time.
-fn ask(group: &mut Group<'_>, client: HostId, command: &str) -> Option<Frame> {
-    let count = |group: &Group<'_>| group.world.get::<Client>(client).expect("it runs").answered;
-    let before = count(group);
-    let sent = group.world.act(client, |client: &mut Client, io| client.send(io, command));
-    if sent.expect("no rule is broken") != Some(true) {
-        return None;
-    }
-    group.wait(3);
-    let client = group.world.get::<Client>(client)?;
-    client.replies.back().filter(|_| client.answered > before).map(|(_, reply)| reply.clone())
+    group.ask(client, &format!("SET {key} lamp")) == Some(Frame::Simple("OK".into()))
 }
 
 #[cfg(test)]

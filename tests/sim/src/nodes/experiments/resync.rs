@@ -3,7 +3,10 @@
 use core_types::Millis;
 use node::layers::one_replica::LinkState;
 
-use super::{Fleet, KIB};
+use super::KIB;
+use super::tree::{MASTER, REPLICA, pair};
+use crate::nodes::Group;
+use crate::world::Fault;
 
 /// What went over the wire, and how long it took, from the replica's first word to the moment it has everything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,32 +19,32 @@ pub struct Cost {
 
 /// A replica without data meets a master that holds `data` bytes, while nobody writes.
 pub fn full(data: u64) -> Cost {
-    let mut fleet = Fleet::new(Fleet::profile(), &[None, Some(0)], |_, _| {});
-    fleet.fill(data);
-    fleet.start(1);
-    fleet.wait_to("the handshake begins", is_talking);
-    let time = fleet.wait_to("the replica is in sync", |fleet| fleet.is_in_sync(1));
-    Cost { bytes: fleet.sent(0, 1), time }
+    let mut group = pair(|_| {});
+    group.fill(data);
+    group.start(&[REPLICA]);
+    group.wait_to("the handshake begins", is_talking);
+    let time = group.wait_for_replicas();
+    Cost { bytes: group.sent_to(REPLICA), time }
 }
 
 /// A replica in sync loses its connection to a master that holds `data` bytes, and finds it again a second later.
 /// Meanwhile about 64 KiB are written.
 pub fn partial(data: u64) -> Cost {
-    let mut fleet = Fleet::new(Fleet::profile(), &[None, Some(0)], |_, _| {});
-    fleet.fill(data);
-    fleet.start_all();
-    fleet.write_steadily(64 * KIB, Millis(125));
-    fleet.wait(1000);
-    fleet.cut(0, 1);
-    fleet.wait(900);
-    fleet.heal(0, 1);
-    fleet.wait_to("the handshake begins", is_talking);
+    let mut group = pair(|_| {});
+    group.fill(data);
+    group.start_replicas();
+    group.write_steadily(64 * KIB, Millis(125));
+    group.wait(1000);
+    group.reset_and_cut(MASTER, REPLICA);
+    group.wait(900);
+    group.inflict(Fault::Heal(MASTER, REPLICA));
+    group.wait_to("the handshake begins", is_talking);
     // What the master has meanwhile written into the dead connection never went over the wire.
-    let before = fleet.sent(0, 1);
-    fleet.stop_writing();
-    let time = fleet.wait_to("the replica is in sync", |fleet| fleet.is_in_sync(1));
-    assert_eq!(fleet.syncs(0), [1, 1, 0], "one synchronisation at first, and a partial one");
-    Cost { bytes: fleet.sent(0, 1) - before, time }
+    let before = group.sent_to(REPLICA);
+    group.stop_writing();
+    let time = group.wait_for_replicas();
+    assert_eq!(group.syncs(), [1, 1, 0], "one synchronisation at first, and a partial one");
+    Cost { bytes: group.sent_to(REPLICA) - before, time }
 }
 
 /// The parts of a full synchronisation that cross the wire.
@@ -60,26 +63,26 @@ pub struct Parts {
 /// A replica without data meets a master that holds `data` bytes, and whose stream grows by `rate` bytes a second all
 /// the while.
 pub fn parts(data: u64, rate: u64) -> Parts {
-    let mut fleet = Fleet::new(Fleet::profile(), &[None, Some(0)], |_, _| {});
-    fleet.fill(data);
-    fleet.write_steadily(rate, Millis(10));
-    fleet.wait(500);
-    fleet.start(1);
-    fleet.wait_to("the handshake begins", is_talking);
-    let transfer = fleet.wait_to("the replica is online", |fleet| fleet.is_online(1));
+    let mut group = pair(|_| {});
+    group.fill(data);
+    group.write_steadily(rate, Millis(10));
+    group.wait(500);
+    group.start(&[REPLICA]);
+    group.wait_to("the handshake begins", is_talking);
+    let transfer = group.wait_to("the replica is online", |group| group.is_online());
     // All that the master has written by now must still be fetched; what comes later is ordinary replication.
-    let (goal, begin) = (fleet.node(0).replication_offset(), fleet.node(1).replication_offset());
-    let reached = |fleet: &Fleet| fleet.node(1).replication_offset() >= goal;
-    let catching_up = fleet.wait_to("the replica has caught up", reached);
-    let stream = goal.0 - begin.0;
-    let applied = fleet.node(1).replication_offset().0 - begin.0;
-    Parts { snapshot: fleet.sent(0, 1).saturating_sub(applied), stream, transfer, catching_up }
+    let (goal, begin) = (group.offset(MASTER), group.offset(REPLICA));
+    let reached = |group: &Group<'_>| group.offset(REPLICA) >= goal;
+    let catching_up = group.wait_to("the replica has caught up", reached);
+    let stream = goal - begin;
+    let applied = group.offset(REPLICA) - begin;
+    Parts { snapshot: group.sent_to(REPLICA).saturating_sub(applied), stream, transfer, catching_up }
 }
 
 /// True once the replica has said its first word.
-fn is_talking(fleet: &Fleet) -> bool {
+fn is_talking(group: &Group<'_>) -> bool {
     matches!(
-        fleet.node(1).link_state(),
+        group.get(REPLICA).link_state(),
         Some(LinkState::Handshake(_) | LinkState::Transfer | LinkState::Online)
     )
 }

@@ -2,7 +2,8 @@
 
 use core_types::Millis;
 
-use super::{Fleet, Outage, outage};
+use super::tree::{REPLICA, network, tree};
+use super::{Outage, outage};
 use crate::world::Profile;
 
 /// A backlog of a given size, and what one outage would have taken.
@@ -26,15 +27,15 @@ pub fn heals(data: u64, percent: u64, length: Millis, rate: u64) -> Healing {
 /// How often in a minute a replica gives its link up although nothing is broken: nobody writes, a message takes
 /// `delay`, and `repl-timeout` is `timeout`. The master's pings come every ten seconds, as by default.
 pub fn flapping(delay: Millis, timeout: Millis) -> u64 {
-    let profile = Profile { latency: (delay, delay), ..Fleet::profile() };
-    let mut fleet = Fleet::new(profile, &[None, Some(0)], |place, config| {
-        if place == 1 {
+    let profile = Profile { latency: (delay, delay), ..network() };
+    let mut group = tree(profile, &[None, Some(0)], |node, config| {
+        if node == REPLICA {
             config.repl_timeout = timeout;
         }
     });
-    fleet.start(1);
-    fleet.wait(60_000);
-    let [full, partial, refused] = fleet.syncs(0);
+    group.start(&[REPLICA]);
+    group.wait(60_000);
+    let [full, partial, refused] = group.syncs();
     (full + partial + refused).saturating_sub(1)
 }
 

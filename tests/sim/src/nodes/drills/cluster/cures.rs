@@ -54,7 +54,7 @@ pub fn lines(sick: &Sick, cure: &Settings) -> usize {
 }
 
 /// Plays the day of a cluster with these lines in its files. With a trace the run is recorded, from the moment on at which the
-/// scene is set, and the replicas' log lines are kept.
+/// drill begins, and the replicas' log lines are kept.
 ///
 /// # Errors
 /// [`READABLE`](super::READABLE); or a fault of the workbook.
@@ -72,7 +72,7 @@ pub fn play(
     Ok(outcome)
 }
 
-/// What became of it, when the scene was set, and when the master died.
+/// What became of it, when the drill began, and when the master died.
 fn play_in(
     sick: &Sick,
     cure: &Settings,
@@ -81,15 +81,14 @@ fn play_in(
 ) -> Result<(Outcome, Millis, Millis), Broken> {
     let mut rng = Rng::new(seed);
     let settings = sick.files.clone().and(cure);
-    let latency = (Millis(1), Millis(rng.between(2, 10)));
+    let latency = Millis(rng.between(2, 10));
     let plan = Plan { settings, latency, timeout: NODE_TIMEOUT, ..Plan::new(sick.map.clone()) };
     let mut cluster = Cluster::new(&plan, rng.next_u64(), trace)?;
     cluster.drill.world.start_all()?;
     cluster.drill.wait(AWAKE + Millis(rng.below(2000)))?;
     cluster.drill.begin_now();
     let keys: Vec<String> = (0..WRITES).map(|number| cluster.key(0, &format!("order:{number}"))).collect();
-    let taken =
-        keys.iter().filter(|key| cluster.order("A", &format!("SET {key} lamp")).as_deref() == Some("+OK"));
+    let taken = keys.iter().filter(|key| cluster.order("A", &format!("SET {key} lamp")) == "+OK\r\n");
     let taken = taken.count();
     cluster.drill.play(&sick.day)?;
     let (begin, death) = (cluster.drill.begin(), cluster.drill.world.now());
@@ -109,8 +108,7 @@ fn play_in(
     })?;
     outcome.unserved = cluster.unserved();
     if let Some((name, _)) = outcome.successor.clone() {
-        let held =
-            keys.iter().filter(|key| cluster.order(&name, &format!("GET {key}")).as_deref() == Some("lamp"));
+        let held = keys.iter().filter(|key| cluster.order(&name, &format!("GET {key}")) == "$4\r\nlamp\r\n");
         outcome.kept = held.count();
     }
     Ok((outcome, begin, death))

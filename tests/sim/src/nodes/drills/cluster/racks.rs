@@ -1,7 +1,7 @@
 //! One rack after the other loses its power.
 
 use core_types::{Broken, Millis, Rng};
-use drill::{Map, Site, Spot};
+use drill::{Map, Site, Spot, kill};
 
 use super::{Cluster, Plan};
 use crate::nodes::rules;
@@ -113,7 +113,7 @@ pub fn lose(site: &Site, spots: &[Spot], rack: usize, seed: u64) -> Result<Loss,
         let names = std::iter::once(&shard.master).chain(&shard.replicas);
         for (name, place) in names.zip(spot.nodes()) {
             if place == rack {
-                cluster.kill(name)?;
+                cluster.drill.happen(&kill(name))?;
             }
         }
         if spot.master == rack {
@@ -147,7 +147,7 @@ impl Cluster<'_> {
     /// Every node that is up takes the cluster for one that serves.
     fn all_serve(&self) -> bool {
         let mut views =
-            self.hosts.iter().filter_map(|host| rules::node(&self.drill.world, *host)?.cluster_view());
+            self.drill.nodes.iter().filter_map(|host| rules::node(&self.drill.world, *host)?.cluster_view());
         views.all(|view| view.serves())
     }
 }

@@ -3,7 +3,7 @@
 use core_types::{Broken, Millis, Rng};
 use drill::{Map, Schedule, Settings};
 
-use super::{Cluster, Plan, Said};
+use super::{Cluster, Plan};
 use crate::Trace;
 use crate::nodes::drills::timeline::since;
 use crate::world::HostId;
@@ -32,7 +32,7 @@ pub struct Outcome {
 
 /// Plays a schedule with a cluster in which every node serves its own slots whatever becomes of the others
 /// (`cluster-require-full-coverage no`), watches, and repairs everything. With a trace the run is recorded, from the moment on at
-/// which the scene is set.
+/// which the drill begins.
 ///
 /// # Errors
 /// A fault of the workbook.
@@ -46,7 +46,7 @@ pub fn play(
     let plan = Plan {
         timeout: TIMEOUT,
         settings: Settings::new().nodes("cluster-require-full-coverage no"),
-        latency: (Millis(1), Millis(rng.between(2, 20))),
+        latency: Millis(rng.between(2, 20)),
         ..Plan::new(map.clone())
     };
     let mut cluster = Cluster::new(&plan, rng.next_u64(), trace.as_deref_mut())?;
@@ -63,7 +63,7 @@ pub fn play(
     while cluster.drill.world.now() < end {
         for name in &names {
             for (shard, of) in map.shards.iter().enumerate() {
-                if cluster.write(name, shard) == Said::Ok {
+                if cluster.write(name, shard) {
                     outcome.first.get_or_insert(cluster.drill.world.now().since(last));
                     let taker = (name.clone(), of.master.clone());
                     if !outcome.takers.contains(&taker) {
@@ -88,7 +88,7 @@ pub fn play(
 impl Cluster<'_> {
     /// The largest group of these nodes that all hear each other, both ways. There are fewer than 32 of them.
     fn crowd(&self, names: &[&str]) -> Vec<String> {
-        let hosts: Vec<HostId> = names.iter().map(|name| self.host(name)).collect();
+        let hosts: Vec<HostId> = names.iter().map(|name| self.drill.id(name)).collect();
         let hears = |one: HostId, other: HostId| {
             let world = &self.drill.world;
             one != other && !world.is_blocked(one, other) && !world.is_blocked(other, one)

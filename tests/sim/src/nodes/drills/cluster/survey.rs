@@ -4,15 +4,15 @@ mod town;
 
 use std::collections::BTreeMap;
 
-use core_types::{Broken, Endpoint, Frame, Millis, NodeId, Slot};
+use core_types::{Broken, Endpoint, Frame, Millis, Slot};
 use drill::{Move, Probe};
 use node::layers::redirection::transfer::Transfer;
 use node::layers::sharding::key_slot;
 use node::layers::wire::FrameDecoder;
 
-use super::{Cluster, PORT};
+use super::Cluster;
 use crate::nodes::clusters::Mover;
-use crate::nodes::{NodeHost, rules};
+use crate::nodes::{PORT, rules};
 
 pub use town::Town;
 
@@ -184,9 +184,7 @@ fn objection(command: &str) -> Option<String> {
 impl Cluster<'_> {
     /// A master's answer. An error that says so if it gives none.
     fn frame(&mut self, master: usize, command: &str) -> Frame {
-        let host = self.hosts[master];
-        let said = self.drill.world.act(host, |node: &mut NodeHost, io| node.order(io, command));
-        let said = said.ok().flatten().unwrap_or_default();
+        let said = self.drill.world.order(self.drill.nodes[master], command).unwrap_or_default();
         let mut bytes = bytes::BytesMut::from(said.as_bytes());
         let nothing = || Frame::Error("ERR no answer".into());
         FrameDecoder::new().decode(&mut bytes).ok().flatten().unwrap_or_else(nothing)
@@ -220,7 +218,7 @@ impl Cluster<'_> {
     }
 
     fn keys_of(&self, master: usize) -> Vec<String> {
-        let node = rules::node(&self.drill.world, self.hosts[master]);
+        let node = rules::node(&self.drill.world, self.drill.nodes[master]);
         let keys = node.into_iter().flat_map(|node| node.keyspace().db(0).iter());
         keys.map(|(key, _)| String::from_utf8_lossy(key).into_owned()).collect()
     }
@@ -232,17 +230,15 @@ impl Cluster<'_> {
     pub fn carry_out(&mut self, moves: &[Move]) -> Result<Vec<u64>, Broken> {
         let world = &mut self.drill.world;
         let nodes: Vec<Endpoint> =
-            self.hosts.iter().map(|host| Endpoint::new(world.ip(*host), PORT)).collect();
-        let ids: Vec<Option<NodeId>> =
-            self.hosts.iter().map(|host| Some(rules::node(world, *host)?.cluster_view()?.me())).collect();
+            self.drill.nodes.iter().map(|host| Endpoint::new(host.ip(), PORT)).collect();
         let mover = world.add("operator", &[], move |boot| Mover::new(nodes.clone(), boot));
         world.start(mover)?;
         for one in moves {
             let others =
                 (0..self.map.shards.len()).filter(|place| ![one.from, one.to].contains(place)).collect();
-            let (Some(from), Some(to)) = (ids[one.from], ids[one.to]) else { continue };
+            let ids = [one.from, one.to].map(|place| self.layout.0[place].id);
             let transfer = Transfer::new(one.slot, one.from, one.to, others);
-            world.act(mover, |mover: &mut Mover, io| mover.give(io.now(), transfer, [from, to]))?;
+            world.act(mover, |mover: &mut Mover, io| mover.give(io.now(), transfer, ids))?;
         }
         const ARRIVE: &str = "slots that are moved arrive (a fault of the workbook)";
         let idle = |world: &crate::World<'_>| world.get::<Mover>(mover).is_some_and(Mover::is_idle);

@@ -4,12 +4,13 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::BytesMut;
-use core_types::{Millis, NodeId, Rng};
+use core_types::{Millis, Rng};
 use node::layers::gossip::heartbeat::LOOK_AROUND;
-use node::{BusEffect, BusNode};
+use node::{BusEffect, BusNode, MemberView};
 
-use super::setting::{address, config, ids, nodes_file_of};
-use super::{Detection, Size, Traffic};
+use super::{Detection, Mortal, Size, Traffic};
+use crate::nodes::clusters::Layout;
+use crate::world::{HostId, Profile};
 
 /// Whether a node believes what others say of the time at which a third one has answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,10 +24,10 @@ pub enum Hearsay {
 /// Runs a cluster and counts its heartbeats for `counted`, once the first rush is over.
 pub fn bare(size: Size, hearsay: Hearsay, counted: Millis, seed: u64) -> Traffic {
     let mut cluster = Bare::new(size, hearsay, seed);
-    cluster.run(super::warm_up(size.timeout));
+    cluster.wait(super::warm_up(size.timeout));
     cluster.bytes.fill(0);
     cluster.pings = 0;
-    cluster.run(counted);
+    cluster.wait(counted);
     let between = |from: usize, to: usize| cluster.bytes[from * size.nodes + to];
     Traffic::of(&size, between, cluster.pings, counted.0 as f64 / 1000.0)
 }
@@ -34,12 +35,13 @@ pub fn bare(size: Size, hearsay: Hearsay, counted: Millis, seed: u64) -> Traffic
 /// Kills a master so many times, each time another one, and lets it come back when all know.
 pub fn deaths(size: Size, count: usize, seed: u64) -> Vec<Detection> {
     let mut cluster = Bare::new(size, Hearsay::Believed, seed);
-    cluster.run(super::warm_up(size.timeout));
+    cluster.wait(super::warm_up(size.timeout));
     let die = |place: usize| {
         // Not always at the same moment of a timeout.
         let pause = size.timeout.0 + cluster.rng.below(size.timeout.0);
-        cluster.run(Millis(pause));
-        cluster.kill(place % size.masters())
+        cluster.wait(Millis(pause));
+        // What arrives at the time of the death is handled in the first millisecond.
+        cluster.detect(size, place % size.masters(), Millis::ZERO)
     };
     (0..count).map(die).collect()
 }
@@ -56,7 +58,7 @@ enum Event {
 
 struct Bare {
     size: Size,
-    ids: Vec<NodeId>,
+    layout: Layout,
     hearsay: Hearsay,
     now: Millis,
     rng: Rng,
@@ -76,11 +78,11 @@ struct Bare {
 impl Bare {
     /// All nodes. They begin to talk one after the other, within half a timeout.
     fn new(size: Size, hearsay: Hearsay, seed: u64) -> Bare {
-        let now = Millis(1_700_000_000_000);
+        let now = Profile::WALL_CLOCK;
         let apart = size.timeout.0 / 2 / size.nodes as u64;
         let mut cluster = Bare {
             size,
-            ids: ids(size.nodes),
+            layout: size.layout(),
             hearsay,
             now,
             ticks: (0..size.nodes as u64).map(|place| now + Millis(place * apart)).collect(),
@@ -92,21 +94,8 @@ impl Bare {
             pings: 0,
             rng: Rng::new(seed),
         };
-        (0..size.nodes).for_each(|node| cluster.start(node));
+        (0..size.nodes).for_each(|node| cluster.restart(node));
         cluster
-    }
-
-    fn start(&mut self, node: usize) {
-        let file = nodes_file_of(node, &self.size);
-        let started = BusNode::new(config(self.size.timeout), &file, self.rng.next_u64(), self.now);
-        self.nodes[node] = Some(started.expect("the file is sound"));
-    }
-
-    fn run(&mut self, time: Millis) {
-        let until = self.now + time;
-        while self.now < until {
-            self.millisecond();
-        }
     }
 
     /// What arrives in this millisecond, and the ticks that are due in it.
@@ -180,47 +169,33 @@ impl Bare {
             self.wire.push_back((self.now + Millis(1), (place, link), event));
         }
     }
+}
 
-    /// A node dies, and comes back when every other one knows. When was it noticed? Ends when no node takes it for failed any
-    /// more, so that the next death finds a quiet cluster.
-    fn kill(&mut self, victim: usize) -> Detection {
-        let (begin, limit) = (self.now, Millis(self.size.timeout.0 * 10));
-        self.nodes[victim] = None;
-        let open: Vec<End> = self.peers.keys().copied().filter(|end| end.0 == victim).collect();
-        self.wire.extend(open.into_iter().map(|end| (begin, end, Event::Closed)));
-        let (mut suspected, mut agreed) = (None, None);
-        let known = loop {
-            self.millisecond();
-            let since = self.now.since(begin) - Millis(1);
-            let (doubt, sure) = self.opinions(victim);
-            if doubt + sure > 0 {
-                suspected.get_or_insert(since);
-            }
-            if sure > 0 {
-                agreed.get_or_insert(since);
-            }
-            if sure == self.size.nodes - 1 {
-                break since;
-            }
-            assert!(since < limit, "a death is noticed");
-        };
-        self.start(victim);
-        while self.opinions(victim) != (0, 0) {
-            self.run(LOOK_AROUND);
-            assert!(self.now.since(begin) < limit, "a node that is back is not taken for failed for ever");
-        }
-        Detection { suspected: suspected.unwrap_or(known), agreed: agreed.unwrap_or(known), known }
+impl Mortal for Bare {
+    fn wait(&mut self, time: Millis) {
+        (0..time.0).for_each(|_| self.millisecond());
     }
 
-    /// How many nodes suspect this one, and how many take it for failed.
-    fn opinions(&self, about: usize) -> (usize, usize) {
-        let id = self.ids[about];
-        let views = self.nodes.iter().flatten().filter_map(|node| node.view().member(id));
-        views.fold((0, 0), |(doubt, sure), member| match member.has_failed() {
-            true => (doubt, sure + 1),
-            false => (doubt + usize::from(member.may_have_failed()), sure),
-        })
+    fn kill(&mut self, node: usize) {
+        self.nodes[node] = None;
+        let open = self.peers.keys().filter(|end| end.0 == node);
+        self.wire.extend(open.map(|end| (self.now, *end, Event::Closed)));
     }
+
+    fn restart(&mut self, node: usize) {
+        let started =
+            BusNode::new(self.size.config(), &self.layout.file(node), self.rng.next_u64(), self.now);
+        self.nodes[node] = Some(started.expect("the file is sound"));
+    }
+
+    fn views_of(&self, node: usize) -> impl Iterator<Item = MemberView<'_>> {
+        let id = self.layout.0[node].id;
+        self.nodes.iter().flatten().filter_map(move |other| other.view().member(id))
+    }
+}
+
+fn address(node: usize) -> String {
+    HostId(node).ip()
 }
 
 /// Says of every gossip entry that its sender has never had an answer.

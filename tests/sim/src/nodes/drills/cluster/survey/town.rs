@@ -2,7 +2,6 @@
 
 use core_types::{Broken, Frame, Rng};
 use drill::{Map, Settings};
-use node::layers::sharding::key_slot;
 
 use super::super::{Cluster, Plan};
 
@@ -59,7 +58,7 @@ impl Town {
         for number in 0.. {
             let key = format!("page:{number}");
             // Some stand elsewhere, too.
-            if self.owner(&key) != rich && !rng.chance(5) {
+            if self.cluster.layout.owner(&key) != rich && !rng.chance(5) {
                 continue;
             }
             let length = rng.between(1500, 3500);
@@ -78,7 +77,10 @@ impl Town {
     fn put_big(&mut self, rng: &mut Rng, rich: usize) {
         let at_home = rng.chance(50);
         let names = (2000..).map(|year| format!("report:{year}"));
-        self.big = names.into_iter().find(|key| !at_home || self.owner(key) == rich).unwrap_or_default();
+        self.big = names
+            .into_iter()
+            .find(|key| !at_home || self.cluster.layout.owner(key) == rich)
+            .unwrap_or_default();
         let key = self.big.clone();
         let piece = text(rng.between(9000, 16_000));
         let sort = rng.below(3);
@@ -124,16 +126,9 @@ impl Town {
     }
 
     fn say(&mut self, command: &str, key: &str) {
-        let master = self.owner(key);
+        let master = self.cluster.layout.owner(key);
         let answer = self.cluster.frame(master, command);
         debug_assert!(!matches!(answer, Frame::Error(_)), "{command:.60}: {answer:?}");
-    }
-
-    fn owner(&self, key: &str) -> usize {
-        let slot = usize::from(key_slot(key.as_bytes()).number());
-        let masters = self.cluster.map.shards.len();
-        // As `nodes.conf` has it: the last cut at or below the slot.
-        (0..masters).rev().find(|place| place * 16_384 / masters <= slot).unwrap_or(0)
     }
 }
 

@@ -1,0 +1,199 @@
+//! A few nodes, sentinels and clients that a script drives: for experiments, the book's figures, and tests of one scenario.
+
+use core_types::{ArgsBuf, Broken, Endpoint, Frame, LogLevel, Millis, Role};
+use node::Node;
+use node::config::Config;
+
+use super::setup::sentinel_directives;
+use super::{Client, NodeHost, SENTINEL_PORT, config, rules};
+use crate::Trace;
+use crate::trace::Kind;
+use crate::world::{Fault, HostId, Profile, World};
+
+/// Longer than any script should wait, in virtual time.
+const LIMIT: Millis = Millis::from_secs(600);
+
+/// A world for a script. No script expects a rule to break, so every method panics where the world's would return an error.
+pub struct Group<'t> {
+    /// The world, for whatever else a script needs.
+    pub world: World<'t>,
+    sentinels: usize,
+}
+
+/// Ends a script in which a rule has broken.
+#[track_caller]
+pub(super) fn unbroken<T>(result: Result<T, Broken>) -> T {
+    result.expect("no rule is broken")
+}
+
+impl<'t> Group<'t> {
+    /// A group without hosts. With a trace the run is recorded; drop the group before you use the trace.
+    pub fn new(profile: Profile, trace: Option<&'t mut Trace>) -> Group<'t> {
+        Group::seeded(1, profile, trace)
+    }
+
+    /// The same, for a script that is played with several seeds.
+    pub fn seeded(seed: u64, profile: Profile, trace: Option<&'t mut Trace>) -> Group<'t> {
+        Group { world: World::new(seed, profile, trace), sentinels: 0 }
+    }
+
+    /// Adds a node that follows another one, or none, and announces its name to sentinels. `tune` changes its configuration.
+    pub fn node(&mut self, name: &str, follows: Option<&str>, tune: impl Fn(&mut Config)) -> HostId {
+        let mut config = Config { replica_announce_ip: Some(name.into()), ..config(follows) };
+        tune(&mut config);
+        self.world.add_node(name, config, NodeHost::new)
+    }
+
+    /// Adds a sentinel that watches `shop`, whose master is the host `master`. The trace shows its events. `settings` are
+    /// lines of its file, such as `down-after-milliseconds shop 1000`.
+    pub fn sentinel(&mut self, name: &str, quorum: usize, settings: &[&str]) -> HostId {
+        let fixed = sentinel_directives(name, self.sentinels, quorum);
+        let lines = fixed.iter().map(String::as_str).chain(settings.iter().copied());
+        let lines = lines.map(|line| line.split(' ').map(String::from).collect()).collect();
+        let config = Config {
+            port: SENTINEL_PORT,
+            file: "sentinel.conf".into(),
+            sentinel: Some(lines),
+            ..Config::for_sentinel()
+        };
+        self.sentinels += 1;
+        self.world
+            .add_node(name, config, |config, boot| NodeHost::new(config, boot).with_log(LogLevel::Notice))
+    }
+
+    /// Adds a client of a node.
+    pub fn client(&mut self, name: &str, of: &str) -> HostId {
+        self.world.add_client(name, of)
+    }
+
+    /// Starts hosts, one after the other.
+    pub fn start(&mut self, hosts: &[HostId]) {
+        unbroken(hosts.iter().try_for_each(|host| self.world.start(*host)));
+    }
+
+    /// Starts nodes, and sentinels when the replicas are there, so many milliseconds apart. It takes another five seconds
+    /// until the sentinels have found each other, by two hellos, and heard an `INFO` of every node.
+    pub fn start_all(&mut self, nodes: &[HostId], sentinels: &[HostId], apart: u64) {
+        self.start(nodes);
+        self.wait(1500);
+        for &sentinel in sentinels {
+            self.start(&[sentinel]);
+            self.wait(apart);
+        }
+        self.wait(5000);
+    }
+
+    /// A client sends a command. No time passes.
+    pub fn say(&mut self, client: HostId, command: &str) {
+        self.send(client, [ArgsBuf::from_parts(command.split(' '))]);
+    }
+
+    /// A client sends several commands. No time passes.
+    ///
+    /// # Panics
+    /// If the client has no connection.
+    pub fn send(&mut self, client: HostId, commands: impl IntoIterator<Item = ArgsBuf>) {
+        let sent = self.world.act(client, |client: &mut Client, io| {
+            commands.into_iter().all(|command| client.send_command(io, command))
+        });
+        assert_eq!(unbroken(sent), Some(true), "the client has a connection");
+    }
+
+    /// A client sends a command, and waits as long as a reply takes on a calm network. `None` without a connection or a reply.
+    pub fn ask(&mut self, client: HostId, command: &str) -> Option<Frame> {
+        let before = self.world.get::<Client>(client)?.answered;
+        if unbroken(self.world.act(client, |client: &mut Client, io| client.send(io, command))) != Some(true)
+        {
+            return None;
+        }
+        self.wait(3);
+        let client = self.world.get::<Client>(client)?;
+        client.replies.back().filter(|_| client.answered > before).map(|(_, reply)| reply.clone())
+    }
+
+    /// A client turns to another node.
+    pub fn retarget(&mut self, client: HostId, target: &Endpoint) {
+        unbroken(self.world.act(client, |client: &mut Client, io| client.retarget(io, target.clone())));
+        // It tries again half a second later, as after any loss of its connection.
+        self.wait(510);
+    }
+
+    /// An operator gives a node an [order](World::order).
+    pub fn order(&mut self, node: HostId, command: &str) -> String {
+        unbroken(self.world.order(node, command))
+    }
+
+    /// Lets time pass.
+    pub fn wait(&mut self, millis: u64) {
+        unbroken(self.world.run_for(Millis(millis)));
+    }
+
+    /// Lets time pass until a condition holds, and returns how long that took. It is checked each millisecond.
+    ///
+    /// # Panics
+    /// If it never holds.
+    pub fn wait_to(&mut self, what: &str, condition: impl Fn(&Group<'_>) -> bool) -> Millis {
+        let begin = self.world.now();
+        while !condition(self) {
+            assert!(self.world.now().since(begin) < LIMIT, "never: {what}");
+            self.wait(1);
+        }
+        self.world.now().since(begin)
+    }
+
+    /// Lets time pass until a client has all its replies.
+    pub fn wait_for_replies(&mut self, client: HostId) {
+        let answered = |world: &World<'_>| {
+            world.get::<Client>(client).is_some_and(|client| client.answered == client.sent)
+        };
+        unbroken(self.world.run_to(LIMIT, "the commands are answered", answered));
+    }
+
+    /// The node on a host.
+    ///
+    /// # Panics
+    /// If it is down.
+    pub fn get(&self, host: HostId) -> &Node {
+        rules::node(&self.world, host).expect("the node is up")
+    }
+
+    /// True if a host's log has a line that begins so. Only in a run that is recorded.
+    pub fn has_logged(&self, host: HostId, line: &str) -> bool {
+        let name = self.world.name(host);
+        let mut events = self.world.recorded().into_iter().flat_map(|trace| trace.events.iter().rev());
+        events.any(|event| match &event.kind {
+            Kind::Note { host: Some(host), label } => host == name && label.starts_with(line),
+            _ => false,
+        })
+    }
+
+    /// True if a node is up and is a master.
+    pub fn is_master(&self, host: HostId) -> bool {
+        rules::node(&self.world, host).is_some_and(|node| *node.role() == Role::Master)
+    }
+
+    /// Something breaks or is repaired.
+    pub fn inflict(&mut self, fault: Fault) {
+        unbroken(self.world.inflict(fault));
+    }
+
+    /// Nothing gets through any more between the hosts of one side and those of the other. The trace says it once, in
+    /// these words.
+    pub fn cut(&mut self, one: &[HostId], other: &[HostId], words: &str) {
+        unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Partition)));
+    }
+
+    /// Repairs what [`cut`](Group::cut) has broken.
+    pub fn repair(&mut self, one: &[HostId], other: &[HostId], words: &str) {
+        unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Heal)));
+    }
+
+    /// The connections between two hosts break, and nothing gets through until [`Fault::Heal`]: a firewall that restarts and
+    /// forgets its connections.
+    pub fn reset_and_cut(&mut self, one: HostId, other: HostId) {
+        self.inflict(Fault::Reset(one, other));
+        // Both hear of the reset before the link is cut; what they send then is lost.
+        self.wait(1);
+        self.inflict(Fault::Partition(one, other));
+    }
+}
