@@ -143,7 +143,7 @@ fn six_nodes_meet_by_one_and_agree_on_everything() {
         }
 
         // A restart loses nothing of it.
-        world.inflict(sim::Fault::Crash(hosts[1]))?;
+        world.inflict(sim::Fault::Kill(hosts[1]))?;
         world.inflict(sim::Fault::Restart(hosts[1]))?;
         assert_eq!(settle(world, &hosts, Millis::from_secs(10), complete)?, story);
         Ok(())

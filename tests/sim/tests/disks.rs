@@ -85,7 +85,7 @@ impl Play<'_, '_> {
             let names: Vec<String> = io.disk().names().map(str::to_owned).collect();
             names.iter().for_each(|name| io.disk().sync(name));
         })?;
-        self.world.inflict(Fault::Crash(self.node))?;
+        self.world.inflict(Fault::Kill(self.node))?;
         self.world.inflict(Fault::Restart(self.node))?;
         self.world.run_for(Millis(200))?;
         let after = self.keys()?;

@@ -52,7 +52,7 @@ fn a_replica_that_comes_back_with_its_rdb_file_continues() {
         write(group, "SET a 1");
         order(group, REPLICA, "BGSAVE");
         write(group, "SET b 2");
-        group.inflict(Fault::Crash(REPLICA));
+        group.inflict(Fault::Kill(REPLICA));
         write(group, "SET c 3");
         group.inflict(Fault::Restart(REPLICA));
         assert_eq!(keys(group, REPLICA), 1, "the file is older than the crash");
@@ -69,7 +69,7 @@ fn a_master_that_comes_back_with_its_rdb_file_is_continued_under_a_new_id() {
         write(group, "SET a 1");
         order(group, MASTER, "BGSAVE");
         let before = group.get(MASTER).replication_id();
-        group.inflict(Fault::Crash(MASTER));
+        group.inflict(Fault::Kill(MASTER));
         group.inflict(Fault::Restart(MASTER));
         group.wait(3000);
         assert!(in_sync(group) && keys(group, REPLICA) == 1);
@@ -85,7 +85,7 @@ fn a_master_whose_file_is_too_old_gives_a_snapshot_and_the_newer_writes_are_lost
         order(group, MASTER, "BGSAVE");
         write(group, "SET b 2");
         assert_eq!(keys(group, REPLICA), 2);
-        group.inflict(Fault::Crash(MASTER));
+        group.inflict(Fault::Kill(MASTER));
         group.inflict(Fault::Restart(MASTER));
         group.wait(3000);
         assert!(in_sync(group));
@@ -99,8 +99,8 @@ fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
     let text = play("appendonly yes\nappendfsync always", |group| {
         write(group, "SET a 1");
         write(group, "RPUSH list x y z");
-        group.inflict(Fault::Crash(REPLICA));
-        group.inflict(Fault::Partition(MASTER, REPLICA));
+        group.inflict(Fault::Kill(REPLICA));
+        group.inflict(Fault::Cut(MASTER, REPLICA));
         group.inflict(Fault::Restart(REPLICA));
         group.wait(1000);
         assert_eq!(keys(group, REPLICA), 2, "without its master it has its file");
@@ -108,8 +108,8 @@ fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
         group.wait(5000);
         assert!(in_sync(group));
         write(group, "SET b 2");
-        group.inflict(Fault::Crash(REPLICA));
-        group.inflict(Fault::Partition(MASTER, REPLICA));
+        group.inflict(Fault::Kill(REPLICA));
+        group.inflict(Fault::Cut(MASTER, REPLICA));
         group.inflict(Fault::Restart(REPLICA));
         assert_eq!(keys(group, REPLICA), 3, "and after a full synchronisation it is the new data's file");
     });
@@ -121,7 +121,7 @@ fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
 fn the_replicas_file_saves_the_data_if_it_is_promoted_before_the_master_is_back() {
     play("appendonly yes\nappendfsync always", |group| {
         write(group, "SET a 1");
-        group.inflict(Fault::Crash(MASTER));
+        group.inflict(Fault::Kill(MASTER));
         order(group, REPLICA, "REPLICAOF NO ONE");
         group.inflict(Fault::Restart(MASTER));
         assert_eq!(keys(group, MASTER), 0);
@@ -144,7 +144,7 @@ fn what_was_not_synced_may_be_lost_and_what_was_is_not() {
         for item in ["new:1", "new:2", "new:3"] {
             group.order(node, &format!("RPUSH list {item}"));
         }
-        group.inflict(Fault::Crash(node));
+        group.inflict(Fault::Kill(node));
         group.inflict(Fault::Restart(node));
         let reply = group.order(node, "LRANGE list 0 -1");
         let items: Vec<&str> = reply.split("\r\n").skip(2).step_by(2).collect();

@@ -28,7 +28,7 @@ fn short_partition_costs_no_resynchronisation() {
     let text = play(|group, [client, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
-        group.inflict(Fault::Partition(master, replica));
+        group.inflict(Fault::Cut(master, replica));
         group.ask(client, "SET x 1");
         group.wait(10_000);
         assert!(!rules::in_sync(&group.world, master, replica));
@@ -44,7 +44,7 @@ fn partition_longer_than_the_timeout_ends_the_link_and_costs_a_partial_one() {
     let text = play(|group, [client, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
-        group.inflict(Fault::Partition(master, replica));
+        group.inflict(Fault::Cut(master, replica));
         group.ask(client, "SET x 1");
         group.wait(65_000);
         assert_ne!(group.get(replica).link_state(), Some(LinkState::Online), "repl-timeout is a minute");
@@ -64,7 +64,7 @@ fn silence_from_the_master_alone_is_noticed_too() {
     play(|group, [_, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
-        group.inflict(Fault::OneWay(master, replica));
+        group.inflict(Fault::CutOneWay(master, replica));
         group.wait(62_000);
         assert_ne!(group.get(replica).link_state(), Some(LinkState::Online));
     });
@@ -77,7 +77,7 @@ fn a_replica_keeps_its_data_until_a_whole_snapshot_has_come() {
         group.start(&[replica]);
         group.wait(2000);
         assert_eq!(keys(group, replica), 1);
-        group.inflict(Fault::Crash(master));
+        group.inflict(Fault::Kill(master));
         group.wait(5000);
         assert_eq!(keys(group, replica), 1, "the master is gone, the copy is not");
         group.inflict(Fault::Restart(master));
@@ -107,8 +107,8 @@ fn master_that_dies_amid_the_snapshot_costs_the_replica_nothing() -> Result<(), 
     assert!(rules::in_sync(&group.world, master, replica));
 
     // The master comes back without its memory, gets other data, and dies again half way through its snapshot.
-    group.inflict(Fault::Crash(master));
-    group.inflict(Fault::Partition(master, replica));
+    group.inflict(Fault::Kill(master));
+    group.inflict(Fault::Cut(master, replica));
     group.inflict(Fault::Restart(master));
     group.wait(1000);
     for index in 0..20 {
@@ -120,7 +120,7 @@ fn master_that_dies_amid_the_snapshot_costs_the_replica_nothing() -> Result<(), 
         rules::node(world, replica).and_then(node::Node::link_state) == Some(LinkState::Transfer)
     })?;
     group.wait(2);
-    group.inflict(Fault::Crash(master));
+    group.inflict(Fault::Kill(master));
     group.wait(500);
     assert_eq!(keys(&group, replica), 20, "half a snapshot replaces nothing");
     group.world.heal_and_settle(Millis::from_secs(20), "master and replica agree", |world| {

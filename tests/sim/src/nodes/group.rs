@@ -180,7 +180,7 @@ impl<'t> Group<'t> {
     /// Nothing gets through any more between the hosts of one side and those of the other. The trace says it once, in
     /// these words.
     pub fn cut(&mut self, one: &[HostId], other: &[HostId], words: &str) {
-        unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Partition)));
+        unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Cut)));
     }
 
     /// Repairs what [`cut`](Group::cut) has broken.
@@ -194,6 +194,6 @@ impl<'t> Group<'t> {
         self.inflict(Fault::Reset(one, other));
         // Both hear of the reset before the link is cut; what they send then is lost.
         self.wait(1);
-        self.inflict(Fault::Partition(one, other));
+        self.inflict(Fault::Cut(one, other));
     }
 }

@@ -5,12 +5,15 @@ use core_types::{Millis, Rng};
 use super::HostId;
 
 /// One thing that breaks, or is repaired.
+///
+/// The events of a learner's schedule (`drill::Event`) and the acts of the page have the same verbs, and become these faults.
+/// A schedule says `Mend` for `Heal`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// Nothing gets through between two hosts, in either direction.
-    Partition(HostId, HostId),
+    Cut(HostId, HostId),
     /// Nothing gets from the first host to the second; the other direction still works.
-    OneWay(HostId, HostId),
+    CutOneWay(HostId, HostId),
     /// Both directions between two hosts work again.
     Heal(HostId, HostId),
     /// The process stands still; what arrives waits in its kernel.
@@ -18,7 +21,7 @@ pub enum Fault {
     /// It goes on.
     Resume(HostId),
     /// The process dies with all that was only in memory. Peers see a reset.
-    Crash(HostId),
+    Kill(HostId),
     /// It starts again from its disk.
     Restart(HostId),
     /// The connections between two hosts break at once: each side hears of a reset, and what was on its way is lost.
@@ -28,18 +31,18 @@ pub enum Fault {
     /// What goes between two hosts takes as long as usual again.
     Fast(HostId, HostId),
     /// The host's clock jumps by so many milliseconds, forward or backward.
-    ClockJump(HostId, i64),
+    Jump(HostId, i64),
 }
 
 impl Fault {
     /// What ends this fault. `None` for a fault that is over at once, and for a repair.
     pub fn repair(self) -> Option<Fault> {
         match self {
-            Fault::Partition(one, other) | Fault::OneWay(one, other) => Some(Fault::Heal(one, other)),
+            Fault::Cut(one, other) | Fault::CutOneWay(one, other) => Some(Fault::Heal(one, other)),
             Fault::Slow(one, other, _) => Some(Fault::Fast(one, other)),
             Fault::Pause(host) => Some(Fault::Resume(host)),
-            Fault::Crash(host) => Some(Fault::Restart(host)),
-            Fault::Reset(..) | Fault::ClockJump(..) => None,
+            Fault::Kill(host) => Some(Fault::Restart(host)),
+            Fault::Reset(..) | Fault::Jump(..) => None,
             Fault::Heal(..) | Fault::Fast(..) | Fault::Resume(_) | Fault::Restart(_) => None,
         }
     }
@@ -53,7 +56,7 @@ impl Fault {
     /// A clock jumps by `by` milliseconds, in a random direction.
     pub fn random_jump(host: HostId, by: u64, rng: &mut Rng) -> Fault {
         let by = by as i64;
-        Fault::ClockJump(host, if rng.chance(50) { by } else { -by })
+        Fault::Jump(host, if rng.chance(50) { by } else { -by })
     }
 }
 
@@ -134,9 +137,9 @@ impl FaultPlan {
         for one in some.iter().copied() {
             for other in rest.iter().copied() {
                 let fault = match direction {
-                    0 => Fault::OneWay(one, other),
-                    1 => Fault::OneWay(other, one),
-                    _ => Fault::Partition(one, other),
+                    0 => Fault::CutOneWay(one, other),
+                    1 => Fault::CutOneWay(other, one),
+                    _ => Fault::Cut(one, other),
                 };
                 self.insert(span.0, fault);
                 self.insert(span.1, Fault::Heal(one, other));
@@ -147,7 +150,7 @@ impl FaultPlan {
     /// Takes a host away from `all` others for a while, in a random way: it is killed, paused or isolated.
     pub fn take_away(&mut self, rng: &mut Rng, span: (Millis, Millis), host: HostId, all: &[HostId]) {
         match rng.below(4) {
-            0..=1 => self.during(span, Fault::Crash(host)),
+            0..=1 => self.during(span, Fault::Kill(host)),
             2 => self.during(span, Fault::Pause(host)),
             _ => self.isolate(rng, span, &[host], all),
         }
@@ -182,10 +185,10 @@ impl FaultPlan {
             });
             let fault = match kind {
                 Some(0 | 1 | 5 | 6) if one == other => continue,
-                Some(0) => Fault::Partition(one, other),
-                Some(1) => Fault::OneWay(one, other),
+                Some(0) => Fault::Cut(one, other),
+                Some(1) => Fault::CutOneWay(one, other),
                 Some(2) => Fault::Pause(one),
-                Some(3) => Fault::Crash(one),
+                Some(3) => Fault::Kill(one),
                 Some(5) => Fault::Reset(one, other),
                 Some(6) => {
                     // Two seconds a segment is a link that hardly works.

@@ -53,12 +53,12 @@ impl<'t> World<'t> {
     /// If an invariant doesn't hold afterwards.
     pub fn inflict(&mut self, fault: Fault) -> Result<(), Broken> {
         match fault {
-            Fault::Partition(a, b) => {
+            Fault::Cut(a, b) => {
                 self.record_fault(format!("partition: {} | {}", self.name(a), self.name(b)));
                 self.net.set_blocked(a.0, b.0, true);
                 self.net.set_blocked(b.0, a.0, true);
             }
-            Fault::OneWay(a, b) => {
+            Fault::CutOneWay(a, b) => {
                 self.record_fault(format!("nothing gets from {} to {}", self.name(a), self.name(b)));
                 self.net.set_blocked(a.0, b.0, true);
             }
@@ -84,7 +84,7 @@ impl<'t> World<'t> {
                     }
                 }
             }
-            Fault::Crash(id) => self.crash(id),
+            Fault::Kill(id) => self.kill(id),
             Fault::Restart(id) => {
                 if self.slots[id.0].host.is_none() {
                     let (at, name) = (self.net.now, &self.net.addresses[id.0].name);
@@ -108,7 +108,7 @@ impl<'t> World<'t> {
                 self.net.wires.set_latency(a.0, b.0, None);
                 self.net.wires.set_latency(b.0, a.0, None);
             }
-            Fault::ClockJump(id, by) => {
+            Fault::Jump(id, by) => {
                 self.record_fault(format!("the clock of {} jumps by {by}ms", self.name(id)));
                 if let Some(wake) = self.wakes_at(id).filter(|_| by < 0) {
                     self.net.at(wake, Event::Wake { host: id.0 as u32 });
@@ -143,7 +143,7 @@ impl<'t> World<'t> {
         }
     }
 
-    fn crash(&mut self, id: HostId) {
+    fn kill(&mut self, id: HostId) {
         if self.slots[id.0].host.take().is_none() {
             return;
         }

@@ -165,7 +165,7 @@ fn the_same_seed_gives_the_same_run_with_and_without_a_trace() {
 fn a_partition_holds_bytes_back_and_healing_lets_them_through() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.run_until(Millis(500)).expect("no rule is broken");
-    world.inflict(Fault::Partition(source, sink)).expect("no rule is broken");
+    world.inflict(Fault::Cut(source, sink)).expect("no rule is broken");
     let before = received(&world, sink);
     assert!(before > 0);
     world.run_for(Millis(500)).expect("no rule is broken");
@@ -197,7 +197,7 @@ fn what_cannot_be_acknowledged_stays_in_the_senders_buffer() {
     let (mut world, source, sink) = pair(1, profile, None);
     world.run_until(Millis(100)).expect("no rule is broken");
     let before = received(&world, sink);
-    world.inflict(Fault::OneWay(sink, source)).expect("no rule is broken");
+    world.inflict(Fault::CutOneWay(sink, source)).expect("no rule is broken");
     world.run_for(Millis(1000)).expect("no rule is broken");
     assert!(
         (before + 90..=before + 107).contains(&received(&world, sink)),
@@ -220,7 +220,7 @@ fn connecting_fails_as_a_program_sees_it() {
     assert_eq!(refused(&world).as_deref(), Some("Connection refused"));
     world.start(sink).and_then(|()| world.run_for(Millis(100))).expect("no rule is broken");
     assert_eq!(refused(&world).as_deref(), Some("Connection refused"), "it doesn't listen on that port");
-    world.inflict(Fault::Partition(source, sink)).expect("no rule is broken");
+    world.inflict(Fault::Cut(source, sink)).expect("no rule is broken");
     world.run_for(Millis::from_secs(121)).expect("no rule is broken");
     assert_eq!(refused(&world).as_deref(), Some("Connection timed out"));
 }
@@ -256,7 +256,7 @@ fn a_crash_resets_connections_and_a_restart_is_a_new_process() {
     let mut trace = Trace::new("crash");
     let (mut world, source, sink) = pair(1, Profile::calm(), Some(&mut trace));
     world.run_until(Millis(105)).expect("no rule is broken");
-    world.inflict(Fault::Crash(sink)).expect("no rule is broken");
+    world.inflict(Fault::Kill(sink)).expect("no rule is broken");
     assert!(!world.is_up(sink));
     world.run_for(Millis(5)).expect("no rule is broken");
     assert!(world.get::<Source>(source).is_some_and(|source| !source.open));
@@ -273,7 +273,7 @@ fn a_clock_jump_moves_the_deadline_nearer() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.run_until(Millis(101)).expect("no rule is broken");
     let before = world.get::<Source>(source).map(|source| source.sent);
-    world.inflict(Fault::ClockJump(source, 9)).expect("no rule is broken");
+    world.inflict(Fault::Jump(source, 9)).expect("no rule is broken");
     world.run_for(Millis(0)).expect("no rule is broken");
     assert!(world.get::<Source>(source).map(|source| source.sent) > before);
     assert_eq!(world.clock(source), Millis(110));

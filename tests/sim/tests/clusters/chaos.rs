@@ -32,16 +32,16 @@ pub(crate) fn bad_day(rng: &mut Rng, begin: Millis, cast: &Cast, masters: &[Host
                 plan.isolate(rng, span, &some, &all);
             }
             4..=5 => plan.isolate(rng, span, &[one], &all),
-            6 if one != other => plan.during(span, Fault::Partition(one, other)),
-            7..=8 if one != other => plan.during(span, Fault::OneWay(one, other)),
+            6 if one != other => plan.during(span, Fault::Cut(one, other)),
+            7..=8 if one != other => plan.during(span, Fault::CutOneWay(one, other)),
             9 => plan.during(span, Fault::Pause(one)),
             10..=11 => {
                 // Longer than the timeout, so that the master has been replaced when it wakes up.
                 let end = at + Millis(rng.between(cast.timeout.0 * 3 / 2, LONGEST.0));
                 plan.during((at, end), Fault::Pause(master));
             }
-            12..=13 => plan.during(span, Fault::Crash(one)),
-            14..=15 => plan.during(span, Fault::Crash(master)),
+            12..=13 => plan.during(span, Fault::Kill(one)),
+            14..=15 => plan.during(span, Fault::Kill(master)),
             16 if one != other => plan.during(span, Fault::Reset(one, other)),
             17 if one != other => plan.during(span, Fault::Slow(one, other, Millis(rng.between(20, 1500)))),
             18..=19 => plan.during(span, Fault::random_jump(one, rng.between(100, 5000), rng)),

@@ -29,7 +29,7 @@ impl Run {
         }
         world.run_for(Millis(self.rng.between(400, 1200)))?;
         self.audit.borrow_mut().watch_death(shard.master, world.now(), shard.slots.clone());
-        world.inflict(Fault::Crash(shard.master))?;
+        world.inflict(Fault::Kill(shard.master))?;
         // By then all that was on its way has arrived, and nobody has asked for votes.
         world.run_for(Millis(350))?;
         let heirs = self.heirs(&shard);
@@ -54,8 +54,8 @@ impl Run {
         let client = self.cast.clients[0];
         let others = self.cast.nodes.iter().chain(&self.cast.clients[1..]);
         for other in others.filter(|other| **other != shard.master) {
-            world.inflict(Fault::Partition(shard.master, *other))?;
-            world.inflict(Fault::Partition(client, *other))?;
+            world.inflict(Fault::Cut(shard.master, *other))?;
+            world.inflict(Fault::Cut(client, *other))?;
         }
         let cut = world.now();
         world.run_for(Millis(self.setting.timeout.0 * 3 + self.rng.between(3000, 6000)))?;
@@ -130,7 +130,7 @@ impl Run {
 
     /// A node dies in the very moment in which it has decided its vote, or in which the vote has left; and is back soon.
     fn strike_down(&mut self, world: &mut World<'_>, voter: HostId, stage: Stage) -> Result<(), Broken> {
-        world.inflict(Fault::Crash(voter))?;
+        world.inflict(Fault::Kill(voter))?;
         match stage {
             Stage::Decided => self.struck_down.0 += 1,
             Stage::Told => self.struck_down.1 += 1,

@@ -38,11 +38,11 @@ fn takes_over(world: &mut World<'_>, heir: HostId) -> Result<Epoch, Broken> {
 fn each_half_elects_after_a_takeover_that_the_other_has_not_heard_of() -> Result<(), Broken> {
     let (mut world, mut run) = formed(1, &[0, 2, 1])?;
     let [old, left, right, heir, left_heir, right_heir] = run.joined[..] else { panic!("six nodes") };
-    world.inflict(Fault::Crash(old))?;
+    world.inflict(Fault::Kill(old))?;
     let first = takes_over(&mut world, heir)?;
     for one in [old, left, left_heir] {
         for other in [right, heir, right_heir].iter().chain(&run.cast.clients) {
-            world.inflict(Fault::Partition(one, *other))?;
+            world.inflict(Fault::Cut(one, *other))?;
         }
     }
     world.inflict(Fault::Restart(old))?;
@@ -65,14 +65,14 @@ fn a_write_is_answered_once_the_disk_has_the_takeover_before_it() -> Result<(), 
         let client = world.add_client("early", &heir.ip());
         world.start(client)?;
         world.run_for(Millis::from_secs(2))?;
-        world.inflict(Fault::Crash(master))?;
+        world.inflict(Fault::Kill(master))?;
         takes_over(&mut world, heir)?;
         // Slot 1584 was the dead master's.
         world.act(client, |client: &mut Client, io| client.send(io, "SET {3} early"))?;
         let reply = |world: &World<'_>| Some(world.get::<Client>(client)?.replies.back()?.1.clone());
         world.run_to(Millis::from_secs(5), "a write is answered", |world| reply(world).is_some())?;
         assert_eq!(reply(&world), Some(Frame::Simple("OK".into())));
-        world.inflict(Fault::Crash(heir))?;
+        world.inflict(Fault::Kill(heir))?;
         world.inflict(Fault::Restart(heir))?;
         world.run_for(Millis(200))?;
         assert!(reign(&world, heir).is_some(), "seed {seed}: after a crash it follows its old master again");
@@ -88,9 +88,9 @@ fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> 
         let (mut world, mut run) = formed(1, &[0, 1, 2])?;
         let (master, heir) = (run.joined[0], run.joined[3]);
         let before = reign(&world, master);
-        world.inflict(Fault::Crash(master))?;
+        world.inflict(Fault::Kill(master))?;
         takes_over(&mut world, heir)?;
-        world.inflict(Fault::Crash(heir))?;
+        world.inflict(Fault::Kill(heir))?;
         let (first, second) = if heir_is_back_first { (heir, master) } else { (master, heir) };
         world.inflict(Fault::Restart(first))?;
         world.run_for(Millis(100))?;
@@ -112,7 +112,7 @@ fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Bro
     let (mut world, mut run) = formed(1, &[0, 1, 2])?;
     let replica = run.joined[3];
     for voter in &run.joined[1..3] {
-        world.inflict(Fault::Partition(replica, *voter))?;
+        world.inflict(Fault::Cut(replica, *voter))?;
     }
     world.order(replica, "CLUSTER FAILOVER")?;
     world.run_for(Millis(200))?;

@@ -11,7 +11,7 @@ const LONGEST: u64 = 3500;
 
 /// Nothing but the end of the master, soon; it comes back when everything is repaired.
 pub(crate) fn only_the_master_dies(rng: &mut Rng, begin: Millis, cast: &Cast) -> FaultPlan {
-    FaultPlan::none().at(begin + Millis(rng.between(200, 1500)), Fault::Crash(cast.nodes[0]))
+    FaultPlan::none().at(begin + Millis(rng.between(200, 1500)), Fault::Kill(cast.nodes[0]))
 }
 
 /// A plan for a bad day that begins at `begin`.
@@ -45,16 +45,16 @@ fn add_fault(plan: &mut FaultPlan, rng: &mut Rng, span: (Millis, Millis), cast: 
             plan.isolate(rng, span, &some, all);
         }
         4..=5 => plan.isolate(rng, span, &[one], all),
-        6 if one != other => plan.during(span, Fault::Partition(one, other)),
-        7 if one != other => plan.during(span, Fault::OneWay(one, other)),
+        6 if one != other => plan.during(span, Fault::Cut(one, other)),
+        7 if one != other => plan.during(span, Fault::CutOneWay(one, other)),
         8..=9 => plan.during(span, Fault::Pause(one)),
         10..=11 => {
             // About as long as a sentinel may miss before it does not trust its clock.
             let end = span.0 + Millis(rng.between(1900, 2100));
             plan.during((span.0, end), Fault::Pause(sentinel));
         }
-        12..=13 => plan.during(span, Fault::Crash(one)),
-        14 => plan.during(span, Fault::Crash(sentinel)),
+        12..=13 => plan.during(span, Fault::Kill(one)),
+        14 => plan.during(span, Fault::Kill(sentinel)),
         15 if one != other => plan.during(span, Fault::Reset(one, other)),
         16 if one != other => plan.during(span, Fault::Slow(one, other, Millis(rng.between(20, 1500)))),
         17..=18 => plan.during(span, Fault::random_jump(sentinel, rng.between(100, 5000), rng)),

@@ -165,7 +165,7 @@ impl Run {
 
     /// A sentinel dies in the very moment in which its vote has left, and is back soon.
     fn strike_down(&mut self, world: &mut World<'_>, voter: HostId) -> Result<(), Broken> {
-        world.inflict(Fault::Crash(voter))?;
+        world.inflict(Fault::Kill(voter))?;
         self.struck_down += 1;
         let back = world.now() + Millis(self.rng.between(1, 400));
         world.plan(&sim::FaultPlan::none().at(back, Fault::Restart(voter)));

@@ -111,7 +111,7 @@ fn a_stall_of_two_seconds_is_tilt_and_a_shorter_one_is_nothing() {
 fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() {
     for seed in 0..3 {
         let (mut world, cast) = calm_world(seed, Millis::from_secs(1)).expect("no rule is broken");
-        world.inflict(Fault::Crash(cast.nodes[0])).expect("no rule is broken");
+        world.inflict(Fault::Kill(cast.nodes[0])).expect("no rule is broken");
         let leader = |world: &World<'_>| {
             let waits = |id: &&HostId| {
                 let watched = rules::node(world, **id).and_then(|node| node.watched(NAME));

@@ -155,13 +155,13 @@ impl<'t> Drill<'t> {
     /// As [`play`](Drill::play).
     pub fn happen(&mut self, event: &Event) -> Result<(), Broken> {
         match event {
-            Event::Kill(host) => self.world.inflict(Fault::Crash(self.id(host))),
+            Event::Kill(host) => self.world.inflict(Fault::Kill(self.id(host))),
             Event::Restart(host) => self.world.inflict(Fault::Restart(self.id(host))),
             Event::Pause(host) => self.world.inflict(Fault::Pause(self.id(host))),
             Event::Resume(host) => self.world.inflict(Fault::Resume(self.id(host))),
-            Event::Jump(host, by) => self.world.inflict(Fault::ClockJump(self.id(host), *by)),
-            Event::Cut(..) => self.between(event, Fault::Partition),
-            Event::CutOneWay(..) => self.between(event, Fault::OneWay),
+            Event::Jump(host, by) => self.world.inflict(Fault::Jump(self.id(host), *by)),
+            Event::Cut(..) => self.between(event, Fault::Cut),
+            Event::CutOneWay(..) => self.between(event, Fault::CutOneWay),
             Event::Slow(.., latency) => self.between(event, |one, other| Fault::Slow(one, other, *latency)),
             Event::Fast(..) => self.between(event, Fault::Fast),
             Event::Mend(..) => self.between(event, Fault::Heal),

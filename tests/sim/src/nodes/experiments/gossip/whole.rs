@@ -83,7 +83,7 @@ impl Mortal for Whole {
     }
 
     fn kill(&mut self, node: usize) {
-        self.group.inflict(Fault::Crash(HostId(node)));
+        self.group.inflict(Fault::Kill(HostId(node)));
     }
 
     fn restart(&mut self, node: usize) {
