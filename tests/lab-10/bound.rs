@@ -41,7 +41,7 @@ pub(crate) fn shop(seed: u64) -> lab::bound::Shop {
 /// When a replica dies.
 const DEATH: Millis = Millis::from_secs(2);
 
-/// When the replicas of the other hall stand still for a moment.
+/// When the replicas of the other data centre stand still for a moment.
 const HICCUP: Millis = Millis::from_secs(30);
 
 /// When the cable breaks, give or take the two seconds in which acknowledgements come and are counted.
@@ -56,30 +56,31 @@ pub(crate) fn judge_bound(
 ) -> Result<(), Broken> {
     only_directives(settings, &["min-replicas-to-write", "min-replicas-max-lag"])?;
     let mut rng = Rng::new(seed ^ 0xca);
-    let scene = Deployment::watched(shop.replicas as usize, 3, latency(seed)).settings(settings.clone());
+    let deployment = Deployment::watched(shop.replicas as usize, 3, latency(seed)).settings(settings.clone());
     let names: Vec<String> = (1..=shop.replicas).map(|number| format!("replica-{number}")).collect();
-    let mut hall = vec!["master", "client"];
-    hall.extend(names[..shop.beside as usize].iter().map(String::as_str));
+    let mut data_centre = vec!["master", "client"];
+    data_centre.extend(names[..shop.beside as usize].iter().map(String::as_str));
     let dead = &names[rng.below(shop.replicas) as usize];
     let lasts = Millis(rng.between(30_000, 50_000));
     let breaks = BREAK + Millis(rng.below(2000));
-    let mut day = Schedule::new()
+    let mut schedule = Schedule::new()
         .at(DEATH, drill::kill(dead))
         .at(Millis::from_secs(16), drill::restart(dead))
-        .at(breaks, drill::cut(&hall, &[drill::REST]))
+        .at(breaks, drill::cut(&data_centre, &[drill::REST]))
         .at(breaks + lasts, drill::mend_all());
     for replica in &names[shop.beside as usize..] {
-        day = day.at(HICCUP, drill::pause(replica)).at(HICCUP + shop.hiccup, drill::resume(replica));
+        schedule =
+            schedule.at(HICCUP, drill::pause(replica)).at(HICCUP + shop.hiccup, drill::resume(replica));
     }
     for number in 0..(breaks + lasts).0 / 250 {
-        day = day.at(
+        schedule = schedule.at(
             Millis(250 * number + rng.below(200)),
             drill::say("client", &format!("SET order:{number} lamp")),
         );
     }
     let mut whole = Trace::new("Settings that bound the loss");
-    let mut drill = Drill::set(&scene, seed, Some(&mut whole))?;
-    let end = drill.play(&day).and_then(|()| drill.calm_down());
+    let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
+    let end = drill.play(&schedule).and_then(|()| drill.calm_down());
     let begin = drill.begin();
     let master = drill.agreed().unwrap_or("nobody").to_string();
     let refused = first_refusal(&drill.said("client"), breaks);
@@ -106,7 +107,7 @@ pub(crate) fn judge_bound(
         .world
         .note(&format!("{} replicas, {} of them in the master's data centre", shop.replicas, shop.beside));
     drop(drill);
-    *trace = told(&whole, begin, &[]);
+    *trace = summary(&whole, begin, &[]);
     end?;
     if let Some(said) = refused {
         let why = match said.at {
@@ -131,13 +132,13 @@ pub(crate) fn judge_bound(
 }
 
 /// The first write before `until` that was answered with an error.
-fn first_refusal(said: &[Said], until: Millis) -> Option<Said> {
-    let refused = |said: &&Said| matches!(said.answer, Some((_, Frame::Error(_))));
+fn first_refusal(said: &[Exchange], until: Millis) -> Option<Exchange> {
+    let refused = |said: &&Exchange| matches!(said.answer, Some((_, Frame::Error(_))));
     said.iter().filter(|said| said.at < until).find(refused).cloned()
 }
 
 /// An answer, for the story.
-fn answer(said: &Said) -> String {
+fn answer(said: &Exchange) -> String {
     match &said.answer {
         None => "(nothing)".into(),
         Some((_, Frame::Error(text))) => text.to_string(),

@@ -19,10 +19,10 @@ fn lost_though_confirmed_from_seed(seed: u64, trace: &mut Trace) -> Result<(), B
     judge_confirmed(&lab::confirmed::loses_a_confirmed_write(), seed + 1, trace)
 }
 
-/// Does this day lose a write that a replica has confirmed?
+/// Does this schedule lose a write that a replica has confirmed?
 pub(crate) fn judge_confirmed(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let day = LossDay { kills: 2, waits: true, title: "A write that a replica has confirmed" };
-    let seen = day.play(schedule, seed, trace)?;
+    let exercise = LossDrill { kills: 2, waits: true, title: "A write that a replica has confirmed" };
+    let seen = exercise.play(schedule, seed, trace)?;
     if seen.writes.iter().any(|(write, kept)| write.confirmed.is_some_and(|count| count > 0) && !kept) {
         return Ok(());
     }

@@ -1,11 +1,11 @@
 // 10.9: six clusters in which nobody is elected.
 
 const ONE_LINE: &str = "One line in the file of one node is enough.";
-const CURED: &str = "A replica is allowed to stand, has its master's data, which is not too old, reaches the masters, and gets \
+const RECOVERS: &str = "A replica is allowed to stand, has its master's data, which is not too old, reaches the masters, and gets \
                      the votes of a majority of them in time.";
 
 /// The answers, in the order of the clusters.
-fn cures_given() -> [Settings; 6] {
+fn fixes_given() -> [Settings; 6] {
     use lab::cures as answers;
     [
         answers::first(),
@@ -17,34 +17,34 @@ fn cures_given() -> [Settings; 6] {
     ]
 }
 
-fn cures(trace: &mut Trace) -> Result<(), Broken> {
+fn fixes(trace: &mut Trace) -> Result<(), Broken> {
     let ward = drill::ward();
-    for (sick, cure) in ward.iter().zip(&cures_given()) {
-        judge_cure(sick, cure, 0, trace)?;
+    for (stuck, fix) in ward.iter().zip(&fixes_given()) {
+        judge_fix(stuck, fix, 0, trace)?;
     }
     trace.title = "six clusters".into();
-    judged(trace, &ward.map(|sick| (sick.name, "has a new master, with its data")));
+    judged(trace, &ward.map(|stuck| (stuck.name, "has a new master, with its data")));
     Ok(())
 }
 
 /// One of them, with another network.
-fn cures_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let place = seed as usize % 6;
-    judge_cure(&drill::ward()[place], &cures_given()[place], seed + 1, trace)
+    judge_fix(&drill::ward()[place], &fixes_given()[place], seed + 1, trace)
 }
 
-/// Does this line cure this cluster?
-pub(crate) fn judge_cure(sick: &Sick, cure: &Settings, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    *trace = Trace::new(format!("The {} cluster", sick.name));
-    let lines = cures::lines(sick, cure);
+/// Does this line fix this cluster?
+pub(crate) fn judge_fix(stuck: &Sick, fix: &Settings, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    *trace = Trace::new(format!("The {} cluster", stuck.name));
+    let lines = fixes::lines(stuck, fix);
     trace.note(Millis::ZERO, None, format!("lines that are new: {lines}"));
-    for (whose, line) in cure.lines() {
+    for (whose, line) in fix.lines() {
         match whose {
-            Whose::Of(name) if sick.map.nodes().contains(&name.as_str()) => {
+            Whose::Of(name) if stuck.map.nodes().contains(&name.as_str()) => {
                 trace.note(Millis::ZERO, Some(name), line.clone());
             }
             Whose::Of(name) => {
-                let detail = format!("the {} cluster has no node {name:.20}", sick.name);
+                let detail = format!("the {} cluster has no node {name:.20}", stuck.name);
                 return Err(Broken::new(ONE_LINE, detail));
             }
             Whose::Nodes | Whose::Sentinels => {
@@ -54,16 +54,16 @@ pub(crate) fn judge_cure(sick: &Sick, cure: &Settings, seed: u64, trace: &mut Tr
     }
     if lines != 1 {
         let much = if lines == 0 { "no line" } else { "more than one line" };
-        return Err(Broken::new(ONE_LINE, format!("the {} cluster: {much} was added", sick.name)));
+        return Err(Broken::new(ONE_LINE, format!("the {} cluster: {much} was added", stuck.name)));
     }
-    let outcome = cures::play(sick, cure, seed, None)?;
-    if outcome.is_cured() {
+    let outcome = fixes::play(stuck, fix, seed, None)?;
+    if outcome.has_recovered() {
         return Ok(());
     }
     // The same once more, for the replicas' own words.
     let mut whole = Trace::default();
-    let recorded = cures::play(sick, cure, seed, Some(&mut whole))?;
-    cure_story(sick, &recorded, trace);
+    let recorded = fixes::play(stuck, fix, seed, Some(&mut whole))?;
+    trace_fix(stuck, &recorded, trace);
     trace.whole = Some(Box::new(whole));
     let what = match &outcome.successor {
         None if !outcome.unserved.contains(&"A".to_string()) => {
@@ -73,18 +73,18 @@ pub(crate) fn judge_cure(sick: &Sick, cure: &Settings, seed: u64, trace: &mut Tr
         Some(_) if outcome.kept < outcome.writes() => "the successor of A does not have the data that A had",
         Some(_) => "A has a successor, but other slots are not served",
     };
-    Err(Broken::new(CURED, format!("the {} cluster: {what}", sick.name)))
+    Err(Broken::new(RECOVERS, format!("the {} cluster: {what}", stuck.name)))
 }
 
-fn cure_story(sick: &Sick, outcome: &cures::Outcome, trace: &mut Trace) {
-    for (at, event) in sick.day.moments() {
+fn trace_fix(stuck: &Sick, outcome: &fixes::Outcome, trace: &mut Trace) {
+    for (at, event) in stuck.day.moments() {
         trace.fault(*at, event.to_string());
     }
-    let death = sick.death();
+    let death = stuck.death();
     for (name, after, line) in outcome.log.iter().take(12) {
         trace.note(death + *after, Some(name), line.clone());
     }
-    let end = death + cures::LIMIT;
+    let end = death + fixes::LIMIT;
     match &outcome.successor {
         Some((name, after)) => {
             trace.note(end, Some(name), format!("took the place of A after {after}"));

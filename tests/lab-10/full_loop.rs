@@ -2,7 +2,7 @@
 
 const ENDLESS: &str = "A loop: within a minute at least three full synchronisations begin, and the replica is not in sync at any moment.";
 
-/// The scene of 10.4.
+/// The master's data set in 10.4, and what it can send in a second.
 const DATA: u64 = 4 << 20;
 const WIRE: u64 = 512 << 10;
 
@@ -19,19 +19,19 @@ fn looped_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_loop(&lab::full_loop::never_in_sync(), seed + 1, trace)
 }
 
-/// Does this day end in a loop?
+/// Does this schedule end in a loop?
 pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let scene = Deployment::star(1, latency(seed)).filled(DATA).wire("master", WIRE).given(|lines| {
+    let deployment = Deployment::star(1, latency(seed)).filled(DATA).wire("master", WIRE).given(|lines| {
         lines
             .of("master", "client-output-buffer-limit replica 128kb 0 0")
             .of("master", "repl-backlog-size 32kb")
     });
     let sorts = vec![Sort::Cut, Sort::Mend, Sort::Kill, Sort::Restart, Sort::Pause, Sort::Load];
-    Limits { hosts: scene.hosts(), sorts, events: 10, length: Millis::from_secs(60), kills: 1 }
+    Limits { hosts: deployment.hosts(), sorts, events: 10, length: Millis::from_secs(60), kills: 1 }
         .check(schedule)?;
     only_small_loads(schedule)?;
     let mut whole = Trace::new("A replica that is never in sync");
-    let mut drill = Drill::set(&scene, seed, Some(&mut whole))?;
+    let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
     let before = full_syncs(&drill);
     drill.play(schedule)?;
     drill.wait(Millis::from_secs(2))?;
@@ -50,7 +50,7 @@ pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> R
     drill.world.note(&format!("full synchronisations begun since everything is repaired: {loops}"));
     let begin = drill.begin();
     drop(drill);
-    *trace = told(&whole, begin, &[]);
+    *trace = summary(&whole, begin, &[]);
     let why = match (at_all, in_sync) {
         (_, None) if loops >= 3 => return Ok(()),
         (0, Some(_)) => "no full synchronisation was needed: the replica continued where it was",

@@ -13,16 +13,16 @@ fn lost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_loss(&lab::loss::loses_a_write(), seed + 1, trace)
 }
 
-/// Does this day lose a write that was acknowledged?
+/// Does this schedule lose a write that was acknowledged?
 pub(crate) fn judge_loss(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let day = LossDay { kills: 1, waits: false, title: "A write that was acknowledged" };
-    let seen = day.play(schedule, seed, trace)?;
+    let exercise = LossDrill { kills: 1, waits: false, title: "A write that was acknowledged" };
+    let seen = exercise.play(schedule, seed, trace)?;
     let lost = seen.writes.iter().any(|(write, kept)| write.acknowledged.is_some() && !kept);
     if lost { Ok(()) } else { Err(Broken::new(LOST, seen.why_kept())) }
 }
 
-/// A day of 10.1 or 10.3.
-struct LossDay {
+/// A drill of 10.1 or 10.3.
+struct LossDrill {
     kills: usize,
     /// The client may type `WAIT`.
     waits: bool,
@@ -33,20 +33,20 @@ struct LossDay {
 struct LossSeen {
     /// The client's writes, and whether the master in the end has them.
     writes: Vec<(Write, bool)>,
-    story: Vec<String>,
+    lines: Vec<String>,
 }
 
-impl LossDay {
+impl LossDrill {
     fn play(&self, schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<LossSeen, Broken> {
-        let scene = Deployment::watched(2, 3, latency(seed));
+        let deployment = Deployment::watched(2, 3, latency(seed));
         let sorts =
             vec![Sort::Cut, Sort::Mend, Sort::Kill, Sort::Restart, Sort::Pause, Sort::Slow, Sort::Say];
         let length = Millis::from_secs(120);
-        Limits { hosts: scene.hosts(), sorts, events: 20, length, kills: self.kills }.check(schedule)?;
+        Limits { hosts: deployment.hosts(), sorts, events: 20, length, kills: self.kills }.check(schedule)?;
         the_client_lives(schedule)?;
         self.only_the_client_types(schedule)?;
         let mut whole = Trace::new(self.title);
-        let mut drill = Drill::set(&scene, seed, Some(&mut whole))?;
+        let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
         let end = drill.play(schedule).and_then(|()| drill.calm_down());
         let begin = drill.begin();
         let master = drill.agreed().unwrap_or("nobody").to_string();
@@ -56,12 +56,12 @@ impl LossDay {
         });
         let writes: Vec<(Write, bool)> = writes.collect();
         for (write, kept) in &writes {
-            drill.world.note(&epitaph(write, &master, *kept));
+            drill.world.note(&fate_of(write, &master, *kept));
         }
         drop(drill);
-        *trace = told(&whole, begin, &["client"]);
+        *trace = summary(&whole, begin, &["client"]);
         end?;
-        Ok(LossSeen { writes, story: trace.lines() })
+        Ok(LossSeen { writes, lines: trace.lines() })
     }
 
     /// `SET key value`, each key once, and perhaps `WAIT`.
@@ -99,17 +99,17 @@ fn the_client_lives(schedule: &Schedule) -> Result<(), Broken> {
 }
 
 /// What became of a write, for the story.
-fn epitaph(write: &Write, master: &str, kept: bool) -> String {
+fn fate_of(write: &Write, master: &str, kept: bool) -> String {
     let Write { key, acknowledged, confirmed, .. } = write;
-    let told = acknowledged.map_or("never acknowledged".into(), |at| format!("acknowledged at {at}"));
+    let answered = acknowledged.map_or("never acknowledged".into(), |at| format!("acknowledged at {at}"));
     let confirmed = confirmed.map_or(String::new(), |count| format!(", WAIT said {count}"));
     let fate = if kept { "has it" } else { "does not have it" };
-    format!("{key} was {told}{confirmed}; {master} is the master now, and {fate}")
+    format!("{key} was {answered}{confirmed}; {master} is the master now, and {fate}")
 }
 
 impl LossSeen {
     fn heard(&self, words: &str) -> bool {
-        self.story.iter().any(|line| line.contains(words))
+        self.lines.iter().any(|line| line.contains(words))
     }
 
     /// The first thing that was missing for a loss.

@@ -49,13 +49,13 @@ pub(crate) fn judge_sizes(
     trace: &mut Trace,
 ) -> Result<(), Broken> {
     only_directives(settings, &["client-output-buffer-limit", "repl-backlog-size"])?;
-    let scene = Deployment::star(1, latency(seed))
+    let deployment = Deployment::star(1, latency(seed))
         .filled(load.data)
         .wire("master", load.wire)
         .settings(settings.clone())
         .from_the_start();
     let mut whole = Trace::new("Buffers that suffice");
-    let mut drill = Drill::set(&scene, seed, Some(&mut whole))?;
+    let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
     frugal(load, &drill)?;
     drill.happen(&drill::load("client", load.rate))?;
     // The snapshot travels at the wire's pace, then what has been written meanwhile at what is left of it.
@@ -88,7 +88,7 @@ pub(crate) fn judge_sizes(
     }
     let begin = drill.begin();
     drop(drill);
-    *trace = told(&whole, begin, &[]);
+    *trace = summary(&whole, begin, &[]);
     match (first && full == 1, went_on) {
         (true, true) => Ok(()),
         (true, false) => {

@@ -32,15 +32,15 @@ pub(crate) fn judge_survey(
     trace: &mut Trace,
 ) -> Result<(), Broken> {
     *trace = Trace::table("uneven data");
-    let mut town = Town::build(seed)?;
-    let budget = budget(town.keys);
-    let masters = town.cluster.map().shards.len();
-    trace.call(format!("{masters} masters, {} keys", town.keys), format!("{budget} commands"));
-    let mut asker = Asker::new(&mut town.cluster, budget);
+    let mut skewed = SkewedCluster::build(seed)?;
+    let budget = budget(skewed.keys);
+    let masters = skewed.cluster.map().shards.len();
+    trace.call(format!("{masters} masters, {} keys", skewed.keys), format!("{budget} commands"));
+    let mut asker = Asker::new(&mut skewed.cluster, budget);
     let found = look(&mut asker);
     let (asked, refused, unfinished) = (asker.asked(), asker.refused().to_vec(), asker.unfinished());
     trace.call("asked", format!("{asked} commands"));
-    let truth = town.cluster.truth();
+    let truth = skewed.cluster.truth();
     if let Some(why) = refused.first() {
         trace.call("the first one that was not sent", why);
         return Err(Broken::new(HARMLESS, why.clone()));
@@ -56,7 +56,7 @@ pub(crate) fn judge_survey(
     judged?;
     judge_moves(&truth, masters, &found.moves, trace)?;
     if for_real {
-        let loads = town.cluster.carry_out(&found.moves)?;
+        let loads = skewed.cluster.carry_out(&found.moves)?;
         trace.call("the moves are made", show_loads(&loads));
         if loads != truth.loads(masters, &found.moves) {
             return Err(Broken::new(

@@ -2,7 +2,7 @@
 
 const STALE: &str = "The reader gets a price that the master replaced at least ten seconds ago, while the replica says \
                      master_link_status:up.";
-const ALL_DAY: &str =
+const THROUGHOUT: &str =
     "The replica says master_link_status:up all the time, and in the end it has caught up with its master.";
 
 /// So old is the news.
@@ -24,7 +24,7 @@ fn stale_reads_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_stale(&lab::stale::reads_stale_unnoticed(), true, seed + 1, trace)
 }
 
-/// Is a stale price read on this day? `unnoticed`: not even `master_last_io_seconds_ago` may show it.
+/// Is a stale price read on this schedule? `unnoticed`: not even `master_last_io_seconds_ago` may show it.
 pub(crate) fn judge_stale(
     schedule: &Schedule,
     unnoticed: bool,
@@ -34,11 +34,11 @@ pub(crate) fn judge_stale(
     stale::limits().check(schedule)?;
     let mut whole = Trace::default();
     let outcome = stale::play(schedule, seed, Some(&mut whole))?;
-    *trace = stale_story(schedule, &outcome, unnoticed);
+    *trace = trace_stale(schedule, &outcome, unnoticed);
     trace.whole = Some(Box::new(whole));
-    let day = if unnoticed { "in the second schedule" } else { "in the first schedule" };
+    let which = if unnoticed { "in the second schedule" } else { "in the first schedule" };
     let is_old = |read: Option<&stale::Read>| read.is_some_and(|read| read.age >= OLD);
-    let broken = |rule: &str, what: &str| Err(Broken::new(rule, format!("{day}, {what}")));
+    let broken = |rule: &str, what: &str| Err(Broken::new(rule, format!("{which}, {what}")));
     if !is_old(outcome.stalest(|_| true)) {
         return broken(
             STALE,
@@ -49,10 +49,10 @@ pub(crate) fn judge_stale(
         );
     }
     if outcome.first_down().is_some() {
-        return broken(ALL_DAY, "the replica said master_link_status:down at some time");
+        return broken(THROUGHOUT, "the replica said master_link_status:down at some time");
     }
     if !outcome.is_level() {
-        return broken(ALL_DAY, "the replica has not caught up in the end");
+        return broken(THROUGHOUT, "the replica has not caught up in the end");
     }
     if unnoticed && !is_old(outcome.stalest(|read| read.last_io <= 1)) {
         return broken(STALE, "master_last_io_seconds_ago shows the delay with every price that is so old");
@@ -61,7 +61,7 @@ pub(crate) fn judge_stale(
 }
 
 /// The schedule, and the reads that matter.
-fn stale_story(schedule: &Schedule, outcome: &stale::Outcome, unnoticed: bool) -> Trace {
+fn trace_stale(schedule: &Schedule, outcome: &stale::Outcome, unnoticed: bool) -> Trace {
     let mut lines: Vec<(Millis, Option<&str>, String)> =
         schedule.moments().iter().map(|(at, event)| (*at, None, event.to_string())).collect();
     let mut tell = |read: Option<&stale::Read>, what: &str| {

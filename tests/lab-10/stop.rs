@@ -39,7 +39,7 @@ pub(crate) fn judge_stop(
     Limits { hosts: map.nodes(), sorts, events: 40, length: Millis::from_secs(60), kills: 0 }
         .check(&schedule)?;
     let outcome = stop::play(map, &schedule, seed, None)?;
-    stop_story(map, &schedule, &outcome, trace);
+    trace_stop(map, &schedule, &outcome, trace);
     let judged = judge_pieces(map, &outcome);
     if judged.is_err() {
         // The same run once more, recorded whole: `cargo workbook show` plays it in the page.
@@ -51,21 +51,23 @@ pub(crate) fn judge_stop(
 }
 
 fn judge_pieces(map: &Map, outcome: &stop::Outcome) -> Result<(), Broken> {
-    if outcome.crowd.len() * 3 < map.nodes().len() * 2 {
+    if outcome.connected.len() * 3 < map.nodes().len() * 2 {
         return Err(Broken::new(MOST_LIVE, "the largest group of nodes that hear each other is smaller"));
     }
-    if !outcome.takers.is_empty() {
+    if !outcome.accepting.is_empty() {
         let masters = map.masters();
         let is_majority = |count: usize| count > masters.len() / 2;
-        let in_crowd = outcome.crowd.iter().filter(|name| masters.contains(&name.as_str())).count();
+        let in_group = outcome.connected.iter().filter(|name| masters.contains(&name.as_str())).count();
         return Err(Broken::new(
             STOPPED,
             match outcome.voters.len() {
                 all if all == masters.len() => "all masters still hear each other, and serve",
-                _ if is_majority(in_crowd) && outcome.takers.iter().any(|(name, master)| name != master) => {
+                _ if is_majority(in_group)
+                    && outcome.accepting.iter().any(|(name, master)| name != master) =>
+                {
                     "a majority of the masters is in the large group: it serves, and replaces those that are gone"
                 }
-                _ if is_majority(in_crowd) => {
+                _ if is_majority(in_group) => {
                     "a majority of the masters is in the large group: it serves its own slots"
                 }
                 some if is_majority(some) => {
@@ -81,7 +83,7 @@ fn judge_pieces(map: &Map, outcome: &stop::Outcome) -> Result<(), Broken> {
     Ok(())
 }
 
-fn stop_story(map: &Map, schedule: &Schedule, outcome: &stop::Outcome, trace: &mut Trace) {
+fn trace_stop(map: &Map, schedule: &Schedule, outcome: &stop::Outcome, trace: &mut Trace) {
     for (at, event) in schedule.moments() {
         trace.fault(*at, event.to_string());
     }
@@ -90,20 +92,20 @@ fn stop_story(map: &Map, schedule: &Schedule, outcome: &stop::Outcome, trace: &m
     let mut note = |text: String| trace.note(watched, None, text);
     note(format!(
         "{} of {} nodes hear each other: {}",
-        outcome.crowd.len(),
+        outcome.connected.len(),
         map.nodes().len(),
-        outcome.crowd.join(" ")
+        outcome.connected.join(" ")
     ));
     note(format!(
         "of {} masters these hear each other: {}; a majority is {majority}",
         map.shards.len(),
         outcome.voters.join(" ")
     ));
-    for (name, master) in &outcome.takers {
+    for (name, master) in &outcome.accepting {
         let own = if name == master { "its own slots".into() } else { format!("the slots of {master}") };
         note(format!("{name} accepts a write to {own}"));
     }
-    if outcome.takers.is_empty() {
+    if outcome.accepting.is_empty() {
         note("no node accepts a write".into());
     }
 }

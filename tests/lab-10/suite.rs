@@ -10,9 +10,9 @@ use drill::{Limits, Map, Move, Probe, Schedule, Settings, Sick, Site, Sort, Spot
 use score::{Check, Family};
 use sim::Fault;
 use sim::nodes::drills::cluster::racks::Weakness;
-use sim::nodes::drills::cluster::survey::{Asker, Town, Truth};
-use sim::nodes::drills::cluster::{cures, racks, stop, survey};
-use sim::nodes::drills::{Deployment, Drill, Said, Write, stale, told};
+use sim::nodes::drills::cluster::survey::{Asker, SkewedCluster, Truth};
+use sim::nodes::drills::cluster::{fixes, racks, stop, survey};
+use sim::nodes::drills::{Deployment, Drill, Exchange, Write, stale, summary};
 use sim::trace::Trace;
 
 include!("loss.rs");
@@ -36,7 +36,7 @@ pub(crate) fn suite() -> Vec<Check> {
         check("10.6", stale_reads, (stale_reads_from_seed, 6)),
         check("10.7", stops, (stops_from_seed, 6)),
         check("10.8", placements, (placements_from_seed, 300)),
-        check("10.9", cures, (cures_from_seed, 12)),
+        check("10.9", fixes, (fixes_from_seed, 12)),
         check("10.10", surveys, (surveys_from_seed, 8)),
     ]
 }

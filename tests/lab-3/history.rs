@@ -16,9 +16,9 @@ fn promote(trace: &mut Trace, history: History, offset: u64, new: char) {
     );
 }
 
-fn go_on(trace: &mut Trace, history: History, offset: u64, told: Option<char>) {
-    let after = lab::continued(history, Offset(offset), told.map(named));
-    let word = told.map_or("+CONTINUE".into(), |id| format!("+CONTINUE {id}"));
+fn go_on(trace: &mut Trace, history: History, offset: u64, new_id: Option<char>) {
+    let after = lab::continued(history, Offset(offset), new_id.map(named));
+    let word = new_id.map_or("+CONTINUE".into(), |id| format!("+CONTINUE {id}"));
     trace.call(
         format!("a replica at {offset}, its history: {}; the answer is {word}", show_history(history)),
         after.map_or("nothing changes".into(), show_history),

@@ -1,6 +1,6 @@
 // 5.6: the other replicas, some at a time.
 
-fn rewire_word(state: Reconfiguration) -> String {
+fn show_reconfiguration(state: Reconfiguration) -> String {
     match state {
         Reconfiguration::Waiting => "waiting".into(),
         Reconfiguration::Sent(at) => format!("sent {} ago", NOW.since(at)),
@@ -9,15 +9,15 @@ fn rewire_word(state: Reconfiguration) -> String {
     }
 }
 
-fn told(trace: &mut Trace, state: Reconfiguration, follows_new: bool, link_up: bool) {
+fn on_info(trace: &mut Trace, state: Reconfiguration, follows_new: bool, link_up: bool) {
     let after = lab::rewired(state, ReconfigurationStep { follows_new, link_up });
     let text = format!(
         "{}; INFO: {} the new master, link {}",
-        rewire_word(state),
+        show_reconfiguration(state),
         if follows_new { "follows" } else { "does not follow" },
         if link_up { "up" } else { "down" }
     );
-    trace.call(text, rewire_word(after));
+    trace.call(text, show_reconfiguration(after));
 }
 
 fn tell(trace: &mut Trace, parallel: usize, replicas: &[(Reconfiguration, bool)], periods: &Periods) {
@@ -25,7 +25,7 @@ fn tell(trace: &mut Trace, parallel: usize, replicas: &[(Reconfiguration, bool)]
     let shown: Vec<String> = replicas
         .iter()
         .map(|(state, connected)| {
-            format!("{}{}", rewire_word(*state), if *connected { "" } else { " (not connected)" })
+            format!("{}{}", show_reconfiguration(*state), if *connected { "" } else { " (not connected)" })
         })
         .collect();
     trace.call(format!("parallel-syncs {parallel}: {}", shown.join("; ")), format!("tell {next:?}"));
@@ -35,12 +35,14 @@ fn finished(trace: &mut Trace, replicas: &[(Reconfiguration, bool)]) {
     let over = lab::rewire_is_over(replicas);
     let shown: Vec<String> = replicas
         .iter()
-        .map(|(state, down)| format!("{}{}", rewire_word(*state), if *down { " (down)" } else { "" }))
+        .map(|(state, down)| {
+            format!("{}{}", show_reconfiguration(*state), if *down { " (down)" } else { "" })
+        })
         .collect();
     trace.call(format!("over? {}", shown.join("; ")), if over { "yes" } else { "no" });
 }
 
-fn rewiring(trace: &mut Trace) -> Result<(), Broken> {
+fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "the other replicas");
     let periods = Periods::default();
     let sent = |millis: u64| Reconfiguration::Sent(ago(millis));
@@ -54,7 +56,7 @@ fn rewiring(trace: &mut Trace) -> Result<(), Broken> {
         (Reconfiguration::Waiting, true, true),
         (Reconfiguration::Done, false, false),
     ] {
-        told(trace, state, follows_new, link_up);
+        on_info(trace, state, follows_new, link_up);
     }
     let waiting = (Reconfiguration::Waiting, true);
     for (parallel, replicas) in [
@@ -83,7 +85,7 @@ fn rewiring(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn rewiring_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn reconfiguration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "the other replicas");
     let mut rng = Rng::new(seed);
     let periods = Periods { reconf_timeout: Millis(rng.between(100, 20_000)), ..Periods::default() };
@@ -94,7 +96,7 @@ fn rewiring_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         _ => Reconfiguration::Done,
     };
     let first = state(&mut rng);
-    told(trace, first, rng.chance(60), rng.chance(60));
+    on_info(trace, first, rng.chance(60), rng.chance(60));
     let replicas: Vec<(Reconfiguration, bool)> =
         (0..rng.below(6)).map(|_| (state(&mut rng), rng.chance(80))).collect();
     trace.note(Millis::ZERO, None, format!("told again after {}", periods.reconf_timeout));

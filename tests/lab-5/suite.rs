@@ -25,7 +25,7 @@ pub(crate) fn suite() -> Vec<Check> {
         check("5.3", attempts, Some((attempt_from_seed, 300)), true),
         check("5.4", choices, Some((choice_from_seed, 400)), true),
         check("5.5", failovers, Some((failover_from_seed, 300)), true),
-        check("5.6", rewiring, Some((rewiring_from_seed, 400)), true),
+        check("5.6", reconfigurations, Some((reconfiguration_from_seed, 400)), true),
         check("5.7", claims, None, true),
         check("5.8", corrections, Some((correction_from_seed, 400)), true),
     ]

@@ -54,8 +54,8 @@ fn slots(trace: &mut Trace) -> Result<(), Broken> {
     tagged(trace, &long);
     trace.note(Millis::ZERO, None, "an operator has chosen other characters");
     for (key, characters) in [("{a}[b]", *b"[]"), ("%a%b%", *b"%%"), ("{a}", *b"[]"), ("a>b<c", *b"<>")] {
-        let told = format!("hashed part of {}, with {} as braces", shown(key.as_bytes()), shown(&characters));
-        trace.call(told, shown(lab::hash_tag(key.as_bytes(), characters)));
+        let call = format!("hashed part of {}, with {} as braces", shown(key.as_bytes()), shown(&characters));
+        trace.call(call, shown(lab::hash_tag(key.as_bytes(), characters)));
     }
     Ok(())
 }

@@ -1,13 +1,13 @@
 // 7.5: what a node takes over from a gossip entry.
 
-fn show_rumour(rumour: &GossipEntry) -> String {
-    let mut text = if rumour.failing { "failing".to_string() } else { "well".to_string() };
-    text += match NOW.0.checked_sub(rumour.pong_received.0) {
+fn show_entry(entry: &GossipEntry) -> String {
+    let mut text = if entry.failing { "failing".to_string() } else { "well".to_string() };
+    text += match NOW.0.checked_sub(entry.pong_received.0) {
         Some(ago) => format!(", answered {ago} ago"),
-        None => format!(", answered {} ahead", rumour.pong_received.0 - NOW.0),
+        None => format!(", answered {} ahead", entry.pong_received.0 - NOW.0),
     }
     .as_str();
-    text += match (rumour.no_address, rumour.same_address) {
+    text += match (entry.no_address, entry.same_address) {
         (true, _) => ", no address",
         (false, true) => "",
         (false, false) => ", another address",
@@ -30,8 +30,8 @@ fn show_known(known: &Known) -> String {
     text
 }
 
-fn hear(trace: &mut Trace, rumour: &GossipEntry, known: &Known, votes: bool) {
-    let belief = lab::merge(NOW, rumour, known, votes);
+fn hear(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
+    let belief = lab::merge(NOW, entry, known, votes);
     let mut parts = Vec::new();
     match belief.report {
         None => {}
@@ -49,7 +49,7 @@ fn hear(trace: &mut Trace, rumour: &GossipEntry, known: &Known, votes: bool) {
     }
     let sender = if votes { "a voter" } else { "a replica" };
     trace.call(
-        format!("{sender}: {}; here: {}", show_rumour(rumour), show_known(known)),
+        format!("{sender}: {}; here: {}", show_entry(entry), show_known(known)),
         if parts.is_empty() { "nothing".to_string() } else { parts.join(", ") },
     );
 }
@@ -64,7 +64,7 @@ fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
     let at = |pong_received| GossipEntry { pong_received, ..well };
     let moved = GossipEntry { same_address: false, ..well };
     let lost = Known { failing: true, waiting: true, ..fine };
-    for (rumour, known, votes) in [
+    for (entry, known, votes) in [
         (well, fine, false),
         (well, fine, true),
         (ill, fine, true),
@@ -87,7 +87,7 @@ fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
         (well, lost, false),
         (moved, Known { waiting: false, ..lost }, false),
     ] {
-        hear(trace, &rumour, &known, votes);
+        hear(trace, &entry, &known, votes);
     }
     Ok(())
 }
@@ -103,12 +103,12 @@ fn belief_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         pong_received: ago(rng.between(1, 3000)),
     };
     let around = if rng.chance(50) { known.pong_received } else { NOW + Millis(500) };
-    let rumour = GossipEntry {
+    let entry = GossipEntry {
         failing: rng.chance(30),
         no_address: rng.chance(20),
         same_address: rng.chance(50),
         pong_received: Millis(around.0 + rng.below(5) - 2),
     };
-    hear(trace, &rumour, &known, rng.chance(50));
+    hear(trace, &entry, &known, rng.chance(50));
     Ok(())
 }

@@ -26,13 +26,13 @@ fn show_candidate(index: usize, member: &Candidate) -> String {
 /// and no order matters.
 fn fill(trace: &mut Trace, seed: u64, members: &[Candidate]) {
     let all = members.iter().enumerate();
-    let told = lab::choose(&mut Rng::new(seed), all.clone().map(|(index, member)| (index, *member)));
+    let chosen = lab::choose(&mut Rng::new(seed), all.clone().map(|(index, member)| (index, *member)));
     let is_drawn = |index: &usize| {
         let member = &members[*index];
         let never = member.myself || member.handshake || member.no_address || member.suspected;
         !never && (member.linked || member.owns_slots)
     };
-    let (drawn, mut others): (Vec<usize>, Vec<usize>) = told.into_iter().partition(is_drawn);
+    let (drawn, mut others): (Vec<usize>, Vec<usize>) = chosen.into_iter().partition(is_drawn);
     others.sort_unstable();
     let drawn = BTreeSet::from_iter(drawn).len();
     let marked: Vec<String> = all.map(|(index, member)| show_candidate(index, member)).collect();
@@ -95,7 +95,7 @@ fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
     for _ in 0..rounds {
         let before = heard.clone();
         for &sender in before.iter().filter(|_| before.len() < about) {
-            let told = lab::choose(
+            let chosen = lab::choose(
                 &mut rng,
                 (0..nodes).map(|index| {
                     let suspected = bad_news && index == about;
@@ -103,7 +103,7 @@ fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
                 }),
             );
             let to = rng.below(about as u64) as usize;
-            if told.contains(&about) {
+            if chosen.contains(&about) {
                 heard.insert(to);
             }
         }

@@ -28,7 +28,7 @@ fn introduce(trace: &mut Trace, expected: Expected<char>, speaker: char, known: 
     );
 }
 
-fn acquaintance(trace: &mut Trace) -> Result<(), Broken> {
+fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "getting to know each other");
     for (greeting, known) in [
         (Greeting::Ping, true),
@@ -62,22 +62,22 @@ fn acquaintance(trace: &mut Trace) -> Result<(), Broken> {
         let meets = lab::worth_meeting(sender, no_address, forgotten);
         trace.call(format!("gossip of {sender_is}: {about}"), if meets { "a new member" } else { "ignored" });
     }
-    let mut town = Town::new(5);
+    let mut cluster = Cluster::new(5);
     // E was removed from another cluster: it knows C, and nobody knows it.
-    town.knows[4].insert(2);
+    cluster.knows[4].insert(2);
     for (from, to) in [(0, 1), (0, 2), (3, 2)] {
-        town.meet(trace, from, to);
+        cluster.meet(trace, from, to);
     }
     for round in 1..=4 {
-        town.round(0);
-        town.show(trace, &format!("after round {round}"));
+        cluster.round(0);
+        cluster.show(trace, &format!("after round {round}"));
     }
     Ok(())
 }
 
 /// A few nodes, each at an address of its own, that talk in rounds. Which members each knows follows from the answers under
 /// test.
-struct Town {
+struct Cluster {
     /// For each node, the other members that it knows.
     knows: Vec<BTreeSet<usize>>,
     /// For each node, the handshakes that it has begun: with which node, and whether by a `MEET`.
@@ -85,9 +85,13 @@ struct Town {
     rng: Rng,
 }
 
-impl Town {
-    fn new(nodes: usize) -> Town {
-        Town { knows: vec![BTreeSet::new(); nodes], shaking: vec![BTreeMap::new(); nodes], rng: Rng::new(7) }
+impl Cluster {
+    fn new(nodes: usize) -> Cluster {
+        Cluster {
+            knows: vec![BTreeSet::new(); nodes],
+            shaking: vec![BTreeMap::new(); nodes],
+            rng: Rng::new(7),
+        }
     }
 
     fn meet(&mut self, trace: &mut Trace, from: usize, to: usize) {
@@ -109,7 +113,7 @@ impl Town {
     }
 
     fn speak(&mut self, from: usize, to: usize, greeting: Greeting, lost: u64, expected: Expected<usize>) {
-        let (told, heard) = (self.knows[from].clone(), self.knows[to].clone());
+        let (gossip, gossip_back) = (self.knows[from].clone(), self.knows[to].clone());
         if self.rng.chance(lost) {
             return;
         }
@@ -118,7 +122,7 @@ impl Town {
             self.shaking[to].entry(from).or_insert(false);
         }
         if welcome.listen {
-            self.listen(to, from, &told);
+            self.listen(to, from, &gossip);
         }
         if !welcome.answer || self.rng.chance(lost) {
             return;
@@ -133,14 +137,14 @@ impl Town {
                 self.shaking[from].remove(&to);
             }
             Introduction::AsExpected if lab::welcome(Greeting::Pong, known).listen => {
-                self.listen(from, to, &heard);
+                self.listen(from, to, &gossip_back);
             }
             Introduction::AsExpected | Introduction::SomebodyElse => {}
         }
     }
 
-    fn listen(&mut self, receiver: usize, sender: usize, told: &BTreeSet<usize>) {
-        for &about in told {
+    fn listen(&mut self, receiver: usize, sender: usize, gossip: &BTreeSet<usize>) {
+        for &about in gossip {
             let new = about != receiver && !self.knows[receiver].contains(&about);
             if new && lab::worth_meeting(self.knows[receiver].contains(&sender), false, false) {
                 self.knows[receiver].insert(about);
@@ -156,31 +160,31 @@ impl Town {
     }
 }
 
-fn acquaintance_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn handshakes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "a cluster grows, and packets get lost");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(3, 8) as usize;
-    let mut town = Town::new(nodes);
-    town.rng = rng.fork();
+    let mut cluster = Cluster::new(nodes);
+    cluster.rng = rng.fork();
     // Each new node meets one of those before it, or is met by it.
     for newcomer in 1..nodes {
         let old = rng.below(newcomer as u64) as usize;
         let (from, to) = if rng.chance(50) { (newcomer, old) } else { (old, newcomer) };
-        town.meet(trace, from, to);
+        cluster.meet(trace, from, to);
         if rng.chance(50) {
-            town.round(20);
-            town.show(trace, "now");
+            cluster.round(20);
+            cluster.show(trace, "now");
         }
     }
     for _ in 0..3 {
-        town.round(20);
-        town.show(trace, "now");
+        cluster.round(20);
+        cluster.show(trace, "now");
     }
     for _ in 0..2 * nodes {
-        town.round(0);
+        cluster.round(0);
     }
-    town.show(trace, "when no packet gets lost any more");
-    match town.knows.iter().position(|knows| knows.len() + 1 < nodes) {
+    cluster.show(trace, "when no packet gets lost any more");
+    match cluster.knows.iter().position(|knows| knows.len() + 1 < nodes) {
         None => Ok(()),
         Some(node) => Err(Broken::new(
             "When a node has met one member, all members soon know each other.",

@@ -1,6 +1,6 @@
 // 7.8: when a node stops serving, and when it resumes.
 
-/// What a master of five sees on a quiet day.
+/// What a master of five sees while nothing is broken.
 fn quiet() -> Seen {
     Seen { i_am_master: true, voters: 5, reachable: 5, covered: true, full_coverage: true }
 }

@@ -23,7 +23,7 @@ include!("cost.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("7.1", acquaintance, Some((acquaintance_from_seed, 100))),
+        check("7.1", handshakes, Some((handshakes_from_seed, 100))),
         check("7.2", dues, Some((due_from_seed, 400))),
         // Which members are drawn is a matter of chance, so that no two answers need agree.
         Check {

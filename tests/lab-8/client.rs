@@ -21,8 +21,8 @@ fn show_answer(answer: &Answer) -> String {
     }
 }
 
-fn show_errand(errand: &InFlightRequest) -> String {
-    format!("{}:{}", if errand.asking { "ASKING and to " } else { "to " }, errand.to.port)
+fn show_request(request: &InFlightRequest) -> String {
+    format!("{}:{}", if request.asking { "ASKING and to " } else { "to " }, request.to.port)
 }
 
 fn show_master(cache: &Cache, slot: Slot) -> String {
@@ -30,27 +30,27 @@ fn show_master(cache: &Cache, slot: Slot) -> String {
     format!("slot {slot} at {master}{}", if cache.stale { ", table stale" } else { "" })
 }
 
-fn answer(trace: &mut Trace, cache: &mut Cache, errand: &mut InFlightRequest, answer: &Answer) -> Next {
-    let asked = show_errand(errand);
-    let next = cache.answered(errand, answer);
+fn answer(trace: &mut Trace, cache: &mut Cache, request: &mut InFlightRequest, answer: &Answer) -> Next {
+    let asked = show_request(request);
+    let next = cache.answered(request, answer);
     let doing = match next {
         Next::Done => "done".to_string(),
-        Next::Send => format!("again, {}", show_errand(errand)),
-        Next::Wait => format!("pause; again, {}", show_errand(errand)),
+        Next::Send => format!("again, {}", show_request(request)),
+        Next::Wait => format!("pause; again, {}", show_request(request)),
         Next::GiveUp => "give up".to_string(),
     };
-    let known = errand.slot.map_or(String::new(), |slot| format!("  ({})", show_master(cache, slot)));
+    let known = request.slot.map_or(String::new(), |slot| format!("  ({})", show_master(cache, slot)));
     trace.call(format!("{asked}: {}", show_answer(answer)), format!("{doing}{known}"));
     next
 }
 
 fn set_out(trace: &mut Trace, cache: &Cache, number: u16) -> Result<InFlightRequest, Broken> {
-    let errand = cache.send(Some(slot(number)));
+    let request = cache.send(Some(slot(number)));
     trace.note(Millis::ZERO, None, format!("a command for {}", show_master(cache, slot(number))));
-    errand.ok_or_else(|| Broken::new("A client that knows a node can send a command.", "send found no node"))
+    request.ok_or_else(|| Broken::new("A client that knows a node can send a command.", "send found no node"))
 }
 
-fn errands(trace: &mut Trace) -> Result<(), Broken> {
+fn requests(trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "a smart client");
     let at = place;
     let s = slot(9252);
@@ -67,9 +67,9 @@ fn errands(trace: &mut Trace) -> Result<(), Broken> {
     let mut cache = Cache::new([at(7000)]);
     cache.learn(&three());
     for (number, answers) in runs {
-        let mut errand = set_out(trace, &cache, number)?;
+        let mut request = set_out(trace, &cache, number)?;
         for one in &answers {
-            answer(trace, &mut cache, &mut errand, one);
+            answer(trace, &mut cache, &mut request, one);
         }
     }
     for (number, answers) in [
@@ -81,17 +81,17 @@ fn errands(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         let mut cache = Cache::new([at(7000)]);
         cache.learn(&three());
-        let mut errand = set_out(trace, &cache, number)?;
+        let mut request = set_out(trace, &cache, number)?;
         for one in &answers {
-            answer(trace, &mut cache, &mut errand, one);
+            answer(trace, &mut cache, &mut request, one);
         }
     }
     trace.note(Millis::ZERO, None, "two nodes that each consider the other one the owner");
     let mut cache = Cache::new([at(7000)]);
-    let mut errand = set_out(trace, &cache, 9252)?;
+    let mut request = set_out(trace, &cache, 9252)?;
     for turn in 0..MAX_ATTEMPTS + 2 {
         let to = at(if turn % 2 == 0 { 7001 } else { 7000 });
-        if answer(trace, &mut cache, &mut errand, &Answer::Moved(s, to)) == Next::GiveUp {
+        if answer(trace, &mut cache, &mut request, &Answer::Moved(s, to)) == Next::GiveUp {
             return Ok(());
         }
     }
@@ -101,7 +101,7 @@ fn errands(trace: &mut Trace) -> Result<(), Broken> {
     ))
 }
 
-fn errand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "a smart client");
     let mut rng = Rng::new(seed);
     let mut cache = Cache::new([place(7000), place(7001)]);
@@ -110,7 +110,7 @@ fn errand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     }
     for _ in 0..6 {
         let number = *rng.pick(&[0, 5461, 9252, 16383]).unwrap_or(&0);
-        let mut errand = set_out(trace, &cache, number)?;
+        let mut request = set_out(trace, &cache, number)?;
         for _ in 0..MAX_ATTEMPTS + 2 {
             let to = place(7000 + rng.below(5) as u16);
             let one = match rng.below(10) {
@@ -122,7 +122,7 @@ fn errand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
                 _ if rng.chance(50) => Answer::Reply,
                 _ => Answer::TryAgain,
             };
-            if matches!(answer(trace, &mut cache, &mut errand, &one), Next::Done | Next::GiveUp) {
+            if matches!(answer(trace, &mut cache, &mut request, &one), Next::Done | Next::GiveUp) {
                 break;
             }
         }

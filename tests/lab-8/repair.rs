@@ -22,7 +22,7 @@ fn show_finding(finding: &Finding<char>) -> String {
     format!("{}: {parts}", finding.node)
 }
 
-fn show_mend(repair: &Repair<char>) -> String {
+fn show_repair(repair: &Repair<char>) -> String {
     match repair {
         Repair::Stable { at } => format!("{at} STABLE"),
         Repair::Own { at } => format!("{at} takes the slot"),
@@ -38,7 +38,7 @@ fn show_findings(findings: &[Finding<char>]) -> String {
 }
 
 fn show_repairs(repairs: &[Repair<char>]) -> String {
-    let shown = repairs.iter().map(show_mend).collect::<Vec<_>>().join(", ");
+    let shown = repairs.iter().map(show_repair).collect::<Vec<_>>().join(", ");
     if shown.is_empty() { "nothing".into() } else { shown }
 }
 
@@ -112,8 +112,8 @@ fn is_closed(findings: &[Finding<char>], repairs: &[Repair<char>], owner: char) 
         return Err(Broken::new(NO_MARKS, detail));
     }
     let moved = repairs.iter().any(|repair| matches!(repair, Repair::MoveKeys { .. }));
-    let is_told = |name: char| repairs.contains(&Repair::Tell { at: name, owner });
-    let left_out = after.iter().map(|node| node.node).find(|&name| name != owner && !is_told(name));
+    let is_informed = |name: char| repairs.contains(&Repair::Tell { at: name, owner });
+    let left_out = after.iter().map(|node| node.node).find(|&name| name != owner && !is_informed(name));
     match left_out.filter(|_| moved) {
         None => Ok(()),
         Some(name) => {

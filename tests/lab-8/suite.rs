@@ -31,7 +31,7 @@ pub(crate) fn suite() -> Vec<Check> {
         check("8.3", moving_slots, Some((moving_from_seed, 400))),
         check("8.4", asking, Some((asking_from_seed, 300))),
         check("8.5", set_slots, Some((set_slot_from_seed, 400))),
-        check("8.6", errands, Some((errand_from_seed, 300))),
+        check("8.6", requests, Some((request_from_seed, 300))),
         check("8.7", transfers, Some((transfer_from_seed, 300))),
         check("8.8", reshards, Some((reshard_from_seed, 150))),
         check("8.9", rebalances, Some((rebalance_from_seed, 150))),

@@ -18,8 +18,8 @@ fn show_order(order: Option<&Order<char>>) -> String {
     }
 }
 
-fn show_told(told: &Told) -> String {
-    match told {
+fn show_reply(reply: &Told) -> String {
+    match reply {
         Told::Ok => "OK".into(),
         Told::Keys(keys) if keys.is_empty() => "no keys".into(),
         Told::Keys(keys) => names(keys),
@@ -32,10 +32,10 @@ fn show_told(told: &Told) -> String {
 }
 
 /// One order and its answer; the line shows both, and what comes of it.
-fn go_on(trace: &mut Trace, transfer: &mut Transfer<char>, told: Told) -> Progress {
+fn go_on(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Progress {
     let order = show_order(transfer.order().as_ref());
-    let shown = show_told(&told);
-    let progress = transfer.answered(told);
+    let shown = show_reply(&reply);
+    let progress = transfer.answered(reply);
     let next = match progress {
         Progress::GoOn => "go on".into(),
         Progress::Again => format!("again: {}", show_order(transfer.order().as_ref())),
@@ -120,8 +120,8 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
     for (title, others, script) in runs {
         trace.note(Millis::ZERO, None, title);
         let mut transfer = Transfer::new(slot(9252), 'S', 'T', others.to_vec());
-        for told in script {
-            if matches!(go_on(trace, &mut transfer, told), Progress::Done | Progress::Stuck) {
+        for reply in script {
+            if matches!(go_on(trace, &mut transfer, reply), Progress::Done | Progress::Stuck) {
                 break;
             }
         }
@@ -150,8 +150,8 @@ fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         // An order may be lost before it is carried out, its answer after that.
         let (arrives, returns) = (world.rng.chance(92), world.rng.chance(92));
         let times_out = world.rng.chance(10);
-        let told = if arrives { world.carry_out(&order, times_out) } else { Told::Lost };
-        let progress = go_on(trace, &mut transfer, if returns { told } else { Told::Lost });
+        let reply = if arrives { world.carry_out(&order, times_out) } else { Told::Lost };
+        let progress = go_on(trace, &mut transfer, if returns { reply } else { Told::Lost });
         world.one_owner()?;
         match progress {
             Progress::Done => {

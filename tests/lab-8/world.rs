@@ -93,12 +93,12 @@ impl World {
         if self.peer(to).owner != to && self.peer(to).from.is_none() {
             return Told::Error;
         }
-        let mut told = Told::Ok;
+        let mut reply = Told::Ok;
         for (index, key) in keys.iter().enumerate() {
             let key = String::from_utf8_lossy(key).to_string();
             let Some(&value) = self.peer(at).keys.get(&key) else { continue };
             if self.peer(to).keys.contains_key(&key) && !replace {
-                told = Told::BusyKey;
+                reply = Told::BusyKey;
                 continue;
             }
             self.peer(to).keys.insert(key.clone(), value);
@@ -108,7 +108,7 @@ impl World {
             }
             self.peer(at).keys.remove(&key);
         }
-        told
+        reply
     }
 
     fn node(&mut self, at: char, owner: char) -> Told {

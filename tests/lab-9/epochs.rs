@@ -64,11 +64,11 @@ fn settle(rng: &mut Rng) -> Result<(), Broken> {
             continue;
         }
         let (sender, epoch, current) = masters[from];
-        let hearer = &mut masters[to];
-        hearer.2 = hearer.2.max(current);
-        if yields(hearer.0, hearer.1, sender, epoch) {
-            hearer.2 = hearer.2.next();
-            hearer.1 = hearer.2;
+        let receiver = &mut masters[to];
+        receiver.2 = receiver.2.max(current);
+        if yields(receiver.0, receiver.1, sender, epoch) {
+            receiver.2 = receiver.2.next();
+            receiver.1 = receiver.2;
         }
     }
     let distinct: BTreeSet<Epoch> = masters.iter().map(|(_, epoch, _)| *epoch).collect();

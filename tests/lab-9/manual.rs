@@ -53,7 +53,7 @@ fn applied(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
     trace.note(Millis(at), None, format!("has applied {offset}: {text}"));
 }
 
-fn told(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
+fn hear_pause(trace: &mut Trace, at: u64, manual: &mut Manual, offset: u64) {
     let counts = manual.hear_pause(Offset(offset));
     trace.note(
         Millis(at),
@@ -85,7 +85,7 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis(1000), None, "1. plain");
     let mut manual = Manual::new(Millis(1000), Way::Plain);
     applied(trace, 1010, &mut manual, 480);
-    told(trace, 1020, &mut manual, 500);
+    hear_pause(trace, 1020, &mut manual, 500);
     applied(trace, 1030, &mut manual, 490);
     applied(trace, 1040, &mut manual, 500);
     applied(trace, 1050, &mut manual, 500);
@@ -93,14 +93,14 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis(10_000), None, "2. the replica has all data before it hears the master's offset");
     let mut manual = Manual::new(Millis(10_000), Way::Plain);
     applied(trace, 10_010, &mut manual, 500);
-    told(trace, 10_020, &mut manual, 500);
-    told(trace, 10_030, &mut manual, 510);
+    hear_pause(trace, 10_020, &mut manual, 500);
+    hear_pause(trace, 10_030, &mut manual, 510);
     applied(trace, 10_040, &mut manual, 500);
 
     trace.note(Millis(20_000), None, "3. a master that has paused at offset 0");
     let mut manual = Manual::new(Millis(20_000), Way::Plain);
-    told(trace, 20_010, &mut manual, 0);
-    told(trace, 20_020, &mut manual, 30);
+    hear_pause(trace, 20_010, &mut manual, 0);
+    hear_pause(trace, 20_020, &mut manual, 30);
     applied(trace, 20_030, &mut manual, 0);
 
     trace.note(
@@ -109,7 +109,7 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
         "4. the replica has more data than the master had at the pause, so the master is still writing",
     );
     let mut manual = Manual::new(Millis(30_000), Way::Plain);
-    told(trace, 30_010, &mut manual, 500);
+    hear_pause(trace, 30_010, &mut manual, 500);
     applied(trace, 30_020, &mut manual, 514);
     for at in [34_999, 35_000, 35_001] {
         over(trace, at, &manual);
@@ -117,7 +117,7 @@ fn by_hand(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis(40_000), None, "5. with force");
     let mut manual = Manual::new(Millis(40_000), Way::Force);
     applied(trace, 40_000, &mut manual, 480);
-    told(trace, 40_010, &mut manual, 500);
+    hear_pause(trace, 40_010, &mut manual, 500);
     applied(trace, 40_020, &mut manual, 500);
     over(trace, 45_001, &manual);
     Ok(())
@@ -139,7 +139,7 @@ fn by_hand_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     for _ in 0..12 {
         at += rng.below(900);
         match rng.below(4) {
-            0 => told(trace, at, &mut manual, offset + rng.below(3)),
+            0 => hear_pause(trace, at, &mut manual, offset + rng.below(3)),
             1 => over(trace, at, &manual),
             _ => {
                 offset += rng.below(2);

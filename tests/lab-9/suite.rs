@@ -12,7 +12,7 @@ use lab::claims::{Loss, behind, follows, won};
 use lab::epochs::{without_vote, yields};
 use lab::manual::{Manual, Master, Way, begin, pause};
 use lab::rank::{delay, rank};
-use lab::takeover::{Step as Deed, takeover};
+use lab::takeover::{Step as TakeoverStep, takeover};
 use lab::votes::{Answer, Asker, Refusal, Request, Step, Voter, answer, steps};
 use lab::wander::{MigrationCandidate, Replica, Shard, destination, is_orphan};
 use score::{Check, Family};
@@ -43,7 +43,7 @@ pub(crate) fn suite() -> Vec<Check> {
         check("9.7", claims, Some((claim_from_seed, 300))),
         check("9.8", collisions, Some((collision_from_seed, 300))),
         check("9.9", by_hand, Some((by_hand_from_seed, 400))),
-        check("9.10", wanderings, Some((wandering_from_seed, 500))),
+        check("9.10", migrations, Some((migration_from_seed, 500))),
     ]
 }
 

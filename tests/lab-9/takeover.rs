@@ -17,23 +17,23 @@ impl Winner {
 
 fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
     let mut winner = Winner { epoch: Epoch(mine), is_master: false, slots: SlotSet::new() };
-    let (mut on_disk, mut told) = (None, Vec::new());
-    for deed in takeover(Epoch(mine), Epoch(elected), slots) {
-        match deed {
-            Deed::TakeEpoch(epoch) => winner.epoch = epoch,
-            Deed::BecomeMaster => winner.is_master = true,
-            Deed::Claim(slots) => winner.slots.extend(slots.iter()),
-            Deed::Save => on_disk = Some(winner.clone()),
-            Deed::TellAll => {
+    let (mut on_disk, mut sent) = (None, Vec::new());
+    for step in takeover(Epoch(mine), Epoch(elected), slots) {
+        match step {
+            TakeoverStep::TakeEpoch(epoch) => winner.epoch = epoch,
+            TakeoverStep::BecomeMaster => winner.is_master = true,
+            TakeoverStep::Claim(slots) => winner.slots.extend(slots.iter()),
+            TakeoverStep::Save => on_disk = Some(winner.clone()),
+            TakeoverStep::TellAll => {
                 let saved = if on_disk.as_ref() == Some(&winner) { "" } else { ", which is not saved" };
-                told.push(format!("tells all: {}{saved}", winner.show()));
+                sent.push(format!("tells all: {}{saved}", winner.show()));
             }
         }
     }
-    let told = if told.is_empty() { format!("tells nobody: {}", winner.show()) } else { told.join("; ") };
+    let sent = if sent.is_empty() { format!("tells nobody: {}", winner.show()) } else { sent.join("; ") };
     trace.call(
         format!("my epoch {mine}, elected in {elected}, the old master's slots {}", list(slots.iter())),
-        told,
+        sent,
     );
 }
 

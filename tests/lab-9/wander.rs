@@ -51,16 +51,16 @@ fn show_orphan(trace: &mut Trace, signs: &str) {
     trace.call(show_shard(&shard), if is_orphan(&shard) { "an orphan" } else { "not an orphan" });
 }
 
-fn show_wander(trace: &mut Trace, wanderer: &MigrationCandidate, shards: &[Shard]) {
-    let place = destination(NOW, wanderer, shards);
-    let mut text = format!("{} of {}", letter(&wanderer.me), letter(&wanderer.master));
-    if wanderer.barrier != 1 {
-        text += &format!(", barrier {}", wanderer.barrier);
+fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Shard]) {
+    let place = destination(NOW, migrant, shards);
+    let mut text = format!("{} of {}", letter(&migrant.me), letter(&migrant.master));
+    if migrant.barrier != 1 {
+        text += &format!(", barrier {}", migrant.barrier);
     }
-    if !wanderer.allowed {
+    if !migrant.allowed {
         text += ", not allowed";
     }
-    if !wanderer.serving {
+    if !migrant.serving {
         text += ", cluster down";
     }
     let shown: Vec<String> = shards.iter().map(show_shard).collect();
@@ -70,23 +70,23 @@ fn show_wander(trace: &mut Trace, wanderer: &MigrationCandidate, shards: &[Shard
     );
 }
 
-fn wanderings(trace: &mut Trace) -> Result<(), Broken> {
+fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "orphans, and who moves (! failed, ? suspected)");
     for signs in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:"] {
         show_orphan(trace, signs);
     }
-    let wanderer = |me, master| MigrationCandidate {
+    let migrant = |me, master| MigrationCandidate {
         me: id(me),
         master: id(master),
         allowed: true,
         barrier: 1,
         serving: true,
     };
-    let a = wanderer('a', 'A');
+    let a = migrant('a', 'A');
     let poor = "P~5001:";
     let cases: Vec<(MigrationCandidate, Vec<&str>)> = vec![
         (a, vec!["A:ab", poor, "Q:c"]),
-        (wanderer('b', 'A'), vec!["A:ab", poor, "Q:c"]),
+        (migrant('b', 'A'), vec!["A:ab", poor, "Q:c"]),
         (a, vec!["A:ab", "P~5000:", "Q:c"]),
         (a, vec!["A:ab", "P:", "Q:c"]),
         (a, vec!["A:a", poor, "Q:c"]),
@@ -98,9 +98,9 @@ fn wanderings(trace: &mut Trace) -> Result<(), Broken> {
         (a, vec!["A:ab!", poor, "Q:c"]),
         (a, vec!["A:ab", poor, "Q:cde"]),
         (a, vec!["A:ab", poor, "Q:cd"]),
-        (wanderer('c', 'Q'), vec!["A:ab", poor, "Q:cd"]),
-        (wanderer('b', 'A'), vec!["A:a!bc", poor]),
-        (wanderer('b', 'A'), vec!["A:bc", poor, "Q!:ad"]),
+        (migrant('c', 'Q'), vec!["A:ab", poor, "Q:cd"]),
+        (migrant('b', 'A'), vec!["A:a!bc", poor]),
+        (migrant('b', 'A'), vec!["A:bc", poor, "Q!:ad"]),
         (MigrationCandidate { allowed: false, ..a }, vec!["A:ab", poor]),
         (MigrationCandidate { serving: false, ..a }, vec!["A:ab", poor]),
         (a, vec!["A!:ab", poor]),
@@ -109,17 +109,17 @@ fn wanderings(trace: &mut Trace) -> Result<(), Broken> {
         (a, vec!["A:ab", "P-~9000:", "R~6000:"]),
         (a, vec!["A:ab", "P1~9000:"]),
         (a, vec!["A:ab", "P!~9000:"]),
-        (wanderer('x', 'X'), vec!["A:ab", poor]),
+        (migrant('x', 'X'), vec!["A:ab", poor]),
     ];
-    for (wanderer, signs) in cases {
+    for (migrant, signs) in cases {
         let shards: Vec<Shard> = signs.into_iter().map(shard).collect();
-        show_wander(trace, &wanderer, &shards);
+        show_migration(trace, &migrant, &shards);
     }
     Ok(())
 }
 
 /// Random clusters, each seen by all its replicas alike: at most one of them may move.
-fn wandering_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     table(trace, "orphans, and who moves (! failed, ? suspected)");
     let mut rng = Rng::new(seed);
     let mut names = "abcdefghij".chars();
@@ -145,15 +145,15 @@ fn wandering_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut moved: Vec<char> = Vec::new();
     for place in 0..shards.len() {
         for replica in shards[place].replicas.clone() {
-            let wanderer = MigrationCandidate {
+            let migrant = MigrationCandidate {
                 me: replica.id,
                 master: shards[place].master,
                 allowed,
                 barrier,
                 serving,
             };
-            show_wander(trace, &wanderer, &shards);
-            moved.extend(destination(NOW, &wanderer, &shards).map(|_| letter(&replica.id)));
+            show_migration(trace, &migrant, &shards);
+            moved.extend(destination(NOW, &migrant, &shards).map(|_| letter(&replica.id)));
         }
     }
     if moved.len() > 1 {

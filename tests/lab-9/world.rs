@@ -14,7 +14,7 @@ struct Elector {
 }
 
 /// A replica of the dead master.
-struct Heir {
+struct Contender {
     name: char,
     offset: u64,
     /// What it has heard of its siblings' offsets.
@@ -29,12 +29,12 @@ struct Heir {
 /// What is on its way, or will happen.
 #[derive(Clone, Copy)]
 enum Coming {
-    Look { heir: usize },
+    Look { contender: usize },
     Offset { from: usize, to: usize, offset: u64 },
-    Request { heir: usize, elector: usize, epoch: Epoch },
-    Vote { elector: usize, heir: usize, epoch: Epoch },
+    Request { contender: usize, elector: usize, epoch: Epoch },
+    Vote { elector: usize, contender: usize, epoch: Epoch },
     Claim { elector: usize, epoch: Epoch },
-    News { heir: usize, epoch: Epoch },
+    News { contender: usize, epoch: Epoch },
     Back { elector: usize },
 }
 
@@ -46,7 +46,7 @@ struct Election {
     queue: BTreeMap<(Millis, u64), Coming>,
     numbered: u64,
     electors: Vec<Elector>,
-    heirs: Vec<Heir>,
+    contenders: Vec<Contender>,
     /// Who got whose vote in which epoch.
     votes: BTreeMap<(char, Epoch), char>,
     winners: BTreeMap<Epoch, char>,
@@ -69,9 +69,9 @@ impl Election {
         });
         let electors: Vec<Elector> = electors.collect();
         let offsets: Vec<u64> = (0..rng.between(1, 4)).map(|_| 1000 + rng.below(5) * 100).collect();
-        let heirs = offsets.iter().enumerate().map(|(place, &offset)| {
+        let contenders = offsets.iter().enumerate().map(|(place, &offset)| {
             let others = offsets.iter().copied().enumerate().filter(|(other, _)| *other != place);
-            Heir {
+            Contender {
                 name: ['a', 'b', 'c', 'd'][place],
                 offset,
                 // The last heartbeat of a sibling may be a moment old.
@@ -87,7 +87,7 @@ impl Election {
                 gone: false,
             }
         });
-        let heirs: Vec<Heir> = heirs.collect();
+        let contenders: Vec<Contender> = contenders.collect();
         let mut election = Election {
             under,
             rng,
@@ -95,13 +95,13 @@ impl Election {
             queue: BTreeMap::new(),
             numbered: 0,
             electors,
-            heirs,
+            contenders,
             votes: BTreeMap::new(),
             winners: BTreeMap::new(),
         };
-        for heir in 0..election.heirs.len() {
+        for contender in 0..election.contenders.len() {
             let first = Millis(election.rng.below(100));
-            election.push(first, Coming::Look { heir });
+            election.push(first, Coming::Look { contender });
         }
         election
     }
@@ -121,41 +121,41 @@ impl Election {
 
     fn look(&mut self, trace: &mut Trace, now: Millis, place: usize) -> Result<(), Broken> {
         let random = Millis(self.rng.below(500));
-        let heir = &mut self.heirs[place];
-        let siblings = heir.siblings.values().map(|&offset| (Offset(offset), false));
-        let rank = reference_rules::rank::rank(Offset(heir.offset), siblings);
+        let contender = &mut self.contenders[place];
+        let siblings = contender.siblings.values().map(|&offset| (Offset(offset), false));
+        let rank = reference_rules::rank::rank(Offset(contender.offset), siblings);
         let outlook = Outlook {
-            master_failed: now >= heir.knows_at,
-            gone: heir.gone,
+            master_failed: now >= contender.knows_at,
+            gone: contender.gone,
             rank,
             delay: reference_rules::rank::delay(rank, random),
-            current: heir.current,
+            current: contender.current,
             // The dead master is still one of those that a majority is counted of.
             voters: self.electors.len() + 1,
         };
-        let name = heir.name.to_string();
+        let name = contender.name.to_string();
         let note = |text: String, trace: &mut Trace| trace.note(now, Some(&name), text);
-        match heir.standing.step(now, &outlook) {
+        match contender.standing.step(now, &outlook) {
             None => {}
             Some(Move::Schedule(at, rank)) => {
                 note(format!("rank {rank}, will ask at {at}"), trace);
-                let offset = heir.offset;
-                for to in (0..self.heirs.len()).filter(|to| *to != place) {
+                let offset = contender.offset;
+                for to in (0..self.contenders.len()).filter(|to| *to != place) {
                     self.send(now, Coming::Offset { from: place, to, offset });
                 }
             }
             Some(Move::Postpone(by, rank)) => note(format!("rank {rank}, {by} later"), trace),
             Some(Move::Ask(epoch)) => {
                 note(format!("asks in epoch {epoch}"), trace);
-                heir.current = heir.current.max(epoch);
+                contender.current = contender.current.max(epoch);
                 for elector in 0..self.electors.len() {
-                    self.send(now, Coming::Request { heir: place, elector, epoch });
+                    self.send(now, Coming::Request { contender: place, elector, epoch });
                 }
             }
             Some(Move::Win(epoch)) => {
                 note(format!("wins epoch {epoch}"), trace);
-                let won_by = heir.name;
-                heir.gone = true;
+                let won_by = contender.name;
+                contender.gone = true;
                 if let Some(other) = self.winners.insert(epoch, won_by) {
                     let detail = format!("epoch {epoch}: {other}, and then {won_by}");
                     return Err(Broken::new("An epoch has one winner.", detail));
@@ -163,8 +163,8 @@ impl Election {
                 for elector in 0..self.electors.len() {
                     self.send(now, Coming::Claim { elector, epoch });
                 }
-                for other in (0..self.heirs.len()).filter(|other| *other != place) {
-                    self.send(now, Coming::News { heir: other, epoch });
+                for other in (0..self.contenders.len()).filter(|other| *other != place) {
+                    self.send(now, Coming::News { contender: other, epoch });
                 }
             }
         }
@@ -175,7 +175,7 @@ impl Election {
         &mut self,
         trace: &mut Trace,
         now: Millis,
-        (heir, place, asked): (usize, usize, Epoch),
+        (contender, place, asked): (usize, usize, Epoch),
     ) -> Result<(), Broken> {
         let (crashes, point) = (self.rng.chance(15), self.rng.below(4) as usize);
         let away = Millis(self.rng.between(20, 900));
@@ -193,7 +193,7 @@ impl Election {
             Under::Votes => tried::vote(now, asked, &ballot),
             Under::Candidates => given::vote(now, asked, &ballot),
         };
-        let (name, candidate) = (elector.name, self.heirs[heir].name);
+        let (name, candidate) = (elector.name, self.contenders[contender].name);
         let mut steps = vec![];
         if let Some(epoch) = vote {
             trace.note(now, Some(&name.to_string()), format!("votes for {candidate} in epoch {epoch}"));
@@ -218,7 +218,7 @@ impl Election {
                             format!("{name} in epoch {epoch}: for {other}, and then for {candidate}");
                         return Err(Broken::new("A voter votes once per epoch.", detail));
                     }
-                    self.send(now, Coming::Vote { elector: place, heir, epoch });
+                    self.send(now, Coming::Vote { elector: place, contender, epoch });
                 }
             }
         }
@@ -232,22 +232,22 @@ impl Election {
 
     fn happens(&mut self, trace: &mut Trace, now: Millis, coming: Coming) -> Result<(), Broken> {
         match coming {
-            Coming::Look { heir } => {
-                self.push(now + Millis(100), Coming::Look { heir });
-                return self.look(trace, now, heir);
+            Coming::Look { contender } => {
+                self.push(now + Millis(100), Coming::Look { contender });
+                return self.look(trace, now, contender);
             }
             Coming::Offset { from, to, offset } => {
-                self.heirs[to].siblings.insert(from, offset);
+                self.contenders[to].siblings.insert(from, offset);
             }
-            Coming::Request { heir, elector, epoch } => {
-                return self.request(trace, now, (heir, elector, epoch));
+            Coming::Request { contender, elector, epoch } => {
+                return self.request(trace, now, (contender, elector, epoch));
             }
-            Coming::Vote { elector, heir, epoch } => {
+            Coming::Vote { elector, contender, epoch } => {
                 let voter = id(self.electors[elector].name);
-                let heir = &mut self.heirs[heir];
-                if heir.standing.hear_vote(voter, epoch) {
+                let contender = &mut self.contenders[contender];
+                if contender.standing.hear_vote(voter, epoch) {
                     let text = format!("has the vote of {}", letter(&voter));
-                    trace.note(now, Some(&heir.name.to_string()), text);
+                    trace.note(now, Some(&contender.name.to_string()), text);
                 }
             }
             Coming::Claim { elector, epoch } => {
@@ -257,10 +257,10 @@ impl Election {
                     elector.memory.current = elector.memory.current.max(epoch);
                 }
             }
-            Coming::News { heir, epoch } => {
-                let heir = &mut self.heirs[heir];
-                heir.gone = true;
-                heir.current = heir.current.max(epoch);
+            Coming::News { contender, epoch } => {
+                let contender = &mut self.contenders[contender];
+                contender.gone = true;
+                contender.current = contender.current.max(epoch);
             }
             Coming::Back { elector } => {
                 let elector = &mut self.electors[elector];
@@ -279,10 +279,16 @@ impl Election {
 fn run_world(seed: u64, trace: &mut Trace, under: Under) -> Result<(), Broken> {
     let mut election = Election::new(seed, under);
     trace.title = "an election".into();
-    for name in election.heirs.iter().map(|heir| heir.name).chain(election.electors.iter().map(|e| e.name)) {
+    for name in election
+        .contenders
+        .iter()
+        .map(|contender| contender.name)
+        .chain(election.electors.iter().map(|e| e.name))
+    {
         trace.host(&name.to_string());
     }
-    let offsets = election.heirs.iter().map(|heir| format!("{} at {}", heir.name, heir.offset));
+    let offsets =
+        election.contenders.iter().map(|contender| format!("{} at {}", contender.name, contender.offset));
     trace.note(Millis::ZERO, None, format!("the replicas: {}", list(offsets)));
     let mut until = Millis(20_000);
     while let Some(((at, _), coming)) = election.queue.pop_first() {
@@ -298,11 +304,14 @@ fn run_world(seed: u64, trace: &mut Trace, under: Under) -> Result<(), Broken> {
         return Ok(());
     }
     // Nothing was lost, and nobody crashed.
-    let most = election.heirs.iter().map(|heir| heir.offset).max().unwrap_or_default();
+    let most = election.contenders.iter().map(|contender| contender.offset).max().unwrap_or_default();
     let detail = match election.winners.values().next() {
         None => "no replica has won".to_string(),
         Some(winner) => {
-            let behind = election.heirs.iter().any(|heir| heir.name == *winner && heir.offset < most);
+            let behind = election
+                .contenders
+                .iter()
+                .any(|contender| contender.name == *winner && contender.offset < most);
             if !behind {
                 return Ok(());
             }

@@ -29,8 +29,10 @@ mod ground {
             }
         }
         let winner = election.winners.values().next().filter(|_| election.rough)?;
-        let most = election.heirs.iter().map(|heir| heir.offset).max()?;
-        Some(election.heirs.iter().any(|heir| heir.name == *winner && heir.offset == most))
+        let most = election.contenders.iter().map(|contender| contender.offset).max()?;
+        Some(
+            election.contenders.iter().any(|contender| contender.name == *winner && contender.offset == most),
+        )
     }
 }
 

@@ -75,14 +75,14 @@ proptest! {
     fn reports_count_masters_and_not_words(words in prop::collection::vec((0_u64..1500, 0_u8..6, any::<bool>()), 0..60)) {
         let (mut reports, mut now) = (Reports::new(), Millis(10_000));
         let mut last = std::collections::BTreeMap::new();
-        for (pause, teller, fails) in words {
+        for (pause, sender, fails) in words {
             now += Millis(pause);
             if fails {
-                reports.add(teller, now);
-                last.insert(teller, now);
+                reports.add(sender, now);
+                last.insert(sender, now);
             } else {
-                reports.remove(&teller);
-                last.remove(&teller);
+                reports.remove(&sender);
+                last.remove(&sender);
             }
             let holds = last.values().filter(|at| now.since(**at) <= Millis(2 * TIMEOUT.0)).count();
             prop_assert_eq!(reports.count(now, TIMEOUT), holds);
@@ -98,27 +98,27 @@ proptest! {
     ) {
         let me = Candidate { myself: true, ..Candidate::default() };
         let members: Vec<Candidate> = std::iter::once(me).chain(others).collect();
-        let told = choose(&mut Rng::new(seed), members.iter().copied().enumerate());
-        let unique: BTreeSet<usize> = told.iter().copied().collect();
-        prop_assert_eq!(unique.len(), told.len());
-        let tellable = |one: &Candidate| !one.myself && !one.handshake && !one.no_address;
-        prop_assert!(told.iter().all(|&place| tellable(&members[place])));
+        let chosen = choose(&mut Rng::new(seed), members.iter().copied().enumerate());
+        let unique: BTreeSet<usize> = chosen.iter().copied().collect();
+        prop_assert_eq!(unique.len(), chosen.len());
+        let eligible = |one: &Candidate| !one.myself && !one.handshake && !one.no_address;
+        prop_assert!(chosen.iter().all(|&place| eligible(&members[place])));
         let suspected =
-            members.iter().enumerate().filter(|(_, one)| tellable(one) && one.suspected).map(|(place, _)| place);
+            members.iter().enumerate().filter(|(_, one)| eligible(one) && one.suspected).map(|(place, _)| place);
         let suspected: BTreeSet<usize> = suspected.collect();
         prop_assert!(suspected.is_subset(&unique));
-        prop_assert!(told.len() - suspected.len() <= wanted(members.len()));
+        prop_assert!(chosen.len() - suspected.len() <= wanted(members.len()));
     }
 
-    /// A rumour never makes an answer older, and never brings one from further ahead than clocks may differ.
+    /// A gossip entry never makes an answer older, and never brings one from further ahead than clocks may differ.
     #[test]
-    fn a_rumour_is_only_ever_a_later_answer(
-        now in 0_u64..10_000, told in 0_u64..12_000, ours in 0_u64..10_000, flags in any::<[bool; 8]>(),
+    fn a_gossip_entry_is_only_ever_a_later_answer(
+        now in 0_u64..10_000, their_pong in 0_u64..12_000, ours in 0_u64..10_000, flags in any::<[bool; 8]>(),
     ) {
         let [failing, no_address, same_address, myself, doubted, waiting, reported, votes] = flags;
-        let rumour = GossipEntry { failing, no_address, same_address, pong_received: Millis(told) };
+        let entry = GossipEntry { failing, no_address, same_address, pong_received: Millis(their_pong) };
         let known = Known { myself, failing: doubted, waiting, reported, pong_received: Millis(ours) };
-        let belief = merge(Millis(now), &rumour, &known, votes);
+        let belief = merge(Millis(now), &entry, &known, votes);
         if let Some(heard) = belief.heard {
             prop_assert!(heard > Millis(ours) && heard <= Millis(now + 500));
             prop_assert!(!failing && !waiting && !reported);

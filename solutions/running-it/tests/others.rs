@@ -35,53 +35,53 @@ fn wait_for_one() -> drill::Event {
 
 #[test]
 fn a_write_is_lost_with_a_master_that_dies_behind_a_broken_cable() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(500), cut(&["master"], &["replica-1", "replica-2"]))
         .at(Millis(1500), order())
         .at(Millis(2500), kill("master"));
-    accepted(|seed, trace| suite::judge_loss(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_loss(&schedule, seed, trace));
 }
 
 #[test]
 fn a_write_is_lost_by_a_stream_that_gets_nowhere_and_a_master_that_stands_still() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(0), cut_one_way(&["master"], &["replica-1", "replica-2"]))
         .at(Millis(1000), order())
         .at(Millis(2000), pause("master"))
         .at(Millis(40_000), resume("master"));
-    accepted(|seed, trace| suite::judge_loss(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_loss(&schedule, seed, trace));
 }
 
 #[test]
 fn a_write_is_lost_that_reaches_the_old_master_when_the_cable_is_mended() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(1000), cut(&["master"], &[REST]))
         .at(Millis(2000), order())
         .at(Millis(30_000), mend(&["master"], &["client"]));
-    accepted(|seed, trace| suite::judge_loss(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_loss(&schedule, seed, trace));
 }
 
 #[test]
 fn a_confirmed_write_dies_with_its_two_holders() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(500), cut(&["master"], &["replica-2"]))
         .at(Millis(1500), order())
         .at(Millis(1500), wait_for_one())
         .at(Millis(4000), kill("master"))
         .at(Millis(4000), kill("replica-1"));
-    accepted(|seed, trace| suite::judge_confirmed(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_confirmed(&schedule, seed, trace));
 }
 
 #[test]
 fn a_confirmed_write_is_out_of_the_sentinels_sight() {
     // No cable of the replica's that follows is touched but those to the sentinels.
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(500), cut(&["master", "replica-2"], &["replica-1"]))
         .at(Millis(600), cut(&["s1", "s2", "s3"], &["replica-2", "master"]))
         .at(Millis(2000), order())
         .at(Millis(2000), wait_for_one())
         .at(Millis(50_000), mend_all());
-    accepted(|seed, trace| suite::judge_confirmed(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_confirmed(&schedule, seed, trace));
 }
 
 #[test]
@@ -108,29 +108,29 @@ fn a_loss_is_bounded_by_as_many_replicas_as_may_be_asked_for() {
 
 #[test]
 fn a_loop_begins_with_a_cable_that_was_broken_for_too_long() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(0), load("client", 40 * 1024))
         .at(Millis(1000), cut(&["master"], &["replica-1"]))
         .at(Millis(16_000), mend_all());
-    accepted(|seed, trace| suite::judge_loop(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_loop(&schedule, seed, trace));
 }
 
 #[test]
 fn a_loop_begins_with_a_replica_that_stood_still() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(0), load("client", 60 * 1024))
         .at(Millis(1000), pause("replica-1"))
         .at(Millis(15_000), resume("replica-1"));
-    accepted(|seed, trace| suite::judge_loop(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_loop(&schedule, seed, trace));
 }
 
 #[test]
 fn a_loop_begins_with_a_load_that_comes_after_the_fault() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(Millis(0), kill("replica-1"))
         .at(Millis(1000), restart("replica-1"))
         .at(Millis(1200), load("client", 64 * 1024));
-    accepted(|seed, trace| suite::judge_loop(&day, seed, trace));
+    accepted(|seed, trace| suite::judge_loop(&schedule, seed, trace));
 }
 
 #[test]
@@ -187,22 +187,24 @@ fn nobody_makes_a_write_disappear_by_hand() {
         ("replica-1", "REPLICAOF NO ONE"),
         ("s1", "SENTINEL FAILOVER shop"),
     ] {
-        let day = Schedule::new().at(Millis(1000), order()).at(Millis(2000), say(host, command));
-        let words = refused(suite::judge_loss(&day, 0, &mut Trace::default()));
+        let schedule = Schedule::new().at(Millis(1000), order()).at(Millis(2000), say(host, command));
+        let words = refused(suite::judge_loss(&schedule, 0, &mut Trace::default()));
         assert!(words.contains(&format!("{host} sends {command}")), "{words}");
     }
     let twice = Schedule::new().at(Millis(1), order()).at(Millis(2), order());
     assert!(refused(suite::judge_loss(&twice, 0, &mut Trace::default())).contains("each key once"));
-    let all = ["master", "replica-1"].iter().fold(Schedule::new(), |day, host| day.at(Millis(1), kill(host)));
+    let all = ["master", "replica-1"]
+        .iter()
+        .fold(Schedule::new(), |schedule, host| schedule.at(Millis(1), kill(host)));
     assert!(refused(suite::judge_loss(&all, 0, &mut Trace::default())).contains("kills 2 processes; 1"));
 }
 
 #[test]
 fn who_kills_the_client_hears_what_it_is_for() {
-    let day = Schedule::new().at(Millis(1000), order()).at(Millis(3000), kill("client"));
+    let schedule = Schedule::new().at(Millis(1000), order()).at(Millis(3000), kill("client"));
     for words in [
-        refused(suite::judge_loss(&day, 0, &mut Trace::default())),
-        refused(suite::judge_confirmed(&day, 0, &mut Trace::default())),
+        refused(suite::judge_loss(&schedule, 0, &mut Trace::default())),
+        refused(suite::judge_confirmed(&schedule, 0, &mut Trace::default())),
     ] {
         assert!(
             words.contains("keeps the list of acknowledged writes")
@@ -210,14 +212,14 @@ fn who_kills_the_client_hears_what_it_is_for() {
             "{words}"
         );
     }
-    let day = Schedule::new().at(Millis(1000), kill("client"));
-    let words = refused(suite::judge_loop(&day, 0, &mut Trace::default()));
+    let schedule = Schedule::new().at(Millis(1000), kill("client"));
+    let words = refused(suite::judge_loop(&schedule, 0, &mut Trace::default()));
     assert!(words.contains("without it there is no load"), "{words}");
 }
 
 #[test]
 fn what_cannot_be_played_is_named() {
-    let words = |day| refused(suite::judge_loss(&day, 0, &mut Trace::default()));
+    let words = |schedule| refused(suite::judge_loss(&schedule, 0, &mut Trace::default()));
     assert!(
         words(Schedule::new().at(Millis(1), kill("replica 1"))).contains("no host \"replica 1\"; there are")
     );

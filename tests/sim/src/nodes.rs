@@ -1,6 +1,6 @@
 //! Whole nodes in the world, unchanged: `node::Node` is driven here as `server` drives it on real sockets.
 //!
-//! - [`NodeHost`] is the driver; [`Client`] is somebody who talks to nodes, [`Witness`] somebody who writes and
+//! - [`NodeHost`] is the driver; [`Client`] is somebody who talks to nodes, [`WaitClient`] somebody who writes and
 //!   waits for replicas, [`load`] what a busy client says.
 //! - [`rules`] are what must hold between a master and its replicas; [`Ledger`] is what must hold in a whole
 //!   tree, [`resync`] when a partial resynchronisation is due.
@@ -27,7 +27,7 @@ pub mod sentinels;
 mod setup;
 pub mod stories;
 pub mod tamper;
-mod witness;
+mod wait_client;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,13 +42,12 @@ pub use digest::digest;
 pub use group::Group;
 pub use ledger::Ledger;
 pub use sentinel_client::SentinelClient;
-pub use sentinels::Scrutiny;
 pub use setup::{BUS_PORT, NODES_FILE, PORT, SENTINEL_PORT, SHOP, config, run_id};
-pub use witness::Witness;
+pub use wait_client::WaitClient;
 
 use clusters::Wiretap;
-use resync::{Grounds, Sync};
-use sentinels::Overheard;
+use resync::{Sync, SyncState};
+use sentinels::SentinelTap;
 use tamper::{Passing, Tampered, Way};
 
 /// A node on a host of the simulated world.
@@ -63,13 +62,13 @@ pub struct NodeHost {
     installed: Option<(String, String)>,
     slow_disk: Option<disk::Slow>,
     lying_disk: Option<disk::Liar>,
-    sick_disk: Option<disk::Sick>,
+    faulty_disk: Option<disk::Faulty>,
     /// Orders that an operator gives at each start.
     orders: Vec<String>,
     /// The node's own invariants are not looked at.
     unchecked: bool,
     /// What a sentinel has told.
-    overheard: Option<Overheard>,
+    sentinel_tap: Option<SentinelTap>,
     /// What a node of a cluster has told the others, if somebody listens.
     wiretap: Option<Wiretap>,
     to_world: BTreeMap<ConnId, Conn>,
@@ -79,7 +78,7 @@ pub struct NodeHost {
     /// Requests for synchronisation that it made, and answers that it gave, in order.
     syncs: Vec<Sync>,
     /// What it had when it decided about a request; a snapshot is announced only when it begins.
-    decided: BTreeMap<Conn, Grounds>,
+    decided: BTreeMap<Conn, SyncState>,
 }
 
 impl NodeHost {
@@ -111,16 +110,16 @@ impl NodeHost {
     }
 
     fn around(node: Node) -> NodeHost {
-        let overheard = node.sentinel_id().map(|_| Overheard::default());
+        let sentinel_tap = node.sentinel_id().map(|_| SentinelTap::default());
         NodeHost {
             node,
             installed: None,
             slow_disk: None,
             lying_disk: None,
-            sick_disk: None,
+            faulty_disk: None,
             orders: Vec::new(),
             unchecked: false,
-            overheard,
+            sentinel_tap,
             wiretap: None,
             log: None,
             tampered: None,
@@ -159,7 +158,7 @@ impl NodeHost {
     /// From now on the disk takes so long to have on itself what the system has (`fsync`), each time. What is only written goes
     /// into the system's memory at once. A process that is started again has a good disk.
     pub fn slow_syncs(&mut self, each: Millis) {
-        self.sick_disk.get_or_insert_default().sync = each;
+        self.faulty_disk.get_or_insert_default().sync = each;
     }
 
     /// From now on there is no room on the disk; or there is again. What is written over needs none.
@@ -169,12 +168,12 @@ impl NodeHost {
 
     /// From now on all files on the disk together may have so many bytes. Of a write that does not fit, nothing stays.
     pub fn limit_disk(&mut self, room: Option<usize>) {
-        self.sick_disk.get_or_insert_default().room = room;
+        self.faulty_disk.get_or_insert_default().room = room;
     }
 
     /// From now on the disk can only be read; or it can be written again.
     pub fn protect_disk(&mut self, read_only: bool) {
-        self.sick_disk.get_or_insert_default().read_only = read_only;
+        self.faulty_disk.get_or_insert_default().read_only = read_only;
     }
 
     /// This file is on the host's disk before the process starts, whatever was there.
@@ -227,8 +226,8 @@ impl NodeHost {
     }
 
     /// What this process has told, if it is a sentinel.
-    pub fn overheard(&self) -> Option<&Overheard> {
-        self.overheard.as_ref()
+    pub fn sentinel_tap(&self) -> Option<&SentinelTap> {
+        self.sentinel_tap.as_ref()
     }
 
     /// Listens to what it tells the other nodes of its cluster.
@@ -280,8 +279,8 @@ impl NodeHost {
                 self.node.closed(now, conn);
             }
             Effect::Log { level, text, .. } => {
-                if let Some(overheard) = &mut self.overheard {
-                    overheard.logged(&text);
+                if let Some(sentinel_tap) = &mut self.sentinel_tap {
+                    sentinel_tap.logged(&text);
                 }
                 if self.log.is_some_and(|shown| level >= shown) {
                     io.note(text);
@@ -289,17 +288,19 @@ impl NodeHost {
             }
             // The world stops processes by itself.
             Effect::Stall { .. } => {}
-            Effect::File(effect) => match (&mut self.slow_disk, &mut self.lying_disk, &mut self.sick_disk) {
-                (_, Some(liar), _) => liar.carry_out(&mut self.node, &mut self.files, effect, io),
-                (Some(slow), ..) => slow.ask(now, effect),
-                (None, None, Some(sick)) => {
-                    if let Some(effect) = sick.ask(now, effect) {
-                        sick.carry_out(&mut self.node, &mut self.files, effect, io);
+            Effect::File(effect) => {
+                match (&mut self.slow_disk, &mut self.lying_disk, &mut self.faulty_disk) {
+                    (_, Some(liar), _) => liar.carry_out(&mut self.node, &mut self.files, effect, io),
+                    (Some(slow), ..) => slow.ask(now, effect),
+                    (None, None, Some(faulty)) => {
+                        if let Some(effect) = faulty.ask(now, effect) {
+                            faulty.carry_out(&mut self.node, &mut self.files, effect, io);
+                        }
+                        self.poll_faulty_disk(now, io);
                     }
-                    self.hear_of_the_disk(now, io);
+                    (None, None, None) => disk::carry_out(&mut self.node, &mut self.files, effect, io),
                 }
-                (None, None, None) => disk::carry_out(&mut self.node, &mut self.files, effect, io),
-            },
+            }
             // There are no programs here; whatever it was, it went well.
             Effect::Run { id, .. } => self.node.run_ended(now, id, ProgramEnd::Code(0)),
             // The simulator has partitions of its own.
@@ -308,11 +309,11 @@ impl NodeHost {
         }
     }
 
-    /// Carries out what a sick disk has got to.
-    fn hear_of_the_disk(&mut self, now: Millis, io: &mut Io<'_, '_>) {
-        let Some(sick) = &mut self.sick_disk else { return };
-        while let Some(done) = sick.due(now) {
-            sick.carry_out(&mut self.node, &mut self.files, done, io);
+    /// Carries out what a faulty disk has got to.
+    fn poll_faulty_disk(&mut self, now: Millis, io: &mut Io<'_, '_>) {
+        let Some(faulty) = &mut self.faulty_disk else { return };
+        while let Some(done) = faulty.due(now) {
+            faulty.carry_out(&mut self.node, &mut self.files, done, io);
         }
     }
 
@@ -330,8 +331,8 @@ impl NodeHost {
                     wiretap.said(conn, &pending[..taken]);
                 }
                 let decided = &mut self.decided;
-                match &mut self.overheard {
-                    Some(overheard) => overheard.said(pending),
+                match &mut self.sentinel_tap {
+                    Some(sentinel_tap) => sentinel_tap.said(pending),
                     None => {
                         let to_master = self.links.contains(&id);
                         self.syncs.extend(Sync::spoken(&self.node, decided, conn, to_master, pending));
@@ -357,8 +358,8 @@ impl NodeHost {
             self.node.sent(now, id, bytes.len());
             let way = Way::Out;
             tampered.pass(Passing { node: &self.node, conn, to_master, way, bytes: &mut bytes });
-            if let Some(overheard) = &mut self.overheard {
-                overheard.said(&bytes);
+            if let Some(sentinel_tap) = &mut self.sentinel_tap {
+                sentinel_tap.said(&bytes);
             }
             self.syncs.extend(Sync::spoken(&self.node, &mut self.decided, conn, to_master, &bytes));
             tampered.unsent.entry(conn).or_default().extend_from_slice(&bytes);
@@ -425,7 +426,7 @@ impl Host for NodeHost {
             }
             Input::Received { conn, bytes } => {
                 let Some(&id) = self.to_node.get(&conn) else { return };
-                let (grounds, counts) = (Grounds::of(&self.node), self.node.sync_counts());
+                let (state, counts) = (SyncState::of(&self.node), self.node.sync_counts());
                 let mut altered = None;
                 if let Some(tampered) = &mut self.tampered {
                     let (node, to_master) = (&self.node, self.links.contains(&id));
@@ -438,7 +439,7 @@ impl Host for NodeHost {
                     None => self.node.receive(now, id, bytes),
                 }
                 if self.node.sync_counts() != counts {
-                    self.decided.insert(conn, grounds);
+                    self.decided.insert(conn, state);
                 }
             }
             Input::Writable { conn } => {
@@ -458,7 +459,7 @@ impl Host for NodeHost {
                 while let Some(done) = self.slow_disk.as_mut().and_then(|slow| slow.due(now)) {
                     disk::carry_out(&mut self.node, &mut self.files, done, io);
                 }
-                self.hear_of_the_disk(now, io);
+                self.poll_faulty_disk(now, io);
                 self.node.tick(now);
             }
         }
@@ -467,7 +468,7 @@ impl Host for NodeHost {
 
     fn next_deadline(&self) -> Option<Millis> {
         let slow = self.slow_disk.as_ref().and_then(|slow| slow.next);
-        let disk = slow.into_iter().chain(self.sick_disk.as_ref().and_then(|sick| sick.next));
+        let disk = slow.into_iter().chain(self.faulty_disk.as_ref().and_then(|faulty| faulty.next));
         self.node.next_deadline().into_iter().chain(disk).min()
     }
 
@@ -481,9 +482,9 @@ impl Host for NodeHost {
 
     fn state(&self) -> Option<String> {
         Some(match (self.node.role(), self.node.link_state()) {
-            _ if self.overheard.is_some() => sentinels::mood(&self.node),
+            _ if self.sentinel_tap.is_some() => sentinels::describe(&self.node),
             _ if self.node.is_loading() => "Loading files".into(),
-            _ if self.wiretap.is_some() => clusters::mood(&self.node).unwrap_or_else(|| "Waking".into()),
+            _ if self.wiretap.is_some() => clusters::describe(&self.node).unwrap_or_else(|| "Waking".into()),
             (Role::Master, _) => "Master".into(),
             (Role::Replica { .. }, Some(link)) => link.to_string(),
             (Role::Replica { .. }, None) => "Replica".into(),

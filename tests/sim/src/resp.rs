@@ -10,7 +10,7 @@ const SHOWN: usize = 40;
 /// Nesting beyond this is no reply anybody sends.
 const DEPTH: usize = 16;
 /// A message that is not complete within so many bytes is not waited for.
-const PATIENCE: usize = 1 << 20;
+const MOST_BUFFERED: usize = 1 << 20;
 
 /// Reads one direction of a connection piece by piece and names each message once its last byte is there.
 #[derive(Debug, Default)]
@@ -60,7 +60,7 @@ impl RespLabeler {
                     at += len;
                     labels.extend(label.map(|label| (at.saturating_sub(before), label)));
                 }
-                Read::More if total - at <= PATIENCE => break,
+                Read::More if total - at <= MOST_BUFFERED => break,
                 Read::More | Read::Garbage => {
                     self.mode = Mode::Opaque;
                 }
@@ -98,7 +98,7 @@ const BUS_ENTRY: (usize, usize) = (104, 98);
 const BUS_NAMED: usize = 4;
 
 /// Of whom a heartbeat tells, and which of them may have failed.
-fn told(bytes: &[u8], count: u64) -> String {
+fn gossip_label(bytes: &[u8], count: u64) -> String {
     let entries = bytes[BUS_BODY..].chunks_exact(BUS_ENTRY.0).take(count as usize);
     let mut label = if count > 0 { format!(" +{count}") } else { String::new() };
     for entry in entries {
@@ -132,7 +132,7 @@ fn read_bus(bytes: &[u8]) -> Read {
     let label = match kind {
         "PING" | "PONG" | "MEET" => {
             let paused = if number(BUS_MESSAGE_FLAGS, 1).unwrap_or(0) & 1 != 0 { " paused" } else { "" };
-            format!("{kind} {}/{epoch}{}{paused}", number(24, 8).unwrap_or(0), told(bytes, count))
+            format!("{kind} {}/{epoch}{}{paused}", number(24, 8).unwrap_or(0), gossip_label(bytes, count))
         }
         "FAIL" => format!("FAIL {}", id(BUS_BODY)),
         "UPDATE" => format!("UPDATE {} epoch {}", id(BUS_BODY + 8), number(BUS_BODY, 8).unwrap_or(0)),

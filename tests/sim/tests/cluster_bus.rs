@@ -1,7 +1,7 @@
 //! The cluster bus with whole nodes: they meet, and know the same of one another in the end, whatever happens meanwhile.
 //!
 //! Safety after every step: what a node knows agrees with itself, and no two masters serve a slot with one epoch once
-//! they have heard of each other. Then everything is repaired, and liveness is required: all nodes tell the same story.
+//! they have heard of each other. Then everything is repaired, and liveness is required: all nodes have the same view.
 //! `SIM_SEEDS=10000` runs more seeds, one in five of these where nodes meet in the middle of faults (`SIM_MEETING_SEEDS` says
 //! otherwise); `SIM_SEED=17` replays one.
 //!
@@ -45,18 +45,18 @@ fn meet_all(world: &mut World<'_>, hosts: &[HostId]) -> Result<(), Broken> {
 /// its own epoch nothing: what it tells is its master's. So a master that has become a replica goes on showing its replicas
 /// with the epoch that it had itself, while others show what they have heard from it last; nobody corrects the one or the
 /// other, and nothing is decided by it. It is so with `redis-server` 7.0.15:
-/// [`the_replica_of_a_replica_is_told_of_with_two_epochs_as_in_redis`] plays what was tried with it.
-fn story(world: &mut World<'_>, host: HostId) -> Result<BTreeMap<String, String>, Broken> {
+/// [`the_replica_of_a_replica_is_shown_with_two_epochs_as_in_redis`] plays what was tried with it.
+fn view(world: &mut World<'_>, host: HostId) -> Result<BTreeMap<String, String>, Broken> {
     let text = world.query(host, "CLUSTER NODES")?;
     let lines: Vec<Vec<&str>> = text.lines().map(|line| line.split(' ').collect()).collect();
     let is_replica = |id: &str| lines.iter().any(|words| words[0] == id && words[2].contains("slave"));
-    let told = lines.iter().map(|words| {
+    let entries = lines.iter().map(|words| {
         let flags = words[2].replace("myself,", "");
         let epoch = if is_replica(words[3]) { "any" } else { words[6] };
-        let told = [&[words[1], &flags, words[3], epoch], &words[8..]].concat();
-        (words[0].to_string(), told.join(" "))
+        let line = [&[words[1], &flags, words[3], epoch], &words[8..]].concat();
+        (words[0].to_string(), line.join(" "))
     });
-    Ok(told.collect())
+    Ok(entries.collect())
 }
 
 /// Everybody tells the same, and whatever `also` requires of it.
@@ -68,34 +68,34 @@ fn settle(
 ) -> Result<BTreeMap<String, String>, Broken> {
     let begin = world.now();
     loop {
-        let mut stories = Vec::new();
+        let mut views = Vec::new();
         for host in hosts {
-            stories.push(story(world, *host)?);
+            views.push(view(world, *host)?);
         }
-        let agreed = stories.iter().all(|other| *other == stories[0]);
-        if agreed && also(&stories[0]) {
-            return Ok(stories.swap_remove(0));
+        let agreed = views.iter().all(|other| *other == views[0]);
+        if agreed && also(&views[0]) {
+            return Ok(views.swap_remove(0));
         }
         if world.now().since(begin) > limit {
-            let stories: Vec<String> = stories.iter().map(|story| format!("{story:#?}")).collect();
+            let views: Vec<String> = views.iter().map(|view| format!("{view:#?}")).collect();
             return Err(Broken::new(
                 "all nodes tell the same in the end",
-                format!("not after {limit}:\n{}", stories.join("\n")),
+                format!("not after {limit}:\n{}", views.join("\n")),
             ));
         }
         world.run_for(Millis(500))?;
     }
 }
 
-fn complete(story: &BTreeMap<String, String>) -> bool {
-    let bad = |told: &String| told.contains("fail") || told.contains("handshake") || told.contains("noaddr");
-    story.len() == NODES && !story.values().any(bad)
+fn complete(view: &BTreeMap<String, String>) -> bool {
+    let bad = |line: &String| line.contains("fail") || line.contains("handshake") || line.contains("noaddr");
+    view.len() == NODES && !view.values().any(bad)
 }
 
 /// The configuration epochs of masters, which all differ once collisions are resolved.
-fn epochs_differ(story: &BTreeMap<String, String>) -> bool {
-    let masters = story.values().filter(|told| told.contains(" master "));
-    let epochs: Vec<&str> = masters.filter_map(|told| told.split(' ').nth(3)).collect();
+fn epochs_differ(view: &BTreeMap<String, String>) -> bool {
+    let masters = view.values().filter(|line| line.contains(" master "));
+    let epochs: Vec<&str> = masters.filter_map(|line| line.split(' ').nth(3)).collect();
     epochs.iter().collect::<BTreeSet<_>>().len() == epochs.len()
 }
 
@@ -106,10 +106,10 @@ fn six_nodes_meet_by_one_and_agree_on_everything() {
     let run = |world: &mut World<'_>| -> Result<(), Broken> {
         world.start_all()?;
         meet_all(world, &hosts)?;
-        let story =
-            settle(world, &hosts, Millis::from_secs(10), |story| complete(story) && epochs_differ(story))?;
+        let view =
+            settle(world, &hosts, Millis::from_secs(10), |view| complete(view) && epochs_differ(view))?;
         let addresses: BTreeSet<String> =
-            story.values().filter_map(|told| Some(told.split(' ').next()?.to_string())).collect();
+            view.values().filter_map(|line| Some(line.split(' ').next()?.to_string())).collect();
         let expected = hosts.iter().map(|host| format!("{}:{PORT}@{BUS_PORT}", host.ip())).collect();
         assert_eq!(addresses, expected, "each has learned its own address from the others");
 
@@ -119,14 +119,14 @@ fn six_nodes_meet_by_one_and_agree_on_everything() {
         }
         let ids: Vec<String> =
             hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
-        settle(world, &hosts, Millis::from_secs(10), |story| story[&ids[2]].ends_with("10923-16383"))?;
+        settle(world, &hosts, Millis::from_secs(10), |view| view[&ids[2]].ends_with("10923-16383"))?;
         for index in 3..6 {
             world.order(hosts[index], &format!("CLUSTER REPLICATE {}", ids[index - 3]))?;
         }
-        let story = settle(world, &hosts, Millis::from_secs(10), |story| {
-            (3..6).all(|index| story[&ids[index]].contains(&format!(" slave {} ", ids[index - 3])))
+        let view = settle(world, &hosts, Millis::from_secs(10), |view| {
+            (3..6).all(|index| view[&ids[index]].contains(&format!(" slave {} ", ids[index - 3])))
         })?;
-        assert!(story[&ids[0]].ends_with(" 0-5460"));
+        assert!(view[&ids[0]].ends_with(" 0-5460"));
         for host in &hosts {
             let info = world.query(*host, "CLUSTER INFO")?;
             assert!(info.contains("cluster_slots_ok:16384") && info.contains("cluster_size:3"), "{info}");
@@ -145,7 +145,7 @@ fn six_nodes_meet_by_one_and_agree_on_everything() {
         // A restart loses nothing of it.
         world.inflict(sim::Fault::Kill(hosts[1]))?;
         world.inflict(sim::Fault::Restart(hosts[1]))?;
-        assert_eq!(settle(world, &hosts, Millis::from_secs(10), complete)?, story);
+        assert_eq!(settle(world, &hosts, Millis::from_secs(10), complete)?, view);
         Ok(())
     };
     run(&mut world).unwrap_or_else(|broken| panic!("{broken}"));
@@ -153,13 +153,13 @@ fn six_nodes_meet_by_one_and_agree_on_everything() {
 
 /// Four nodes know each other, and the first has a slot. The third follows the second, which follows the first then.
 #[test]
-fn the_replica_of_a_replica_is_told_of_with_two_epochs_as_in_redis() {
+fn the_replica_of_a_replica_is_shown_with_two_epochs_as_in_redis() {
     let mut world = World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
     let hosts = add_nodes(&mut world, 4, Millis::from_secs(3));
     let run = |world: &mut World<'_>| -> Result<(), Broken> {
         world.start_all()?;
         meet_all(world, &hosts)?;
-        settle(world, &hosts, Millis::from_secs(10), |story| story.len() == 4 && epochs_differ(story))?;
+        settle(world, &hosts, Millis::from_secs(10), |view| view.len() == 4 && epochs_differ(view))?;
         world.order(hosts[0], "CLUSTER ADDSLOTS 0")?;
         // The first one's epoch is to be greater than the second one's was.
         world.order(hosts[3], "CLUSTER BUMPEPOCH")?;
@@ -181,15 +181,15 @@ fn the_replica_of_a_replica_is_told_of_with_two_epochs_as_in_redis() {
             world.run_for(Millis::from_secs(5))?;
         }
         world.run_for(Millis::from_secs(60))?;
-        let mut told = Vec::new();
+        let mut epochs = Vec::new();
         for host in &hosts {
             let (master, epoch) = shown(world, *host, 2)?;
             assert_eq!(master, ids[1], "nobody claims a slot, so nothing makes it look whom it follows");
-            told.push(epoch);
+            epochs.push(epoch);
         }
-        assert_eq!(told, [before[0], before[1], before[0], before[0]]);
+        assert_eq!(epochs, [before[0], before[1], before[0], before[0]]);
         // Whatever else is told is the same.
-        settle(world, &hosts, Millis(500), |story| story.len() == 4).map(drop)
+        settle(world, &hosts, Millis(500), |view| view.len() == 4).map(drop)
     };
     run(&mut world).unwrap_or_else(|broken| panic!("{broken}"));
 }
@@ -224,7 +224,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
         match rng.below(6) {
             0 | 1 => drop(world.order(host, &format!("CLUSTER MEET {} {PORT}", other.ip()))?),
             // To a replica an operator should not do that, and Redis does not keep one from it.
-            2 | 3 if story(&mut world, host)?.values().all(|told| !told.contains(" slave ")) => {
+            2 | 3 if view(&mut world, host)?.values().all(|line| !line.contains(" slave ")) => {
                 let first = host.0 as u64 * 2700 + rng.below(2300);
                 let last = first + rng.below(384);
                 let command = format!("CLUSTER ADDSLOTSRANGE {first} {last}");
@@ -255,7 +255,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     for (host, slots) in &given {
         give_again(&mut world, *host, slots)?;
     }
-    settle(&mut world, &hosts, Millis::from_secs(120), |story| complete(story) && epochs_differ(story))?;
+    settle(&mut world, &hosts, Millis::from_secs(120), |view| complete(view) && epochs_differ(view))?;
     Ok(world.steps())
 }
 

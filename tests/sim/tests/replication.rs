@@ -19,7 +19,7 @@ struct Setting {
     delay: Millis,
     diskless: bool,
     password: bool,
-    /// Time in the client's hands.
+    /// How long the client writes.
     busy: Millis,
     /// The second replica follows the first, not the master.
     chained: bool,
@@ -84,7 +84,7 @@ fn random_command(rng: &mut Rng, value_size: u64) -> ArgsBuf {
     ArgsBuf::from_parts(words)
 }
 
-struct Cast {
+struct Roster {
     client: HostId,
     master: HostId,
     replicas: [HostId; 2],
@@ -95,7 +95,7 @@ fn stage<'t>(
     seed: u64,
     trace: Option<&'t mut Trace>,
     change: impl Fn(NodeHost) -> NodeHost + Clone + 'static,
-) -> (World<'t>, Cast, Setting) {
+) -> (World<'t>, Roster, Setting) {
     let mut rng = Rng::new(seed);
     let setting = Setting::draw(&mut rng);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
@@ -126,7 +126,7 @@ fn stage<'t>(
     let mix =
         FaultMix { until: setting.busy, at_most: 6, longest: Millis::from_secs(20), ..FaultMix::default() };
     world.plan(&FaultPlan::random(&mut rng, &hosts, &mix));
-    (world, Cast { client, master, replicas }, setting)
+    (world, Roster { client, master, replicas }, setting)
 }
 
 fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
@@ -138,8 +138,8 @@ fn play_with(
     trace: Option<&mut Trace>,
     change: impl Fn(NodeHost) -> NodeHost + Clone + 'static,
 ) -> Result<u64, Broken> {
-    let (mut world, cast, setting) = stage(seed, trace, change);
-    let Cast { client, master, replicas: [one, two] } = cast;
+    let (mut world, roster, setting) = stage(seed, trace, change);
+    let Roster { client, master, replicas: [one, two] } = roster;
     let upstream = if setting.chained { one } else { master };
     world.always(move |world| rules::replica_equals_master_at_equal_offset(world, master, one));
     world.always(move |world| rules::replica_equals_master_at_equal_offset(world, upstream, two));
@@ -167,8 +167,8 @@ fn replicas_equal_their_master_once_faults_are_over() {
 /// Plays the same with replicas that operators order about: to be masters, and replicas again.
 fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     let mut rng = Rng::new(seed ^ 0x5eed);
-    let (mut world, cast, setting) = stage(seed, trace, |node| node);
-    let Cast { client, master, replicas: [one, two] } = cast;
+    let (mut world, roster, setting) = stage(seed, trace, |node| node);
+    let Roster { client, master, replicas: [one, two] } = roster;
     let password = setting.password;
     let operators = [(one, "replica-1"), (two, "replica-2")]
         .map(|(node, name)| (world.add_client(&format!("operator of {name}"), name), node));

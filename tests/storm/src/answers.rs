@@ -16,7 +16,7 @@ fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
 }
 
 /// The verdict in words.
-fn told(judgement: &Judgement) -> String {
+fn verdict(judgement: &Judgement) -> String {
     let figures =
         judgement.figures.iter().map(|(figure, spent)| format!("{}: {spent} {}\n", figure.name, figure.unit));
     let shown = judgement.shown.as_ref().map_or(String::new(), |shown| {
@@ -32,7 +32,7 @@ fn told(judgement: &Judgement) -> String {
 /// If it has not, with the story.
 pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
     let judgement = judged::<W>(launch);
-    assert!(judgement.lean, "{name} should have all stars\n{}", told(&judgement));
+    assert!(judgement.lean, "{name} should have all stars\n{}", verdict(&judgement));
 }
 
 /// This answer loses that star first, and the verdict has these words. It is the same verdict each time.
@@ -47,9 +47,9 @@ pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &
         Judgement { lean: false, .. } => Some(Star::Lean),
         _ => None,
     };
-    let told = told(&judgement);
-    assert_eq!(first, Some(star), "the first star that {name} loses\n{told}");
-    assert!(told.contains(words), "the verdict on {name} does not say \"{words}\"\n{told}");
+    let verdict = verdict(&judgement);
+    assert_eq!(first, Some(star), "the first star that {name} loses\n{verdict}");
+    assert!(verdict.contains(words), "the verdict on {name} does not say \"{words}\"\n{verdict}");
     assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
 }
 

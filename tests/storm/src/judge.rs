@@ -6,10 +6,10 @@ use core_types::{Broken, Rng};
 use design::{Launch, Task};
 use trace::Trace;
 
-use crate::fault::Told;
+use crate::disruption::Described;
 use crate::run::{End, Run, run};
 use crate::shrink::shrink;
-use crate::story::story;
+use crate::summary::summary;
 use crate::{Act, Lost, Star, Timed, World};
 
 /// Something that a design may spend, on average over all runs.
@@ -219,14 +219,14 @@ impl<W: World> Bench<W> {
         // What was not made shorter has more in it than it takes.
         let needed = if until.is_some() { &[][..] } else { &schedule[..] };
         let faults = needed.iter().filter_map(|timed| match &timed.act {
-            Act::Fault(fault) => Some(format!("{}: {}", timed.at, Told(fault, &names))),
+            Act::Disruption(disruption) => Some(format!("{}: {}", timed.at, Described(disruption, &names))),
             Act::Request(..) => None,
         });
         Shown {
             seed,
             broken,
             faults: faults.collect(),
-            story: story(trace, &about.into_iter().map(W::name).collect::<Vec<_>>(), W::LOSS > 0),
+            story: summary(trace, &about.into_iter().map(W::name).collect::<Vec<_>>(), W::LOSS > 0),
         }
     }
 

@@ -8,18 +8,18 @@
 //! Nothing here knows the types of a design, so that a change of it compiles in a moment; see `design::Actor`.
 
 pub mod answers;
-mod fault;
+mod disruption;
 mod judge;
+mod mix;
 mod run;
-mod scene;
 mod shrink;
-mod story;
+mod summary;
 pub mod tasks;
 mod waste;
-mod weather;
+mod world;
 
-pub use fault::{Act, Fault, Members, Timed};
+pub use disruption::{Act, Disruption, Members, Timed};
 pub use judge::{Figure, Judgement, Request, Shown, judge};
+pub use mix::DisruptionMix;
 pub use run::{End, Meter, Run, run};
-pub use scene::{Line, Lost, Scene, Star, World};
-pub use weather::Weather;
+pub use world::{Context, Line, Lost, Star, World};

@@ -7,9 +7,9 @@ use core_types::{Millis, Rng};
 use design::{Actor, Call, Effect, Id, Launch, Place, Task};
 use trace::Trace;
 
-use crate::fault::Told;
-use crate::scene::Wish;
-use crate::{Act, Fault, Line, Lost, Scene, Timed, World};
+use crate::disruption::Described;
+use crate::world::Intent;
+use crate::{Act, Context, Disruption, Line, Lost, Timed, World};
 
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
 type ReportOf<W> = <<W as World>::Task as Task>::Report;
@@ -75,14 +75,14 @@ pub fn run<W: World>(
         seed,
         until: until.unwrap_or(u64::MAX),
         world: W::default(),
-        scene: Scene {
+        context: Context {
             now: Millis::ZERO,
             up: vec![false; W::MEMBERS],
             still: vec![Millis::ZERO; W::MEMBERS],
             meter: Meter::default(),
             lines: vec![Line::default(); W::MEMBERS],
             rng: Rng::new(seed ^ 0x5ca1_ab1e),
-            wishes: Vec::new(),
+            intents: Vec::new(),
         },
         hosts: (0..W::MEMBERS).map(|member| Host::new(seed, member)).collect(),
         links: vec![0; W::MEMBERS * W::MEMBERS],
@@ -99,7 +99,7 @@ pub fn run<W: World>(
         Ok(()) => End::Kept,
         Err(end) => end,
     };
-    let figures = play.world.figures(&play.scene.meter);
+    let figures = play.world.figures(&play.context.meter);
     let costly = play.trace.map_or(String::new(), |_| play.world.costly());
     Run { end, figures, costly, sum: play.sum, calls: play.calls, kinds: play.kinds }
 }
@@ -154,7 +154,7 @@ enum Event<R> {
         from: Id,
         to: Id,
         bytes: Vec<u8>,
-        told: Option<u64>,
+        trace_id: Option<u64>,
     },
     Alarm(Id, u64),
     Wake(u64),
@@ -167,12 +167,12 @@ struct Play<'t, W: World> {
     seed: u64,
     until: u64,
     world: W,
-    scene: Scene<RequestOf<W>>,
+    context: Context<RequestOf<W>>,
     hosts: Vec<Host<W::Task>>,
     /// Messages sent so far from each member to each.
     links: Vec<u64>,
     /// Links that are not as they should be, and until when.
-    broken: Vec<(Millis, Fault)>,
+    broken: Vec<(Millis, Disruption)>,
     agenda: BTreeMap<(Millis, u64), Event<RequestOf<W>>>,
     turns: u64,
     sum: u64,
@@ -196,28 +196,28 @@ impl<W: World> Play<'_, W> {
             self.plan(timed.at, Event::Act(timed.act.clone()));
         }
         while let Some(((at, _), event)) = self.agenda.pop_first() {
-            self.scene.now = at;
+            self.context.now = at;
             match event {
                 Event::Act(Act::Request(to, request)) => self.ask(to, request)?,
-                Event::Act(Act::Fault(fault)) => self.strike(fault)?,
+                Event::Act(Act::Disruption(disruption)) => self.disrupt(disruption)?,
                 Event::Start(member) => self.start(member)?,
-                Event::Deliver { from, to, bytes, told } => self.deliver(from, to, bytes, told)?,
+                Event::Deliver { from, to, bytes, trace_id } => self.deliver(from, to, bytes, trace_id)?,
                 Event::Alarm(member, number) => self.ring(member, number)?,
                 Event::Wake(token) => {
-                    self.world.woken(token, &mut self.scene).map_err(End::Lost)?;
-                    self.grant()?;
+                    self.world.woken(token, &mut self.context).map_err(End::Lost)?;
+                    self.perform()?;
                 }
                 Event::Calm => {
                     self.repair();
-                    self.world.calm(&mut self.scene);
-                    self.grant()?;
+                    self.world.calm(&mut self.context);
+                    self.perform()?;
                 }
                 Event::End => break,
             }
         }
-        let result = self.world.end(&self.scene);
+        let result = self.world.end(&self.context);
         if let (Err(_), Some(trace)) = (&result, &mut self.trace) {
-            trace.note(self.scene.now, None, "the time is up");
+            trace.note(self.context.now, None, "the time is up");
         }
         result.map_err(End::Lost)
     }
@@ -229,27 +229,30 @@ impl<W: World> Play<'_, W> {
 
     /// Until when something lasts that lasts so long: never longer than the storm.
     fn until(&self, lasts: Millis) -> Millis {
-        (self.scene.now + lasts).min(W::STORM.max(self.scene.now))
+        (self.context.now + lasts).min(W::STORM.max(self.context.now))
     }
 
-    fn strike(&mut self, fault: Fault) -> Result<(), End> {
-        let now = self.scene.now;
-        let told = matches!(fault, Fault::Crash { .. }).then_some(());
-        if let Some(trace) = self.trace.as_deref_mut().filter(|_| told.is_none()) {
-            trace.fault(now, Told(&fault, &self.names).to_string());
+    fn disrupt(&mut self, disruption: Disruption) -> Result<(), End> {
+        let now = self.context.now;
+        // A crash is recorded when it happens.
+        let is_crash = matches!(disruption, Disruption::Crash { .. });
+        if let Some(trace) = self.trace.as_deref_mut().filter(|_| !is_crash) {
+            trace.fault(now, Described(&disruption, &self.names).to_string());
         }
-        match fault {
-            Fault::Crash { member, steps: 0, after } => self.crash(member, after)?,
-            Fault::Crash { member, steps, after } => self.hosts[member].doomed = Some((steps, after)),
-            Fault::Pause { member, lasts } => {
+        match disruption {
+            Disruption::Crash { member, steps: 0, after } => self.crash(member, after)?,
+            Disruption::Crash { member, steps, after } => self.hosts[member].doomed = Some((steps, after)),
+            Disruption::Pause { member, lasts } => {
                 let until = self.until(lasts);
                 self.hosts[member].paused = until;
-                self.scene.still[member] = until;
+                self.context.still[member] = until;
             }
-            Fault::Cut { lasts, .. } | Fault::Slow { lasts, .. } | Fault::Double { lasts, .. } => {
+            Disruption::Cut { lasts, .. }
+            | Disruption::Slow { lasts, .. }
+            | Disruption::Double { lasts, .. } => {
                 let until = self.until(lasts);
                 self.broken.retain(|(until, _)| *until > now);
-                self.broken.push((until, fault));
+                self.broken.push((until, disruption));
             }
         }
         Ok(())
@@ -260,7 +263,7 @@ impl<W: World> Play<'_, W> {
         self.broken.clear();
         self.hosts.iter_mut().for_each(|host| host.doomed = None);
         if let Some(trace) = &mut self.trace {
-            trace.fault(self.scene.now, "the storm is over: nothing breaks from now on");
+            trace.fault(self.context.now, "the storm is over: nothing breaks from now on");
         }
     }
 
@@ -270,12 +273,12 @@ impl<W: World> Play<'_, W> {
             return Ok(());
         }
         host.actor = Some((self.launch)());
-        self.scene.up[member] = true;
+        self.context.up[member] = true;
         let disk = host.disk.take();
-        if self.scene.now > Millis::ZERO
+        if self.context.now > Millis::ZERO
             && let Some(trace) = &mut self.trace
         {
-            trace.up(self.scene.now, &self.names[member]);
+            trace.up(self.context.now, &self.names[member]);
         }
         let result = self.call(member, Call::Start(disk.as_deref()));
         let host = &mut self.hosts[member];
@@ -292,29 +295,29 @@ impl<W: World> Play<'_, W> {
         host.doomed = None;
         host.paused = Millis::ZERO;
         let is_dead = host.is_dead;
-        self.scene.up[member] = false;
+        self.context.up[member] = false;
         if let Some(trace) = &mut self.trace {
-            trace.down(self.scene.now, &self.names[member]);
+            trace.down(self.context.now, &self.names[member]);
         }
         if !is_dead {
             let at = self.until(after);
             self.plan(at, Event::Start(member));
         }
-        self.world.crashed(member, &mut self.scene);
-        self.grant()
+        self.world.crashed(member, &mut self.context);
+        self.perform()
     }
 
-    fn deliver(&mut self, from: Id, to: Id, bytes: Vec<u8>, told: Option<u64>) -> Result<(), End> {
+    fn deliver(&mut self, from: Id, to: Id, bytes: Vec<u8>, trace_id: Option<u64>) -> Result<(), End> {
         let paused = self.hosts[to].paused;
-        if paused > self.scene.now {
-            self.plan(paused, Event::Deliver { from, to, bytes, told });
+        if paused > self.context.now {
+            self.plan(paused, Event::Deliver { from, to, bytes, trace_id });
             return Ok(());
         }
-        let is_up = self.scene.up[to];
-        if let (Some(trace), Some(id)) = (&mut self.trace, told) {
+        let is_up = self.context.up[to];
+        if let (Some(trace), Some(id)) = (&mut self.trace, trace_id) {
             match is_up {
-                true => trace.receive(self.scene.now, id),
-                false => trace.lose(self.scene.now, id, "it is down"),
+                true => trace.receive(self.context.now, id),
+                false => trace.lose(self.context.now, id, "it is down"),
             }
         }
         if is_up { self.call(to, Call::Message(from, &bytes)) } else { Ok(()) }
@@ -325,7 +328,7 @@ impl<W: World> Play<'_, W> {
         if host.alarms != number {
             return Ok(());
         }
-        if host.paused > self.scene.now {
+        if host.paused > self.context.now {
             self.plan(host.paused, Event::Alarm(member, number));
             return Ok(());
         }
@@ -334,41 +337,41 @@ impl<W: World> Play<'_, W> {
 
     fn ask(&mut self, to: Id, request: RequestOf<W>) -> Result<(), End> {
         let paused = self.hosts[to].paused;
-        if paused > self.scene.now {
+        if paused > self.context.now {
             self.plan(paused, Event::Act(Act::Request(to, request)));
             return Ok(());
         }
         if let Some(trace) = &mut self.trace {
-            trace.state(self.scene.now, &self.names[to], format!("is told: {request:?}"));
+            trace.state(self.context.now, &self.names[to], format!("is told: {request:?}"));
         }
-        if !self.scene.up[to] {
+        if !self.context.up[to] {
             return Ok(());
         }
-        self.world.asked(to, &request, &mut self.scene);
-        self.grant()?;
+        self.world.asked(to, &request, &mut self.context);
+        self.perform()?;
         self.call(to, Call::Request(request))
     }
 
     /// What the world wants.
-    fn grant(&mut self) -> Result<(), End> {
-        for wish in std::mem::take(&mut self.scene.wishes) {
-            match wish {
-                Wish::Ask(to, request) => {
-                    let at = self.scene.now;
+    fn perform(&mut self) -> Result<(), End> {
+        for intent in std::mem::take(&mut self.context.intents) {
+            match intent {
+                Intent::Ask(to, request) => {
+                    let at = self.context.now;
                     self.plan(at, Event::Act(Act::Request(to, request)));
                 }
-                Wish::Wake(at, token) => self.plan(at, Event::Wake(token)),
-                Wish::Kill(member) => {
+                Intent::Wake(at, token) => self.plan(at, Event::Wake(token)),
+                Intent::Kill(member) => {
                     self.hosts[member].is_dead = true;
                     self.crash(member, Millis::ZERO)?;
                 }
-                Wish::Note(text) => {
+                Intent::Note(text) => {
                     if let Some(trace) = &mut self.trace {
-                        trace.note(self.scene.now, None, text);
+                        trace.note(self.context.now, None, text);
                     }
                 }
-                Wish::Finish => {
-                    let now = self.scene.now;
+                Intent::Finish => {
+                    let now = self.context.now;
                     self.agenda.insert((now, 0), Event::End);
                 }
             }
@@ -394,7 +397,7 @@ impl<W: World> Play<'_, W> {
         let place = Place {
             me: member,
             members: W::MEMBERS,
-            now: host.clock(self.scene.now),
+            now: host.clock(self.context.now),
             seed: mix(&[self.seed, member as u64, host.calls]),
             is_told: self.trace.is_some(),
         };
@@ -416,7 +419,7 @@ impl<W: World> Play<'_, W> {
 
     fn remark(&mut self, member: Id, text: &str) {
         if let Some(trace) = &mut self.trace {
-            trace.note(self.scene.now, Some(&self.names[member]), text);
+            trace.note(self.context.now, Some(&self.names[member]), text);
         }
     }
 
@@ -427,13 +430,13 @@ impl<W: World> Play<'_, W> {
                 let host = &mut self.hosts[member];
                 host.alarms += 1;
                 // A clock does not stand still: an alarm at once is an alarm in a moment.
-                let at = self.scene.now + host.truly(after).max(Millis(1));
+                let at = self.context.now + host.truly(after).max(Millis(1));
                 let number = host.alarms;
                 self.plan(at, Event::Alarm(member, number));
                 Ok(())
             }
             Effect::Save { bytes, text } => {
-                self.scene.meter.saves += 1;
+                self.context.meter.saves += 1;
                 if self.trace.is_some() {
                     self.remark(member, &format!("saves {text}"));
                 }
@@ -443,27 +446,27 @@ impl<W: World> Play<'_, W> {
             }
             Effect::Report(report) => {
                 if let Some(trace) = &mut self.trace {
-                    trace.state(self.scene.now, &self.names[member], format!("reports {report:?}"));
+                    trace.state(self.context.now, &self.names[member], format!("reports {report:?}"));
                 }
-                self.world.reported(member, report, &mut self.scene).map_err(End::Lost)?;
-                self.grant()
+                self.world.reported(member, report, &mut self.context).map_err(End::Lost)?;
+                self.perform()
             }
         }
     }
 
     fn send(&mut self, from: Id, to: Id, bytes: Vec<u8>, text: String) -> Result<(), End> {
         let size = HEADER + bytes.len() as u64;
-        self.scene.meter.messages += 1;
-        self.scene.meter.bytes += size;
-        self.world.sent(from, to, size, self.scene.now);
+        self.context.meter.messages += 1;
+        self.context.meter.bytes += size;
+        self.world.sent(from, to, size, self.context.now);
         if self.trace.is_some() {
             let end = text.find(|letter: char| !letter.is_alphanumeric()).unwrap_or(text.len());
             let (messages, bytes) = self.kinds.entry(text[..end].to_owned()).or_default();
             *messages += 1;
             *bytes += size;
         }
-        if self.scene.meter.messages > MOST_MESSAGES {
-            let seen = format!("{MOST_MESSAGES} messages after {}", self.scene.now);
+        if self.context.meter.messages > MOST_MESSAGES {
+            let seen = format!("{MOST_MESSAGES} messages after {}", self.context.now);
             return Err(End::Lost(Lost::live("A group does not drown in its own messages.", seen)));
         }
         self.count(&bytes);
@@ -471,35 +474,35 @@ impl<W: World> Play<'_, W> {
         *link += 1;
         // What becomes of a message depends on its place on the link alone, so that a fault less elsewhere changes little.
         let mut rng = Rng::new(mix(&[self.seed, from as u64, to as u64, *link]));
-        let now = self.scene.now;
-        let line = &mut self.scene.lines[from];
+        let now = self.context.now;
+        let line = &mut self.context.lines[from];
         line.bytes += size;
         line.busy = line.busy.max(now) + Millis(W::LINE.map_or(0, |speed| size.div_ceil(speed)));
         let leaves = line.busy;
         let mut arrives = leaves + Millis(rng.between(1, 5));
         let mut is_lost = rng.chance(W::LOSS);
         let mut again = None;
-        for (until, fault) in &self.broken {
+        for (until, disruption) in &self.broken {
             if *until <= now {
                 continue;
             }
-            match fault {
-                Fault::Cut { from: here, to: there, both, .. } => {
+            match disruption {
+                Disruption::Cut { from: here, to: there, both, .. } => {
                     is_lost |= here.has(from) && there.has(to) || *both && here.has(to) && there.has(from);
                 }
-                Fault::Slow { from: here, to: there, by, .. } if here.has(from) && there.has(to) => {
+                Disruption::Slow { from: here, to: there, by, .. } if here.has(from) && there.has(to) => {
                     arrives += Millis(rng.between(0, by.0));
                 }
-                Fault::Double { from: here, to: there, .. } if here.has(from) && there.has(to) => {
+                Disruption::Double { from: here, to: there, .. } if here.has(from) && there.has(to) => {
                     again = Some(leaves + Millis(rng.between(1, 300)));
                 }
                 _ => {}
             }
         }
-        let told = |trace: &mut Option<&mut Trace>, names: &[String], text: &str| {
+        let record = |trace: &mut Option<&mut Trace>, names: &[String], text: &str| {
             trace.as_deref_mut().map(|trace| trace.send(now, &names[from], &names[to], text))
         };
-        let id = told(&mut self.trace, &self.names, &text);
+        let id = record(&mut self.trace, &self.names, &text);
         if is_lost {
             if let (Some(trace), Some(id)) = (&mut self.trace, id) {
                 trace.lose(now, id, "");
@@ -507,16 +510,16 @@ impl<W: World> Play<'_, W> {
             return Ok(());
         }
         if let Some(again) = again {
-            let id = told(&mut self.trace, &self.names, &format!("{text} (again)"));
-            self.plan(again, Event::Deliver { from, to, bytes: bytes.clone(), told: id });
+            let id = record(&mut self.trace, &self.names, &format!("{text} (again)"));
+            self.plan(again, Event::Deliver { from, to, bytes: bytes.clone(), trace_id: id });
         }
-        self.plan(arrives, Event::Deliver { from, to, bytes, told: id });
+        self.plan(arrives, Event::Deliver { from, to, bytes, trace_id: id });
         Ok(())
     }
 
     /// Adds to the sum by which two runs are compared.
     fn count(&mut self, bytes: &[u8]) {
-        self.sum = add(self.sum ^ self.scene.now.0, bytes);
+        self.sum = add(self.sum ^ self.context.now.0, bytes);
     }
 }
 

@@ -1,6 +1,6 @@
 //! The shortest story that still shows what is wrong.
 
-use crate::{Act, Fault, Timed};
+use crate::{Act, Disruption, Timed};
 
 /// Leaves out acts, and makes faults shorter and narrower, as long as `fails` says that what is left still fails. Asks it at most `tries` times.
 pub(crate) fn shrink<R: Clone>(
@@ -28,11 +28,11 @@ pub(crate) fn shrink<R: Clone>(
         part /= 2;
     }
     for index in 0..best.len() {
-        for smaller in [Fault::shorter, Fault::narrower] {
-            while let Act::Fault(fault) = best[index].act
-                && let Some(candidate) = smaller(fault).into_iter().find_map(|fault| {
+        for smaller in [Disruption::shorter, Disruption::narrower] {
+            while let Act::Disruption(disruption) = best[index].act
+                && let Some(candidate) = smaller(disruption).into_iter().find_map(|disruption| {
                     let mut candidate = best.clone();
-                    candidate[index].act = Act::Fault(fault);
+                    candidate[index].act = Act::Disruption(disruption);
                     ask(&candidate).then_some(candidate)
                 })
             {
@@ -54,12 +54,12 @@ mod tests {
     fn what_is_left_is_what_matters() {
         let pause = |member, lasts| Timed::<()> {
             at: Millis(member as u64),
-            act: Act::Fault(Fault::Pause { member, lasts: Millis(lasts) }),
+            act: Act::Disruption(Disruption::Pause { member, lasts: Millis(lasts) }),
         };
         let all: Vec<_> = (0..40).map(|member| pause(member, 1000)).collect();
         let has = |schedule: &[Timed<()>], wanted: usize, least: u64| {
             schedule.iter().any(|timed| {
-                matches!(timed.act, Act::Fault(Fault::Pause { member, lasts }) if member == wanted && lasts.0 >= least)
+                matches!(timed.act, Act::Disruption(Disruption::Pause { member, lasts }) if member == wanted && lasts.0 >= least)
             })
         };
         let left = shrink(all.clone(), 1000, |schedule| has(schedule, 7, 200) && has(schedule, 31, 0));
@@ -67,12 +67,13 @@ mod tests {
         // Of a cut between everybody and everybody, one link is left.
         let cut = |from, to| Timed::<()> {
             at: Millis(1),
-            act: Act::Fault(Fault::Cut { from, to, both: false, lasts: Millis(1) }),
+            act: Act::Disruption(Disruption::Cut { from, to, both: false, lasts: Millis(1) }),
         };
         let has_link = |schedule: &[Timed<()>]| {
-            let is_link =
-                |fault: Fault| matches!(fault, Fault::Cut { from, to, .. } if from.has(7) && to.has(31));
-            schedule.iter().any(|timed| matches!(timed.act, Act::Fault(fault) if is_link(fault)))
+            let is_link = |disruption: Disruption| matches!(disruption, Disruption::Cut { from, to, .. } if from.has(7) && to.has(31));
+            schedule
+                .iter()
+                .any(|timed| matches!(timed.act, Act::Disruption(disruption) if is_link(disruption)))
         };
         let left = shrink(vec![cut(Members::ALL, Members::ALL)], 1000, has_link);
         assert_eq!(left, [cut(Members::one(7), Members::one(31))]);

@@ -6,7 +6,7 @@ use core_types::Millis;
 #[derive(Default)]
 pub(crate) struct Waste {
     in_vain: u64,
-    told: String,
+    description: String,
 }
 
 impl Waste {
@@ -15,14 +15,14 @@ impl Waste {
         let in_vain = bytes.saturating_sub(lacked);
         if in_vain > self.in_vain {
             self.in_vain = in_vain;
-            self.told = format!(
+            self.description = format!(
                 "the worst message: at {now} {from} sent {bytes} bytes to {to}, which lacked {lacked}"
             );
         }
     }
 
     /// Says it in a line.
-    pub(crate) fn told(&self) -> String {
-        self.told.clone()
+    pub(crate) fn describe(&self) -> String {
+        self.description.clone()
     }
 }

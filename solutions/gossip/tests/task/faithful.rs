@@ -42,7 +42,7 @@ impl Member for Process {
                 self.hear(node, io);
                 io.send(from, Message::Heard(node));
             }
-            Message::Heard(node) => self.tell.retain(|told| *told != (from, node)),
+            Message::Heard(node) => self.tell.retain(|entry| *entry != (from, node)),
         }
     }
 

@@ -18,32 +18,32 @@ const fn at(seconds: u64) -> Millis {
 
 #[test]
 fn a_read_is_stale_behind_a_cut_in_one_direction() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(at(3), cut_one_way(&["master"], &["replica-1"]))
         .at(at(15), mend_all())
         .at(at(30), cut_one_way(&["master"], &["replica-1", "reader"]))
         .at(at(31), mend_all());
-    accepted(|seed, trace| suite::judge_stale(&day, false, seed, trace));
+    accepted(|seed, trace| suite::judge_stale(&schedule, false, seed, trace));
 }
 
 #[test]
 fn a_read_is_stale_on_a_slow_link() {
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(at(1), slow(&["replica-1"], &["master"], at(12)))
         .at(at(40), fast(&["replica-1"], &["master"]));
-    accepted(|seed, trace| suite::judge_stale(&day, false, seed, trace));
-    accepted(|seed, trace| suite::judge_stale(&day, true, seed, trace));
+    accepted(|seed, trace| suite::judge_stale(&schedule, false, seed, trace));
+    accepted(|seed, trace| suite::judge_stale(&schedule, true, seed, trace));
 }
 
 #[test]
 fn a_read_is_stale_on_a_link_that_gets_slower_and_slower() {
     let link = |latency| slow(&["master"], &["replica-1"], at(latency));
-    let day = Schedule::new()
+    let schedule = Schedule::new()
         .at(at(2), link(5))
         .at(at(10), link(9))
         .at(at(20), link(14))
         .at(at(45), fast(&["replica-1"], &["master"]));
-    accepted(|seed, trace| suite::judge_stale(&day, true, seed, trace));
+    accepted(|seed, trace| suite::judge_stale(&schedule, true, seed, trace));
 }
 
 /// All masters are cut off from each other, and one keeps the replicas.
@@ -52,12 +52,12 @@ fn a_cluster_stops_when_each_master_is_alone() {
     let partition = |map: &Map| {
         let (masters, replicas) = (map.masters(), map.replicas());
         let stay = masters.len() / 2;
-        let mut day = Schedule::new();
+        let mut schedule = Schedule::new();
         for (place, master) in masters.iter().enumerate().skip(stay) {
-            day = day.at(Millis(100 * place as u64), cut(&[*master], &masters[..place]));
-            day = day.at(at(30), cut(&[*master], &replicas));
+            schedule = schedule.at(Millis(100 * place as u64), cut(&[*master], &masters[..place]));
+            schedule = schedule.at(at(30), cut(&[*master], &replicas));
         }
-        day
+        schedule
     };
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[1, 2, 1]), partition, seed, trace));
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[1, 1, 1, 1, 2]), partition, seed, trace));
@@ -82,7 +82,7 @@ fn a_cluster_stops_when_masters_are_not_heard() {
     let partition = |map: &Map| {
         let masters = map.masters();
         let gone = masters.iter().skip(masters.len() / 2);
-        gone.fold(Schedule::new(), |day, master| day.at(at(1), cut_one_way(&[*master], &[REST])))
+        gone.fold(Schedule::new(), |schedule, master| schedule.at(at(1), cut_one_way(&[*master], &[REST])))
     };
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[2, 2, 2]), partition, seed, trace));
 }
@@ -139,8 +139,8 @@ fn other_placements_survive() {
 }
 
 #[test]
-fn other_lines_cure_the_clusters() {
-    let cures: [&[(&str, &str)]; 6] = [
+fn other_lines_fix_the_clusters() {
+    let fixes: [&[(&str, &str)]; 6] = [
         &[("a2", "cluster-replica-no-failover no"), ("a1", "cluster-slave-no-failover no")],
         &[("C", "cluster-node-timeout 5000"), ("B", "cluster-node-timeout 1000")],
         &[("a1", "cluster-replica-validity-factor 30"), ("a1", "cluster-node-timeout 60000")],
@@ -148,10 +148,10 @@ fn other_lines_cure_the_clusters() {
         &[("a1", "cluster-announce-bus-port 0")],
         &[("a1", "cluster-node-timeout 15000"), ("a1", "cluster-node-timeout 30000")],
     ];
-    for (sick, lines) in ward().iter().zip(cures) {
+    for (stuck, lines) in ward().iter().zip(fixes) {
         for (host, line) in lines {
-            let cure = Settings::new().of(host, *line);
-            accepted(|seed, trace| suite::judge_cure(sick, &cure, seed, trace));
+            let fix = Settings::new().of(host, *line);
+            accepted(|seed, trace| suite::judge_fix(stuck, &fix, seed, trace));
         }
     }
 }
@@ -244,7 +244,7 @@ fn wrong_answers_have_names_of_their_own() {
     let crawling = refused(|trace| suite::judge_stale(&crawling, true, 0, trace));
     assert_eq!(crawling, "in the second schedule, the replica said master_link_status:down at some time");
     let map = Map::new(&[2, 2, 2]);
-    let stop = |day: Schedule| refused(|trace| suite::judge_stop(&map, |_| day.clone(), 0, trace));
+    let stop = |schedule: Schedule| refused(|trace| suite::judge_stop(&map, |_| schedule.clone(), 0, trace));
     let shard = Schedule::new().at(at(1), cut(&["A", "a1", "a2"], &[REST]));
     assert!(stop(shard).ends_with("it serves its own slots"));
     let one_master = Schedule::new().at(at(1), cut(&["C"], &[REST]));
@@ -257,7 +257,7 @@ fn wrong_answers_have_names_of_their_own() {
     let crowded = refused(|trace| suite::judge_placement(&suite::site(5, 3, 2), last, 0, trace));
     assert_eq!(crowded, "a rack has more nodes than it has room for");
     let unknown = Settings::new().of("a1", "cluster-vote-timeout 10000");
-    let unknown = refused(|trace| suite::judge_cure(&ward()[5], &unknown, 0, trace));
+    let unknown = refused(|trace| suite::judge_fix(&ward()[5], &unknown, 0, trace));
     assert_eq!(
         unknown,
         "a1 does not start:\n>>> 'cluster-vote-timeout 10000'\nBad directive or wrong number of arguments"

@@ -24,9 +24,9 @@
 //! # What is not
 //!
 //! A write that was acknowledged may be lost, and where is said here: a master that dies, or that is cut off and replaced,
-//! takes with it what its heir had not received; a process that begins without its data has lost them; and so has an owner
+//! takes with it what its successor had not received; a process that begins without its data has lost them; and so has an owner
 //! that was overruled by `FORCE` or `TAKEOVER`. [`EXPLAINED`] says that there is no other way, and each lost write is traced
-//! to the event that lost it. [`HEIR`]: an heir lacks only what lies behind the offset at which it took over.
+//! to the event that lost it. [`SUCCESSOR`]: a successor lacks only what lies behind the offset at which it took over.
 //!
 //! A slot may be nobody's once the machine of its new owner has died soon after a move: the end of a move is written and not
 //! synced, in Redis as here. The old owner has given it away, the new one has forgotten that it has it, and only an operator
@@ -37,27 +37,27 @@
 mod audit;
 mod ballot_recorder;
 mod client;
+mod convergence;
 mod elections;
 mod layout;
 mod losses;
 mod mover;
 mod node_record;
-mod peace;
 mod stopwatch;
 mod wiretap;
 
 use node::Node;
 
-pub use audit::{Audit, Cast, Stage};
+pub use audit::{Audit, Roster, Stage};
 pub use ballot_recorder::Ballot;
 pub use client::{Ack, ClusterClient};
+pub use convergence::{Shard, settled, unequal};
 pub use elections::Elections;
 pub use layout::{Layout, Member};
 pub use losses::Losses;
 pub use mover::Mover;
-pub use peace::{Shard, settled, unequal};
 pub use stopwatch::Takeover;
-pub use wiretap::{Told, What, Wiretap};
+pub use wiretap::{Message, SentPacket, Wiretap};
 
 /// See the [module](self).
 pub const ONE_VOTE: &str = "a voter votes once an epoch, also across a crash";
@@ -89,13 +89,13 @@ pub const NEW_EPOCH: &str = "whoever takes over slots does so in an epoch greate
 /// See the [module](self).
 pub const EPOCHS_GROW: &str = "a node's epochs never go back";
 /// See the [module](self).
-pub const HEIR: &str = "whoever takes over holds all that it had received of what was acknowledged";
+pub const SUCCESSOR: &str = "whoever takes over holds all that it had received of what was acknowledged";
 /// See the [module](self).
 pub const EXPLAINED: &str =
     "an acknowledged write is lost in one event: a takeover, a new beginning, a slot's move";
 
 /// What a node is about, in a few words, for the trace.
-pub(super) fn mood(node: &Node) -> Option<String> {
+pub(super) fn describe(node: &Node) -> Option<String> {
     let view = node.cluster_view()?;
     let myself = view.myself();
     let down = if view.serves() { "" } else { ", cluster down" };

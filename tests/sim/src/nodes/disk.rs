@@ -55,7 +55,7 @@ impl Slow {
 /// disk itself takes time, one thing after the other. As in the server's driver a `Record` and an `Overwrite` do
 /// not queue behind that.
 #[derive(Debug, Default)]
-pub(super) struct Sick {
+pub(super) struct Faulty {
     /// How long each sync takes.
     pub(super) sync: Millis,
     /// All files together may have so many bytes. What was written before is there.
@@ -74,7 +74,7 @@ const FULL: &str = "No space left on device";
 /// And of one that is mounted so that it can only be read (`EROFS`).
 const READ_ONLY: &str = "Read-only file system";
 
-impl Sick {
+impl Faulty {
     /// What is to be done now; anything else waits for its turn.
     pub(super) fn ask(&mut self, now: Millis, effect: FileEffect) -> Option<FileEffect> {
         let overtakes = match &effect {

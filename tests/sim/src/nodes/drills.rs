@@ -5,16 +5,16 @@
 //! again. What became of it is asked afterwards: who is the master, what was typed and answered, which keys are still there. Times
 //! count from the moment at which the drill begins.
 //!
-//! [`told`] shortens a recorded run to what a person needs to see why it went as it went.
+//! [`summary`] shortens a recorded run to what a person needs to see why it went as it went.
 
+mod client;
 pub mod cluster;
-mod customer;
 mod deployment;
 mod drill;
 pub mod stale;
 mod timeline;
 
-pub use customer::{Customer, Said};
+pub use client::{Exchange, ScriptedClient};
 pub use deployment::{Deployment, Part};
 pub use drill::{Drill, Write};
-pub use timeline::told;
+pub use timeline::summary;

@@ -15,7 +15,7 @@ mod rules_of_thumb;
 mod tree;
 
 pub use backlog::{Outage, outage};
-pub use buffer::{SETTING, Sample, Struggle, struggle};
+pub use buffer::{SETTING, Sample, SyncProgress, sync_progress};
 pub use fanout::{Layer, Tree, layers, outgoing, spread};
 pub use partition::{Loss, Partition, partition};
 pub use resync::{Cost, Parts, full, partial, parts};

@@ -20,14 +20,14 @@ use node::Node;
 use node::layers::one_replica::LinkState;
 
 use super::resync::{self, Sync};
-use super::{NodeHost, Witness, digest, rules};
+use super::{NodeHost, WaitClient, digest, rules};
 use crate::world::{HostId, World};
 
-/// The book. Shared with the world, whose rule it is.
+/// What has been seen so far. Shared with the world, which checks it after every step.
 #[derive(Default)]
 pub struct Ledger {
     hosts: Vec<HostId>,
-    witness: Option<HostId>,
+    wait_client: Option<HostId>,
     seen: Vec<Seen>,
     /// What was held at each position, and who was the first to stand there.
     data: BTreeMap<(ReplId, Offset), (u64, HostId)>,
@@ -41,7 +41,7 @@ pub struct Ledger {
     reached: BTreeMap<(HostId, ReplId), Offset>,
     /// Questions that are not answered yet, by connection.
     asked: BTreeMap<u32, (HostId, Option<(ReplId, i64)>)>,
-    /// Where each mark of the witness was written, and by whom.
+    /// Where each mark of the [`WaitClient`] was written, and by whom.
     marks: BTreeMap<u64, (Position, HostId)>,
     confirmed: usize,
     totals: Totals,
@@ -82,22 +82,26 @@ struct Seen {
 }
 
 /// A node that seems not to have moved is looked at all the same, once in so many steps.
-const PATIENCE: u32 = 32;
+const MOST_SKIPPED: u32 = 32;
 /// So many bytes a log may hold beyond its size: a block that is not full, the newest command, one event's work.
 const SLACK: u64 = 96 * 1024;
 
 impl Ledger {
     /// Begins a book about `hosts`, and makes it a rule of the world.
-    pub fn watch(world: &mut World<'_>, hosts: &[HostId], witness: Option<HostId>) -> Rc<RefCell<Ledger>> {
+    pub fn watch(
+        world: &mut World<'_>,
+        hosts: &[HostId],
+        wait_client: Option<HostId>,
+    ) -> Rc<RefCell<Ledger>> {
         let ledger = Ledger {
             hosts: hosts.to_vec(),
-            witness,
+            wait_client,
             seen: vec![Seen::default(); hosts.len()],
             ..Ledger::default()
         };
         let ledger = Rc::new(RefCell::new(ledger));
-        let book = Rc::clone(&ledger);
-        world.always(move |world| book.borrow_mut().check(world));
+        let shared = Rc::clone(&ledger);
+        world.always(move |world| shared.borrow_mut().check(world));
         ledger
     }
 
@@ -108,8 +112,8 @@ impl Ledger {
 
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
         let id = world.last_stepped();
-        if self.witness == Some(id) {
-            return self.check_witness(world, id);
+        if self.wait_client == Some(id) {
+            return self.check_wait_client(world, id);
         }
         let Some(index) = self.hosts.iter().position(|host| *host == id) else { return Ok(()) };
         let Some(host) = world.get::<NodeHost>(id) else { return Ok(()) };
@@ -142,7 +146,7 @@ impl Ledger {
         let seen = &mut self.seen[index];
         let was = (seen.at, seen.online, seen.master, seen.tells);
         let still = was == (Some(now), online, master, tells);
-        if still && seen.skipped < PATIENCE {
+        if still && seen.skipped < MOST_SKIPPED {
             seen.skipped += 1;
             return Ok(());
         }
@@ -203,9 +207,9 @@ impl Ledger {
                     let seen = &self.seen[index];
                     resync::check_question(*wanted, *stood, seen.new || seen.full)?;
                 }
-                Sync::Answered { conn, partial, grounds } => {
+                Sync::Answered { conn, partial, state } => {
                     let Some((replica, wanted)) = self.asked.remove(&conn.number()) else { continue };
-                    resync::check_answer(wanted, *partial, grounds)?;
+                    resync::check_answer(wanted, *partial, state)?;
                     if *partial {
                         self.totals.partial += 1;
                         continue;
@@ -316,26 +320,26 @@ impl Ledger {
         }
     }
 
-    /// Notes where a mark of the witness was written, by a master that stood at `before` until then. What else it
+    /// Notes where a mark of the [`WaitClient`] was written, by a master that stood at `before` until then. What else it
     /// has written in the same event may come behind the mark, so this is the least that a replica must have.
     fn note_mark(&mut self, id: HostId, node: &Node, before: Offset, now: Position) {
-        if self.witness.is_none() {
+        if self.wait_client.is_none() {
             return;
         }
-        let entry = node.keyspace().db(0).get(Witness::MARK);
+        let entry = node.keyspace().db(0).get(WaitClient::MARK);
         let Some(mark) = entry.and_then(|entry| entry.value.as_string().ok()?.as_number()) else { return };
         let mark = mark.unsigned_abs();
         self.marks.entry(mark).or_insert_with(|| {
             let mut written = bytes::BytesMut::new();
-            write_command(&mut written, Witness::command(mark).as_args().iter());
+            write_command(&mut written, WaitClient::command(mark).as_args().iter());
             (Position { id: now.id, offset: now.offset.min(before.plus(written.len())) }, id)
         });
     }
 
     /// What `WAIT` has confirmed: so many replicas had applied the write by then.
-    fn check_witness(&mut self, world: &World<'_>, id: HostId) -> Result<(), Broken> {
-        let Some(witness) = world.get::<Witness>(id) else { return Ok(()) };
-        for &(mark, replicas) in &witness.confirmed()[self.confirmed..] {
+    fn check_wait_client(&mut self, world: &World<'_>, id: HostId) -> Result<(), Broken> {
+        let Some(wait_client) = world.get::<WaitClient>(id) else { return Ok(()) };
+        for &(mark, replicas) in &wait_client.confirmed()[self.confirmed..] {
             self.confirmed += 1;
             let Some(&(at, writer)) = self.marks.get(&mark).filter(|_| replicas > 0) else { continue };
             if at.offset == Offset(0) {

@@ -27,22 +27,22 @@ pub enum Sync {
         /// `+CONTINUE` (true) or `+FULLRESYNC` (false).
         partial: bool,
         /// What it had when it decided.
-        grounds: Grounds,
+        state: SyncState,
     },
 }
 
 /// What a master decides upon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Grounds {
+pub struct SyncState {
     /// The histories it has.
     pub history: History,
     /// What its log holds: the bytes behind the first offset, up to the second.
     pub window: Option<(Offset, Offset)>,
 }
 
-impl Grounds {
-    pub(super) fn of(node: &Node) -> Grounds {
-        Grounds { history: node.history(), window: node.log_window() }
+impl SyncState {
+    pub(super) fn of(node: &Node) -> SyncState {
+        SyncState { history: node.history(), window: node.log_window() }
     }
 }
 
@@ -51,7 +51,7 @@ impl Sync {
     /// that moment, so they begin what is said.
     pub(super) fn spoken(
         node: &Node,
-        decided: &mut BTreeMap<Conn, Grounds>,
+        decided: &mut BTreeMap<Conn, SyncState>,
         conn: Conn,
         to_master: bool,
         bytes: &[u8],
@@ -73,14 +73,14 @@ impl Sync {
         if !partial && !bytes.starts_with(b"+FULLRESYNC") {
             return None;
         }
-        let grounds = decided.remove(&conn).unwrap_or_else(|| Grounds::of(node));
-        Some(Sync::Answered { conn, partial, grounds })
+        let state = decided.remove(&conn).unwrap_or_else(|| SyncState::of(node));
+        Some(Sync::Answered { conn, partial, state })
     }
 }
 
-/// Could a master on these grounds go on with the byte that is `wanted`?
-pub fn is_possible(grounds: &Grounds, wanted: Option<(ReplId, i64)>) -> bool {
-    let Grounds { history, window } = grounds;
+/// Could a master in this state go on with the byte that is `wanted`?
+pub fn is_possible(state: &SyncState, wanted: Option<(ReplId, i64)>) -> bool {
+    let SyncState { history, window } = state;
     let (Some((start, end)), Some((id, first))) = (*window, wanted) else { return false };
     let Ok(has) = u64::try_from(first - 1).map(Offset) else { return false };
     let same = id == history.id;
@@ -92,8 +92,8 @@ pub fn is_possible(grounds: &Grounds, wanted: Option<(ReplId, i64)>) -> bool {
 ///
 /// # Errors
 /// If a replica was sent a snapshot although the log had all it lacked, or was told to go on although it had not.
-pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, grounds: &Grounds) -> Result<(), Broken> {
-    let possible = is_possible(grounds, wanted);
+pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, state: &SyncState) -> Result<(), Broken> {
+    let possible = is_possible(state, wanted);
     if possible == partial {
         return Ok(());
     }
@@ -102,7 +102,7 @@ pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, grounds: &Grou
     } else {
         "a master continues a stream only from bytes it still has, in a history that is its own"
     };
-    Err(Broken::new(rule, format!("asked for {wanted:?}, it had {grounds:?}")))
+    Err(Broken::new(rule, format!("asked for {wanted:?}, it had {state:?}")))
 }
 
 /// Does a replica ask for the byte behind the last one that it has applied?
@@ -137,7 +137,7 @@ mod tests {
     fn the_rule_by_example() {
         let earlier = Some(Position { id: id('a'), offset: Offset(150) });
         let history = History { id: id('b'), earlier };
-        let grounds = Grounds { history, window: Some((Offset(100), Offset(200))) };
+        let state = SyncState { history, window: Some((Offset(100), Offset(200))) };
         for (wanted, possible) in [
             (None, false),
             (Some((id('b'), 101)), true),
@@ -149,10 +149,10 @@ mod tests {
             (Some((id('c'), 151)), false),
             (Some((id('b'), -1)), false),
         ] {
-            assert_eq!(is_possible(&grounds, wanted), possible, "{wanted:?}");
-            assert_eq!(check_answer(wanted, true, &grounds).is_ok(), possible);
-            assert_eq!(check_answer(wanted, false, &grounds).is_ok(), !possible);
+            assert_eq!(is_possible(&state, wanted), possible, "{wanted:?}");
+            assert_eq!(check_answer(wanted, true, &state).is_ok(), possible);
+            assert_eq!(check_answer(wanted, false, &state).is_ok(), !possible);
         }
-        assert!(!is_possible(&Grounds { history, window: None }, Some((id('b'), 101))));
+        assert!(!is_possible(&SyncState { history, window: None }, Some((id('b'), 101))));
     }
 }

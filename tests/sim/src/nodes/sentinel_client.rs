@@ -48,7 +48,7 @@ enum Stage {
 }
 
 /// After so long without an answer it tries elsewhere.
-const PATIENCE: Millis = Millis(500);
+const TIMEOUT: Millis = Millis(500);
 /// Between two tries.
 const REST: Millis = Millis(40);
 
@@ -96,7 +96,7 @@ impl SentinelClient {
         self.decoder = FrameDecoder::new();
         self.conn = Some(io.connect(to));
         self.stage = stage;
-        self.next = Some(io.now() + PATIENCE);
+        self.next = Some(io.now() + TIMEOUT);
     }
 
     /// Lets go, and turns to the next sentinel a little later.
@@ -113,7 +113,7 @@ impl SentinelClient {
         let mut bytes = BytesMut::new();
         write_command(&mut bytes, ArgsBuf::from_parts(words.iter().copied()).as_args().iter());
         let Some(conn) = self.conn else { return };
-        self.next = Some(io.now() + PATIENCE);
+        self.next = Some(io.now() + TIMEOUT);
         if io.write(conn, &bytes) < bytes.len() {
             self.begin_anew(io);
         }

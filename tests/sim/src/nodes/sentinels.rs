@@ -1,7 +1,7 @@
 //! What must hold among sentinels, whatever happens to them; written down once more, beside the program.
 //!
-//! [`Scrutiny`] looks at all sentinels and at all nodes that they watch, after every step. It judges by what was *told*
-//! ([`Overheard`]: events in a log, votes on the wire) and by what the nodes really are, and takes a sentinel's own
+//! [`Audit`] looks at all sentinels and at all nodes that they watch, after every step. It judges by what was *told*
+//! ([`SentinelTap`]: events in a log, votes on the wire) and by what the nodes really are, and takes a sentinel's own
 //! view only for what a sentinel cannot know better:
 //!
 //! - [`ONE_VOTE`], also across a crash: whatever a sentinel has told of its vote, it never tells otherwise;
@@ -14,10 +14,10 @@
 //! What holds only after everything is repaired ([`settled`]) is asked for by the scenario. Times are collected on
 //! the way: see [`Takeover`].
 
+mod audit;
 mod choice;
-mod overheard;
-mod scrutiny;
 mod takeover;
+mod tap;
 
 use core_types::{Endpoint, Role};
 use node::Node;
@@ -27,9 +27,9 @@ use node::layers::one_replica::LinkState;
 use super::{NodeHost, rules};
 use crate::world::{HostId, World};
 
-pub use overheard::Overheard;
-pub use scrutiny::{Cast, Elections, Scrutiny};
+pub use audit::{Audit, Elections, Roster};
 pub use takeover::Takeover;
+pub use tap::SentinelTap;
 
 /// The name under which all sentinels of a scenario watch their master.
 pub const NAME: &str = "watched";
@@ -56,12 +56,12 @@ pub const BEST: &str = "of all replicas that could be promoted, the best is";
 /// The master that all sentinels agree on, if there is nothing left to do: everybody is up and hears everybody, no
 /// sentinel holds the master for down or is in a failover, all name the same address with the same epoch; the node there is a master, and
 /// all others follow it and are online.
-pub fn settled(world: &World<'_>, cast: &Cast) -> Option<HostId> {
+pub fn settled(world: &World<'_>, roster: &Roster) -> Option<HostId> {
     let mut agreed: Option<(Endpoint, core_types::Epoch)> = None;
-    for id in &cast.sentinels {
+    for id in &roster.sentinels {
         let watched = rules::node(world, *id)?.watched(NAME)?;
-        let at_peace = !watched.is_down() && watched.failover().is_none() && watched.hears_all();
-        if !at_peace || watched.sentinels() != cast.sentinels.len() {
+        let agrees = !watched.is_down() && watched.failover().is_none() && watched.hears_all();
+        if !agrees || watched.sentinels() != roster.sentinels.len() {
             return None;
         }
         let claim = (watched.address(), watched.config_epoch());
@@ -71,7 +71,7 @@ pub fn settled(world: &World<'_>, cast: &Cast) -> Option<HostId> {
         agreed = Some(claim);
     }
     let (at, _) = agreed?;
-    let master = *cast.nodes.iter().find(|id| world.ip(**id) == at.host)?;
+    let master = *roster.nodes.iter().find(|id| world.ip(**id) == at.host)?;
     let follows = |id: &HostId| {
         let node = rules::node(world, *id);
         node.is_some_and(|node| match node.role() {
@@ -79,17 +79,17 @@ pub fn settled(world: &World<'_>, cast: &Cast) -> Option<HostId> {
             Role::Replica { of } => *of == at && node.link_state() == Some(LinkState::Online),
         })
     };
-    cast.nodes.iter().all(follows).then_some(master)
+    roster.nodes.iter().all(follows).then_some(master)
 }
 
 /// All nodes that call themselves masters.
-pub fn masters(world: &World<'_>, cast: &Cast) -> Vec<HostId> {
+pub fn masters(world: &World<'_>, roster: &Roster) -> Vec<HostId> {
     let is_master = |id: &&HostId| rules::node(world, **id).is_some_and(|node| *node.role() == Role::Master);
-    cast.nodes.iter().filter(is_master).copied().collect()
+    roster.nodes.iter().filter(is_master).copied().collect()
 }
 
 /// What a sentinel is about, in a few words, for the trace.
-pub(super) fn mood(node: &Node) -> String {
+pub(super) fn describe(node: &Node) -> String {
     let Some(watched) = node.watched(NAME) else { return "Watching".into() };
     let stage = watched.failover().map(|(epoch, stage)| match stage {
         Stage::WaitElection => format!("Candidate of epoch {epoch}"),

@@ -121,8 +121,8 @@ impl World<'_> {
             return Ok(());
         }
         // Whoever ends these conditions schedules the stream again.
-        let untold = to == 1 && found.open[to] && !found.accepted;
-        if untold || self.net.blocked.contains(&(hosts[from], hosts[to])) || self.slots[id.0].paused {
+        let unaccepted = to == 1 && found.open[to] && !found.accepted;
+        if unaccepted || self.net.blocked.contains(&(hosts[from], hosts[to])) || self.slots[id.0].paused {
             return Ok(());
         }
         if !found.open[to] {

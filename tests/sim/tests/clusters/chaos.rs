@@ -1,7 +1,7 @@
 //! Faults, as they are drawn: of each alone, of groups, and those that hurt a cluster most.
 
 use core_types::{Millis, Rng};
-use sim::nodes::clusters::Cast;
+use sim::nodes::clusters::Roster;
 use sim::{Fault, FaultPlan, HostId};
 
 /// While faults happen.
@@ -9,9 +9,9 @@ pub(crate) const BUSY: Millis = Millis(7000);
 /// No fault lasts longer.
 pub(crate) const LONGEST: Millis = Millis(4500);
 
-/// A plan for a bad day that begins at `begin`. `masters`: who they are by then.
-pub(crate) fn bad_day(rng: &mut Rng, begin: Millis, cast: &Cast, masters: &[HostId]) -> FaultPlan {
-    let all: Vec<HostId> = cast.nodes.iter().chain(&cast.clients).copied().collect();
+/// A plan of random faults from the time `begin`. `masters`: who they are by then.
+pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster, masters: &[HostId]) -> FaultPlan {
+    let all: Vec<HostId> = roster.nodes.iter().chain(&roster.clients).copied().collect();
     let mut plan = FaultPlan::none();
     // Without a master's end there is little to see.
     if let Some(master) = rng.pick(masters).copied().filter(|_| rng.chance(75)) {
@@ -25,7 +25,7 @@ pub(crate) fn bad_day(rng: &mut Rng, begin: Millis, cast: &Cast, masters: &[Host
         let longest = rng.between(300, LONGEST.0);
         let span = (at, at + Millis(rng.between(100, longest)));
         let [one, other, master] =
-            [&cast.nodes, &cast.nodes, masters].map(|of| *rng.pick(of).expect("nodes"));
+            [&roster.nodes, &roster.nodes, masters].map(|of| *rng.pick(of).expect("nodes"));
         match rng.below(20) {
             0..=3 => {
                 let some: Vec<HostId> = all.iter().copied().filter(|_| rng.chance(40)).collect();
@@ -37,7 +37,7 @@ pub(crate) fn bad_day(rng: &mut Rng, begin: Millis, cast: &Cast, masters: &[Host
             9 => plan.during(span, Fault::Pause(one)),
             10..=11 => {
                 // Longer than the timeout, so that the master has been replaced when it wakes up.
-                let end = at + Millis(rng.between(cast.timeout.0 * 3 / 2, LONGEST.0));
+                let end = at + Millis(rng.between(roster.timeout.0 * 3 / 2, LONGEST.0));
                 plan.during((at, end), Fault::Pause(master));
             }
             12..=13 => plan.during(span, Fault::Kill(one)),

@@ -8,24 +8,25 @@ mod caught;
 use caught::caught;
 use core_types::{Broken, Rng};
 use sim::nodes::clusters::{
-    BEST, FAIL_BY_MAJORITY, HEIR, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER, ONE_VOTE, ONE_WINNER, RIGHT_TO_VOTE,
+    BEST, FAIL_BY_MAJORITY, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER, ONE_VOTE, ONE_WINNER, RIGHT_TO_VOTE,
+    SUCCESSOR,
 };
 use sim::nodes::tamper::{Passing, Way};
 use sim::nodes::{NODES_FILE, NodeHost};
 use sim::{Boot, Trace};
 
 use crate::hostile::each_packet;
-use crate::play::{Spoil, play, play_changed};
-use crate::setting::{Day, Setting};
+use crate::play::{Defect, play, play_changed};
+use crate::setting::{Kind, Setting};
 
 fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     play(seed, trace).map(|outcome| outcome.steps)
 }
 
 /// Runs in which a master dies and nothing else happens. Only then is it certain which replica must be promoted.
-fn one_death(spoil: Spoil) -> impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> {
-    let calm = |setting: &mut Setting| (setting.day, setting.cut_off) = (Day::Death, None);
-    move |seed, trace| play_changed(seed, trace, calm, spoil).map(|outcome| outcome.steps)
+fn one_death(defect: Defect) -> impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> {
+    let calm = |setting: &mut Setting| (setting.kind, setting.cut_off) = (Kind::Death, None);
+    move |seed, trace| play_changed(seed, trace, calm, defect).map(|outcome| outcome.steps)
 }
 
 #[test]
@@ -62,7 +63,7 @@ fn a_master_that_goes_on_with_the_old_epoch_is_caught() {
 
 #[test]
 fn an_heir_without_what_it_had_received_is_caught() {
-    caught(&[], 20, &[HEIR], one_death(loses_writes));
+    caught(&[], 20, &[SUCCESSOR], one_death(loses_writes));
 }
 
 /// A node whose file does not say in which epoch it has voted.

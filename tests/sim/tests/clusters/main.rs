@@ -7,18 +7,18 @@
 //!
 //! A quarter of the runs are *calm*: nothing happens but one master's death, and its slots must be written to again before
 //! anything is repaired. In some a master is cut off together with a client, and must stop; in some operators order one
-//! failover after the other, and nothing may be lost. The others are as bad as it gets ([`chaos`], [`hands`]).
+//! failover after the other, and nothing may be lost. The others are as bad as it gets ([`chaos`], [`operator`]).
 //!
 //! `SIM_CLUSTER_SEEDS=20000` runs more seeds (of `SIM_SEEDS` this family plays a tenth: a run takes a tenth of a second and
 //! more), `SIM_SEED=17` replays one. With `--nocapture` it tells how elections went, how long
 //! failovers took, and what was lost.
 
 mod chaos;
-mod days;
-mod hands;
 mod hostile;
+mod kinds;
 #[cfg(feature = "switch")]
 mod known_bad;
+mod operator;
 mod play;
 mod report;
 mod scenarios;

@@ -4,15 +4,15 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
-use sim::nodes::clusters::{self, Audit, COLLISIONS_END, Cast, ClusterClient, Shard};
+use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, Roster, Shard};
 use sim::nodes::{NODES_FILE, NodeHost, PORT, rules};
 use sim::{Boot, HostId, Trace, World};
 
 use crate::chaos;
-use crate::hands::Hands;
 use crate::hostile;
+use crate::operator::Operator;
 use crate::report::Outcome;
-use crate::setting::{Day, Setting};
+use crate::setting::{Kind, Setting};
 
 const FORMED: &str = "with nothing broken, a cluster is formed";
 const NOTHING_LOST: &str = "with nothing broken, CLUSTER FAILOVER loses nothing";
@@ -26,7 +26,7 @@ const EQUAL: &str = "after all is repaired, all replicas hold their master's dat
 const POLL: Millis = Millis(50);
 
 /// Changes a process as it starts.
-pub(crate) type Spoil = fn(NodeHost, &Boot) -> NodeHost;
+pub(crate) type Defect = fn(NodeHost, &Boot) -> NodeHost;
 
 /// Plays the run of a seed.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Outcome, Broken> {
@@ -38,21 +38,21 @@ pub(crate) fn play_changed(
     seed: u64,
     trace: Option<&mut Trace>,
     change: fn(&mut Setting),
-    spoil: Spoil,
+    defect: Defect,
 ) -> Result<Outcome, Broken> {
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
     change(&mut setting);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let mut run = Run::stage(&mut world, setting, rng, spoil, None);
+    let mut run = Run::stage(&mut world, setting, rng, defect, None);
     world.start_all()?;
     let shards = run.form(&mut world)?;
-    run.audit.borrow_mut().set_free_hand(run.setting.day == Day::Worst);
-    match run.setting.day {
-        Day::Death => run.one_death(&mut world, &shards)?,
-        Day::Minority => run.one_is_cut_off(&mut world, &shards)?,
-        Day::Orders => run.orders(&mut world)?,
-        Day::Bad | Day::Worst => run.bad_day(&mut world, &shards)?,
+    run.audit.borrow_mut().allow_unvoted_epochs(run.setting.kind == Kind::FaultsAndOperator);
+    match run.setting.kind {
+        Kind::Death => run.one_death(&mut world, &shards)?,
+        Kind::Minority => run.one_is_cut_off(&mut world, &shards)?,
+        Kind::ManualFailovers => run.orders(&mut world)?,
+        Kind::Faults | Kind::FaultsAndOperator => run.random_faults(&mut world, &shards)?,
     }
     run.settle(&mut world)
 }
@@ -61,11 +61,11 @@ pub(crate) fn play_changed(
 pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Millis) -> Result<u64, Broken> {
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
-    (setting.day, setting.from_files) = (Day::Worst, true);
+    (setting.kind, setting.from_files) = (Kind::FaultsAndOperator, true);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
     let liar = rng.below(setting.members() as u64) as usize;
     let mut run = Run::stage(&mut world, setting, rng, |host, _| host, Some(liar));
-    let plan = chaos::bad_day(&mut run.rng, Millis::from_secs(1), &run.cast, &run.joined);
+    let plan = chaos::random_faults(&mut run.rng, Millis::from_secs(1), &run.roster, &run.joined);
     world.plan(&plan);
     world.start_all()?;
     while world.now() < time {
@@ -97,20 +97,20 @@ impl Run {
         world: &mut World<'_>,
         setting: Setting,
         rng: Rng,
-        spoil: Spoil,
+        defect: Defect,
         liar: Option<usize>,
     ) -> Run {
         let setting = Rc::new(setting);
-        let cast = stage(world, &setting, spoil, liar);
+        let roster = stage(world, &setting, defect, liar);
         // An operator who forms a cluster by hand gives all masters the same epoch, and a liar takes any.
-        let audit = Audit::watch(world, cast.clone(), !setting.from_files || liar.is_some());
-        let joined = cast.nodes[..setting.members()].to_vec();
-        let hands = Hands::new(world, &cast.nodes);
-        Run { setting, cast, audit, rng, joined, hands, struck_down: (0, 0), last_words: None }
+        let audit = Audit::watch(world, roster.clone(), !setting.from_files || liar.is_some());
+        let joined = roster.nodes[..setting.members()].to_vec();
+        let operator = Operator::new(world, &roster.nodes);
+        Run { setting, roster, audit, rng, joined, operator, voters_killed: (0, 0), last_ack: None }
     }
 }
 
-fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Option<usize>) -> Cast {
+fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Option<usize>) -> Roster {
     let nodes: Vec<HostId> = (0..setting.nodes.len())
         .map(|place| {
             let setting = Rc::clone(setting);
@@ -130,7 +130,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Optio
                     Some(liar) if liar == place && (boot.restarts > 0 || setting.from_files) => {
                         hostile::liar(host, boot.seed)
                     }
-                    _ => spoil(host, boot),
+                    _ => defect(host, boot),
                 }
             })
         })
@@ -144,7 +144,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Optio
         world.add(&name, &[], move |boot| ClusterClient::new(&key, seeds.clone(), pace, boot))
     });
     let clients = clients.collect();
-    Cast {
+    Roster {
         clients,
         timeout: setting.timeout,
         // What a paused node reads when it wakes, or what was held back on a connection.
@@ -156,19 +156,19 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil, liar: Optio
 
 pub(crate) struct Run {
     pub(crate) setting: Rc<Setting>,
-    pub(crate) cast: Cast,
+    pub(crate) roster: Roster,
     pub(crate) audit: Rc<RefCell<Audit>>,
     pub(crate) rng: Rng,
     /// Nodes that are in the cluster, or will be.
     pub(crate) joined: Vec<HostId>,
-    pub(crate) hands: Hands,
-    pub(crate) struck_down: (u64, u64),
-    pub(crate) last_words: Option<Millis>,
+    pub(crate) operator: Operator,
+    pub(crate) voters_killed: (u64, u64),
+    pub(crate) last_ack: Option<Millis>,
 }
 
 impl Run {
-    /// Until all nodes agree, and are at peace.
-    pub(crate) fn peace(
+    /// Until all nodes agree.
+    pub(crate) fn converge(
         &self,
         world: &mut World<'_>,
         limit: Millis,
@@ -209,7 +209,7 @@ impl Run {
             }
             let nodes = self.joined.clone();
             let count = nodes.len();
-            let acquainted = move |world: &World<'_>| {
+            let discovered = move |world: &World<'_>| {
                 nodes.iter().all(|id| {
                     let view = rules::node(world, *id).and_then(|node| node.cluster_view());
                     view.is_some_and(|view| {
@@ -217,17 +217,17 @@ impl Run {
                     })
                 })
             };
-            world.poll_to(POLL, Millis::from_secs(60), FORMED, acquainted)?;
+            world.poll_to(POLL, Millis::from_secs(60), FORMED, discovered)?;
             for (place, node) in setting.layout.0.iter().enumerate() {
                 let Some(master) = node.master else { continue };
                 let id = world.query(self.joined[master], "CLUSTER MYID")?;
                 world.order(self.joined[place], &format!("CLUSTER REPLICATE {id}"))?;
             }
         }
-        let shards = self.peace(world, Millis::from_secs(60), FORMED)?;
+        let shards = self.converge(world, Millis::from_secs(60), FORMED)?;
         // Clients have found their way.
         let writes = self.rng.between(5, 40) as usize;
-        let clients = self.cast.clients.clone();
+        let clients = self.roster.clients.clone();
         let busy =
             move |world: &World<'_>| clients.iter().all(|client| acknowledged(world, *client) >= writes);
         world.run_to(Millis::from_secs(60), FORMED, busy)?;
@@ -240,14 +240,14 @@ impl Run {
         let begin = world.now();
         self.finish(world)?;
         let limit = Millis::from_secs(200);
-        let mut peace = self.peace(world, limit, AGREED);
-        if matches!(&peace, Err(broken) if broken.rule == AGREED) {
-            self.hands.chained = self.cut_chains(world)?;
-            if self.hands.chained > 0 {
-                peace = self.peace(world, limit, AGREED);
+        let mut converged = self.converge(world, limit, AGREED);
+        if matches!(&converged, Err(broken) if broken.rule == AGREED) {
+            self.operator.chained = self.cut_chains(world)?;
+            if self.operator.chained > 0 {
+                converged = self.converge(world, limit, AGREED);
             }
         }
-        let shards = peace.map_err(|broken| {
+        let shards = converged.map_err(|broken| {
             // One rule has a name of its own.
             if broken.detail.contains(" have epoch ") {
                 Broken::new(COLLISIONS_END, broken.detail)
@@ -256,32 +256,32 @@ impl Run {
             }
         })?;
         let settled_in = world.now().since(begin);
-        let clients = self.cast.clients.clone();
+        let clients = self.roster.clients.clone();
         let before: Vec<usize> = clients.iter().map(|client| acknowledged(world, *client)).collect();
         let written = |world: &World<'_>| {
             clients.iter().zip(&before).all(|(client, before)| acknowledged(world, *client) > *before)
         };
         world.run_to(Millis::from_secs(30), WRITABLE, written)?;
         world.run_for(Millis(self.setting.timeout.0 * 2))?;
-        for client in &self.cast.clients {
+        for client in &self.roster.clients {
             world.act(*client, |client: &mut ClusterClient, _| client.stop())?;
         }
         // One thing may still happen where all is well: five seconds after a master has lost its last replica, a spare one of
         // another moves to it. Its role and its link are not what they were for a moment, and then they are again.
-        let wandered = match clusters::settled(world, &self.joined) {
-            Err(_) if self.setting.allow_migration => self.peace(world, Millis::from_secs(20), STAYS)?,
+        let migrated = match clusters::settled(world, &self.joined) {
+            Err(_) if self.setting.allow_migration => self.converge(world, Millis::from_secs(20), STAYS)?,
             settled => settled.map_err(|why| Broken::new(STAYS, why))?,
         };
         let owners = |shards: &[Shard]| -> Vec<_> {
             shards.iter().map(|shard| (shard.master, shard.slots.clone(), shard.epoch)).collect()
         };
-        if owners(&wandered) != owners(&shards) {
-            let detail = format!("from {:?} to {:?}", owners(&shards), owners(&wandered));
+        if owners(&migrated) != owners(&shards) {
+            let detail = format!("from {:?} to {:?}", owners(&shards), owners(&migrated));
             return Err(Broken::new(STAYS, detail));
         }
-        let level = |world: &World<'_>| clusters::unequal(world, &wandered).is_none();
+        let level = |world: &World<'_>| clusters::unequal(world, &migrated).is_none();
         world.poll_to(POLL, Millis::from_secs(60), EQUAL, level).map_err(
-            |broken| match clusters::unequal(world, &wandered).filter(|_| broken.rule == EQUAL) {
+            |broken| match clusters::unequal(world, &migrated).filter(|_| broken.rule == EQUAL) {
                 Some((master, replica)) => {
                     let pair = format!("{} and its master {}", world.name(replica), world.name(master));
                     Broken::new(EQUAL, format!("{}: {pair} differ", broken.detail))
@@ -289,35 +289,35 @@ impl Run {
                 None => broken,
             },
         )?;
-        self.outcome(world, &wandered, settled_in)
+        self.outcome(world, &migrated, settled_in)
     }
 
     fn outcome(&self, world: &World<'_>, shards: &[Shard], settled_in: Millis) -> Result<Outcome, Broken> {
         let audit = self.audit.borrow();
         let losses = audit.count_losses(world, shards)?;
-        if self.setting.day == Day::Orders && losses.lost() > 0 {
+        if self.setting.kind == Kind::ManualFailovers && losses.lost() > 0 {
             return Err(Broken::new(NOTHING_LOST, format!("{losses:?}")));
         }
-        let clients = self.cast.clients.iter().filter_map(|client| world.get::<ClusterClient>(*client));
+        let clients = self.roster.clients.iter().filter_map(|client| world.get::<ClusterClient>(*client));
         let reads =
             clients.map(ClusterClient::reads).fold((0, 0), |sum, more| (sum.0 + more.0, sum.1 + more.1));
         Ok(Outcome {
             steps: world.steps(),
-            day: self.setting.day,
-            nodes: self.cast.nodes.len(),
+            kind: self.setting.kind,
+            nodes: self.roster.nodes.len(),
             timeout: self.setting.timeout,
             takeovers: audit.takeovers().to_vec(),
             elections: audit.elections(),
             miscounted: audit.miscounted(),
             collisions: audit.collisions(),
             failures: audit.failures(),
-            struck_down: self.struck_down,
-            ordered: self.hands.ordered,
-            moved: self.hands.moved,
-            chained: self.hands.chained,
+            voters_killed: self.voters_killed,
+            ordered: self.operator.ordered,
+            moved: self.operator.moved,
+            chained: self.operator.chained,
             losses,
             reads,
-            last_words: self.last_words,
+            last_ack: self.last_ack,
             settled_in,
         })
     }

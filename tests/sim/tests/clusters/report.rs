@@ -5,13 +5,13 @@ use std::fmt;
 use core_types::Millis;
 use sim::nodes::clusters::{Elections, Losses, Takeover};
 
-use crate::setting::Day;
+use crate::setting::Kind;
 
 /// What one run has shown.
 #[derive(Debug)]
 pub(crate) struct Outcome {
     pub(crate) steps: u64,
-    pub(crate) day: Day,
+    pub(crate) kind: Kind,
     pub(crate) nodes: usize,
     pub(crate) timeout: Millis,
     pub(crate) takeovers: Vec<Takeover>,
@@ -21,7 +21,7 @@ pub(crate) struct Outcome {
     pub(crate) collisions: u64,
     pub(crate) failures: u64,
     /// Crashes of nodes that had just voted: before the disk had it, and after.
-    pub(crate) struck_down: (u64, u64),
+    pub(crate) voters_killed: (u64, u64),
     /// Manual failovers that were ordered.
     pub(crate) ordered: u64,
     /// Slots that were moved, or began to be.
@@ -31,8 +31,8 @@ pub(crate) struct Outcome {
     pub(crate) losses: Losses,
     /// Reads of acknowledged keys, and those that found nothing at that moment.
     pub(crate) reads: (u64, u64),
-    /// On a day on which a master is cut off: how long after that it has acknowledged its last write.
-    pub(crate) last_words: Option<Millis>,
+    /// In a run in which a master is cut off: how long after that it has acknowledged its last write.
+    pub(crate) last_ack: Option<Millis>,
     /// From the repair until all agree.
     pub(crate) settled_in: Millis,
 }
@@ -41,21 +41,21 @@ pub(crate) struct Outcome {
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     runs: u64,
-    days: [u64; 5],
+    kinds: [u64; 5],
     nodes: (usize, usize),
     takeovers: Vec<(Millis, Takeover)>,
     elections: Elections,
     calm: Elections,
     collisions: u64,
     failures: u64,
-    struck_down: (u64, u64),
+    voters_killed: (u64, u64),
     ordered: u64,
     moved: u64,
     chained: u64,
     miscounted: u64,
     losses: [Losses; 5],
     reads: (u64, u64),
-    last_words: Vec<(Millis, Millis)>,
+    last_ack: Vec<(Millis, Millis)>,
     settled_in: Vec<Millis>,
 }
 
@@ -71,25 +71,25 @@ fn add(sum: &mut Elections, more: Elections) {
 impl Report {
     pub(crate) fn add(&mut self, run: &Outcome) {
         self.runs += 1;
-        let day = run.day as usize;
-        self.days[day] += 1;
+        let kind = run.kind as usize;
+        self.kinds[kind] += 1;
         self.nodes = match self.nodes {
             (0, 0) => (run.nodes, run.nodes),
             (least, most) => (least.min(run.nodes), most.max(run.nodes)),
         };
         self.takeovers.extend(run.takeovers.iter().map(|takeover| (run.timeout, *takeover)));
-        add(if run.day == Day::Death { &mut self.calm } else { &mut self.elections }, run.elections);
+        add(if run.kind == Kind::Death { &mut self.calm } else { &mut self.elections }, run.elections);
         self.collisions += run.collisions;
         self.failures += run.failures;
-        self.struck_down.0 += run.struck_down.0;
-        self.struck_down.1 += run.struck_down.1;
+        self.voters_killed.0 += run.voters_killed.0;
+        self.voters_killed.1 += run.voters_killed.1;
         self.ordered += run.ordered;
         self.moved += run.moved;
         self.chained += run.chained;
         self.miscounted += run.miscounted;
-        self.losses[day] = self.losses[day].plus(run.losses);
+        self.losses[kind] = self.losses[kind].plus(run.losses);
         self.reads = (self.reads.0 + run.reads.0, self.reads.1 + run.reads.1);
-        self.last_words.extend(run.last_words.map(|last| (run.timeout, last)));
+        self.last_ack.extend(run.last_ack.map(|last| (run.timeout, last)));
         self.settled_in.push(run.settled_in);
     }
 
@@ -97,12 +97,12 @@ impl Report {
     pub(crate) fn check_that_much_happened(&self) {
         // At least so many in a hundred runs; chance has its way with few of them.
         let least = |in_a_hundred: u64| (self.runs * in_a_hundred / 100).saturating_sub(3);
-        let cut_off = self.last_words.iter().filter(|(_, last)| *last > Millis::ZERO).count() as u64;
+        let cut_off = self.last_ack.iter().filter(|(_, last)| *last > Millis::ZERO).count() as u64;
         let happened = [
             ("failovers measured", self.takeovers.len() as u64, 15),
             ("elections won", self.elections.won, 80),
             ("epochs with rivals", self.elections.contested, 3),
-            ("voters that died", self.struck_down.0 + self.struck_down.1, 50),
+            ("voters that died", self.voters_killed.0 + self.voters_killed.1, 50),
             ("manual failovers", self.ordered, 80),
             ("slots moved", self.moved, 20),
             ("epochs with two masters", self.collisions, 25),
@@ -141,7 +141,7 @@ fn line(f: &mut fmt::Formatter<'_>, what: &str, elections: &Elections) -> fmt::R
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [death, minority, orders, bad, worst] = self.days;
+        let [death, minority, orders, bad, worst] = self.kinds;
         writeln!(
             f,
             "clusters: {} runs of {} to {} nodes ({death} with a death, {minority} with a minority, {orders} with orders, \
@@ -155,14 +155,14 @@ impl fmt::Display for Report {
             });
             each.collect::<Vec<f64>>()
         };
-        spread(f, "a master's death to its heir, node timeouts", of(|it| it.promoted, true), 2)?;
+        spread(f, "a master's death to its successor, node timeouts", of(|it| it.promoted, true), 2)?;
         spread(f, "to the first write to its slots, node timeouts", of(|it| it.written, true), 2)?;
         spread(f, "the same, milliseconds", of(|it| it.written, false), 0)?;
         let beyond = self.takeovers.iter().map(|(timeout, it)| it.written.since(*timeout).0 as f64);
         spread(f, "the same, one node timeout taken off", beyond.collect(), 0)?;
-        let last = self.last_words.iter().map(|(timeout, last)| last.0 as f64 / timeout.0 as f64);
+        let last = self.last_ack.iter().map(|(timeout, last)| last.0 as f64 / timeout.0 as f64);
         spread(f, "cut off: to its last acknowledgement, node timeouts", last.collect(), 2)?;
-        spread(f, "repair to peace, ms", self.settled_in.iter().map(|time| time.0 as f64).collect(), 0)?;
+        spread(f, "repair to agreement, ms", self.settled_in.iter().map(|time| time.0 as f64).collect(), 0)?;
         line(f, "with one death", &self.calm)?;
         line(f, "otherwise", &self.elections)?;
         writeln!(
@@ -172,8 +172,8 @@ impl fmt::Display for Report {
             self.failures,
             self.collisions,
             self.miscounted,
-            self.struck_down.0,
-            self.struck_down.1,
+            self.voters_killed.0,
+            self.voters_killed.1,
             self.ordered,
             self.moved,
             self.chained
@@ -181,7 +181,7 @@ impl fmt::Display for Report {
         for (name, losses) in ["death", "minority", "orders", "bad", "worst"].iter().zip(&self.losses) {
             writeln!(
                 f,
-                "  {name:9} {:8} writes acknowledged, {:5} lost: {} had not reached the heir ({} of them compared by \
+                "  {name:9} {:8} writes acknowledged, {:5} lost: {} had not reached the successor ({} of them compared by \
                  offset), {} overruled, {} with a process, {} with a slot's move",
                 losses.acknowledged,
                 losses.lost(),

@@ -21,14 +21,14 @@ fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken>
 }
 
 /// The epoch of a node's slots, if it has some.
-fn reign(world: &World<'_>, host: HostId) -> Option<Epoch> {
+fn slot_epoch(world: &World<'_>, host: HostId) -> Option<Epoch> {
     let view = rules::node(world, host)?.cluster_view()?;
     view.myself().votes().then(|| view.myself().config_epoch())
 }
 
-fn takes_over(world: &mut World<'_>, heir: HostId) -> Result<Epoch, Broken> {
-    world.run_to(Millis::from_secs(30), TAKES_OVER, |world| reign(world, heir).is_some())?;
-    Ok(reign(world, heir).expect("it has just got some"))
+fn takes_over(world: &mut World<'_>, successor: HostId) -> Result<Epoch, Broken> {
+    world.run_to(Millis::from_secs(30), TAKES_OVER, |world| slot_epoch(world, successor).is_some())?;
+    Ok(slot_epoch(world, successor).expect("it has just got some"))
 }
 
 /// A master dies, and is replaced. Before the one half hears of that, the other is cut off from it; and the dead master comes back
@@ -37,16 +37,18 @@ fn takes_over(world: &mut World<'_>, heir: HostId) -> Result<Epoch, Broken> {
 #[test]
 fn each_half_elects_after_a_takeover_that_the_other_has_not_heard_of() -> Result<(), Broken> {
     let (mut world, mut run) = formed(1, &[0, 2, 1])?;
-    let [old, left, right, heir, left_heir, right_heir] = run.joined[..] else { panic!("six nodes") };
+    let [old, left, right, successor, left_replica, right_replica] = run.joined[..] else {
+        panic!("six nodes")
+    };
     world.inflict(Fault::Kill(old))?;
-    let first = takes_over(&mut world, heir)?;
-    for one in [old, left, left_heir] {
-        for other in [right, heir, right_heir].iter().chain(&run.cast.clients) {
+    let first = takes_over(&mut world, successor)?;
+    for one in [old, left, left_replica] {
+        for other in [right, successor, right_replica].iter().chain(&run.roster.clients) {
             world.inflict(Fault::Cut(one, *other))?;
         }
     }
     world.inflict(Fault::Restart(old))?;
-    let epochs = [takes_over(&mut world, left_heir)?, takes_over(&mut world, right_heir)?];
+    let epochs = [takes_over(&mut world, left_replica)?, takes_over(&mut world, right_replica)?];
     assert_eq!(epochs, [Epoch(first.0 + 1); 2], "both halves have elected in the same epoch");
     // Afterwards all agree, and no two masters have one epoch.
     let outcome = run.settle(&mut world)?;
@@ -60,22 +62,25 @@ fn each_half_elects_after_a_takeover_that_the_other_has_not_heard_of() -> Result
 fn a_write_is_answered_once_the_disk_has_the_takeover_before_it() -> Result<(), Broken> {
     for seed in 0..20 {
         let (mut world, run) = formed(seed, &[0, 1, 2])?;
-        let (master, heir) = (run.joined[0], run.joined[3]);
-        world.order(heir, "CONFIG SET appendonly yes")?;
-        let client = world.add_client("early", &heir.ip());
+        let (master, successor) = (run.joined[0], run.joined[3]);
+        world.order(successor, "CONFIG SET appendonly yes")?;
+        let client = world.add_client("early", &successor.ip());
         world.start(client)?;
         world.run_for(Millis::from_secs(2))?;
         world.inflict(Fault::Kill(master))?;
-        takes_over(&mut world, heir)?;
+        takes_over(&mut world, successor)?;
         // Slot 1584 was the dead master's.
         world.act(client, |client: &mut Client, io| client.send(io, "SET {3} early"))?;
         let reply = |world: &World<'_>| Some(world.get::<Client>(client)?.replies.back()?.1.clone());
         world.run_to(Millis::from_secs(5), "a write is answered", |world| reply(world).is_some())?;
         assert_eq!(reply(&world), Some(Frame::Simple("OK".into())));
-        world.inflict(Fault::Kill(heir))?;
-        world.inflict(Fault::Restart(heir))?;
+        world.inflict(Fault::Kill(successor))?;
+        world.inflict(Fault::Restart(successor))?;
         world.run_for(Millis(200))?;
-        assert!(reign(&world, heir).is_some(), "seed {seed}: after a crash it follows its old master again");
+        assert!(
+            slot_epoch(&world, successor).is_some(),
+            "seed {seed}: after a crash it follows its old master again"
+        );
     }
     Ok(())
 }
@@ -84,19 +89,19 @@ fn a_write_is_answered_once_the_disk_has_the_takeover_before_it() -> Result<(), 
 /// is the master that it was. What clients had written is lost with the two machines, and not by a takeover.
 #[test]
 fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> {
-    for heir_is_back_first in [true, false] {
+    for successor_is_back_first in [true, false] {
         let (mut world, mut run) = formed(1, &[0, 1, 2])?;
-        let (master, heir) = (run.joined[0], run.joined[3]);
-        let before = reign(&world, master);
+        let (master, successor) = (run.joined[0], run.joined[3]);
+        let before = slot_epoch(&world, master);
         world.inflict(Fault::Kill(master))?;
-        takes_over(&mut world, heir)?;
-        world.inflict(Fault::Kill(heir))?;
-        let (first, second) = if heir_is_back_first { (heir, master) } else { (master, heir) };
+        takes_over(&mut world, successor)?;
+        world.inflict(Fault::Kill(successor))?;
+        let (first, second) = if successor_is_back_first { (successor, master) } else { (master, successor) };
         world.inflict(Fault::Restart(first))?;
         world.run_for(Millis(100))?;
         world.inflict(Fault::Restart(second))?;
         let outcome = run.settle(&mut world)?;
-        assert_eq!(reign(&world, master), before, "it has never been replaced");
+        assert_eq!(slot_epoch(&world, master), before, "it has never been replaced");
         assert!(
             outcome.losses.restarted > 0 && outcome.losses.lost() == outcome.losses.restarted,
             "{outcome:?}"

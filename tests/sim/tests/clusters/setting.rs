@@ -6,26 +6,26 @@ use sim::Profile;
 use sim::nodes::clusters::{Layout, Member};
 use sim::nodes::config;
 
-/// What kind of day it is.
+/// What happens in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Day {
+pub(crate) enum Kind {
     /// Nothing but the death of one master; it must be replaced before anything is repaired.
     Death,
     /// One master is cut off from all other nodes, with a client. It must stop.
     Minority,
     /// Nothing but `CLUSTER FAILOVER`, again and again. No write may be lost.
-    Orders,
+    ManualFailovers,
     /// Everything can break. Nobody takes an epoch without votes.
-    Bad,
+    Faults,
     /// The same, and operators do what they can: `TAKEOVER`, `BUMPEPOCH`, new nodes, slots that are moved.
-    Worst,
+    FaultsAndOperator,
 }
 
 /// Everything that is drawn from the seed, the faults excepted.
 #[derive(Debug)]
 pub(crate) struct Setting {
     pub(crate) profile: Profile,
-    pub(crate) day: Day,
+    pub(crate) kind: Kind,
     pub(crate) nodes: Vec<NodeSetting>,
     /// Those of them that are in the cluster when it begins; the others are there to be met.
     pub(crate) layout: Layout,
@@ -33,7 +33,7 @@ pub(crate) struct Setting {
     /// The cluster is what files say; otherwise it is formed by orders.
     pub(crate) from_files: bool,
     pub(crate) clients: usize,
-    /// On a day on which a master is cut off with the first client: that master's place, and what makes all of the client's
+    /// In a run in which a master is cut off with the first client: that master's place, and what makes all of the client's
     /// keys its own.
     pub(crate) cut_off: Option<(usize, String)>,
     /// How long the disks take for each thing, at most.
@@ -57,15 +57,15 @@ pub(crate) struct NodeSetting {
 
 impl Setting {
     pub(crate) fn draw(rng: &mut Rng) -> Setting {
-        let day = match rng.below(20) {
-            0..=4 => Day::Death,
-            5..=7 => Day::Minority,
-            8..=9 => Day::Orders,
-            10..=14 => Day::Bad,
-            _ => Day::Worst,
+        let kind = match rng.below(20) {
+            0..=4 => Kind::Death,
+            5..=7 => Kind::Minority,
+            8..=9 => Kind::ManualFailovers,
+            10..=14 => Kind::Faults,
+            _ => Kind::FaultsAndOperator,
         };
         let masters = *rng.pick(&[3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]).unwrap_or(&3);
-        let spares = if day == Day::Worst { rng.below(3) as usize } else { 0 };
+        let spares = if kind == Kind::FaultsAndOperator { rng.below(3) as usize } else { 0 };
         let mut nodes: Vec<NodeSetting> = Vec::new();
         for place in 0..masters {
             let mut node = NodeSetting::draw(rng);
@@ -80,7 +80,7 @@ impl Setting {
                 let mut node = NodeSetting::draw(rng);
                 node.member.master = Some(master);
                 // Somebody else must be able to.
-                node.no_failover = day != Day::Orders && replicas > 1 && rng.chance(5);
+                node.no_failover = kind != Kind::ManualFailovers && replicas > 1 && rng.chance(5);
                 nodes.push(node);
             }
         }
@@ -94,14 +94,14 @@ impl Setting {
         for _ in 0..spares {
             nodes.push(NodeSetting::draw(rng));
         }
-        let cut_off = (day == Day::Minority).then(|| {
+        let cut_off = (kind == Kind::Minority).then(|| {
             let place = rng.below(masters as u64) as usize;
             (place, layout.tag(place))
         });
         let slow = rng.between(2, 20);
         Setting {
             profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
-            day,
+            kind,
             nodes,
             layout,
             timeout: Millis(rng.between(400, 1500)),
@@ -112,8 +112,8 @@ impl Setting {
             pace: (Millis(20), Millis(rng.between(30, 200))),
             full_coverage: rng.chance(50),
             // Two split votes, and the data are too old by the default: then nobody takes over.
-            validity: match day {
-                Day::Death => *rng.pick(&[0, 40]).unwrap_or(&0),
+            validity: match kind {
+                Kind::Death => *rng.pick(&[0, 40]).unwrap_or(&0),
                 _ => *rng.pick(&[0, 10, 10, 10]).unwrap_or(&10),
             },
             barrier: rng.between(1, 2) as u32,
@@ -133,7 +133,7 @@ impl Setting {
         let nodes: Vec<NodeSetting> = nodes.collect();
         Setting {
             profile: Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() },
-            day: Day::Bad,
+            kind: Kind::Faults,
             layout: layout(&nodes),
             nodes,
             timeout: Millis(1000),

@@ -1,7 +1,7 @@
 //! Faults, as they are drawn: of each alone, of groups, and those that hurt sentinels most.
 
 use core_types::{Millis, Rng};
-use sim::nodes::sentinels::Cast;
+use sim::nodes::sentinels::Roster;
 use sim::{Fault, FaultPlan, HostId};
 
 /// While faults happen.
@@ -10,34 +10,35 @@ pub(crate) const BUSY: Millis = Millis(5000);
 const LONGEST: u64 = 3500;
 
 /// Nothing but the end of the master, soon; it comes back when everything is repaired.
-pub(crate) fn only_the_master_dies(rng: &mut Rng, begin: Millis, cast: &Cast) -> FaultPlan {
-    FaultPlan::none().at(begin + Millis(rng.between(200, 1500)), Fault::Kill(cast.nodes[0]))
+pub(crate) fn only_the_master_dies(rng: &mut Rng, begin: Millis, roster: &Roster) -> FaultPlan {
+    FaultPlan::none().at(begin + Millis(rng.between(200, 1500)), Fault::Kill(roster.nodes[0]))
 }
 
-/// A plan for a bad day that begins at `begin`.
-pub(crate) fn bad_day(rng: &mut Rng, begin: Millis, cast: &Cast) -> FaultPlan {
-    let all: Vec<HostId> = cast.nodes.iter().chain(&cast.sentinels).chain(&cast.client).copied().collect();
+/// A plan of random faults from the time `begin`.
+pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster) -> FaultPlan {
+    let all: Vec<HostId> =
+        roster.nodes.iter().chain(&roster.sentinels).chain(&roster.client).copied().collect();
     let mut plan = FaultPlan::none();
     // Without a master's end there is little to see.
     if rng.chance(75) {
         let at = begin + Millis(rng.below(BUSY.0 / 4));
         let span = (at, at + Millis(rng.between(500, BUSY.0)));
-        plan.take_away(rng, span, cast.nodes[0], &all);
+        plan.take_away(rng, span, roster.nodes[0], &all);
     }
     for _ in 0..rng.between(1, 7) {
         // Short faults are as interesting as long ones: the magnitude is drawn first.
         let at = begin + Millis(rng.below(BUSY.0 * 2 / 3));
         let longest = rng.between(300, LONGEST);
         let span = (at, at + Millis(rng.between(100, longest)));
-        add_fault(&mut plan, rng, span, cast, &all);
+        add_fault(&mut plan, rng, span, roster, &all);
     }
     plan
 }
 
-fn add_fault(plan: &mut FaultPlan, rng: &mut Rng, span: (Millis, Millis), cast: &Cast, all: &[HostId]) {
-    let sentinel = *rng.pick(&cast.sentinels).expect("there are sentinels");
+fn add_fault(plan: &mut FaultPlan, rng: &mut Rng, span: (Millis, Millis), roster: &Roster, all: &[HostId]) {
+    let sentinel = *rng.pick(&roster.sentinels).expect("there are sentinels");
     // The client is not worth a fault of its own.
-    let servers = all.len() as u64 - u64::from(cast.client.is_some());
+    let servers = all.len() as u64 - u64::from(roster.client.is_some());
     let (one, other) = (all[rng.below(servers) as usize], all[rng.below(servers) as usize]);
     match rng.below(20) {
         0..=3 => {

@@ -2,7 +2,7 @@
 //! with a clock of its own and a disk that takes its time; a client that asks them where to write; and everything that
 //! can go wrong.
 //!
-//! Safety after every step is the [`Scrutiny`](sim::nodes::Scrutiny)'s: one vote and one leader an epoch, also across
+//! Safety after every step is the [`Audit`](sim::nodes::sentinels::Audit)'s: one vote and one leader an epoch, also across
 //! crashes; as many opinions as the quorum asks for; a replica that had a right to be promoted. Then everything is
 //! repaired, and liveness is required: all sentinels agree on one master, all other nodes follow it and equal it, it
 //! takes writes, and it stays so.

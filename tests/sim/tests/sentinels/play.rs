@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
-use sim::nodes::sentinels::{self, Cast, NAME, Scrutiny};
+use sim::nodes::sentinels::{self, Audit, NAME, Roster};
 use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, digest, rules};
 use sim::{Boot, Fault, HostId, Trace, World};
 
@@ -13,7 +13,7 @@ use crate::report::Outcome;
 use crate::setting::Setting;
 
 pub(crate) const CONF: &str = "node.conf";
-const ACQUAINTED: &str = "with nothing broken, all sentinels find each other and all replicas";
+const DISCOVERED: &str = "with nothing broken, all sentinels find each other and all replicas";
 const REPLACED: &str = "with nothing else broken, a master that died is replaced";
 const AGREED: &str = "after all is repaired, all sentinels agree on one master that all others follow";
 const STAYS: &str = "once all agree, it stays so";
@@ -24,41 +24,41 @@ const EQUAL: &str = "after all is repaired, all nodes hold the master's data";
 const POLL: Millis = Millis(40);
 
 /// Changes a sentinel as it starts. It gets a seed of its own.
-type Spoil = fn(NodeHost, u64) -> NodeHost;
+type Defect = fn(NodeHost, u64) -> NodeHost;
 
 /// Plays the run of a seed.
-pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, spoil: Spoil) -> Result<Outcome, Broken> {
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Outcome, Broken> {
     let mut rng = Rng::new(seed);
     let setting = Rc::new(Setting::draw(&mut rng));
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let cast = stage(&mut world, &setting, spoil);
-    let scrutiny = Scrutiny::watch(&mut world, cast.clone());
-    let mut run = Run { setting, cast, scrutiny, rng, struck_down: 0 };
+    let roster = stage(&mut world, &setting, defect);
+    let audit = Audit::watch(&mut world, roster.clone());
+    let mut run = Run { setting, roster, audit, rng, voters_killed: 0 };
     world.start_all()?;
-    run.get_acquainted(&mut world)?;
+    run.discover(&mut world)?;
     if run.setting.calm {
         run.only_the_master_dies(&mut world)?;
     } else {
-        run.bad_day(&mut world)?;
+        run.random_faults(&mut world)?;
     }
     let begin = world.now();
     let writes = run.settle(&mut world)?;
-    let scrutiny = run.scrutiny.borrow();
+    let audit = run.audit.borrow();
     Ok(Outcome {
         steps: world.steps(),
         calm: run.setting.calm,
         down_after: run.setting.down_after,
-        takeovers: scrutiny.takeovers().to_vec(),
-        elections: scrutiny.elections(),
-        switches: scrutiny.switches(),
-        struck_down: run.struck_down,
+        takeovers: audit.takeovers().to_vec(),
+        elections: audit.elections(),
+        switches: audit.switches(),
+        voters_killed: run.voters_killed,
         writes,
         settled_in: world.now().since(begin),
     })
 }
 
 /// Puts everybody into the world.
-fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
+fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect) -> Roster {
     let nodes: Vec<HostId> = (0..setting.nodes.len())
         .map(|place| {
             let setting = Rc::clone(setting);
@@ -79,8 +79,8 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
                 let host = NodeHost::configured(boot, CONF, &setting.sentinel_file(place), true)
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Warning)
-                    .with_order(&setting.rhythm_order());
-                spoil(host, boot.seed)
+                    .with_order(&setting.periods_order());
+                defect(host, boot.seed)
             })
         })
         .collect();
@@ -88,12 +88,12 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
         sentinels.iter().map(|id| Endpoint::new(world.ip(*id), SENTINEL_PORT)).collect();
     let pace = setting.pace;
     let client = world.add("client", &[], move |boot| SentinelClient::new(targets.clone(), NAME, pace, boot));
-    Cast {
+    Roster {
         sentinels,
         nodes,
         priorities: setting.nodes.iter().map(|node| node.priority).collect(),
         client: Some(client),
-        rhythm: setting.rhythm,
+        periods: setting.periods,
         down_after: setting.down_after,
         memory: Millis::from_secs(10),
         quorum: setting.quorum,
@@ -102,71 +102,71 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, spoil: Spoil) -> Cast {
 
 struct Run {
     setting: Rc<Setting>,
-    cast: Cast,
-    scrutiny: Rc<RefCell<Scrutiny>>,
+    roster: Roster,
+    audit: Rc<RefCell<Audit>>,
     rng: Rng,
-    struck_down: u64,
+    voters_killed: u64,
 }
 
 impl Run {
     /// Nothing is broken yet: all sentinels find all others, and have heard from every replica.
-    fn get_acquainted(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
-        let cast = self.cast.clone();
+    fn discover(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+        let roster = self.roster.clone();
         let knows_all = move |world: &World<'_>| {
             let knows = |id: &HostId| {
                 let watched = rules::node(world, *id).and_then(|node| node.watched(NAME));
                 watched.is_some_and(|watched| {
                     let replicas =
                         watched.replicas().filter(|replica| replica.info_at.is_some() && !replica.down);
-                    watched.sentinels() == cast.sentinels.len()
+                    watched.sentinels() == roster.sentinels.len()
                         && watched.silent_sentinels().next().is_none()
-                        && replicas.count() + 1 == cast.nodes.len()
+                        && replicas.count() + 1 == roster.nodes.len()
                 })
             };
-            cast.sentinels.iter().all(knows) && sentinels::settled(world, &cast).is_some()
+            roster.sentinels.iter().all(knows) && sentinels::settled(world, &roster).is_some()
         };
-        world.poll_to(POLL, Millis::from_secs(60), ACQUAINTED, knows_all)?;
+        world.poll_to(POLL, Millis::from_secs(60), DISCOVERED, knows_all)?;
         Ok(())
     }
 
     fn only_the_master_dies(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
-        let plan = chaos::only_the_master_dies(&mut self.rng, world.now(), &self.cast);
+        let plan = chaos::only_the_master_dies(&mut self.rng, world.now(), &self.roster);
         let end = plan.faults.first().map_or(Millis::ZERO, |(time, _)| *time);
         world.plan(&plan);
         world.run_until(end)?;
-        if !self.setting.has_heir() {
+        if !self.setting.has_candidate() {
             return world.run_for(Millis::from_secs(3));
         }
-        let scrutiny = Rc::clone(&self.scrutiny);
-        let replaced = |_: &World<'_>| !scrutiny.borrow().takeovers().is_empty();
+        let audit = Rc::clone(&self.audit);
+        let replaced = |_: &World<'_>| !audit.borrow().takeovers().is_empty();
         world.run_to(Millis::from_secs(120), REPLACED, replaced)?;
         Ok(())
     }
 
-    fn bad_day(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+    fn random_faults(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let begin = world.now();
-        let plan = chaos::bad_day(&mut self.rng, begin, &self.cast);
+        let plan = chaos::random_faults(&mut self.rng, begin, &self.roster);
         world.plan(&plan);
         let end = begin + chaos::BUSY;
         // In some runs a sentinel that has just voted is in danger.
-        let strike = self.rng.chance(45);
+        let kills_voters = self.rng.chance(45);
         while world.now() < end {
-            let scrutiny = Rc::clone(&self.scrutiny);
+            let audit = Rc::clone(&self.audit);
             let event =
-                |world: &World<'_>| world.now() >= end || (strike && scrutiny.borrow().has_new_voter());
+                |world: &World<'_>| world.now() >= end || (kills_voters && audit.borrow().has_new_voter());
             world.run_to(Millis::from_secs(60), "time passes", event)?;
-            let voter = self.scrutiny.borrow_mut().take_newest_voter();
-            if let Some(voter) = voter.filter(|_| strike && world.now() < end && self.rng.chance(30)) {
-                self.strike_down(world, voter)?;
+            let voter = self.audit.borrow_mut().take_newest_voter();
+            if let Some(voter) = voter.filter(|_| kills_voters && world.now() < end && self.rng.chance(30)) {
+                self.kill_voter(world, voter)?;
             }
         }
         Ok(())
     }
 
     /// A sentinel dies in the very moment in which its vote has left, and is back soon.
-    fn strike_down(&mut self, world: &mut World<'_>, voter: HostId) -> Result<(), Broken> {
+    fn kill_voter(&mut self, world: &mut World<'_>, voter: HostId) -> Result<(), Broken> {
         world.inflict(Fault::Kill(voter))?;
-        self.struck_down += 1;
+        self.voters_killed += 1;
         let back = world.now() + Millis(self.rng.between(1, 400));
         world.plan(&sim::FaultPlan::none().at(back, Fault::Restart(voter)));
         Ok(())
@@ -175,28 +175,28 @@ impl Run {
     /// Safety first, then liveness. Returns how many writes were acknowledged, and how many of them are lost.
     fn settle(&mut self, world: &mut World<'_>) -> Result<(u64, u64), Broken> {
         world.heal_all()?;
-        let cast = self.cast.clone();
-        let agreed = |world: &World<'_>| sentinels::settled(world, &cast).is_some();
+        let roster = self.roster.clone();
+        let agreed = |world: &World<'_>| sentinels::settled(world, &roster).is_some();
         world.poll_to(POLL, Millis::from_secs(300), AGREED, agreed)?;
-        let client = self.cast.client.expect("there is a client");
+        let client = self.roster.client.expect("there is a client");
         let written = |world: &World<'_>| {
             world.get::<SentinelClient>(client).map_or(0, |client| client.acknowledged().len())
         };
         let before = written(world);
         world.run_to(Millis::from_secs(30), WRITABLE, |world| written(world) > before)?;
-        let switches = self.scrutiny.borrow().switches();
-        let calm = self.setting.rhythm.hello + Millis(500);
+        let switches = self.audit.borrow().switches();
+        let calm = self.setting.periods.hello + Millis(500);
         world.run_for(calm)?;
-        let master = sentinels::settled(world, &cast);
-        let masters = sentinels::masters(world, &cast);
+        let master = sentinels::settled(world, &roster);
+        let masters = sentinels::masters(world, &roster);
         let Some(master) = master.filter(|master| masters == [*master]) else {
             return Err(Broken::new(STAYS, format!("masters: {masters:?}")));
         };
-        if self.scrutiny.borrow().switches() != switches {
+        if self.audit.borrow().switches() != switches {
             return Err(Broken::new(STAYS, "a sentinel has switched to another master again"));
         }
         world.act(client, |client: &mut SentinelClient, _| client.stop())?;
-        let nodes = cast.nodes.clone();
+        let nodes = roster.nodes.clone();
         let others = || nodes.iter().filter(|node| **node != master);
         let level = |world: &World<'_>| others().all(|node| rules::is_level(world, master, *node));
         world.run_to(Millis::from_secs(60), EQUAL, level)?;

@@ -15,7 +15,7 @@ pub(crate) struct Outcome {
     pub(crate) elections: Elections,
     pub(crate) switches: u64,
     /// Crashes of sentinels that had just told their vote.
-    pub(crate) struck_down: u64,
+    pub(crate) voters_killed: u64,
     /// Writes that were acknowledged, and those of them that no node has in the end.
     pub(crate) writes: (u64, u64),
     /// From the repair until all agree and are equal.
@@ -31,7 +31,7 @@ pub(crate) struct Report {
     settled_in: Vec<Millis>,
     elections: Elections,
     switches: u64,
-    struck_down: u64,
+    voters_killed: u64,
     writes: (u64, u64),
 }
 
@@ -52,14 +52,14 @@ impl Report {
         sum.won += more.won;
         sum.votes += more.votes;
         self.switches += run.switches;
-        self.struck_down += run.struck_down;
+        self.voters_killed += run.voters_killed;
         self.writes = (self.writes.0 + run.writes.0, self.writes.1 + run.writes.1);
     }
 
     /// A family in which nothing happens shows nothing.
     pub(crate) fn check_that_much_happened(&self) {
         assert!(self.calm.len() >= 8 && !self.hard.is_empty(), "too few failovers:\n{self}");
-        assert!(self.elections.contested >= 5 && self.struck_down >= 5, "too few elections:\n{self}");
+        assert!(self.elections.contested >= 5 && self.voters_killed >= 5, "too few elections:\n{self}");
     }
 }
 
@@ -76,7 +76,7 @@ impl fmt::Display for Report {
         let (found, lost) = self.writes;
         writeln!(f, "sentinels: {} runs, {} changes of master seen by a sentinel", self.runs, self.switches)?;
         writeln!(f, "{:44} {:>6} {:>6} {:>6} {:>6}", "  milliseconds", "median", "p90", "p99", "max")?;
-        for (name, group) in [("calm", &self.calm), ("bad day", &self.hard)] {
+        for (name, group) in [("calm", &self.calm), ("faults", &self.hard)] {
             writeln!(f, "  {name}: {} failovers, from the master's death", group.len())?;
             let of =
                 |time: fn(&Takeover) -> Millis| group.iter().map(|(_, takeover)| time(takeover)).collect();
@@ -91,7 +91,7 @@ impl fmt::Display for Report {
             f,
             "  {epochs} epochs with an election: {won} had a leader, {contested} had rivals, {split} split votes"
         )?;
-        writeln!(f, "  {votes} votes; {} sentinels died right behind theirs", self.struck_down)?;
+        writeln!(f, "  {votes} votes; {} sentinels died right behind theirs", self.voters_killed)?;
         write!(f, "  {found} writes acknowledged, {lost} of them lost")
     }
 }

@@ -11,7 +11,7 @@ pub(crate) struct Setting {
     pub(crate) profile: Profile,
     pub(crate) nodes: Vec<NodeSetting>,
     pub(crate) sentinels: Vec<SentinelSetting>,
-    pub(crate) rhythm: Periods,
+    pub(crate) periods: Periods,
     pub(crate) quorum: usize,
     pub(crate) down_after: Millis,
     pub(crate) failover_timeout: Millis,
@@ -19,7 +19,7 @@ pub(crate) struct Setting {
     /// Nothing but the master's death happens.
     pub(crate) calm: bool,
     /// The sentinels' files know all there is to know, as after a long life.
-    pub(crate) old_acquaintances: bool,
+    pub(crate) preconfigured: bool,
     /// How long the disks take for each thing, at most.
     pub(crate) disk: Millis,
     /// Between two writes of the client.
@@ -53,7 +53,7 @@ impl Setting {
         let quorum = if rng.chance(50) { majority } else { rng.between(1, sentinels) };
         let slow = rng.between(2, 20);
         let ping = Millis(rng.between(300, 1000));
-        let rhythm = Periods {
+        let periods = Periods {
             ping,
             info: Millis(rng.between(1000, 4000)),
             ask: Millis(rng.between(300, 1000)),
@@ -74,20 +74,20 @@ impl Setting {
             profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
             nodes,
             sentinels: ids,
-            rhythm,
+            periods,
             quorum: quorum as usize,
             down_after: Millis(rng.between(400, 1500)),
             failover_timeout: Millis(rng.between(1500, 3000)),
             parallel_syncs: rng.between(1, 3),
             calm,
-            old_acquaintances: rng.chance(80),
+            preconfigured: rng.chance(80),
             disk: Millis(*rng.pick(&[1, 4, 20, 60]).unwrap_or(&4)),
             pace: (Millis(50), Millis(rng.between(60, 300))),
         }
     }
 
     /// Can anybody take the master's place?
-    pub(crate) fn has_heir(&self) -> bool {
+    pub(crate) fn has_candidate(&self) -> bool {
         self.nodes[1..].iter().any(|node| node.priority > 0)
     }
 
@@ -113,7 +113,7 @@ impl Setting {
             format!("sentinel failover-timeout {NAME} {}", self.failover_timeout.0),
             format!("sentinel parallel-syncs {NAME} {}", self.parallel_syncs),
         ];
-        if self.old_acquaintances {
+        if self.preconfigured {
             let replicas = (1..self.nodes.len()).map(|place| HostId(place).ip());
             lines.extend(replicas.map(|ip| format!("sentinel known-replica {NAME} {ip} {PORT}")));
             let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
@@ -126,8 +126,8 @@ impl Setting {
     }
 
     /// The order that gives a sentinel its rhythm; no file can.
-    pub(crate) fn rhythm_order(&self) -> String {
-        let periods = &self.rhythm;
+    pub(crate) fn periods_order(&self) -> String {
+        let periods = &self.periods;
         let all = [
             ("ping-period", periods.ping),
             ("info-period", periods.info),

@@ -10,7 +10,7 @@
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use node::layers::failover::Stage;
-use sim::nodes::sentinels::{self, Cast, NAME, Scrutiny};
+use sim::nodes::sentinels::{self, Audit, NAME, Roster};
 use sim::nodes::{NodeHost, PORT, SENTINEL_PORT, SentinelClient, rules};
 use sim::{Fault, HostId, Profile, World};
 
@@ -20,7 +20,7 @@ use crate::play::CONF;
 const DOWN_AFTER: u64 = 1000;
 
 /// A master, two replicas, three sentinels with Redis's own rhythm, and nothing broken.
-fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Cast), Broken> {
+fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Roster), Broken> {
     let profile = Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() };
     let mut world = World::new(seed, profile, None);
     let nodes: Vec<HostId> = (0..3)
@@ -52,40 +52,40 @@ fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Cast), Broken>
         sentinels.iter().map(|id| Endpoint::new(world.ip(*id), SENTINEL_PORT)).collect();
     let pace = (Millis(50), Millis(100));
     let client = world.add("client", &[], move |boot| SentinelClient::new(targets.clone(), NAME, pace, boot));
-    let cast = Cast {
+    let roster = Roster {
         sentinels,
         nodes,
         priorities: vec![100; 3],
         client: Some(client),
-        rhythm: core_types::Periods::default(),
+        periods: core_types::Periods::default(),
         down_after: Millis(DOWN_AFTER),
         memory: Millis::from_secs(10),
         quorum: 2,
     };
-    Scrutiny::watch(&mut world, cast.clone());
+    Audit::watch(&mut world, roster.clone());
     world.start_all()?;
-    let acquainted = |world: &World<'_>| {
+    let discovered = |world: &World<'_>| {
         let knows = |id: &HostId| {
             let watched = rules::node(world, *id).and_then(|node| node.watched(NAME));
             watched.is_some_and(|watched| {
                 watched.replicas().filter(|replica| replica.info_at.is_some()).count() == 2
             })
         };
-        cast.sentinels.iter().all(knows) && sentinels::settled(world, &cast).is_some()
+        roster.sentinels.iter().all(knows) && sentinels::settled(world, &roster).is_some()
     };
-    world.run_to(Millis::from_secs(60), "all know all", acquainted)?;
-    Ok((world, cast))
+    world.run_to(Millis::from_secs(60), "all know all", discovered)?;
+    Ok((world, roster))
 }
 
 /// What a sentinel says after it has stood still for so long.
 fn events_after_stall(seed: u64, stall: Millis) -> Result<Vec<String>, Broken> {
-    let (mut world, cast) = calm_world(seed, Millis::from_secs(30))?;
+    let (mut world, roster) = calm_world(seed, Millis::from_secs(30))?;
     let mut rng = Rng::new(seed);
     world.run_for(Millis(rng.below(3000)))?;
-    let sentinel = cast.sentinels[0];
+    let sentinel = roster.sentinels[0];
     let events = |world: &World<'_>| {
-        let overheard = world.get::<NodeHost>(sentinel).and_then(NodeHost::overheard);
-        overheard.map_or(Vec::new(), |overheard| overheard.events().to_vec())
+        let sentinel_tap = world.get::<NodeHost>(sentinel).and_then(NodeHost::sentinel_tap);
+        sentinel_tap.map_or(Vec::new(), |sentinel_tap| sentinel_tap.events().to_vec())
     };
     let before = events(&world).len();
     world.inflict(Fault::Pause(sentinel))?;
@@ -110,8 +110,8 @@ fn a_stall_of_two_seconds_is_tilt_and_a_shorter_one_is_nothing() {
 #[test]
 fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() {
     for seed in 0..3 {
-        let (mut world, cast) = calm_world(seed, Millis::from_secs(1)).expect("no rule is broken");
-        world.inflict(Fault::Kill(cast.nodes[0])).expect("no rule is broken");
+        let (mut world, roster) = calm_world(seed, Millis::from_secs(1)).expect("no rule is broken");
+        world.inflict(Fault::Kill(roster.nodes[0])).expect("no rule is broken");
         let leader = |world: &World<'_>| {
             let waits = |id: &&HostId| {
                 let watched = rules::node(world, **id).and_then(|node| node.watched(NAME));
@@ -119,7 +119,7 @@ fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() {
                     .and_then(|watched| watched.failover())
                     .is_some_and(|(_, stage)| stage == Stage::WaitPromotion)
             };
-            cast.sentinels.iter().find(waits).copied()
+            roster.sentinels.iter().find(waits).copied()
         };
         let elected = world.run_to(Millis::from_secs(60), "somebody leads", |world| leader(world).is_some());
         elected.expect("the master is dead");
@@ -135,7 +135,7 @@ fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() {
         let limit = Millis::from_secs(15);
         let promoted = world.run_to(limit, "the leader goes on", |world| epoch(world) > 0);
         promoted.unwrap_or_else(|broken| panic!("seed {seed}: {broken}"));
-        let settled = |world: &World<'_>| sentinels::settled(world, &cast).is_some();
+        let settled = |world: &World<'_>| sentinels::settled(world, &roster).is_some();
         let agreed = world.heal_and_settle(Millis::from_secs(120), "all sentinels agree again", settled);
         agreed.unwrap_or_else(|broken| panic!("seed {seed}: {broken}"));
         let watched = rules::node(&world, leader).and_then(|node| node.watched(NAME)).expect("it watches");

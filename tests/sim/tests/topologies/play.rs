@@ -1,11 +1,11 @@
-//! One run: a tree, its clients and operators, faults; then peace, and one root.
+//! One run: a tree, its clients and operators, faults; then the repair, and one root.
 
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, Millis, Rng, Role};
 use sim::nodes::ledger::Totals;
 use sim::nodes::load::Mixture;
-use sim::nodes::{Client, Ledger, NodeHost, PORT, Witness, rules};
+use sim::nodes::{Client, Ledger, NodeHost, PORT, WaitClient, rules};
 use sim::{FaultPlan, HostId, Trace, World};
 
 use crate::setting::Setting;
@@ -21,7 +21,7 @@ pub(crate) fn play(
     let setting = Rc::new(Setting::draw(&mut rng));
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
     let mut run = Run::stage(&mut world, &setting, change);
-    let ledger = Ledger::watch(&mut world, &run.nodes, Some(run.witness));
+    let ledger = Ledger::watch(&mut world, &run.nodes, Some(run.wait_client));
     world.plan(&FaultPlan::random(&mut rng, &run.nodes, &setting.faults));
     world.start_all()?;
     while world.now() < setting.busy {
@@ -39,7 +39,7 @@ struct Run {
     setting: Rc<Setting>,
     nodes: Vec<HostId>,
     clients: [HostId; 2],
-    witness: HostId,
+    wait_client: HostId,
 }
 
 impl Run {
@@ -65,11 +65,11 @@ impl Run {
                     .with_load(mixture.load((Millis(5), Millis(120))))
             })
         });
-        let replicas = setting.witnesses;
-        let witness = world.add("witness", &[], move |boot| {
-            Witness::new(root.clone(), replicas, Millis(800), "secret", boot)
+        let replicas = setting.wait_replicas;
+        let wait_client = world.add("witness", &[], move |boot| {
+            WaitClient::new(root.clone(), replicas, Millis(800), "secret", boot)
         });
-        Run { setting: Rc::clone(setting), nodes, clients, witness }
+        Run { setting: Rc::clone(setting), nodes, clients, wait_client }
     }
 
     fn name(&self, index: usize) -> &str {
@@ -118,17 +118,17 @@ impl Run {
             matches!(role, Some(Role::Replica { of }) if of.host == self.name(master))
         };
         let replicas: Vec<usize> = (0..self.nodes.len()).filter(follows).collect();
-        let Some(&heir) = rng.pick(&replicas) else { return Ok(()) };
-        self.order(world, heir, "REPLICAOF NO ONE")?;
+        let Some(&successor) = rng.pick(&replicas) else { return Ok(()) };
+        self.order(world, successor, "REPLICAOF NO ONE")?;
         world.run_for(Millis(rng.below(50)))?;
-        for index in replicas.into_iter().filter(|index| *index != heir) {
-            self.follow(world, index, heir)?;
+        for index in replicas.into_iter().filter(|index| *index != successor) {
+            self.follow(world, index, successor)?;
         }
         if rng.chance(80) {
             world.run_for(Millis(rng.below(2000)))?;
-            self.follow(world, master, heir)?;
+            self.follow(world, master, successor)?;
         }
-        self.send_clients(world, rng, heir)
+        self.send_clients(world, rng, successor)
     }
 
     /// Some of the clients turn to a node.
@@ -141,7 +141,8 @@ impl Run {
             }
         }
         if rng.chance(60) {
-            world.act(self.witness, |witness: &mut Witness, io| witness.retarget(io, target))?;
+            world
+                .act(self.wait_client, |wait_client: &mut WaitClient, io| wait_client.retarget(io, target))?;
         }
         Ok(())
     }
@@ -167,7 +168,7 @@ impl Run {
         for client in self.clients {
             world.act(client, |client: &mut Client, _| client.stop_load())?;
         }
-        world.act(self.witness, |witness: &mut Witness, _| witness.stop())?;
+        world.act(self.wait_client, |wait_client: &mut WaitClient, _| wait_client.stop())?;
         let (root, nodes) = (self.nodes[root], self.nodes.clone());
         let settled = |world: &World<'_>| {
             nodes.iter().filter(|node| **node != root).all(|node| rules::is_level(world, root, *node))

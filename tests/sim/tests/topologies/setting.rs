@@ -16,8 +16,8 @@ pub(crate) struct Setting {
     pub(crate) orders: (Millis, Millis),
     /// The longest value a client writes.
     pub(crate) value: u64,
-    /// How many replicas the witness asks for.
-    pub(crate) witnesses: u64,
+    /// How many replicas the `WAIT` client asks for.
+    pub(crate) wait_replicas: u64,
 }
 
 /// One node of the tree.
@@ -68,7 +68,7 @@ impl Setting {
             },
             orders: (Millis(300), Millis(if rng.chance(50) { 2000 } else { 10_000 })),
             value: if rng.chance(20) { 4000 } else { 30 },
-            witnesses: rng.between(1, 3),
+            wait_replicas: rng.between(1, 3),
         }
     }
 

@@ -7,7 +7,9 @@ use design::better_copy::{Answer, BetterCopy, Client, Incr};
 use design::{Id, Launch};
 
 use crate::judge::play;
-use crate::{Act, Fault, Figure, Judgement, Lost, Members, Meter, Request, Scene, Timed, Weather, World};
+use crate::{
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
+};
 
 /// Three copies of one slot, and clients who buy tickets. When the storm is over, the owner dies, and the others need another.
 #[derive(Default)]
@@ -41,7 +43,7 @@ struct Purchase {
 const SETTLES: Millis = Millis(5000);
 const NEW_OWNER: Millis = Millis(8000);
 /// So long a client waits for its ticket when nothing is broken.
-const PATIENCE: Millis = Millis(200);
+const TIMEOUT: Millis = Millis(200);
 /// As many redirections as a client follows.
 const MOST_HOPS: usize = 5;
 
@@ -56,9 +58,9 @@ const ALL_HAVE_TICKETS: u64 = Copies::MEMBERS as u64;
 const TRY_AGAIN: u64 = ALL_HAVE_TICKETS + 1;
 
 impl Copies {
-    fn ask(&mut self, node: Id, client: Client, scene: &mut Scene<Incr>) {
-        self.clients.insert(client, Purchase { since: scene.now, sent_to: Vec::new(), sale: None });
-        scene.ask(node, Incr(client));
+    fn ask(&mut self, node: Id, client: Client, context: &mut Context<Incr>) {
+        self.clients.insert(client, Purchase { since: context.now, sent_to: Vec::new(), sale: None });
+        context.ask(node, Incr(client));
     }
 
     /// The node that has sold a ticket to each patient client.
@@ -80,8 +82,12 @@ impl Copies {
         }
         let first = *self.sales.entry(ticket).or_insert(sale);
         if (first.by, first.to) != (by, to) {
-            let told = |Sale { by, to, at }| format!("{at}: node {by} sold ticket {ticket} to client {to}");
-            return Err(Lost::safe("No ticket is sold twice.", format!("{}\n{}", told(first), told(sale))));
+            let describe =
+                |Sale { by, to, at }| format!("{at}: node {by} sold ticket {ticket} to client {to}");
+            return Err(Lost::safe(
+                "No ticket is sold twice.",
+                format!("{}\n{}", describe(first), describe(sale)),
+            ));
         }
         if let Some(purchase) = self.clients.get_mut(&to) {
             purchase.sale = Some(sale);
@@ -107,17 +113,17 @@ fn power_failure(at: Millis, rng: &mut Rng) -> Vec<Timed<Incr>> {
         let steps = rng.below(3) as usize;
         // Some need long: the others have to go on without what these know.
         let after = if rng.chance(60) { rng.between(2, 50) } else { rng.between(500, 2500) };
-        let fault = Fault::Crash { member, steps, after: Millis(after) };
-        Timed { at: at + Millis(rng.below(10)), act: Act::Fault(fault) }
+        let disruption = Disruption::Crash { member, steps, after: Millis(after) };
+        Timed { at: at + Millis(rng.below(10)), act: Act::Disruption(disruption) }
     };
     (0..Copies::MEMBERS).map(crash).collect()
 }
 
 /// Two nodes do not reach each other, and both reach the third.
-fn detour(rng: &mut Rng) -> Fault {
+fn detour(rng: &mut Rng) -> Disruption {
     let third = rng.below(Copies::MEMBERS as u64) as Id;
     let [from, to] = [1, 2].map(|next| Members::one((third + next) % Copies::MEMBERS));
-    Fault::Cut { from, to, both: true, lasts: Millis(rng.between(500, 3000)) }
+    Disruption::Cut { from, to, both: true, lasts: Millis(rng.between(500, 3000)) }
 }
 
 impl World for Copies {
@@ -125,14 +131,14 @@ impl World for Copies {
 
     const MEMBERS: usize = 3;
     const STORM: Millis = Millis(8000);
-    const CALM: Millis = Millis(SETTLES.0 + 4 * PATIENCE.0 + NEW_OWNER.0);
+    const CALM: Millis = Millis(SETTLES.0 + 4 * TIMEOUT.0 + NEW_OWNER.0);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "time until a client has its ticket", unit: "ms", most: 10, reference: 5 },
         Figure { name: "time without an owner, after one has died", unit: "ms", most: 1500, reference: 767 },
     ];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Incr>> {
-        let weather = Weather {
+        let mix = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM,
             crashes: 6,
@@ -141,7 +147,7 @@ impl World for Copies {
             slow: 5,
             doubles: 4,
         };
-        let mut schedule = weather.draw(rng);
+        let mut schedule = mix.draw(rng);
         let power_failures = rng.between(0, POWER_FAILURES);
         let pace = Self::STORM.0 / CLIENTS;
         for client in 1..=CLIENTS {
@@ -154,25 +160,25 @@ impl World for Copies {
         }
         for _ in 0..rng.between(0, DETOURS) {
             let at = Millis(rng.below(Self::STORM.0));
-            schedule.push(Timed { at, act: Act::Fault(detour(rng)) });
+            schedule.push(Timed { at, act: Act::Disruption(detour(rng)) });
         }
         schedule.sort_by_key(|timed| timed.at);
         schedule
     }
 
-    fn asked(&mut self, _: Id, Incr(client): &Incr, scene: &mut Scene<Incr>) {
+    fn asked(&mut self, _: Id, Incr(client): &Incr, context: &mut Context<Incr>) {
         self.requests += 1;
-        let new = Purchase { since: scene.now, sent_to: Vec::new(), sale: None };
+        let new = Purchase { since: context.now, sent_to: Vec::new(), sale: None };
         self.clients.entry(*client).or_insert(new);
     }
 
-    fn reported(&mut self, by: Id, answer: Answer, scene: &mut Scene<Incr>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Incr>) -> Result<(), Lost> {
         match answer {
             Answer::Ticket(to, ticket) => {
-                self.sell(ticket, Sale { by, to, at: scene.now })?;
+                self.sell(ticket, Sale { by, to, at: context.now })?;
                 if let (Some(killed_at), Some(_)) = (self.killed_at, self.owner()) {
-                    self.outage = Some(scene.now.since(killed_at));
-                    scene.finish();
+                    self.outage = Some(context.now.since(killed_at));
+                    context.finish();
                 }
             }
             Answer::Moved(client, to) => {
@@ -184,20 +190,20 @@ impl World for Copies {
                     purchase.sent_to.push(to);
                     // It is still the same request.
                     self.requests -= 1;
-                    scene.ask(to, Incr(client));
+                    context.ask(to, Incr(client));
                 }
             }
         }
         Ok(())
     }
 
-    fn calm(&mut self, scene: &mut Scene<Incr>) {
+    fn calm(&mut self, context: &mut Context<Incr>) {
         for token in 0..=ALL_HAVE_TICKETS {
-            scene.wake(SETTLES + Millis(token * PATIENCE.0), token);
+            context.wake(SETTLES + Millis(token * TIMEOUT.0), token);
         }
     }
 
-    fn woken(&mut self, token: u64, scene: &mut Scene<Incr>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Incr>) -> Result<(), Lost> {
         match token {
             ALL_HAVE_TICKETS => {
                 let Some(owner) = self.owner() else {
@@ -207,31 +213,31 @@ impl World for Copies {
                 let purchases = self.patient.iter().map(|(_, client)| &self.clients[client]);
                 let waits = purchases.filter_map(|purchase| Some(purchase.sale?.at.since(purchase.since).0));
                 self.waited = Millis(waits.sum::<u64>() / self.patient.len() as u64);
-                scene.note("now the owner dies for good");
-                scene.kill(owner);
-                self.killed_at = Some(scene.now);
+                context.note("now the owner dies for good");
+                context.kill(owner);
+                self.killed_at = Some(context.now);
                 let others = (0..Self::MEMBERS).filter(|node| *node != owner);
                 self.patient = others.zip(CLIENTS + TRY_AGAIN..).collect();
-                return self.woken(TRY_AGAIN, scene);
+                return self.woken(TRY_AGAIN, context);
             }
             TRY_AGAIN => {
                 for (node, client) in self.patient.clone() {
-                    self.ask(node, client, scene);
+                    self.ask(node, client, context);
                 }
                 // A timeline need not show hundreds of them.
-                let outage = scene.now.since(self.killed_at.unwrap_or(scene.now));
-                scene.wake(Millis(20 + outage.0 / 8), TRY_AGAIN);
+                let outage = context.now.since(self.killed_at.unwrap_or(context.now));
+                context.wake(Millis(20 + outage.0 / 8), TRY_AGAIN);
             }
             node => {
                 let (node, client) = (node as Id, CLIENTS + 1 + node);
                 self.patient.push((node, client));
-                self.ask(node, client, scene);
+                self.ask(node, client, context);
             }
         }
         Ok(())
     }
 
-    fn end(&self, _: &Scene<Incr>) -> Result<(), Lost> {
+    fn end(&self, _: &Context<Incr>) -> Result<(), Lost> {
         match self.outage {
             Some(_) => Ok(()),
             None => Err(Lost::live("When the owner has died, another soon takes over.", self.seen())),

@@ -7,7 +7,7 @@ use design::Id;
 use design::catch_up::{CatchUp, Request, Write};
 
 use crate::waste::Waste;
-use crate::{Act, Figure, Lost, Meter, Scene, Timed, Weather, World};
+use crate::{Act, Context, DisruptionMix, Figure, Lost, Meter, Timed, World};
 
 /// Three members, one of them the master. Now and then an operator promotes another one, and does not reach everybody at once. Clients
 /// write to the member that they take for the master.
@@ -19,7 +19,7 @@ pub struct Promotions {
     /// What each member has shown last, also if it is down now.
     shown: [Vec<Write>; Promotions::MEMBERS],
     /// Whom the operator has told each member to follow.
-    told: [Option<Id>; Promotions::MEMBERS],
+    ordered: [Option<Id>; Promotions::MEMBERS],
     /// What comes before each write, and who said so first.
     before: BTreeMap<u32, (Vec<Write>, Id)>,
     /// Which member has ever had which write.
@@ -68,7 +68,7 @@ impl World for Promotions {
     ];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let storm = Weather {
+        let storm = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM.since(FILLED),
             crashes: 6,
@@ -103,20 +103,20 @@ impl World for Promotions {
         schedule
     }
 
-    fn asked(&mut self, member: Id, request: &Request, scene: &mut Scene<Request>) {
+    fn asked(&mut self, member: Id, request: &Request, context: &mut Context<Request>) {
         let master = match request {
             Request::Lead => member,
             Request::Follow(master) => *master,
             Request::Write(_) => return,
         };
-        self.told[member] = Some(master);
+        self.ordered[member] = Some(master);
         // A master that has stood still hears only now what the operator said a while ago.
         if master != self.master && (master == member || self.master == member) {
-            self.promote(master, scene);
+            self.promote(master, context);
         }
     }
 
-    fn reported(&mut self, by: Id, data: Vec<Write>, scene: &mut Scene<Request>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, data: Vec<Write>, context: &mut Context<Request>) -> Result<(), Lost> {
         let known = self.shown[by].iter().zip(&data).take_while(|(before, now)| before == now).count();
         for index in known..data.len() {
             self.follows(by, data[index], &data[..index])?;
@@ -125,7 +125,7 @@ impl World for Promotions {
         if by == self.master {
             self.keeps()?;
         }
-        self.measure(scene.now);
+        self.measure(context.now);
         Ok(())
     }
 
@@ -136,37 +136,37 @@ impl World for Promotions {
         self.waste.sent(now, [&Self::name(from), &Self::name(to)], bytes, lacked);
     }
 
-    fn crashed(&mut self, member: Id, scene: &mut Scene<Request>) {
-        self.told[member] = None;
-        let late = Millis(scene.rng.between(50, 1000));
-        scene.wake(late, member as u64);
+    fn crashed(&mut self, member: Id, context: &mut Context<Request>) {
+        self.ordered[member] = None;
+        let late = Millis(context.rng.between(50, 1000));
+        context.wake(late, member as u64);
     }
 
-    fn calm(&mut self, scene: &mut Scene<Request>) {
-        (0..Self::MEMBERS).for_each(|member| scene.wake(Millis::ZERO, member as u64));
-        scene.wake(SETTLES, WRITE);
+    fn calm(&mut self, context: &mut Context<Request>) {
+        (0..Self::MEMBERS).for_each(|member| context.wake(Millis::ZERO, member as u64));
+        context.wake(SETTLES, WRITE);
     }
 
-    fn woken(&mut self, token: u64, scene: &mut Scene<Request>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Request>) -> Result<(), Lost> {
         if token != WRITE {
-            self.tell(token as Id, scene);
+            self.tell(token as Id, context);
             return Ok(());
         }
         self.look()?;
         if self.quiet.asked.is_empty() {
             self.quiet.base = self.owed.len();
         }
-        self.quiet.asked.push(scene.now);
+        self.quiet.asked.push(context.now);
         let number = self.quiet.asked.len() as u32;
-        let write = Write::new(text(&mut scene.rng), WRITES as u32 + number);
-        scene.ask(self.master, Request::Write(write));
+        let write = Write::new(text(&mut context.rng), WRITES as u32 + number);
+        context.ask(self.master, Request::Write(write));
         if number < QUIET_WRITES {
-            scene.wake(BETWEEN, WRITE);
+            context.wake(BETWEEN, WRITE);
         }
         Ok(())
     }
 
-    fn end(&self, _: &Scene<Request>) -> Result<(), Lost> {
+    fn end(&self, _: &Context<Request>) -> Result<(), Lost> {
         self.look()
     }
 
@@ -181,31 +181,31 @@ impl World for Promotions {
     }
 
     fn costly(&self) -> String {
-        self.waste.told()
+        self.waste.describe()
     }
 }
 
 impl Promotions {
-    fn promote(&mut self, member: Id, scene: &mut Scene<Request>) {
+    fn promote(&mut self, member: Id, context: &mut Context<Request>) {
         self.master = member;
         self.owed.clone_from(&self.shown[member]);
         for other in 0..Self::MEMBERS {
-            let late = if scene.rng.chance(40) { 2500 } else { 10 };
-            let late = Millis(scene.rng.between(1, late));
-            scene.wake(late, other as u64);
+            let late = if context.rng.chance(40) { 2500 } else { 10 };
+            let late = Millis(context.rng.between(1, late));
+            context.wake(late, other as u64);
         }
     }
 
     /// The operator tells a member who the master is, and tries again if it is down.
-    fn tell(&mut self, member: Id, scene: &mut Scene<Request>) {
-        if self.told[member] == Some(self.master) {
+    fn tell(&mut self, member: Id, context: &mut Context<Request>) {
+        if self.ordered[member] == Some(self.master) {
             return;
         }
-        if !scene.up[member] {
-            return scene.wake(Millis(50), member as u64);
+        if !context.up[member] {
+            return context.wake(Millis(50), member as u64);
         }
         let request = if member == self.master { Request::Lead } else { Request::Follow(self.master) };
-        scene.ask(member, request);
+        context.ask(member, request);
     }
 
     /// Wherever a write is, the same writes are before it.
@@ -217,8 +217,8 @@ impl Promotions {
         }
         let seen = format!(
             "a client wrote {write:?} to node {first}, which already had {}\nnode {by} has this write after {}",
-            told(known),
-            told(before)
+            show_writes(known),
+            show_writes(before)
         );
         Err(Lost::safe("No member ever mixes two histories.", seen))
     }
@@ -230,8 +230,8 @@ impl Promotions {
             let seen = format!(
                 "node {} is the master and had {}, now it has {}",
                 self.master,
-                told(&self.owed),
-                told(now)
+                show_writes(&self.owed),
+                show_writes(now)
             );
             return Err(Lost::safe("A master never loses what it has reported.", seen));
         }
@@ -253,7 +253,7 @@ impl Promotions {
         }
         let seen = self.shown.iter().enumerate().map(|(member, data)| {
             let role = if member == master { " (the master)" } else { "" };
-            format!("node {member}{role} has {}", told(data))
+            format!("node {member}{role} has {}", show_writes(data))
         });
         let seen = seen.collect::<Vec<_>>().join("\n");
         Err(Lost::live("Once the network is whole, all members soon have what the master has.", seen))
@@ -275,7 +275,7 @@ fn text(rng: &mut Rng) -> char {
 }
 
 /// The end of the data is where they differ.
-fn told(data: &[Write]) -> String {
+fn show_writes(data: &[Write]) -> String {
     const SHOWN: usize = 8;
     let end: Vec<_> =
         data.iter().skip(data.len().saturating_sub(SHOWN)).map(|write| format!("{write:?}")).collect();

@@ -5,7 +5,7 @@ use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
 use design::{Id, Launch, Task};
 
 use crate::judge::play;
-use crate::{Act, Fault, Figure, Judgement, Lost, Members, Meter, Request, Scene, Timed, World};
+use crate::{Act, Context, Disruption, Figure, Judgement, Lost, Members, Meter, Request, Timed, World};
 
 /// The world asks these members for nothing.
 type Nothing = <DeadOrSlow as Task>::Request;
@@ -52,73 +52,79 @@ impl World for Watchers {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
-        let mut storm: Vec<Fault> =
+        let mut storm: Vec<Disruption> =
             troubled(rng).into_iter().flat_map(|sentinel| troubles(sentinel, rng)).collect();
-        storm.push(Fault::Pause { member: MASTER, lasts: Millis(rng.between(500, 4500)) });
+        storm.push(Disruption::Pause { member: MASTER, lasts: Millis(rng.between(500, 4500)) });
         if rng.chance(50) {
             let by = Millis(rng.between(300, 1200));
-            storm.push(Fault::Slow { from: Members::one(MASTER), to: Members::ALL, by, lasts: Self::STORM });
+            storm.push(Disruption::Slow {
+                from: Members::one(MASTER),
+                to: Members::ALL,
+                by,
+                lasts: Self::STORM,
+            });
         }
-        let begins = |fault| Timed { at: Millis(rng.below(Self::STORM.0)), act: Act::Fault(fault) };
+        let begins =
+            |disruption| Timed { at: Millis(rng.below(Self::STORM.0)), act: Act::Disruption(disruption) };
         let mut storm: Vec<_> = storm.into_iter().map(begins).collect();
         storm.sort_by_key(|timed| timed.at);
         storm
     }
 
-    fn reported(&mut self, by: Id, master: Master, scene: &mut Scene<Nothing>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, master: Master, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let was_quiet = !self.down.contains(&true);
         self.down[by] = master == Master::Down;
-        if !scene.up[MASTER] {
-            if self.unaware(scene).is_empty() {
-                self.noticed = Some((scene.now, by));
-                scene.finish();
+        if !context.up[MASTER] {
+            if self.unaware(context).is_empty() {
+                self.noticed = Some((context.now, by));
+                context.finish();
             }
             return Ok(());
         }
         if master == Master::Up {
             return Ok(());
         }
-        if scene.now.since(scene.still[MASTER]) > AT_WORK {
+        if context.now.since(context.still[MASTER]) > AT_WORK {
             return Err(working(by, "says"));
         }
         if was_quiet {
             self.false_alarms += 1;
-            let back = scene.still[MASTER];
+            let back = context.still[MASTER];
             self.false_alarm = format!(
                 "in that run, {} called the master dead at {}; the master stood still until {back}",
                 Self::name(by),
-                scene.now
+                context.now
             );
         }
         Ok(())
     }
 
-    fn crashed(&mut self, member: Id, _: &mut Scene<Nothing>) {
+    fn crashed(&mut self, member: Id, _: &mut Context<Nothing>) {
         self.down[member] = false;
     }
 
-    fn calm(&mut self, scene: &mut Scene<Nothing>) {
-        scene.wake(SETTLES, SETTLED);
+    fn calm(&mut self, context: &mut Context<Nothing>) {
+        context.wake(SETTLES, SETTLED);
     }
 
-    fn woken(&mut self, token: u64, scene: &mut Scene<Nothing>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Nothing>) -> Result<(), Lost> {
         if token == SETTLED {
-            self.messages = scene.meter.messages;
-            scene.wake(QUIET, 0);
+            self.messages = context.meter.messages;
+            context.wake(QUIET, 0);
             return Ok(());
         }
-        self.messages = scene.meter.messages - self.messages;
+        self.messages = context.meter.messages - self.messages;
         if let Some(sentinel) = self.down.iter().position(|down| *down) {
             return Err(working(sentinel, "still says"));
         }
-        self.killed_at = Some(scene.now);
-        let others = troubled(&mut scene.rng);
-        scene.note("now the master dies, and two sentinels with it");
-        others.iter().chain([&MASTER]).for_each(|member| scene.kill(*member));
+        self.killed_at = Some(context.now);
+        let others = troubled(&mut context.rng);
+        context.note("now the master dies, and two sentinels with it");
+        others.iter().chain([&MASTER]).for_each(|member| context.kill(*member));
         Ok(())
     }
 
-    fn end(&self, scene: &Scene<Nothing>) -> Result<(), Lost> {
+    fn end(&self, context: &Context<Nothing>) -> Result<(), Lost> {
         let Some(killed) = self.killed_at else { return Ok(()) };
         let in_time = "A dead master is noticed in time.";
         if let Some((noticed, last)) = self.noticed {
@@ -132,9 +138,9 @@ impl World for Watchers {
             );
             return Err(Lost::live(in_time, seen).about([last]));
         }
-        let waited = scene.now.since(killed);
-        let unaware = self.unaware(scene);
-        let lost = if unaware.len() == scene.up.iter().filter(|up| **up).count() {
+        let waited = context.now.since(killed);
+        let unaware = self.unaware(context);
+        let lost = if unaware.len() == context.up.iter().filter(|up| **up).count() {
             let names: Vec<String> = unaware.iter().map(|sentinel| Self::name(*sentinel)).collect();
             let seen = format!(
                 "{waited} after the master's death, no sentinel has noticed it; still running: {}",
@@ -164,8 +170,8 @@ impl World for Watchers {
 
 impl Watchers {
     /// The sentinels that run and do not say that the master is dead.
-    fn unaware(&self, scene: &Scene<Nothing>) -> Vec<Id> {
-        (1..Self::MEMBERS).filter(|sentinel| scene.up[*sentinel] && !self.down[*sentinel]).collect()
+    fn unaware(&self, context: &Context<Nothing>) -> Vec<Id> {
+        (1..Self::MEMBERS).filter(|sentinel| context.up[*sentinel] && !self.down[*sentinel]).collect()
     }
 }
 
@@ -182,16 +188,16 @@ fn troubled(rng: &mut Rng) -> [Id; 2] {
 }
 
 /// What keeps a sentinel from its work: nothing, or up to one of each.
-fn troubles(sentinel: Id, rng: &mut Rng) -> Vec<Fault> {
+fn troubles(sentinel: Id, rng: &mut Rng) -> Vec<Disruption> {
     let (one, master) = (Members::one(sentinel), Members::one(MASTER));
     let mut lasts = || Millis(rng.between(500, 10_000));
     let mut troubles = vec![
-        Fault::Crash { member: sentinel, steps: 2, after: Millis(lasts().0 / 4) },
-        Fault::Pause { member: sentinel, lasts: lasts() },
-        Fault::Cut { from: one, to: Members::ALL, both: true, lasts: lasts() },
-        Fault::Cut { from: master, to: one, both: false, lasts: lasts() },
-        Fault::Slow { from: Members::ALL, to: one, by: Millis(900), lasts: lasts() },
-        Fault::Double { from: Members::ALL, to: one, lasts: lasts() },
+        Disruption::Crash { member: sentinel, steps: 2, after: Millis(lasts().0 / 4) },
+        Disruption::Pause { member: sentinel, lasts: lasts() },
+        Disruption::Cut { from: one, to: Members::ALL, both: true, lasts: lasts() },
+        Disruption::Cut { from: master, to: one, both: false, lasts: lasts() },
+        Disruption::Slow { from: Members::ALL, to: one, by: Millis(900), lasts: lasts() },
+        Disruption::Double { from: Members::ALL, to: one, lasts: lasts() },
     ];
     troubles.retain(|_| rng.chance(40));
     troubles

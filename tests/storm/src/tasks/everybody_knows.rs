@@ -7,7 +7,9 @@ use design::everybody_knows::{Dead, EverybodyKnows};
 use design::{Id, Launch};
 
 use crate::judge::play;
-use crate::{Act, Fault, Figure, Judgement, Lost, Meter, Request, Scene, Star, Timed, Weather, World};
+use crate::{
+    Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Star, Timed, World,
+};
 
 /// A hundred nodes. In the storm some of them die. Each time one other notices, and when that one dies, another.
 #[derive(Default)]
@@ -41,7 +43,7 @@ impl World for Hundred {
         &[Figure { name: "the busiest node sends", unit: "bytes/s", most: 330, reference: 167 }];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Dead>> {
-        let weather = Weather {
+        let mix = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM,
             crashes: 12,
@@ -50,7 +52,7 @@ impl World for Hundred {
             slow: 2,
             doubles: 2,
         };
-        let mut storm = weather.draw(rng);
+        let mut storm = mix.draw(rng);
         for _ in 0..2 {
             let node = rng.below(Self::MEMBERS as u64) as Id;
             let [witness, next] = [1, 2].map(|further| (node + further) % Self::MEMBERS);
@@ -63,8 +65,8 @@ impl World for Hundred {
                 }
                 1 | 2 => {
                     let (steps, after) = (rng.between(1, 3) as usize, Millis(rng.between(2, 2000)));
-                    let crash = Fault::Crash { member: witness, steps, after };
-                    storm.push(Timed { at, act: Act::Fault(crash) });
+                    let crash = Disruption::Crash { member: witness, steps, after };
+                    storm.push(Timed { at, act: Act::Disruption(crash) });
                 }
                 _ => {}
             }
@@ -75,57 +77,57 @@ impl World for Hundred {
     }
 
     /// A death happens when it is noticed.
-    fn asked(&mut self, by: Id, Dead(node): &Dead, scene: &mut Scene<Dead>) {
+    fn asked(&mut self, by: Id, Dead(node): &Dead, context: &mut Context<Dead>) {
         if self.deaths.insert(*node, by).is_some() {
             return;
         }
-        scene.note(format!("{} dies", Self::name(*node)));
-        scene.kill(*node);
+        context.note(format!("{} dies", Self::name(*node)));
+        context.kill(*node);
         let unwatched = self.deaths.iter().filter(|(_, by)| *by == node);
-        unwatched.for_each(|(dead, _)| scene.wake(NOTICED, *dead as u64));
+        unwatched.for_each(|(dead, _)| context.wake(NOTICED, *dead as u64));
     }
 
-    fn reported(&mut self, by: Id, Dead(member): Dead, scene: &mut Scene<Dead>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, Dead(member): Dead, context: &mut Context<Dead>) -> Result<(), Lost> {
         if !self.deaths.contains_key(&member) {
             let seen = format!("{} says that {} is dead", Self::name(by), Self::name(member));
             return Err(Lost::safe("No node that is alive is called dead.", seen).about([by]));
         }
         self.said.insert((member, by));
-        if self.late.is_some() && self.unaware(scene).is_none() {
-            scene.finish();
+        if self.late.is_some() && self.unaware(context).is_none() {
+            context.finish();
         }
         Ok(())
     }
 
-    fn crashed(&mut self, member: Id, _: &mut Scene<Dead>) {
+    fn crashed(&mut self, member: Id, _: &mut Context<Dead>) {
         self.said.retain(|(_, by)| *by != member);
     }
 
-    fn calm(&mut self, scene: &mut Scene<Dead>) {
-        scene.wake(IN_TIME, ALL_SHOULD_KNOW);
+    fn calm(&mut self, context: &mut Context<Dead>) {
+        context.wake(IN_TIME, ALL_SHOULD_KNOW);
     }
 
-    fn woken(&mut self, token: u64, scene: &mut Scene<Dead>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Dead>) -> Result<(), Lost> {
         if token == ALL_SHOULD_KNOW {
-            self.bytes = scene.lines.iter().map(|line| line.bytes).max().unwrap_or_default();
-            self.late = self.unaware(scene);
+            self.bytes = context.lines.iter().map(|line| line.bytes).max().unwrap_or_default();
+            self.late = self.unaware(context);
             if self.late.is_none() {
-                scene.finish();
+                context.finish();
             }
             return Ok(());
         }
         let dead = token as Id;
         if self.deaths.contains_key(&self.deaths[&dead]) {
             let mut others = (1..Self::MEMBERS).map(|further| (dead + further) % Self::MEMBERS);
-            others.find(|other| scene.up[*other]).into_iter().for_each(|by| scene.ask(by, Dead(dead)));
+            others.find(|other| context.up[*other]).into_iter().for_each(|by| context.ask(by, Dead(dead)));
             // It may crash in this moment, and not hear it.
-            scene.wake(NOTICED, token);
+            context.wake(NOTICED, token);
         }
         Ok(())
     }
 
-    fn end(&self, scene: &Scene<Dead>) -> Result<(), Lost> {
-        match (self.unaware(scene), &self.late) {
+    fn end(&self, context: &Context<Dead>) -> Result<(), Lost> {
+        match (self.unaware(context), &self.late) {
             (Some(lost), _) => {
                 let rule = "No death is forgotten: sooner or later every node learns of it.".into();
                 Err(Lost { star: Star::Safe, broken: Broken { rule, ..lost.broken }, ..lost })
@@ -146,13 +148,13 @@ impl World for Hundred {
 
 impl Hundred {
     /// A node that runs and does not say that another is dead.
-    fn unaware(&self, scene: &Scene<Dead>) -> Option<Lost> {
+    fn unaware(&self, context: &Context<Dead>) -> Option<Lost> {
         self.deaths.iter().find_map(|(dead, witness)| {
-            let up = (0..Self::MEMBERS).filter(|id| scene.up[*id]);
+            let up = (0..Self::MEMBERS).filter(|id| context.up[*id]);
             let (know, do_not): (Vec<Id>, Vec<Id>) = up.partition(|id| self.said.contains(&(*dead, *id)));
             let unaware = *do_not.first()?;
-            let told = |by: Id, seen: String| {
-                let since = scene.now.since(Self::STORM);
+            let lost = |by: Id, seen: String| {
+                let since = context.now.since(Self::STORM);
                 Lost::live(
                     "Five seconds after the storm, every node that is alive knows who has died.",
                     format!("{since} after the storm, {seen}"),
@@ -164,13 +166,13 @@ impl Hundred {
             Some(if number < 10 {
                 let by = Self::name(*witness);
                 let all = number + do_not.len();
-                told(
+                lost(
                     *witness,
                     format!("{number} of {all} nodes have heard that {dead} is dead; {by} had noticed it"),
                 )
             } else {
                 let by = Self::name(unaware);
-                told(unaware, format!("{by} does not say that {dead} is dead; {number} nodes do"))
+                lost(unaware, format!("{by} does not say that {dead} is dead; {number} nodes do"))
             })
         })
     }

@@ -5,7 +5,7 @@ use design::feed_thirty::{FeedThirty, MASTER, Write};
 use design::{Id, Launch};
 
 use crate::judge::play;
-use crate::{Act, Fault, Figure, Judgement, Lost, Meter, Request, Scene, Timed, Weather, World};
+use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
 /// A master and thirty replicas. When the storm is over, the replica that sends the most dies, and the others still need everything.
 #[derive(Default)]
@@ -59,7 +59,7 @@ impl World for Replicas {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Write>> {
-        let weather = Weather {
+        let mix = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM,
             crashes: 12,
@@ -68,10 +68,12 @@ impl World for Replicas {
             slow: 6,
             doubles: 4,
         };
-        let mut storm = weather.draw(rng);
+        let mut storm = mix.draw(rng);
         // What becomes of writes when their master dies is another task.
         storm.retain(|timed| match timed.act {
-            Act::Fault(Fault::Crash { member, .. } | Fault::Pause { member, .. }) => member != MASTER,
+            Act::Disruption(Disruption::Crash { member, .. } | Disruption::Pause { member, .. }) => {
+                member != MASTER
+            }
             _ => true,
         });
         let mut times: Vec<u64> = (0..8).map(|_| rng.below(Self::STORM.0)).collect();
@@ -85,8 +87,8 @@ impl World for Replicas {
         storm
     }
 
-    fn reported(&mut self, by: Id, write: Write, scene: &mut Scene<Write>) -> Result<(), Lost> {
-        let now = scene.now;
+    fn reported(&mut self, by: Id, write: Write, context: &mut Context<Write>) -> Result<(), Lost> {
+        let now = context.now;
         let place = self.copies[by];
         let known = self.history.iter().position(|written| written.write == write);
         if known.is_some_and(|known| known < place) {
@@ -103,42 +105,42 @@ impl World for Replicas {
         Ok(())
     }
 
-    fn crashed(&mut self, member: Id, _: &mut Scene<Write>) {
+    fn crashed(&mut self, member: Id, _: &mut Context<Write>) {
         self.copies[member] = 0;
     }
 
-    fn calm(&mut self, scene: &mut Scene<Write>) {
-        self.carried = scene.lines.iter().map(|line| line.bytes).collect();
-        self.since = scene.now;
-        scene.wake(PAUSE, 0);
+    fn calm(&mut self, context: &mut Context<Write>) {
+        self.carried = context.lines.iter().map(|line| line.bytes).collect();
+        self.since = context.now;
+        context.wake(PAUSE, 0);
     }
 
-    fn woken(&mut self, _: u64, scene: &mut Scene<Write>) -> Result<(), Lost> {
+    fn woken(&mut self, _: u64, context: &mut Context<Write>) -> Result<(), Lost> {
         let is_last = self.calm_writes == 2 * MEASURED;
         if (self.calm_writes == 0 || is_last)
-            && let Err(lost) = self.complete(scene)
+            && let Err(lost) = self.complete(context)
         {
-            scene.wake(PAUSE, 0);
-            return if scene.now.since(self.since) < SOON { Ok(()) } else { Err(lost) };
+            context.wake(PAUSE, 0);
+            return if context.now.since(self.since) < SOON { Ok(()) } else { Err(lost) };
         }
         if is_last {
-            scene.finish();
+            context.finish();
             return Ok(());
         }
         if self.calm_writes == MEASURED {
-            let sent = |member: &Id| scene.lines[*member].bytes - self.carried[*member];
+            let sent = |member: &Id| context.lines[*member].bytes - self.carried[*member];
             let busiest = (MASTER + 1..Self::MEMBERS).max_by_key(sent).unwrap_or_default();
-            scene.note(format!("now {}, one of the busiest, dies for good", Self::name(busiest)));
-            scene.kill(busiest);
+            context.note(format!("now {}, one of the busiest, dies for good", Self::name(busiest)));
+            context.kill(busiest);
         }
         self.calm_writes += 1;
-        self.since = scene.now;
-        scene.ask(MASTER, Write::new(100 + self.calm_writes));
-        scene.wake(PAUSE, 0);
+        self.since = context.now;
+        context.ask(MASTER, Write::new(100 + self.calm_writes));
+        context.wake(PAUSE, 0);
         Ok(())
     }
 
-    fn end(&self, _: &Scene<Write>) -> Result<(), Lost> {
+    fn end(&self, _: &Context<Write>) -> Result<(), Lost> {
         Ok(())
     }
 
@@ -185,14 +187,14 @@ impl Replicas {
     }
 
     /// Every replica that is up has all that the master has.
-    fn complete(&self, scene: &Scene<Write>) -> Result<(), Lost> {
+    fn complete(&self, context: &Context<Write>) -> Result<(), Lost> {
         let promise = match self.calm_writes {
             0 => "Once the network is whole, every replica soon has everything.",
             _ => "When a replica has died, all others still get everything, and soon.",
         };
         let all = self.history.len();
         let has = |member: &Id| self.copies[*member];
-        if scene.meter.messages == 0 && (all > 0 || self.calm_writes > 0) {
+        if context.meter.messages == 0 && (all > 0 || self.calm_writes > 0) {
             return Err(Lost::safe(
                 "Every replica gets everything.",
                 "clients write, and no node sends anything",
@@ -205,14 +207,14 @@ impl Replicas {
             return Err(Lost::live(promise, seen).about([MASTER]));
         }
         let replicas = MASTER + 1..Self::MEMBERS;
-        let behind: Vec<Id> = replicas.filter(|member| scene.up[*member] && has(member) < all).collect();
+        let behind: Vec<Id> = replicas.filter(|member| context.up[*member] && has(member) < all).collect();
         let Some(first) = behind.iter().copied().min_by_key(has) else { return Ok(()) };
         let mut seen =
             format!("the master has {all} writes, {} has {} of them", Self::name(first), has(&first));
         if behind.len() > 1 {
             seen += &format!("\n{} replicas lack something", behind.len());
         }
-        let waits = |member: &Id| scene.lines[*member].busy.since(scene.now);
+        let waits = |member: &Id| context.lines[*member].busy.since(context.now);
         if let Some(busiest) = (0..Self::MEMBERS).max_by_key(waits).filter(|member| waits(member) > PAUSE) {
             seen += &format!(
                 "\n{} has too much to send: its line is busy for another {}",

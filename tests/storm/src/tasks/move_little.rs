@@ -5,21 +5,21 @@ use design::move_little::{KEYS, MoveLittle, Places, Server};
 use design::{Id, Launch};
 
 use crate::judge::play;
-use crate::{Act, Figure, Judgement, Lost, Meter, Request, Scene, Timed, Weather, World};
+use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
 /// Clients that hear of a change at different times. When the storm is over, it is quiet after each change, and they must agree.
 #[derive(Default)]
 pub struct Clients {
     /// Where each client sends the keys.
     places: [Option<Places>; Clients::MEMBERS],
-    fleet: Fleet,
+    pool: Pool,
     /// What there was each time that it was quiet.
     quiet: Vec<Quiet>,
 }
 
 /// The servers that are there.
 #[derive(Default)]
-struct Fleet {
+struct Pool {
     servers: Vec<Server>,
     /// The `id` of the last one that came.
     known: u64,
@@ -68,7 +68,7 @@ impl World for Clients {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
-        let weather = Weather {
+        let mix = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM,
             crashes: 4,
@@ -77,53 +77,53 @@ impl World for Clients {
             slow: 3,
             doubles: 2,
         };
-        let mut storm = weather.draw(rng);
-        let mut fleet = Fleet::new(rng);
+        let mut storm = mix.draw(rng);
+        let mut pool = Pool::new(rng);
         for _ in 0..rng.between(1, 2) {
             let at = rng.below(Self::STORM.0 - LATE);
             for client in 0..Self::MEMBERS {
                 if rng.chance(70) {
                     let at = Millis(at + rng.below(LATE));
-                    storm.push(Timed { at, act: Act::Request(client, fleet.list(rng)) });
+                    storm.push(Timed { at, act: Act::Request(client, pool.list(rng)) });
                 }
             }
-            fleet.change(rng);
+            pool.change(rng);
         }
         storm
     }
 
-    fn reported(&mut self, by: Id, places: Places, _: &mut Scene<Vec<Server>>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, places: Places, _: &mut Context<Vec<Server>>) -> Result<(), Lost> {
         self.places[by] = Some(places);
         Ok(())
     }
 
-    fn crashed(&mut self, member: Id, _: &mut Scene<Vec<Server>>) {
+    fn crashed(&mut self, member: Id, _: &mut Context<Vec<Server>>) {
         self.places[member] = None;
     }
 
-    fn calm(&mut self, scene: &mut Scene<Vec<Server>>) {
-        self.fleet = Fleet::new(&mut scene.rng);
-        Self::spread(scene);
+    fn calm(&mut self, context: &mut Context<Vec<Server>>) {
+        self.pool = Pool::new(&mut context.rng);
+        Self::spread(context);
     }
 
     /// Token 0: it is quiet. Any other: a client hears of the servers.
-    fn woken(&mut self, token: u64, scene: &mut Scene<Vec<Server>>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Vec<Server>>) -> Result<(), Lost> {
         if let Some(client) = token.checked_sub(1) {
-            let servers = self.fleet.list(&mut scene.rng);
-            scene.ask(client as Id, servers);
+            let servers = self.pool.list(&mut context.rng);
+            context.ask(client as Id, servers);
             return Ok(());
         }
-        let quiet = Quiet { servers: self.fleet.servers.clone(), places: self.agreed()? };
+        let quiet = Quiet { servers: self.pool.servers.clone(), places: self.agreed()? };
         quiet.has_room()?;
         self.quiet.push(quiet);
         if self.quiet.len() <= CHANGES {
-            self.fleet.change(&mut scene.rng);
-            Self::spread(scene);
+            self.pool.change(&mut context.rng);
+            Self::spread(context);
         }
         Ok(())
     }
 
-    fn end(&self, _: &Scene<Vec<Server>>) -> Result<(), Lost> {
+    fn end(&self, _: &Context<Vec<Server>>) -> Result<(), Lost> {
         Ok(())
     }
 
@@ -138,7 +138,7 @@ impl World for Clients {
     fn costly(&self) -> String {
         let changes = self.quiet.iter().zip(self.quiet.iter().skip(1));
         let worst = changes.max_by_key(|(before, after)| before.strayed(after));
-        worst.map_or(String::new(), |(before, after)| before.told(after))
+        worst.map_or(String::new(), |(before, after)| before.describe(after))
     }
 
     fn judge(launch: Launch<MoveLittle>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
@@ -148,12 +148,12 @@ impl World for Clients {
 
 impl Clients {
     /// Each client hears of the servers sooner or later, and then it is quiet.
-    fn spread(scene: &mut Scene<Vec<Server>>) {
+    fn spread(context: &mut Context<Vec<Server>>) {
         for client in 1..=Self::MEMBERS as u64 {
-            let late = Millis(scene.rng.below(LATE));
-            scene.wake(late, client);
+            let late = Millis(context.rng.below(LATE));
+            context.wake(late, client);
         }
-        scene.wake(QUIET, 0);
+        context.wake(QUIET, 0);
     }
 
     /// Where all clients send the keys.
@@ -171,7 +171,7 @@ impl Clients {
                     places.len()
                 )));
             }
-            let is_there = |id: &u64| self.fleet.servers.iter().any(|server| server.id == *id);
+            let is_there = |id: &u64| self.pool.servers.iter().any(|server| server.id == *id);
             if let Some(key) = places.iter().position(|id| !is_there(id)) {
                 return Err(lost(format!(
                     "{name} sends key {key} to s{}, which does not exist",
@@ -197,14 +197,14 @@ impl Clients {
     }
 }
 
-impl Fleet {
+impl Pool {
     /// Some of eight servers, so that lists from the storm and from afterwards have servers in common.
-    fn new(rng: &mut Rng) -> Fleet {
-        let mut fleet = Fleet::default();
-        (0..8).for_each(|_| fleet.add());
-        fleet.servers = fleet.list(rng);
-        fleet.servers.truncate(rng.between(4, 6) as usize);
-        fleet
+    fn new(rng: &mut Rng) -> Pool {
+        let mut pool = Pool::default();
+        (0..8).for_each(|_| pool.add());
+        pool.servers = pool.list(rng);
+        pool.servers.truncate(rng.between(4, 6) as usize);
+        pool
     }
 
     fn add(&mut self) {
@@ -295,25 +295,25 @@ impl Quiet {
     }
 
     /// What a change has cost.
-    fn told(&self, after: &Quiet) -> String {
+    fn describe(&self, after: &Quiet) -> String {
         let gone = |here: &Quiet, there: &Quiet, what: &str| {
             let server = here.servers.iter().find(|server| there.share(server.id) == 0)?;
             Some(format!("{server:?} {what}"))
         };
         let change: Vec<_> =
             [gone(self, after, "left"), gone(after, self, "came")].into_iter().flatten().collect();
-        let mut told = format!(
+        let mut text = format!(
             "when {}, {} of {KEYS} keys moved, and {} had to",
             change.join(" and "),
             self.moved(after).len(),
             self.needed(after)
         );
         if self.strayed(after) > 0 {
-            told += &format!(
+            text += &format!(
                 "\nof these, {} moved between servers that were there before and after",
                 self.strayed(after)
             );
         }
-        told
+        text
     }
 }

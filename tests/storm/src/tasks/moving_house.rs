@@ -7,13 +7,13 @@ use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request};
 use design::{Id, Launch};
 
 use crate::judge::play;
-use crate::{Act, Figure, Judgement, Lost, Meter, Scene, Timed, Weather, World};
+use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
 /// A slot moves from node 0 to node 1 in a storm, and on to node 2 when all is quiet. Clients know its former address, and are sent on.
 #[derive(Default)]
 pub struct Houses {
     /// Who was told each value of each key first.
-    told: BTreeMap<(Key, u64), Told>,
+    first_replies: BTreeMap<(Key, u64), Reply>,
     /// How often each key was asked for.
     requests: BTreeMap<Key, u64>,
     clients: BTreeMap<Client, Visit>,
@@ -28,7 +28,7 @@ pub struct Houses {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Told {
+struct Reply {
     by: Id,
     to: Client,
     at: Millis,
@@ -40,7 +40,7 @@ struct Visit {
     since: Millis,
     /// The nodes that it has been sent to since it asked last.
     sent_to: Vec<Id>,
-    told: Option<Told>,
+    reply: Option<Reply>,
 }
 
 const MOVES_AT: Millis = Millis(300);
@@ -50,7 +50,7 @@ const QUIET_MOVE: Millis = Millis(1500);
 /// An operator says so often where the slot should be.
 const ORDERS: Millis = Millis(500);
 /// So long a client waits when nothing is broken and nothing moves.
-const PATIENCE: Millis = Millis(100);
+const TIMEOUT: Millis = Millis(100);
 /// A client that has no answer asks again so often.
 const AGAIN: Millis = Millis(20);
 /// As many redirections as a client follows at a time.
@@ -73,20 +73,20 @@ impl Houses {
     }
 
     /// A new client wants this key, and asks at the slot's former address.
-    fn visit(&mut self, key: Key, scene: &mut Scene<Request>) -> Client {
+    fn visit(&mut self, key: Key, context: &mut Context<Request>) -> Client {
         let client = self.clients.last_key_value().map_or(0, |(last, _)| *last).max(CLIENTS) + 1;
-        self.ask(client, key, scene);
+        self.ask(client, key, context);
         client
     }
 
-    fn ask(&mut self, client: Client, key: Key, scene: &mut Scene<Request>) {
-        let new = Visit { key, since: scene.now, sent_to: Vec::new(), told: None };
+    fn ask(&mut self, client: Client, key: Key, context: &mut Context<Request>) {
+        let new = Visit { key, since: context.now, sent_to: Vec::new(), reply: None };
         self.clients.entry(client).or_insert(new).sent_to.clear();
-        scene.ask(self.addresses().0, Request::Incr(client, key));
+        context.ask(self.addresses().0, Request::Incr(client, key));
     }
 
-    fn value(&mut self, value: u64, told: Told) -> Result<(), Lost> {
-        let Told { by, to, at } = told;
+    fn value(&mut self, value: u64, reply: Reply) -> Result<(), Lost> {
+        let Reply { by, to, at } = reply;
         let Some(visit) = self.clients.get_mut(&to) else { return Ok(()) };
         let (key, requests) = (visit.key, self.requests[&visit.key]);
         if value > requests {
@@ -95,14 +95,14 @@ impl Houses {
             );
             return Err(Lost::safe("No key has a greater value than the number of requests for it.", seen));
         }
-        let first = *self.told.entry((key, value)).or_insert(told);
+        let first = *self.first_replies.entry((key, value)).or_insert(reply);
         if (first.by, first.to) != (by, to) {
             let line =
-                |Told { by, to, at }| format!("{at}: node {by} raised key {key} to {value} for client {to}");
-            let seen = format!("{}\n{}", line(first), line(told));
+                |Reply { by, to, at }| format!("{at}: node {by} raised key {key} to {value} for client {to}");
+            let seen = format!("{}\n{}", line(first), line(reply));
             return Err(Lost::safe("No key is lost or duplicated.", seen));
         }
-        if self.left_at.is_some() && visit.told.is_none() {
+        if self.left_at.is_some() && visit.reply.is_none() {
             let waited = at.since(visit.since);
             if waited > self.waited.0 {
                 self.waited =
@@ -112,19 +112,19 @@ impl Houses {
         if by == 1 {
             self.empty_at = at;
         }
-        visit.told.get_or_insert(told);
+        visit.reply.get_or_insert(reply);
         Ok(())
     }
 
     /// Whether the last client has its answer from this node.
     fn has_moved(&self, to: Id) -> Result<(), Lost> {
-        let Some((client, Visit { key, sent_to, told, .. })) = self.clients.last_key_value() else {
+        let Some((client, Visit { key, sent_to, reply, .. })) = self.clients.last_key_value() else {
             return Ok(());
         };
         let way: String = sent_to.iter().map(|to| format!(", was sent to node {to}")).collect();
-        let end = match told {
-            Some(Told { by, .. }) if *by == to => return Ok(()),
-            Some(Told { by, .. }) => format!("found it at node {by}"),
+        let end = match reply {
+            Some(Reply { by, .. }) if *by == to => return Ok(()),
+            Some(Reply { by, .. }) => format!("found it at node {by}"),
             None => "got no answer".into(),
         };
         let promise = format!("Once all is quiet, all keys are soon at node {to}.");
@@ -137,7 +137,7 @@ impl World for Houses {
 
     const MEMBERS: usize = 3;
     const STORM: Millis = Millis(3000);
-    const CALM: Millis = Millis(SETTLES.0 + QUIET_MOVE.0 + 2 * (KEYS as u64 + 1) * PATIENCE.0);
+    const CALM: Millis = Millis(SETTLES.0 + QUIET_MOVE.0 + 2 * (KEYS as u64 + 1) * TIMEOUT.0);
     const LINE: Option<u64> = Some(16);
     const FIGURES: &'static [Figure] = &[Figure {
         name: "longest time that a client waits, while the slot moves in quiet times",
@@ -147,9 +147,16 @@ impl World for Houses {
     }];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let weather =
-            Weather { members: 2, until: Self::STORM, crashes: 20, pauses: 2, cuts: 4, slow: 4, doubles: 4 };
-        let mut schedule = weather.draw(rng);
+        let mix = DisruptionMix {
+            members: 2,
+            until: Self::STORM,
+            crashes: 20,
+            pauses: 2,
+            cuts: 4,
+            slow: 4,
+            doubles: 4,
+        };
+        let mut schedule = mix.draw(rng);
         let orders = (MOVES_AT.0..Self::STORM.0).step_by(ORDERS.0 as usize);
         schedule.extend(orders.map(|at| Timed { at: Millis(at), act: Act::Request(0, Request::Move(1)) }));
         let pace = Self::STORM.0 / CLIENTS;
@@ -162,17 +169,17 @@ impl World for Houses {
         schedule
     }
 
-    fn asked(&mut self, _: Id, request: &Request, scene: &mut Scene<Request>) {
+    fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {
         if let Request::Incr(client, key) = *request {
             *self.requests.entry(key).or_default() += 1;
-            let new = Visit { key, since: scene.now, sent_to: Vec::new(), told: None };
+            let new = Visit { key, since: context.now, sent_to: Vec::new(), reply: None };
             self.clients.entry(client).or_insert(new);
         }
     }
 
-    fn reported(&mut self, by: Id, answer: Answer, scene: &mut Scene<Request>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, answer: Answer, context: &mut Context<Request>) -> Result<(), Lost> {
         match answer {
-            Answer::Value(to, value) => self.value(value.number(), Told { by, to, at: scene.now })?,
+            Answer::Value(to, value) => self.value(value.number(), Reply { by, to, at: context.now })?,
             Answer::Ask(client, to) => {
                 let visit = self.clients.get_mut(&client).filter(|visit| visit.sent_to.len() < MOST_HOPS);
                 if let Some(visit) = visit
@@ -181,65 +188,65 @@ impl World for Houses {
                     visit.sent_to.push(to);
                     // It is still the same request.
                     *self.requests.entry(visit.key).or_default() -= 1;
-                    scene.ask(to, Request::Incr(client, visit.key));
+                    context.ask(to, Request::Incr(client, visit.key));
                 }
             }
         }
         Ok(())
     }
 
-    fn calm(&mut self, scene: &mut Scene<Request>) {
-        scene.wake(Millis(1), ORDER);
-        scene.wake(SETTLES, ASK_FOR_ALL);
+    fn calm(&mut self, context: &mut Context<Request>) {
+        context.wake(Millis(1), ORDER);
+        context.wake(SETTLES, ASK_FOR_ALL);
     }
 
-    fn woken(&mut self, token: u64, scene: &mut Scene<Request>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Request>) -> Result<(), Lost> {
         let (former, next) = self.addresses();
         match token {
             ORDER => {
-                scene.ask(former, Request::Move(next));
+                context.ask(former, Request::Move(next));
             }
             ASK_FOR_ALL => {
                 if self.asked_for > 0 {
                     self.has_moved(next)?;
                 }
                 if self.asked_for < KEYS {
-                    self.visit(self.asked_for, scene);
+                    self.visit(self.asked_for, context);
                     self.asked_for += 1;
-                    scene.wake(PATIENCE, ASK_FOR_ALL);
+                    context.wake(TIMEOUT, ASK_FOR_ALL);
                 } else if self.left_at.is_some() {
-                    scene.finish();
+                    context.finish();
                 } else {
-                    scene.note(format!("node {former} is empty, and goes for good"));
-                    scene.kill(former);
-                    self.left_at = Some(scene.now);
+                    context.note(format!("node {former} is empty, and goes for good"));
+                    context.kill(former);
+                    self.left_at = Some(context.now);
                     self.asked_for = 0;
-                    scene.ask(next, Request::Move(next + 1));
-                    scene.wake(PACE, NEXT_CLIENT);
-                    scene.wake(QUIET_MOVE, ASK_FOR_ALL);
+                    context.ask(next, Request::Move(next + 1));
+                    context.wake(PACE, NEXT_CLIENT);
+                    context.wake(QUIET_MOVE, ASK_FOR_ALL);
                 }
             }
             NEXT_CLIENT => {
-                let key = scene.rng.below(KEYS as u64) as Key;
-                let client = self.visit(key, scene);
-                scene.wake(AGAIN, client);
+                let key = context.rng.below(KEYS as u64) as Key;
+                let client = self.visit(key, context);
+                context.wake(AGAIN, client);
                 // When the former node has sent fifty of them on, there is nothing more to see.
                 let last = self.empty_at.max(self.left_at.unwrap_or_default()) + Millis(50 * PACE.0);
-                if scene.now < last && self.asked_for == 0 {
-                    scene.wake(PACE, NEXT_CLIENT);
+                if context.now < last && self.asked_for == 0 {
+                    context.wake(PACE, NEXT_CLIENT);
                 }
             }
             client => {
-                if let Some(Visit { key, told: None, .. }) = self.clients.get(&client) {
-                    self.ask(client, *key, scene);
-                    scene.wake(AGAIN, client);
+                if let Some(Visit { key, reply: None, .. }) = self.clients.get(&client) {
+                    self.ask(client, *key, context);
+                    context.wake(AGAIN, client);
                 }
             }
         }
         Ok(())
     }
 
-    fn end(&self, _: &Scene<Request>) -> Result<(), Lost> {
+    fn end(&self, _: &Context<Request>) -> Result<(), Lost> {
         Ok(())
     }
 

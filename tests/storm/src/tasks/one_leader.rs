@@ -7,7 +7,7 @@ use design::one_leader::{Leader, OneLeader};
 use design::{Id, Launch, Task};
 
 use crate::judge::play;
-use crate::{Figure, Judgement, Lost, Meter, Request, Scene, Timed, Weather, World};
+use crate::{Context, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
 /// The world asks these members for nothing.
 type Nothing = <OneLeader as Task>::Request;
@@ -35,10 +35,10 @@ impl Sentinels {
         (up[first.id] && views.all(|view| view == Some(first))).then_some(first)
     }
 
-    fn look(&mut self, scene: &Scene<Nothing>) {
-        match (self.agreed(&scene.up), self.agreed) {
+    fn look(&mut self, context: &Context<Nothing>) {
+        match (self.agreed(&context.up), self.agreed) {
             (Some(leader), Some((_, before))) if leader == before => {}
-            (leader, _) => self.agreed = leader.map(|leader| (scene.now, leader)),
+            (leader, _) => self.agreed = leader.map(|leader| (context.now, leader)),
         }
     }
 }
@@ -55,7 +55,7 @@ impl World for Sentinels {
     ];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
-        let weather = Weather {
+        let mix = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM,
             crashes: 12,
@@ -64,10 +64,10 @@ impl World for Sentinels {
             slow: 5,
             doubles: 4,
         };
-        weather.draw(rng)
+        mix.draw(rng)
     }
 
-    fn reported(&mut self, by: Id, leader: Leader, scene: &mut Scene<Nothing>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, leader: Leader, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let Leader { epoch, id } = leader;
         let (first, witness) = *self.leaders.entry(epoch).or_insert((id, by));
         if first != id {
@@ -77,40 +77,40 @@ impl World for Sentinels {
             return Err(Lost::safe("Never two leaders in one epoch.", seen));
         }
         self.views[by] = Some(leader);
-        self.look(scene);
+        self.look(context);
         Ok(())
     }
 
-    fn crashed(&mut self, member: Id, scene: &mut Scene<Nothing>) {
+    fn crashed(&mut self, member: Id, context: &mut Context<Nothing>) {
         self.views[member] = None;
-        self.look(scene);
+        self.look(context);
     }
 
-    fn calm(&mut self, scene: &mut Scene<Nothing>) {
-        self.messages_before = scene.meter.messages;
-        scene.wake(SETTLES, 0);
+    fn calm(&mut self, context: &mut Context<Nothing>) {
+        self.messages_before = context.meter.messages;
+        context.wake(SETTLES, 0);
     }
 
-    fn woken(&mut self, _: u64, scene: &mut Scene<Nothing>) -> Result<(), Lost> {
+    fn woken(&mut self, _: u64, context: &mut Context<Nothing>) -> Result<(), Lost> {
         let Some((_, leader)) = self.agreed else {
             return Err(Lost::live(
                 "Once the network is whole, all soon agree on a leader.",
-                self.seen(scene),
+                self.seen(context),
             ));
         };
-        self.messages_before = scene.meter.messages - self.messages_before;
-        self.killed_at = Some(scene.now);
-        scene.note("now the leader dies for good");
-        scene.kill(leader.id);
+        self.messages_before = context.meter.messages - self.messages_before;
+        self.killed_at = Some(context.now);
+        context.note("now the leader dies for good");
+        context.kill(leader.id);
         Ok(())
     }
 
-    fn end(&self, scene: &Scene<Nothing>) -> Result<(), Lost> {
+    fn end(&self, context: &Context<Nothing>) -> Result<(), Lost> {
         match self.agreed {
             Some(_) => Ok(()),
             None => Err(Lost::live(
                 "When a leader has died, the others soon agree on a new one.",
-                self.seen(scene),
+                self.seen(context),
             )),
         }
     }
@@ -126,15 +126,15 @@ impl World for Sentinels {
 }
 
 impl Sentinels {
-    fn seen(&self, scene: &Scene<Nothing>) -> String {
+    fn seen(&self, context: &Context<Nothing>) -> String {
         let views = self.views.iter().enumerate().map(|(member, view)| match view {
-            _ if !scene.up[member] => format!("node {member} is down"),
+            _ if !context.up[member] => format!("node {member} is down"),
             None => format!("node {member} has named nobody since it started"),
             Some(Leader { epoch, id }) => format!("node {member} says that node {id} leads in epoch {epoch}"),
         });
         format!(
             "{} after the end of the storm:\n{}",
-            scene.now.since(Self::STORM),
+            context.now.since(Self::STORM),
             views.collect::<Vec<_>>().join("\n")
         )
     }

@@ -5,7 +5,7 @@ use design::Id;
 use design::true_copy::{Data, MASTER, REPLICA, Request, TrueCopy, Value};
 
 use crate::waste::Waste;
-use crate::{Act, Fault, Figure, Lost, Meter, Scene, Timed, Weather, World};
+use crate::{Act, Context, Disruption, DisruptionMix, Figure, Lost, Meter, Timed, World};
 
 /// A master that never crashes, and a replica that sometimes does.
 #[derive(Default)]
@@ -54,7 +54,7 @@ impl World for Pair {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let storm = Weather {
+        let storm = DisruptionMix {
             members: Self::MEMBERS,
             until: Self::STORM.since(FILLED),
             crashes: 3,
@@ -66,7 +66,7 @@ impl World for Pair {
         let mut schedule = storm.draw(rng);
         for timed in &mut schedule {
             timed.at += FILLED;
-            if let Act::Fault(Fault::Crash { member, .. }) = &mut timed.act {
+            if let Act::Disruption(Disruption::Crash { member, .. }) = &mut timed.act {
                 *member = REPLICA;
             }
         }
@@ -82,7 +82,7 @@ impl World for Pair {
         schedule
     }
 
-    fn asked(&mut self, _: Id, request: &Request, scene: &mut Scene<Request>) {
+    fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {
         let mut data = self.now();
         match *request {
             Request::Set(key, value) => {
@@ -95,12 +95,12 @@ impl World for Pair {
         }
         // To delete a key that is not there changes nothing, so there is nothing to wait for.
         if self.quiet_writes > 0 && data != self.copy {
-            self.waiting = Some(scene.now);
+            self.waiting = Some(context.now);
         }
         self.had.push(data);
     }
 
-    fn reported(&mut self, by: Id, copy: Data, scene: &mut Scene<Request>) -> Result<(), Lost> {
+    fn reported(&mut self, by: Id, copy: Data, context: &mut Context<Request>) -> Result<(), Lost> {
         if by == MASTER {
             return Ok(());
         }
@@ -112,7 +112,7 @@ impl World for Pair {
         if self.copy == self.now()
             && let Some(since) = self.waiting.take()
         {
-            self.took.push(scene.now.since(since).0);
+            self.took.push(context.now.since(since).0);
         }
         Ok(())
     }
@@ -127,22 +127,22 @@ impl World for Pair {
         self.waste.sent(now, [&Self::name(from), &Self::name(to)], bytes, lacked);
     }
 
-    fn calm(&mut self, scene: &mut Scene<Request>) {
-        scene.wake(SETTLES, 0);
+    fn calm(&mut self, context: &mut Context<Request>) {
+        context.wake(SETTLES, 0);
     }
 
-    fn woken(&mut self, _: u64, scene: &mut Scene<Request>) -> Result<(), Lost> {
+    fn woken(&mut self, _: u64, context: &mut Context<Request>) -> Result<(), Lost> {
         self.look()?;
         self.quiet_writes += 1;
-        let change = change(&mut scene.rng, KEYS + WRITES + self.quiet_writes);
-        scene.ask(MASTER, change);
+        let change = change(&mut context.rng, KEYS + WRITES + self.quiet_writes);
+        context.ask(MASTER, change);
         if self.quiet_writes < QUIET_WRITES {
-            scene.wake(BETWEEN, 0);
+            context.wake(BETWEEN, 0);
         }
         Ok(())
     }
 
-    fn end(&self, _: &Scene<Request>) -> Result<(), Lost> {
+    fn end(&self, _: &Context<Request>) -> Result<(), Lost> {
         self.look()
     }
 
@@ -154,7 +154,7 @@ impl World for Pair {
     }
 
     fn costly(&self) -> String {
-        self.waste.told()
+        self.waste.describe()
     }
 }
 

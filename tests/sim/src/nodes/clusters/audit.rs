@@ -1,4 +1,4 @@
-//! The book: what each node has done and told, and the rules that are checked with each entry.
+//! A record of what each node has done and told, and the rules that are checked with each entry.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,14 +11,14 @@ use super::elections::Ballots;
 use super::losses::Custody;
 use super::node_record::NodeRecord;
 use super::stopwatch::Stopwatch;
-use super::wiretap::{Told, What};
+use super::wiretap::{Message, SentPacket};
 use super::{EPOCHS_GROW, FAIL_BY_MAJORITY, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER};
 use crate::nodes::NodeHost;
 use crate::world::{Conn, HostId, World};
 
 /// Who takes part, and what nodes were told to go by.
 #[derive(Clone, Debug)]
-pub struct Cast {
+pub struct Roster {
     /// The nodes, those included that join later.
     pub nodes: Vec<HostId>,
     /// The clients: [`ClusterClient`](super::ClusterClient)s.
@@ -31,16 +31,16 @@ pub struct Cast {
     pub liar: Option<HostId>,
 }
 
-/// The book. Shared with the world, whose rule it is.
+/// What has been seen so far. Shared with the world, which checks it after every step.
 #[derive(Debug)]
 pub struct Audit {
-    pub(super) cast: Cast,
+    pub(super) roster: Roster,
     pub(super) records: Vec<NodeRecord>,
     pub(super) ballots: Ballots,
     pub(super) stopwatch: Stopwatch,
     pub(super) custody: Custody,
     /// Somebody may take an epoch without votes: an operator is at work.
-    free_hand: bool,
+    unvoted_epochs: bool,
     /// Who has claimed slots in an epoch.
     claims: BTreeMap<Epoch, BTreeSet<NodeId>>,
     /// Epochs that two masters have claimed.
@@ -55,36 +55,36 @@ pub struct Audit {
 pub enum Stage {
     /// It was decided, and may not be on the disk yet.
     Decided,
-    /// It was told.
-    Told,
+    /// It was sent.
+    Sent,
 }
 
 impl Audit {
-    /// Begins to look at the cast, and makes what it sees a rule of the world. `free_hand`: epochs may be taken without
+    /// Begins to look at these hosts, and makes what it sees a rule of the world. `unvoted_epochs`: epochs may be taken without
     /// votes.
-    pub fn watch(world: &mut World<'_>, cast: Cast, free_hand: bool) -> Rc<RefCell<Audit>> {
-        let records = cast.nodes.iter().map(|host| NodeRecord::new(*host, world)).collect();
+    pub fn watch(world: &mut World<'_>, roster: Roster, unvoted_epochs: bool) -> Rc<RefCell<Audit>> {
+        let records = roster.nodes.iter().map(|host| NodeRecord::new(*host, world)).collect();
         let audit = Audit {
             records,
             ballots: Ballots::default(),
-            stopwatch: Stopwatch::new(cast.clients.len()),
-            custody: Custody::new(cast.clients.len()),
-            cast,
-            free_hand,
+            stopwatch: Stopwatch::new(roster.clients.len()),
+            custody: Custody::new(roster.clients.len()),
+            roster,
+            unvoted_epochs,
             claims: BTreeMap::new(),
             collisions: BTreeSet::new(),
             failures: 0,
             newest_voter: None,
         };
         let audit = Rc::new(RefCell::new(audit));
-        let book = Rc::clone(&audit);
-        world.always(move |world| book.borrow_mut().check(world));
+        let shared = Rc::clone(&audit);
+        world.always(move |world| shared.borrow_mut().check(world));
         audit
     }
 
     /// From now on epochs may be taken without votes, or may not.
-    pub fn set_free_hand(&mut self, free_hand: bool) {
-        self.free_hand = free_hand;
+    pub fn allow_unvoted_epochs(&mut self, unvoted_epochs: bool) {
+        self.unvoted_epochs = unvoted_epochs;
     }
 
     /// A node that has just voted: asked for once.
@@ -114,12 +114,12 @@ impl Audit {
 
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
         let id = world.last_stepped();
-        if let Some(place) = self.cast.clients.iter().position(|client| *client == id) {
+        if let Some(place) = self.roster.clients.iter().position(|client| *client == id) {
             self.stopwatch.note_writes(world, place, id);
-            self.custody.note_writes(world, &self.cast.nodes, place, id);
+            self.custody.note_writes(world, &self.roster.nodes, place, id);
             return Ok(());
         }
-        if self.cast.liar == Some(id) {
+        if self.roster.liar == Some(id) {
             return Ok(());
         }
         let Some(place) = self.records.iter().position(|record| record.host == id) else { return Ok(()) };
@@ -136,9 +136,9 @@ impl Audit {
         let Some(wiretap) = node.wiretap() else { return Ok(()) };
         let record = &mut self.records[place];
         record.note_ballots(world, wiretap.ballots());
-        let from = std::mem::replace(&mut record.told, wiretap.told().len());
-        for told in &wiretap.told()[from..] {
-            self.hear(world, place, &view, told)?;
+        let from = std::mem::replace(&mut record.packets_seen, wiretap.sent().len());
+        for packet in &wiretap.sent()[from..] {
+            self.hear(world, place, &view, packet)?;
         }
         self.records[place].looked_at = world.now();
         Ok(())
@@ -194,12 +194,12 @@ impl Audit {
             return Err(Broken::new(EPOCHS_GROW, detail));
         }
         let stood = self.ballots.has_asked(myself.config_epoch(), view.me());
-        record.note_owned(view, self.free_hand && stood)?;
+        record.note_owned(view, self.unvoted_epochs && stood)?;
         record.note_the_silent(now, view);
         record.note_rank(now, world, view);
         // Where somebody lies, epochs may rise by as much as it likes.
-        if self.cast.liar.is_none() {
-            record.note_stand(view.current_epoch(), now, self.cast.timeout);
+        if self.roster.liar.is_none() {
+            record.note_stand(view.current_epoch(), now, self.roster.timeout);
         }
         record.current_epoch = view.current_epoch();
         if view.last_vote_epoch() > record.last_vote {
@@ -209,7 +209,7 @@ impl Audit {
         let was = (record.is_master, record.master);
         (record.is_master, record.master) = (myself.is_master(), myself.master());
         match (was.0, record.is_master) {
-            (false, true) if !myself.slots().is_empty() && self.cast.liar.is_none() => {
+            (false, true) if !myself.slots().is_empty() && self.roster.liar.is_none() => {
                 self.check_winner(world, place, view, was.1)?;
                 self.stopwatch.note_promotion(now, was.1.and_then(|id| self.host_of(id)));
             }
@@ -219,11 +219,11 @@ impl Audit {
         let record = &mut self.records[place];
         record.size = view.size();
         // Where somebody lies, nobody can tell who serves what.
-        if self.cast.liar.is_some() {
+        if self.roster.liar.is_some() {
             return Ok(());
         }
         let host = record.host;
-        self.custody.look(world, &self.cast.clients, host, view, self.free_hand)
+        self.custody.look(world, &self.roster.clients, host, view, self.unvoted_epochs)
     }
 
     /// A packet has left.
@@ -232,40 +232,40 @@ impl Audit {
         world: &World<'_>,
         place: usize,
         view: &ClusterView<'_>,
-        told: &Told,
+        packet: &SentPacket,
     ) -> Result<(), Broken> {
         let record = &mut self.records[place];
-        let before = record.said.insert(told.conn, told.current_epoch).unwrap_or_default();
-        if told.current_epoch < before {
-            let detail = format!("it told of {}, and before that of {before}", told.current_epoch);
+        let before = record.said.insert(packet.conn, packet.current_epoch).unwrap_or_default();
+        if packet.current_epoch < before {
+            let detail = format!("it told of {}, and before that of {before}", packet.current_epoch);
             return Err(Broken::new(EPOCHS_GROW, detail));
         }
         // Where somebody lies, others do what they would not do if they knew.
-        let all_honest = self.cast.liar.is_none();
-        match told.what {
-            What::Ask { forced } if all_honest => self.note_candidate(world, place, told, forced)?,
-            What::Vote => {
-                let candidate = world.peer(self.records[place].host, told.conn);
-                if self.note_vote(world, place, told.current_epoch, candidate)? {
-                    self.newest_voter = Some((self.records[place].host, Stage::Told));
+        let all_honest = self.roster.liar.is_none();
+        match packet.what {
+            Message::Ask { forced } if all_honest => self.note_candidate(world, place, packet, forced)?,
+            Message::Vote => {
+                let candidate = world.peer(self.records[place].host, packet.conn);
+                if self.note_vote(world, place, packet.current_epoch, candidate)? {
+                    self.newest_voter = Some((self.records[place].host, Stage::Sent));
                 }
             }
-            What::Fail(about) if all_honest => self.check_agreement(world, place, view, about)?,
-            What::Ask { .. } | What::Fail(_) | What::Beat | What::Other => {}
+            Message::Fail(about) if all_honest => self.check_agreement(world, place, view, about)?,
+            Message::Ask { .. } | Message::Fail(_) | Message::Beat | Message::Other => {}
         }
-        if all_honest { self.note_claim(place, told) } else { Ok(()) }
+        if all_honest { self.note_claim(place, packet) } else { Ok(()) }
     }
 
     /// It says whose slots are its own, and since which epoch.
-    fn note_claim(&mut self, place: usize, told: &Told) -> Result<(), Broken> {
+    fn note_claim(&mut self, place: usize, packet: &SentPacket) -> Result<(), Broken> {
         let record = &mut self.records[place];
-        if !told.master {
-            record.followed = record.followed.max(told.config_epoch);
+        if !packet.master {
+            record.followed = record.followed.max(packet.config_epoch);
         }
-        if !told.master || told.slots.is_empty() {
+        if !packet.master || packet.slots.is_empty() {
             return Ok(());
         }
-        let epoch = told.config_epoch;
+        let epoch = packet.config_epoch;
         if epoch == Epoch(0) {
             return Ok(());
         }
@@ -273,19 +273,19 @@ impl Audit {
         // epoch than what it owned before.
         let known = record.owned.max(record.followed);
         if epoch <= known && !record.has_owned(epoch) {
-            let detail = format!("it claims {:?} in {epoch}, and knew of {known}", told.slots);
+            let detail = format!("it claims {:?} in {epoch}, and knew of {known}", packet.slots);
             return Err(Broken::new(NEW_EPOCH, detail));
         }
         record.owned = record.owned.max(epoch);
         record.promised = record.promised.max(epoch);
-        let is_new = self.claims.entry(epoch).or_default().insert(told.sender);
+        let is_new = self.claims.entry(epoch).or_default().insert(packet.sender);
         let claimants = &self.claims[&epoch];
         if !is_new || claimants.len() < 2 {
             return Ok(());
         }
         self.collisions.insert(epoch);
         let elected = claimants.iter().filter(|id| self.ballots.has_asked(epoch, **id)).count();
-        if (elected > 1 || !self.free_hand) && !self.ballots.is_miscounted(epoch) {
+        if (elected > 1 || !self.unvoted_epochs) && !self.ballots.is_miscounted(epoch) {
             let names: Vec<&str> = claimants.iter().map(|id| id.short()).collect();
             return Err(Broken::new(ONE_OWNER, format!("in epoch {epoch}: {}", names.join(", "))));
         }
@@ -308,7 +308,7 @@ impl Audit {
         if record.announced.insert(about, now).is_none_or(|before| now.since(before) > Millis(100)) {
             self.failures += 1;
         }
-        let oldest = Millis(now.0.saturating_sub(self.cast.timeout.0 * 2 + self.cast.memory.0));
+        let oldest = Millis(now.0.saturating_sub(self.roster.timeout.0 * 2 + self.roster.memory.0));
         let holds = |record: &&NodeRecord| record.held_down.get(&about).is_some_and(|at| *at >= oldest);
         let agree = self.records.iter().filter(holds).count();
         let voters = view.members().filter(|member| member.votes()).count();

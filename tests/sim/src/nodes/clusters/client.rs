@@ -12,7 +12,7 @@ use node::layers::redirection::topology::{Topology, read_error};
 use node::layers::sharding::key_slot;
 use node::layers::wire::FrameDecoder;
 
-use crate::nodes::drills::Said;
+use crate::nodes::drills::Exchange;
 use crate::world::{Boot, Conn, Host, Input, Io};
 
 /// A write that a node has acknowledged.
@@ -56,7 +56,7 @@ pub struct ClusterClient {
 /// Commands that somebody has typed, in order.
 #[derive(Default)]
 struct Orders {
-    said: Vec<Said>,
+    said: Vec<Exchange>,
     words: Vec<ArgsBuf>,
     /// How many are done with.
     done: usize,
@@ -72,8 +72,8 @@ struct Line {
 
 #[derive(Clone, Debug)]
 struct UnderWay {
-    errand: InFlightRequest,
-    what: What,
+    request: InFlightRequest,
+    purpose: Purpose,
     /// It is to be sent, once there is a connection or the pause is over.
     unsent: bool,
     /// When it was sent last.
@@ -85,7 +85,7 @@ struct UnderWay {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum What {
+enum Purpose {
     Table,
     Write(u64),
     Read(u64),
@@ -94,7 +94,7 @@ enum What {
 }
 
 /// After so long without an answer it tries elsewhere.
-const PATIENCE: Millis = Millis(500);
+const TIMEOUT: Millis = Millis(500);
 /// Before it tries again.
 const PAUSE: Millis = Millis(50);
 
@@ -132,7 +132,7 @@ impl ClusterClient {
         let slot = words.as_args().get(1).map(key_slot);
         let to = slot.and_then(|slot| self.cache.master(slot)).or(self.seeds.first());
         let to = to.cloned().unwrap_or_else(|| Endpoint::new("", 0));
-        orders.said.push(Said { command: command.into(), at: io.now(), sent: true, answer: None, to });
+        orders.said.push(Exchange { command: command.into(), at: io.now(), sent: true, answer: None, to });
         orders.words.push(words);
         if self.under_way.is_none() {
             self.set_out(io);
@@ -145,7 +145,7 @@ impl ClusterClient {
     }
 
     /// All that it was told to say, in order.
-    pub fn said(&self) -> &[Said] {
+    pub fn said(&self) -> &[Exchange] {
         self.orders.as_ref().map_or(&[], |orders| &orders.said)
     }
 
@@ -177,7 +177,7 @@ impl ClusterClient {
 
     fn tick(&mut self, io: &mut Io<'_, '_>) {
         let Some(under_way) = &self.under_way else { return self.set_out(io) };
-        let line = self.lines.get(&under_way.errand.to.to_string());
+        let line = self.lines.get(&under_way.request.to.to_string());
         // Either it has waited for its turn, or in vain.
         if under_way.unsent && line.is_none_or(|line| line.open) { self.send(io) } else { self.broken(io) }
     }
@@ -189,43 +189,44 @@ impl ClusterClient {
             self.next = None;
             return;
         }
-        let what = if self.cache.stale {
-            What::Table
+        let purpose = if self.cache.stale {
+            Purpose::Table
         } else if let Some(order) = order {
-            What::Order(order)
+            Purpose::Order(order)
         } else if self.rng.chance(25) && self.writes > 0 {
             match self.rng.pick(&self.acknowledged) {
-                Some(ack) => What::Read(ack.write),
-                None => What::Table,
+                Some(ack) => Purpose::Read(ack.write),
+                None => Purpose::Table,
             }
         } else {
             self.writes += 1;
-            What::Write(self.writes)
+            Purpose::Write(self.writes)
         };
-        let slot = match what {
-            What::Table => None,
-            What::Write(write) | What::Read(write) => Some(key_slot(self.key(write).as_bytes())),
-            What::Order(order) => self.words(order).as_args().get(1).map(key_slot),
+        let slot = match purpose {
+            Purpose::Table => None,
+            Purpose::Write(write) | Purpose::Read(write) => Some(key_slot(self.key(write).as_bytes())),
+            Purpose::Order(order) => self.words(order).as_args().get(1).map(key_slot),
         };
         if self.cache.places.is_empty() {
             // A table without any node is of no use.
             self.cache = Cache::new(self.seeds.clone());
         }
-        let Some(mut errand) = self.cache.send(slot) else { return };
-        if what == What::Table {
+        let Some(mut request) = self.cache.send(slot) else { return };
+        if purpose == Purpose::Table {
             // A single node may be cut off and not know it: ask this one, then that one.
-            errand.to = self.rng.pick(&self.seeds).unwrap_or(&errand.to).clone();
+            request.to = self.rng.pick(&self.seeds).unwrap_or(&request.to).clone();
         }
-        self.under_way = Some(UnderWay { errand, what, unsent: true, sent: io.now(), skip: 0, error: None });
+        self.under_way =
+            Some(UnderWay { request, purpose, unsent: true, sent: io.now(), skip: 0, error: None });
         self.send(io);
     }
 
     fn send(&mut self, io: &mut Io<'_, '_>) {
         let Some(under_way) = &mut self.under_way else { return };
-        self.next = Some(io.now() + PATIENCE);
-        let to = under_way.errand.to.to_string();
+        self.next = Some(io.now() + TIMEOUT);
+        let to = under_way.request.to.to_string();
         let Some(line) = self.lines.get(&to) else {
-            let conn = io.connect(&under_way.errand.to);
+            let conn = io.connect(&under_way.request.to);
             let line = Line { conn, open: false, received: BytesMut::new(), decoder: FrameDecoder::new() };
             self.lines.insert(to, line);
             return;
@@ -234,13 +235,13 @@ impl ClusterClient {
             return;
         }
         (under_way.unsent, under_way.sent) = (false, io.now());
-        under_way.skip = usize::from(under_way.errand.asking);
-        let (what, asking, conn) = (under_way.what, under_way.errand.asking, line.conn);
-        let command = match what {
-            What::Table => ArgsBuf::from_parts(["CLUSTER", "SLOTS"]),
-            What::Write(write) => ArgsBuf::from_parts(["SET", &self.key(write), &write.to_string()]),
-            What::Read(write) => ArgsBuf::from_parts(["GET", &self.key(write)]),
-            What::Order(order) => self.words(order),
+        under_way.skip = usize::from(under_way.request.asking);
+        let (purpose, asking, conn) = (under_way.purpose, under_way.request.asking, line.conn);
+        let command = match purpose {
+            Purpose::Table => ArgsBuf::from_parts(["CLUSTER", "SLOTS"]),
+            Purpose::Write(write) => ArgsBuf::from_parts(["SET", &self.key(write), &write.to_string()]),
+            Purpose::Read(write) => ArgsBuf::from_parts(["GET", &self.key(write)]),
+            Purpose::Order(order) => self.words(order),
         };
         let mut bytes = BytesMut::new();
         if asking {
@@ -255,7 +256,7 @@ impl ClusterClient {
     /// No answer, or no connection.
     fn broken(&mut self, io: &mut Io<'_, '_>) {
         if let Some(under_way) = &self.under_way
-            && let Some(line) = self.lines.remove(&under_way.errand.to.to_string())
+            && let Some(line) = self.lines.remove(&under_way.request.to.to_string())
         {
             io.close(line.conn);
         }
@@ -271,11 +272,11 @@ impl ClusterClient {
             Answer::Broken => under_way.error = None,
             _ => {}
         }
-        let next = self.cache.answered(&mut under_way.errand, answer);
+        let next = self.cache.answered(&mut under_way.request, answer);
         // A write that was sent and had no answer may have been done. It is not sent again: that would be another one.
-        let unsure = *answer == Answer::Broken && !under_way.unsent && under_way.what != What::Table;
+        let unsure = *answer == Answer::Broken && !under_way.unsent && under_way.purpose != Purpose::Table;
         match next {
-            Next::Send | Next::Wait if !unsure && under_way.what != What::Table => {
+            Next::Send | Next::Wait if !unsure && under_way.purpose != Purpose::Table => {
                 under_way.unsent = true;
                 match next {
                     Next::Send => self.send(io),
@@ -297,11 +298,11 @@ impl ClusterClient {
 
     /// If an order is under way, it is done with.
     fn order_ends(&mut self, now: Millis, answer: Option<Frame>) {
-        let Some(UnderWay { what: What::Order(order), errand, .. }) = &self.under_way else { return };
+        let Some(UnderWay { purpose: Purpose::Order(order), request, .. }) = &self.under_way else { return };
         if let Some(orders) = &mut self.orders {
             let said = &mut orders.said[*order];
             said.answer = answer.map(|answer| (now, answer));
-            said.to = errand.to.clone();
+            said.to = request.to.clone();
             orders.done = order + 1;
         }
     }
@@ -317,28 +318,28 @@ impl ClusterClient {
             under_way.skip -= 1;
             return;
         }
-        let (at, what, slot) = (under_way.errand.to.clone(), under_way.what, under_way.errand.slot);
+        let (at, purpose, slot) = (under_way.request.to.clone(), under_way.purpose, under_way.request.slot);
         let sent = under_way.sent;
-        match (what, frame) {
+        match (purpose, frame) {
             (_, Frame::Error(text)) => {
                 under_way.error = Some(text.clone());
                 let answer = read_error(text, &at);
                 self.went(io, &answer);
                 return;
             }
-            (What::Table, frame) => match Topology::from_slots(frame, &at) {
+            (Purpose::Table, frame) => match Topology::from_slots(frame, &at) {
                 Some(topology) if !topology.shards.is_empty() => self.cache.learn(&topology),
                 Some(_) => {}
                 None => self.nonsense = Some(format!("CLUSTER SLOTS says {frame:?}")),
             },
-            (What::Write(write), Frame::Simple(_)) => {
+            (Purpose::Write(write), Frame::Simple(_)) => {
                 let slot = slot.expect("a write has a key");
                 self.acknowledged.push(Ack { write, slot, sent, at: io.now(), by: at });
             }
-            (What::Order(_), frame) => self.order_ends(io.now(), Some(frame.clone())),
-            (What::Read(_), Frame::Null) => self.reads = (self.reads.0 + 1, self.reads.1 + 1),
-            (What::Read(_), Frame::Bulk(_)) => self.reads.0 += 1,
-            (_, other) => self.nonsense = Some(format!("{what:?}: {other:?}")),
+            (Purpose::Order(_), frame) => self.order_ends(io.now(), Some(frame.clone())),
+            (Purpose::Read(_), Frame::Null) => self.reads = (self.reads.0 + 1, self.reads.1 + 1),
+            (Purpose::Read(_), Frame::Bulk(_)) => self.reads.0 += 1,
+            (_, other) => self.nonsense = Some(format!("{purpose:?}: {other:?}")),
         }
         self.rest(io);
     }
@@ -348,7 +349,7 @@ impl ClusterClient {
     }
 
     fn is_awaited(&self, at: &str) -> bool {
-        self.under_way.as_ref().is_some_and(|under_way| under_way.errand.to.to_string() == at)
+        self.under_way.as_ref().is_some_and(|under_way| under_way.request.to.to_string() == at)
     }
 }
 

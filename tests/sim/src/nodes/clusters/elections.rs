@@ -7,7 +7,7 @@ use node::{ClusterView, MemberView};
 
 use super::audit::Audit;
 use super::node_record::Stand;
-use super::wiretap::Told;
+use super::wiretap::SentPacket;
 use super::{BEST, MAJORITY, ONE_FOR_EACH_MASTER, ONE_VOTE, ONE_WINNER, RANK, RIGHT_TO_ASK, RIGHT_TO_VOTE};
 use crate::world::{HostId, World};
 
@@ -91,10 +91,10 @@ impl Audit {
         &mut self,
         world: &World<'_>,
         place: usize,
-        told: &Told,
+        packet: &SentPacket,
         forced: bool,
     ) -> Result<(), Broken> {
-        let (epoch, id) = (told.current_epoch, told.sender);
+        let (epoch, id) = (packet.current_epoch, packet.sender);
         let record = &self.records[place];
         if self.ballots.has_asked(epoch, id) {
             // The same request, to somebody else.
@@ -133,7 +133,7 @@ impl Audit {
         epoch: Epoch,
         candidate: HostId,
     ) -> Result<bool, Broken> {
-        let timeout = self.cast.timeout;
+        let timeout = self.roster.timeout;
         let forced = self.is_forced(epoch, candidate);
         let chosen = self.records.iter().find(|record| record.host == candidate).and_then(|record| record.id);
         let record = &mut self.records[place];
@@ -150,7 +150,7 @@ impl Audit {
         if !is_new {
             return Ok(false);
         }
-        if self.cast.liar.is_some() {
+        if self.roster.liar.is_some() {
             return Ok(true);
         }
         let name = world.name(candidate);
@@ -193,10 +193,10 @@ impl Audit {
     /// that one votes once; two majorities of different masters need not. Which masters there are changes with each takeover,
     /// and not for all at once:
     ///
-    /// - A master says that it is a replica now. All that hear it take its slots from it, and until they hear of its heir they
+    /// - A master says that it is a replica now. All that hear it take its slots from it, and until they hear of its successor they
     ///   know one master too few (`clusterDelNodeSlots` in `clusterProcessPacket`, `server.cluster->size`).
     /// - A master was replaced while it was down or cut off, and has not heard of it. It votes with those that have not heard of
-    ///   it either; its heir votes with the others.
+    ///   it either; its successor votes with the others.
     ///
     /// So it is in Redis. Then two masters have one epoch, and that ends as other collisions do.
     pub(super) fn check_winner(

@@ -6,7 +6,7 @@
 //! its own from now on; the others are lost there, and why is decided there:
 //!
 //! - [`unreceived`](Losses::unreceived): it was a replica and has taken over. Then the write must lie behind what it had
-//!   received ([`HEIR`]): both positions are known, and compared where they are of one history.
+//!   received ([`SUCCESSOR`]): both positions are known, and compared where they are of one history.
 //! - [`overruled`](Losses::overruled): whoever acknowledged it did so when another one served the slot already, and it did
 //!   not know. Or an operator has given the slot to somebody else, or has said whose epoch is greater.
 //! - [`restarted`](Losses::restarted): it began anew, and had been alive when the write was sent.
@@ -24,8 +24,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use core_types::{Broken, Epoch, Millis, Position, ReplId, Slot, SlotSet};
 use node::ClusterView;
 
-use super::peace::Shard;
-use super::{Audit, ClusterClient, EXPLAINED, HEIR};
+use super::convergence::Shard;
+use super::{Audit, ClusterClient, EXPLAINED, SUCCESSOR};
 use crate::nodes::rules;
 use crate::world::{HostId, World};
 
@@ -126,7 +126,7 @@ struct Seen {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum How {
     /// It was a replica.
-    Heir,
+    Successor,
     /// A process that has read its files.
     Anew,
     /// It was a master already.
@@ -141,7 +141,7 @@ struct Beginning {
     epoch: Epoch,
     how: How,
     /// An operator may take an epoch without votes.
-    free_hand: bool,
+    unvoted_epochs: bool,
 }
 
 impl Custody {
@@ -173,7 +173,7 @@ impl Custody {
             let mut fate =
                 Fate { number: ack.write, slot: ack.slot, sent, at, holder: by, position: None, lost: None };
             match self.servers[ack.slot.index()] {
-                // It was replaced while the answer was on its way, or before: has its heir got the write?
+                // It was replaced while the answer was on its way, or before: has its successor got the write?
                 Some(server) if Some(server.host) != by => match has(world, server.host, &key) {
                     true => fate.holder = Some(server.host),
                     false => fate.lost = Some(Loss::Overruled),
@@ -199,7 +199,7 @@ impl Custody {
         clients: &[HostId],
         host: HostId,
         view: &ClusterView<'_>,
-        free_hand: bool,
+        unvoted_epochs: bool,
     ) -> Result<(), Broken> {
         let Some(node) = rules::node(world, host).filter(|node| !node.is_loading()) else { return Ok(()) };
         for (slot, _) in view.marks() {
@@ -225,15 +225,15 @@ impl Custody {
         }
         let how = match () {
             () if !same_process => How::Anew,
-            () if !was_master => How::Heir,
+            () if !was_master => How::Successor,
             () => How::Claim,
         };
         let slots = if master { myself.slots().clone() } else { SlotSet::new() };
         self.seen.insert(host, Seen { starts, master, epoch, slots: slots.clone(), writes });
         if how == How::Anew {
-            self.forget_what_it_forgot(world, clients, host, &slots, free_hand)?;
+            self.forget_what_it_forgot(world, clients, host, &slots, unvoted_epochs)?;
         }
-        self.begin(world, clients, &Beginning { host, slots, epoch, how, free_hand })
+        self.begin(world, clients, &Beginning { host, slots, epoch, how, unvoted_epochs })
     }
 
     /// A process begins that does not know of slots which the one before it served. The node that served them earlier has never
@@ -244,7 +244,7 @@ impl Custody {
         clients: &[HostId],
         host: HostId,
         known: &SlotSet,
-        free_hand: bool,
+        unvoted_epochs: bool,
     ) -> Result<(), Broken> {
         let mut forgotten = SlotSet::new();
         for (slot, server) in Slot::all().zip(&mut self.servers) {
@@ -267,14 +267,14 @@ impl Custody {
             self.seen.iter().filter(|(id, seen)| world.is_up(**id) && world.starts(**id) == seen.starts);
         let claims = claims.filter_map(|(id, seen)| {
             let slots: SlotSet = seen.slots.iter().filter(|slot| forgotten.contains(*slot)).collect();
-            let beginning = Beginning { host: *id, slots, epoch: seen.epoch, how: How::Anew, free_hand };
+            let beginning = Beginning { host: *id, slots, epoch: seen.epoch, how: How::Anew, unvoted_epochs };
             (!beginning.slots.is_empty()).then_some(beginning)
         });
         claims.collect::<Vec<_>>().iter().try_for_each(|beginning| self.begin(world, clients, beginning))
     }
 
     fn begin(&mut self, world: &World<'_>, clients: &[HostId], beginning: &Beginning) -> Result<(), Broken> {
-        let Beginning { host, ref slots, epoch, how, free_hand } = *beginning;
+        let Beginning { host, ref slots, epoch, how, unvoted_epochs } = *beginning;
         let mut begun = SlotSet::new();
         for slot in slots.iter() {
             let server = &mut self.servers[slot.index()];
@@ -316,7 +316,7 @@ impl Custody {
                 let own = fate.holder == Some(host);
                 let name = world.name(host);
                 fate.lost = Some(match how {
-                    How::Heir => {
+                    How::Successor => {
                         // Its own history, and its master's up to where it took over.
                         let received = history.earlier.filter(|_| !own);
                         let both = received.zip(fate.position).filter(|(one, other)| one.id == other.id);
@@ -327,7 +327,7 @@ impl Custody {
                                 "{name} takes over at {}, and has no {key}, which was written up to {} of the same history",
                                 received.offset, position.offset
                             );
-                            return Err(Broken::new(HEIR, detail));
+                            return Err(Broken::new(SUCCESSOR, detail));
                         }
                         Loss::Unreceived { behind: both.is_some() }
                     }
@@ -339,7 +339,7 @@ impl Custody {
                         }
                         Loss::Restarted
                     }
-                    How::Claim | How::Anew if free_hand => Loss::Overruled,
+                    How::Claim | How::Anew if unvoted_epochs => Loss::Overruled,
                     How::Claim | How::Anew => {
                         let detail = format!(
                             "{name} has got the slot of {key} in {epoch} without votes, and not the key"
@@ -360,7 +360,7 @@ impl Audit {
     /// If one is gone and no event has lost it.
     pub fn count_losses(&self, world: &World<'_>, shards: &[Shard]) -> Result<Losses, Broken> {
         let mut losses = Losses::default();
-        for (id, writes) in self.cast.clients.iter().zip(&self.custody.writes) {
+        for (id, writes) in self.roster.clients.iter().zip(&self.custody.writes) {
             let Some(client) = world.get::<ClusterClient>(*id) else { continue };
             for fate in writes {
                 losses.acknowledged += 1;

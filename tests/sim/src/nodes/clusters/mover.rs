@@ -43,7 +43,7 @@ struct Line {
 }
 
 /// After so long without an answer it tries again.
-const PATIENCE: Millis = Millis(800);
+const TIMEOUT: Millis = Millis(800);
 /// Before it does.
 const PAUSE: Millis = Millis(100);
 /// How often one move may fail.
@@ -100,7 +100,7 @@ impl Mover {
         };
         let Some(order) = job.transfer.order() else { return self.judge(io, Progress::Done) };
         let (at, command) = self.command(job, &order);
-        self.next = Some(io.now() + PATIENCE);
+        self.next = Some(io.now() + TIMEOUT);
         if self.line.as_ref().is_none_or(|line| line.to != at) {
             self.hang_up(io);
             let conn = io.connect(&self.nodes[at]);
@@ -113,7 +113,7 @@ impl Mover {
         write_command(&mut bytes, command.as_args().iter());
         line.waiting = true;
         if io.write(line.conn, &bytes) < bytes.len() {
-            self.told(io, Told::Lost);
+            self.answered(io, Told::Lost);
         }
     }
 
@@ -146,15 +146,15 @@ impl Mover {
         }
     }
 
-    fn told(&mut self, io: &mut Io<'_, '_>, told: Told) {
-        if told == Told::Lost {
+    fn answered(&mut self, io: &mut Io<'_, '_>, reply: Told) {
+        if reply == Told::Lost {
             self.hang_up(io);
         }
         if let Some(line) = &mut self.line {
             line.waiting = false;
         }
         let Some(job) = self.jobs.front_mut() else { return };
-        let progress = job.transfer.answered(told);
+        let progress = job.transfer.answered(reply);
         self.judge(io, progress);
     }
 
@@ -209,12 +209,12 @@ impl Host for Mover {
             }
             Input::Refused { conn, .. } | Input::Closed { conn } if mine(&self.line, conn) => {
                 self.line = None;
-                self.told(io, Told::Lost);
+                self.answered(io, Told::Lost);
             }
             Input::Received { conn, bytes } if mine(&self.line, conn) => {
                 let Some(line) = &mut self.line else { return };
                 line.received.extend_from_slice(bytes);
-                let told = match line.decoder.decode(&mut line.received) {
+                let reply = match line.decoder.decode(&mut line.received) {
                     Ok(Some(Frame::Error(text))) => Told::error(&text),
                     Ok(Some(Frame::Array(keys))) => Told::Keys(
                         keys.into_iter()
@@ -226,13 +226,13 @@ impl Host for Mover {
                     Ok(None) => return,
                     Err(_) => Told::Lost,
                 };
-                self.told(io, told);
+                self.answered(io, reply);
             }
             Input::Tick if self.next.is_some_and(|next| io.now() >= next) => {
                 match self.line.as_ref().map(|line| line.open && !line.waiting) {
                     // The pause is over.
                     None | Some(true) => self.go_on(io),
-                    Some(false) => self.told(io, Told::Lost),
+                    Some(false) => self.answered(io, Told::Lost),
                 }
             }
             _ => {}

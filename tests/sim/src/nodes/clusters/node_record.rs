@@ -21,7 +21,7 @@ pub(super) struct NodeRecord {
     pub(super) id: Option<NodeId>,
     pub(super) starts: u32,
     /// How much of what it has told was looked at.
-    pub(super) told: usize,
+    pub(super) packets_seen: usize,
     pub(super) said: Said,
     pub(super) looked_at: Millis,
     pub(super) current_epoch: Epoch,
@@ -91,7 +91,7 @@ impl NodeRecord {
             host,
             id: None,
             starts: 0,
-            told: 0,
+            packets_seen: 0,
             said: Said::new(),
             looked_at: world.now(),
             current_epoch: Epoch(0),
@@ -123,7 +123,7 @@ impl NodeRecord {
     pub(super) fn begin(&mut self, world: &World<'_>, view: &ClusterView<'_>) {
         self.id = Some(view.me());
         self.starts = world.starts(self.host);
-        self.told = 0;
+        self.packets_seen = 0;
         self.said.clear();
         (self.current_epoch, self.last_vote) = (view.current_epoch(), view.last_vote_epoch());
         (self.is_master, self.master) = (view.myself().is_master(), view.myself().master());

@@ -13,13 +13,13 @@ use crate::world::Conn;
 
 /// One packet that has left.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct SentPacket {
     /// On which connection.
     pub conn: Conn,
     /// Who it says has sent it.
     pub sender: NodeId,
     /// What kind of packet.
-    pub what: What,
+    pub what: Message,
     /// The greatest epoch that the sender has heard of.
     pub current_epoch: Epoch,
     /// The epoch of its slots, or of its master's.
@@ -32,7 +32,7 @@ pub struct Told {
 
 /// What it is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum Message {
     /// A heartbeat. One that says the same as the last one is not kept.
     Beat,
     /// This node is down, the cluster has agreed on it.
@@ -51,12 +51,12 @@ pub enum What {
 /// What one process has told since it started.
 #[derive(Debug, Default)]
 pub struct Wiretap {
-    told: Vec<Told>,
+    sent: Vec<SentPacket>,
     /// Packets of which a part has left.
     partial: BTreeMap<Conn, Vec<u8>>,
     /// What the last heartbeat said of its sender.
     last: Vec<u8>,
-    ear: BallotRecorder,
+    ballots_heard: BallotRecorder,
 }
 
 /// Where a packet's kind, the epochs, the slots with the master's id behind them, and the sender's flags are (`WIRE.md`).
@@ -70,13 +70,13 @@ const BEATS: u8 = 3;
 
 impl Wiretap {
     /// Packets that have left, in order; of heartbeats those that told something else than the one before.
-    pub fn told(&self) -> &[Told] {
-        &self.told
+    pub fn sent(&self) -> &[SentPacket] {
+        &self.sent
     }
 
     /// What it saw each time that it decided to vote, in order.
     pub fn ballots(&self) -> &[Ballot] {
-        &self.ear.ballots
+        &self.ballots_heard.ballots
     }
 
     /// Bytes arrive.
@@ -88,7 +88,7 @@ impl Wiretap {
         conn: Conn,
         bytes: &[u8],
     ) {
-        self.ear.hear(node, now, id, conn, bytes);
+        self.ballots_heard.hear(node, now, id, conn, bytes);
     }
 
     /// Bytes leave.
@@ -117,7 +117,7 @@ impl Wiretap {
     /// This connection is gone.
     pub(in crate::nodes) fn closed(&mut self, conn: Conn) {
         self.partial.remove(&conn);
-        self.ear.closed(conn);
+        self.ballots_heard.closed(conn);
     }
 
     fn packet(&mut self, conn: Conn, bytes: &[u8]) {
@@ -135,15 +135,15 @@ impl Wiretap {
         let Ok(packet) = Packet::parse(bytes) else { return };
         let header = packet.header;
         let what = match (packet.kind, packet.body) {
-            (_, Body::Beat(_)) => What::Beat,
-            (_, Body::Fail(about)) => What::Fail(about),
+            (_, Body::Beat(_)) => Message::Beat,
+            (_, Body::Fail(about)) => Message::Fail(about),
             (Kind::AuthRequest, _) => {
-                What::Ask { forced: header.message_flags & message_flag::FORCE_ACK != 0 }
+                Message::Ask { forced: header.message_flags & message_flag::FORCE_ACK != 0 }
             }
-            (Kind::AuthAck, _) => What::Vote,
-            _ => What::Other,
+            (Kind::AuthAck, _) => Message::Vote,
+            _ => Message::Other,
         };
-        self.told.push(Told {
+        self.sent.push(SentPacket {
             conn,
             sender: header.sender,
             what,
@@ -211,15 +211,20 @@ mod tests {
             tap.said(conn, piece);
             rest = behind;
         }
-        let kinds: Vec<(What, u64)> =
-            tap.told().iter().map(|told| (told.what, told.current_epoch.0)).collect();
-        let asked = What::Ask { forced: true };
-        let expected =
-            [(What::Beat, 5), (What::Fail(about), 5), (asked, 6), (What::Vote, 6), (What::Beat, 6)];
+        let kinds: Vec<(Message, u64)> =
+            tap.sent().iter().map(|packet| (packet.what, packet.current_epoch.0)).collect();
+        let asked = Message::Ask { forced: true };
+        let expected = [
+            (Message::Beat, 5),
+            (Message::Fail(about), 5),
+            (asked, 6),
+            (Message::Vote, 6),
+            (Message::Beat, 6),
+        ];
         assert_eq!(kinds, expected);
-        let slots: Vec<u16> = tap.told()[0].slots.iter().map(Slot::number).collect();
+        let slots: Vec<u16> = tap.sent()[0].slots.iter().map(Slot::number).collect();
         assert_eq!(slots, [0, 2, 16383]);
-        assert!(tap.told()[0].master);
+        assert!(tap.sent()[0].master);
     }
 
     /// Some connection: they can't be made by hand.

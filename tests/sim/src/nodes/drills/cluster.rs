@@ -1,14 +1,14 @@
 //! A cluster to be broken: whole nodes by name, formed from files, and everything that an exercise asks about them.
 //!
 //! - [`Cluster`] sets it up and asks who serves what.
-//! - [`stop`] plays a partition and sees who goes on (10.7); [`racks`] takes one rack after the other (10.8); [`cures`]
+//! - [`stop`] plays a partition and sees who goes on (10.7); [`racks`] takes one rack after the other (10.8); [`fixes`]
 //!   lets a master die in a cluster with wrong lines in its files (10.9); [`survey`] is a cluster full of uneven data
 //!   (10.10).
 //!
 //! Nodes here have no client of their own that could be cut off: whoever asks sits on the node's own machine, so that a
 //! node that would still take a write cannot hide.
 
-pub mod cures;
+pub mod fixes;
 pub mod racks;
 pub mod stop;
 pub mod survey;

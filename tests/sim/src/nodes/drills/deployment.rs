@@ -4,7 +4,7 @@ use core_types::{Broken, Endpoint, LogLevel, Millis};
 use drill::{Settings, Whose};
 use node::config::{Config, LoadError};
 
-use super::Customer;
+use super::ScriptedClient;
 use crate::Trace;
 use crate::nodes::setup::sentinel_directives;
 use crate::nodes::{NodeHost, PORT, SENTINEL_PORT, SHOP};
@@ -160,7 +160,7 @@ impl Deployment {
                 ),
                 Part::Client { of } => {
                     let target = Endpoint::new(of.clone(), PORT);
-                    world.add(name, &[], move |boot| Customer::new(target.clone(), boot));
+                    world.add(name, &[], move |boot| ScriptedClient::new(target.clone(), boot));
                     continue;
                 }
             };

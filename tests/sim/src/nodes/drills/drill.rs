@@ -5,7 +5,7 @@ use drill::{Event, Schedule};
 use node::Node;
 use node::layers::one_replica::LinkState;
 
-use super::{Customer, Deployment, Part, Said};
+use super::{Deployment, Exchange, Part, ScriptedClient};
 use crate::Trace;
 use crate::nodes::{SHOP, rules};
 use crate::world::{Fault, HostId, World};
@@ -37,16 +37,16 @@ pub struct Write {
 }
 
 /// Sentinels find each other by their second hello, and hear an `INFO` of everybody within ten seconds.
-const ACQUAINTED: Millis = Millis::from_secs(60);
+const DISCOVERED: Millis = Millis::from_secs(60);
 
 /// Faults that nobody has repaired are left alone for so long after the last event.
 const AFTERMATH: Millis = Millis::from_secs(60);
 
 /// And after the repair everybody has this long to agree.
-const PATIENCE: Millis = Millis::from_secs(400);
+const TIMEOUT: Millis = Millis::from_secs(400);
 
 /// How often a condition that costs something is looked at.
-const GLANCE: Millis = Millis(50);
+const POLL: Millis = Millis(50);
 
 impl<'t> Drill<'t> {
     /// Builds a deployment, starts everybody, and waits until all nodes are in sync and all sentinels know everybody. With a
@@ -72,7 +72,7 @@ impl<'t> Drill<'t> {
         if !deployment.alone {
             drill.world.run_for(Millis(1500))?;
             drill.start(sentinels)?;
-            drill.wait_until_all_agree(ACQUAINTED, "With nothing broken, everybody finds everybody.")?;
+            drill.wait_until_all_agree(DISCOVERED, "With nothing broken, everybody finds everybody.")?;
         }
         drill.begin_now();
         Ok(drill)
@@ -104,9 +104,10 @@ impl<'t> Drill<'t> {
         if bytes == 0 {
             return Ok(());
         }
-        self.world.act(client, |customer: &mut Customer, io| customer.fill(io, bytes))?;
-        let done = |world: &World<'_>| world.get::<Customer>(client).is_some_and(Customer::is_idle);
-        self.world.run_to(PATIENCE, "The client fills its node.", done).map(drop)
+        self.world.act(client, |scripted: &mut ScriptedClient, io| scripted.fill(io, bytes))?;
+        let done =
+            |world: &World<'_>| world.get::<ScriptedClient>(client).is_some_and(ScriptedClient::is_idle);
+        self.world.run_to(TIMEOUT, "The client fills its node.", done).map(drop)
     }
 
     /// Time since the drill began.
@@ -176,7 +177,7 @@ impl<'t> Drill<'t> {
             Event::Load(host, rate) => {
                 self.world.inflict_as(&event.to_string(), Vec::new())?;
                 self.world
-                    .act(self.id(host), |customer: &mut Customer, io| customer.load(io, *rate))
+                    .act(self.id(host), |scripted: &mut ScriptedClient, io| scripted.load(io, *rate))
                     .map(drop)
             }
         }
@@ -184,8 +185,8 @@ impl<'t> Drill<'t> {
 
     /// A client sends a command to its node. At any other host an operator types it.
     fn say(&mut self, host: HostId, command: &str) -> Result<(), Broken> {
-        if self.world.get::<Customer>(host).is_some() {
-            self.world.act(host, |customer: &mut Customer, io| customer.say(io, command)).map(drop)
+        if self.world.get::<ScriptedClient>(host).is_some() {
+            self.world.act(host, |scripted: &mut ScriptedClient, io| scripted.say(io, command)).map(drop)
         } else {
             self.world.order(host, command).map(drop)
         }
@@ -208,7 +209,7 @@ impl<'t> Drill<'t> {
         self.world.run_for(AFTERMATH)?;
         self.world.note("everything is repaired");
         self.world.heal_all()?;
-        self.wait_until_all_agree(PATIENCE, "Once everything is repaired, all agree on one master.")?;
+        self.wait_until_all_agree(TIMEOUT, "Once everything is repaired, all agree on one master.")?;
         // What the last one to come back had to load has arrived; one more round of acknowledgements.
         self.world.run_for(Millis(2000))
     }
@@ -219,7 +220,7 @@ impl<'t> Drill<'t> {
             if self.world.now() >= end {
                 return Err(Broken::new(what, format!("it is not so after {} seconds", limit.as_secs())));
             }
-            self.world.run_for(GLANCE)?;
+            self.world.run_for(POLL)?;
         }
         Ok(())
     }
@@ -237,7 +238,7 @@ impl<'t> Drill<'t> {
                     && node.link_state() == Some(LinkState::Online)
             })
         };
-        let at_peace = |id: &HostId| {
+        let agrees = |id: &HostId| {
             let watched = node(id).and_then(|node| node.watched(SHOP));
             watched.is_some_and(|watched| {
                 watched.address().host == master
@@ -249,7 +250,7 @@ impl<'t> Drill<'t> {
                         == replicas.len()
             })
         };
-        (replicas.iter().copied().all(in_step) && self.sentinels.iter().all(at_peace)).then_some(master)
+        (replicas.iter().copied().all(in_step) && self.sentinels.iter().all(agrees)).then_some(master)
     }
 
     /// Does a node hold this key in its first database?
@@ -258,17 +259,17 @@ impl<'t> Drill<'t> {
     }
 
     /// All that a client was told to say, in order. Times count from the moment at which the drill began.
-    pub fn said(&self, client: &str) -> Vec<Said> {
+    pub fn said(&self, client: &str) -> Vec<Exchange> {
         let id = self.id(client);
         // Nobody sets a client's clock, but it does not begin at zero.
         let ahead = self.world.clock(id).since(self.world.now()) + self.begin;
-        let Some(customer) = self.world.get::<Customer>(id) else { return Vec::new() };
-        let since = |said: &Said| Said {
+        let Some(scripted) = self.world.get::<ScriptedClient>(id) else { return Vec::new() };
+        let since = |said: &Exchange| Exchange {
             at: said.at.since(ahead),
             answer: said.answer.clone().map(|(at, frame)| (at.since(ahead), frame)),
             ..said.clone()
         };
-        customer.said().iter().map(since).collect()
+        scripted.said().iter().map(since).collect()
     }
 
     /// The `SET key value` commands of a client, and what it was told about each.

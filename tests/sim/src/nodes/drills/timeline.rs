@@ -8,7 +8,7 @@ use crate::Trace;
 use crate::trace::{Event, Kind};
 
 /// Log lines that are worth a line of the story; they begin so.
-const TELLING: [&str; 9] = [
+const NOTABLE: [&str; 9] = [
     "+sdown master",
     "+odown",
     "-odown",
@@ -22,8 +22,8 @@ const TELLING: [&str; 9] = [
 
 /// The run from `begin` on, counted from there: what broke, what these clients said and heard, what sentinels decided, who
 /// became a master and who ceased to be one. Where several sentinels tell the same, the first does.
-pub fn told(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
-    let mut story = Trace::new(whole.title.clone());
+pub fn summary(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
+    let mut short = Trace::new(whole.title.clone());
     let mut heard: Vec<String> = Vec::new();
     let mut shown = Vec::new();
     for event in whole.events.iter().filter(|event| event.at >= begin) {
@@ -42,11 +42,11 @@ pub fn told(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
             Kind::Note { host: None, .. } => true,
             Kind::Note { label, .. } => {
                 let event = label.starts_with(['+', '-']);
-                let telling = TELLING.iter().any(|start| label.starts_with(start)) && !heard.contains(label);
-                if telling && event {
+                let notable = NOTABLE.iter().any(|start| label.starts_with(start)) && !heard.contains(label);
+                if notable && event {
                     heard.push(label.clone());
                 }
-                telling
+                notable
             }
             Kind::State { label, .. } => is_change_of_role(label),
             Kind::Fault { .. } | Kind::Down { .. } | Kind::Up { .. } => true,
@@ -54,13 +54,13 @@ pub fn told(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
         };
         if keep {
             for host in hosts(&event.kind) {
-                story.host(host);
+                short.host(host);
             }
-            story.events.push(Event { at: event.at.since(begin), kind: event.kind.clone() });
+            short.events.push(Event { at: event.at.since(begin), kind: event.kind.clone() });
         }
     }
-    story.whole = Some(Box::new(since(whole, begin)));
-    story
+    short.whole = Some(Box::new(since(whole, begin)));
+    short
 }
 
 /// All of a run from `begin` on, counted from there. It begins with what each host is at that time.
@@ -101,16 +101,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_story_has_the_whole_run_and_what_hosts_were_in_the_beginning() {
-        let mut run = Trace::new("a day");
+    fn a_summary_has_the_whole_run_and_what_hosts_were_in_the_beginning() {
+        let mut run = Trace::new("a run");
         run.state(Millis(1), "a", "Loading files ⇨ Master");
         run.state(Millis(2), "b", "Connecting ⇨ Handshake");
         run.state(Millis(3), "b", "Handshake ⇨ Online");
         run.message(Millis(12), "a", "b", "PING");
         run.fault(Millis(15), "the cable breaks");
-        let story = told(&run, Millis(10), &[]);
-        assert_eq!(story.lines(), ["5ms  *** the cable breaks ***"]);
-        let whole = story.whole.expect("there is more to it");
+        let short = summary(&run, Millis(10), &[]);
+        assert_eq!(short.lines(), ["5ms  *** the cable breaks ***"]);
+        let whole = short.whole.expect("there is more to it");
         assert_eq!(
             whole.lines(),
             [

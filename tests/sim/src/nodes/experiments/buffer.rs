@@ -20,7 +20,7 @@ pub struct Sample {
 
 /// A replica's first synchronisation, over time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Struggle {
+pub struct SyncProgress {
     /// From the start to the end, at equal distances.
     pub samples: Vec<Sample>,
     /// Full synchronisations that the master has begun.
@@ -35,7 +35,7 @@ pub const SETTING: [u64; 3] = [8 * MIB, MIB, 64 * KIB];
 
 /// A replica without data meets such a master, which cuts off any replica for which more than `limit` bytes wait.
 /// Watched for so long, every so often.
-pub fn struggle(limit: u64, length: Millis, every: Millis) -> Struggle {
+pub fn sync_progress(limit: u64, length: Millis, every: Millis) -> SyncProgress {
     let [data, wire, rate] = SETTING;
     let mut group = pair(|config| {
         // The limit is never below the backlog's size: a small one, so that the limit counts.
@@ -60,7 +60,7 @@ pub fn struggle(limit: u64, length: Millis, every: Millis) -> Struggle {
         }
         group.wait(every.0);
     }
-    Struggle { samples, full_syncs: group.syncs()[0], in_sync }
+    SyncProgress { samples, full_syncs: group.syncs()[0], in_sync }
 }
 
 /// Bytes of the stream that the master keeps for its replica.
@@ -77,10 +77,10 @@ mod tests {
     #[test]
     fn a_limit_below_what_is_written_meanwhile_loops_and_one_above_does_not() {
         let (length, every) = (Millis::from_secs(20), Millis(500));
-        let small = struggle(256 * KIB, length, every);
+        let small = sync_progress(256 * KIB, length, every);
         assert!(small.full_syncs >= 3 && small.in_sync.is_none(), "{small:?}");
         assert!(small.samples.iter().all(|sample| sample.waiting <= 320 * KIB), "{small:?}");
-        let large = struggle(MIB, length, every);
+        let large = sync_progress(MIB, length, every);
         assert_eq!(large.full_syncs, 1, "{large:?}");
         assert!(large.in_sync.is_some_and(|at| at < Millis::from_secs(12)), "{large:?}");
     }

@@ -5,20 +5,20 @@ use std::cmp::Reverse;
 use core_types::{Broken, Millis};
 use node::{Watched, WatchedReplica};
 
-use super::scrutiny::{Mind, Scrutiny};
+use super::audit::{Audit, SentinelRecord};
 use super::{BEST, LEGAL, host};
 use crate::world::{HostId, World};
 
 /// A node's clock counts a lost link in whole seconds, and its `INFO` is a little old when it is read.
 const SLACK: Millis = Millis(2500);
 
-impl Scrutiny {
+impl Audit {
     /// To be called in the step in which the choice was made: the sentinel still sees what it decided by.
     pub(super) fn check_choice(
         &self,
         world: &World<'_>,
         sentinel: HostId,
-        mind: &Mind,
+        record: &SentinelRecord,
         watched: &Watched<'_>,
     ) -> Result<(), Broken> {
         let Some(chosen) = watched.promoted() else { return Ok(()) };
@@ -30,7 +30,7 @@ impl Scrutiny {
         if let Some(why) = self.objection(now, watched, replica) {
             return Err(Broken::new(LEGAL, format!("{chosen} was chosen: {why}")));
         }
-        if let Some(why) = self.truth_against(world, now, watched, replica, mind) {
+        if let Some(why) = self.truth_against(world, now, watched, replica, record) {
             return Err(Broken::new(LEGAL, format!("{chosen} was chosen: {why}")));
         }
         let rank = |replica: &WatchedReplica| {
@@ -50,12 +50,12 @@ impl Scrutiny {
 
     /// Why a replica may not be promoted, by what the sentinel knows.
     fn objection(&self, now: Millis, watched: &Watched<'_>, replica: &WatchedReplica) -> Option<String> {
-        let rhythm = &self.cast.rhythm;
+        let periods = &self.roster.periods;
         let fresh = match watched.down_since() {
-            Some(_) => Millis(rhythm.ping.0 * 5),
-            None => Millis(rhythm.info.0 * 3),
+            Some(_) => Millis(periods.ping.0 * 5),
+            None => Millis(periods.info.0 * 3),
         };
-        let apart = Millis(self.cast.down_after.0 * 10)
+        let apart = Millis(self.roster.down_after.0 * 10)
             + watched.down_since().map_or(Millis::ZERO, |since| now.since(since));
         let age = replica.info_at.map(|at| now.since(at));
         if replica.down || !replica.connected {
@@ -78,19 +78,19 @@ impl Scrutiny {
         now: Millis,
         watched: &Watched<'_>,
         replica: &WatchedReplica,
-        mind: &Mind,
+        record: &SentinelRecord,
     ) -> Option<String> {
-        let place = self.cast.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
+        let place = self.roster.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
         // A master's `INFO` says nothing of its priority. An old one that is back counts as 100 until it is a replica,
         // in Redis too, and may be promoted although its file says 0.
-        if self.cast.priorities[place] == 0 && !replica.says_master {
+        if self.roster.priorities[place] == 0 && !replica.says_master {
             return Some("its priority is 0, in truth".into());
         }
-        let apart = world.now().since(self.bodies[place].apart_since?);
+        let apart = world.now().since(self.nodes[place].apart_since?);
         let down = watched.down_since().map_or(Millis::ZERO, |since| now.since(since));
-        let old = Millis(self.cast.rhythm.ping.0 * 5).max(Millis(self.cast.rhythm.info.0 * 3));
-        let limit = down + Millis(self.cast.down_after.0 * 10) + old + SLACK;
-        let clocks_tell = mind.clock_is_true(world) && self.bodies[place].clock_is_true(world);
+        let old = Millis(self.roster.periods.ping.0 * 5).max(Millis(self.roster.periods.info.0 * 3));
+        let limit = down + Millis(self.roster.down_after.0 * 10) + old + SLACK;
+        let clocks_tell = record.clock_is_true(world) && self.nodes[place].clock_is_true(world);
         let lost = format!("it lost its master {apart} ago, in truth; the limit is {limit}");
         (clocks_tell && apart > limit).then_some(lost)
     }
@@ -98,11 +98,11 @@ impl Scrutiny {
     /// The run id of the process that told the sentinel about itself, whatever the sentinel made of it.
     fn true_id(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<String> {
         let believed = replica.run_id.map(|id| id.as_str().to_string());
-        let place = self.cast.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
-        let known = &self.bodies[place].run_ids;
+        let place = self.roster.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
+        let known = &self.nodes[place].run_ids;
         if believed.as_ref().is_some_and(|id| known.contains(id)) {
             return believed;
         }
-        host(world, self.cast.nodes[place]).map(|host| host.node().run_id().to_string())
+        host(world, self.roster.nodes[place]).map(|host| host.node().run_id().to_string())
     }
 }

@@ -2,7 +2,7 @@
 
 use core_types::{Endpoint, Millis};
 
-use super::Scrutiny;
+use super::Audit;
 use crate::nodes::SentinelClient;
 use crate::world::{HostId, World};
 
@@ -33,7 +33,7 @@ pub(super) struct Stopwatch {
     read: usize,
 }
 
-impl Scrutiny {
+impl Audit {
     /// Times that were measured, in order.
     pub fn takeovers(&self) -> &[Takeover] {
         &self.stopwatch.done

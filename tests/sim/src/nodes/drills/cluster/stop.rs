@@ -19,11 +19,11 @@ pub const WATCHED: Millis = Millis::from_secs(20);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// The largest group of nodes that all hear each other, both ways, at the end.
-    pub crowd: Vec<String>,
+    pub connected: Vec<String>,
     /// The largest such group of masters alone.
     pub voters: Vec<String>,
     /// Who took writes at the end, in order of the names: the node, and the master whose slots they were for.
-    pub takers: Vec<(String, String)>,
+    pub accepting: Vec<(String, String)>,
     /// The first of those writes: when after the last event.
     pub first: Option<Millis>,
     /// Once all was repaired, all slots were served after so long. `None`: not within two minutes.
@@ -56,8 +56,8 @@ pub fn play(
     cluster.drill.play(schedule)?;
     let last = cluster.drill.world.now();
     cluster.drill.wait(SETTLED)?;
-    let (crowd, voters) = (cluster.crowd(&map.nodes()), cluster.crowd(&map.masters()));
-    let mut outcome = Outcome { crowd, voters, ..Outcome::default() };
+    let (connected, voters) = (cluster.connected(&map.nodes()), cluster.connected(&map.masters()));
+    let mut outcome = Outcome { connected, voters, ..Outcome::default() };
     let names: Vec<String> = map.nodes().iter().map(|name| (*name).to_string()).collect();
     let end = cluster.drill.world.now() + WATCHED;
     while cluster.drill.world.now() < end {
@@ -65,16 +65,16 @@ pub fn play(
             for (shard, of) in map.shards.iter().enumerate() {
                 if cluster.write(name, shard) {
                     outcome.first.get_or_insert(cluster.drill.world.now().since(last));
-                    let taker = (name.clone(), of.master.clone());
-                    if !outcome.takers.contains(&taker) {
-                        outcome.takers.push(taker);
+                    let acceptor = (name.clone(), of.master.clone());
+                    if !outcome.accepting.contains(&acceptor) {
+                        outcome.accepting.push(acceptor);
                     }
                 }
             }
         }
         cluster.drill.wait(Millis(1000))?;
     }
-    outcome.takers.sort();
+    outcome.accepting.sort();
     cluster.drill.world.heal_all()?;
     outcome.healed = cluster.wait_to(Millis::from_secs(120), |cluster| cluster.unserved().is_empty())?;
     let begin = cluster.drill.begin();
@@ -87,14 +87,14 @@ pub fn play(
 
 impl Cluster<'_> {
     /// The largest group of these nodes that all hear each other, both ways. There are fewer than 32 of them.
-    fn crowd(&self, names: &[&str]) -> Vec<String> {
+    fn connected(&self, names: &[&str]) -> Vec<String> {
         let hosts: Vec<HostId> = names.iter().map(|name| self.drill.id(name)).collect();
         let hears = |one: HostId, other: HostId| {
             let world = &self.drill.world;
             one != other && !world.is_blocked(one, other) && !world.is_blocked(other, one)
         };
         // For each node those that it can be in one group with, as bits.
-        let friends: Vec<u32> = hosts
+        let neighbours: Vec<u32> = hosts
             .iter()
             .map(|one| {
                 let places = hosts.iter().enumerate().filter(|(_, other)| hears(*one, **other));
@@ -102,25 +102,25 @@ impl Cluster<'_> {
             })
             .collect();
         let everybody = (1_u32 << hosts.len()) - 1;
-        let group = largest(&friends, 0, everybody);
+        let group = largest(&neighbours, 0, everybody);
         let inside = names.iter().enumerate().filter(|(place, _)| group & (1 << place) != 0);
         inside.map(|(_, name)| (*name).into()).collect()
     }
 }
 
 /// The largest set in which all are friends: `group`, and more of `open`, each a friend of all in `group`.
-fn largest(friends: &[u32], group: u32, open: u32) -> u32 {
+fn largest(neighbours: &[u32], group: u32, open: u32) -> u32 {
     if open == 0 {
         return group;
     }
     let first = open.trailing_zeros() as usize;
-    let with = largest(friends, group | 1 << first, open & friends[first]);
+    let with = largest(neighbours, group | 1 << first, open & neighbours[first]);
     let rest = open & !(1 << first);
     // Who is a friend of all others may always be taken.
-    if open & !friends[first] == 1 << first || with.count_ones() >= (group | rest).count_ones() {
+    if open & !neighbours[first] == 1 << first || with.count_ones() >= (group | rest).count_ones() {
         return with;
     }
-    let without = largest(friends, group, rest);
+    let without = largest(neighbours, group, rest);
     if without.count_ones() > with.count_ones() { without } else { with }
 }
 
@@ -141,8 +141,8 @@ mod tests {
     fn a_majority_of_masters_goes_on() {
         let schedule = Schedule::new().at(Millis(1000), cut(&["A", "a1"], &[REST]));
         let outcome = play(&Map::new(&[1, 1, 1]), &schedule, 1, None).expect("no rule is broken");
-        assert_eq!(outcome.crowd, ["B", "C", "b1", "c1"]);
-        assert_eq!(outcome.takers, [("B".into(), "B".into()), ("C".into(), "C".into())]);
+        assert_eq!(outcome.connected, ["B", "C", "b1", "c1"]);
+        assert_eq!(outcome.accepting, [("B".into(), "B".into()), ("C".into(), "C".into())]);
         assert!(outcome.healed.is_some());
     }
 }

@@ -1,6 +1,6 @@
 //! A cluster whose data are uneven, and somebody who looks at it with few commands.
 
-mod town;
+mod skewed;
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::Cluster;
 use crate::nodes::clusters::Mover;
 use crate::nodes::{PORT, rules};
 
-pub use town::Town;
+pub use skewed::SkewedCluster;
 
 /// A node that moves slots to even the memory may end this much above the bound, in percent.
 pub const SLACK: u64 = 10;
@@ -278,25 +278,25 @@ mod tests {
 
     #[test]
     fn who_asks_too_much_hears_so() {
-        let mut town = Town::build(1).expect("no rule is broken");
-        let mut asker = Asker::new(&mut town.cluster, 2);
+        let mut skewed = SkewedCluster::build(1).expect("no rule is broken");
+        let mut asker = Asker::new(&mut skewed.cluster, 2);
         assert!(matches!(asker.ask(0, "DBSIZE"), Frame::Integer(_)));
         assert!(matches!(asker.ask(9, "DBSIZE"), Frame::Error(_)));
         assert_eq!(asker.ask(0, "DBSIZE"), Frame::Error("NOTSENT no command is left".into()));
         assert_eq!((asker.left(), asker.asked(), asker.refused().len()), (0, 3, 2));
     }
 
-    /// The town is as its description says: three slots stand out, one key is big, one is hot, one master holds too much.
+    /// The cluster is as its description says: three slots stand out, one key is big, one is hot, one master holds too much.
     #[test]
-    fn towns_are_uneven() {
+    fn skewed_clusters_are_uneven() {
         for seed in 0..10 {
-            let mut town = Town::build(seed).expect("no rule is broken");
-            let truth = town.cluster.truth();
-            let masters = town.cluster.map.shards.len();
+            let mut skewed = SkewedCluster::build(seed).expect("no rule is broken");
+            let truth = skewed.cluster.truth();
+            let masters = skewed.cluster.map.shards.len();
             let count = |slot: &Slot| truth.slots[slot].1;
             let heavy = truth.heavy(4);
             assert!(count(&heavy[2]) > 2 * count(&heavy[3]), "seed {seed}: {heavy:?}");
-            assert_eq!((&truth.big.0, &truth.hot.0), (&town.big, &town.hot), "seed {seed}: {truth:?}");
+            assert_eq!((&truth.big.0, &truth.hot.0), (&skewed.big, &skewed.hot), "seed {seed}: {truth:?}");
             let loads = truth.loads(masters, &[]);
             // Clearly too much: whoever moves nothing does not get by.
             assert!(loads.iter().max() > Some(&(truth.bound(masters) * 11 / 10)), "seed {seed}: {loads:?}");

@@ -33,7 +33,7 @@ pub struct Outcome {
 
 impl Outcome {
     /// Is the cluster whole again, with its data?
-    pub fn is_cured(&self) -> bool {
+    pub fn has_recovered(&self) -> bool {
         self.successor.is_some() && self.unserved.is_empty() && self.kept == WRITES
     }
 
@@ -43,30 +43,30 @@ impl Outcome {
     }
 }
 
-/// How many lines of the nodes' files a cure touches: one that goes to every node counts once for each.
-pub fn lines(sick: &Sick, cure: &Settings) -> usize {
+/// How many lines of the nodes' files a fix touches: one that goes to every node counts once for each.
+pub fn lines(stuck: &Sick, fix: &Settings) -> usize {
     let count = |whose: &Whose| match whose {
-        Whose::Nodes => sick.map.nodes().len(),
+        Whose::Nodes => stuck.map.nodes().len(),
         Whose::Sentinels => 0,
         Whose::Of(_) => 1,
     };
-    cure.lines().iter().map(|(whose, _)| count(whose)).sum()
+    fix.lines().iter().map(|(whose, _)| count(whose)).sum()
 }
 
-/// Plays the day of a cluster with these lines in its files. With a trace the run is recorded, from the moment on at which the
+/// Plays the schedule of a cluster with these lines in its files. With a trace the run is recorded, from the moment on at which the
 /// drill begins, and the replicas' log lines are kept.
 ///
 /// # Errors
 /// [`READABLE`](super::READABLE); or a fault of the workbook.
 pub fn play(
-    sick: &Sick,
-    cure: &Settings,
+    stuck: &Sick,
+    fix: &Settings,
     seed: u64,
     mut trace: Option<&mut Trace>,
 ) -> Result<Outcome, Broken> {
-    let (mut outcome, begin, death) = play_in(sick, cure, seed, trace.as_deref_mut())?;
+    let (mut outcome, begin, death) = play_in(stuck, fix, seed, trace.as_deref_mut())?;
     if let Some(trace) = trace {
-        outcome.log = logged(trace, sick, death);
+        outcome.log = logged(trace, stuck, death);
         *trace = since(trace, begin);
     }
     Ok(outcome)
@@ -74,15 +74,15 @@ pub fn play(
 
 /// What became of it, when the drill began, and when the master died.
 fn play_in(
-    sick: &Sick,
-    cure: &Settings,
+    stuck: &Sick,
+    fix: &Settings,
     seed: u64,
     trace: Option<&mut Trace>,
 ) -> Result<(Outcome, Millis, Millis), Broken> {
     let mut rng = Rng::new(seed);
-    let settings = sick.files.clone().and(cure);
+    let settings = stuck.files.clone().and(fix);
     let latency = Millis(rng.between(2, 10));
-    let plan = Plan { settings, latency, timeout: NODE_TIMEOUT, ..Plan::new(sick.map.clone()) };
+    let plan = Plan { settings, latency, timeout: NODE_TIMEOUT, ..Plan::new(stuck.map.clone()) };
     let mut cluster = Cluster::new(&plan, rng.next_u64(), trace)?;
     cluster.drill.world.start_all()?;
     cluster.drill.wait(AWAKE + Millis(rng.below(2000)))?;
@@ -90,7 +90,7 @@ fn play_in(
     let keys: Vec<String> = (0..WRITES).map(|number| cluster.key(0, &format!("order:{number}"))).collect();
     let taken = keys.iter().filter(|key| cluster.order("A", &format!("SET {key} lamp")) == "+OK\r\n");
     let taken = taken.count();
-    cluster.drill.play(&sick.day)?;
+    cluster.drill.play(&stuck.day)?;
     let (begin, death) = (cluster.drill.begin(), cluster.drill.world.now());
     let mut outcome = Outcome::default();
     if taken < WRITES {
@@ -98,7 +98,7 @@ fn play_in(
         outcome.unserved = cluster.unserved();
         return Ok((outcome, begin, death));
     }
-    let shards: Vec<usize> = (0..sick.map.shards.len()).collect();
+    let shards: Vec<usize> = (0..stuck.map.shards.len()).collect();
     cluster.wait_to(LIMIT, |cluster| {
         let since = cluster.drill.world.now().since(death);
         if outcome.successor.is_none() {
@@ -115,18 +115,18 @@ fn play_in(
 }
 
 /// A replica without its master says so once a second.
-const DULL: [&str; 4] =
+const REPEATED: [&str; 4] =
     ["Connecting to MASTER", "Reconnecting to MASTER", "sync started", "Error condition on socket for SYNC"];
 
 /// What the replicas of `A` have logged from its death on.
-fn logged(trace: &Trace, sick: &Sick, death: Millis) -> Vec<(String, Millis, String)> {
-    let replicas = &sick.map.shards[0].replicas;
+fn logged(trace: &Trace, stuck: &Sick, death: Millis) -> Vec<(String, Millis, String)> {
+    let replicas = &stuck.map.shards[0].replicas;
     let mut log = Vec::new();
     for event in trace.events.iter().filter(|event| event.at >= death) {
         if let Kind::Note { host: Some(host), label } = &event.kind
             && replicas.contains(host)
             && !label.contains(" → ")
-            && !DULL.iter().any(|dull| label.contains(dull))
+            && !REPEATED.iter().any(|dull| label.contains(dull))
         {
             log.push((host.clone(), event.at.since(death), label.clone()));
         }
@@ -142,12 +142,16 @@ mod tests {
 
     #[test]
     fn none_of_them_recovers_by_itself() {
-        for sick in ward() {
+        for stuck in ward() {
             for seed in 0..3 {
-                let outcome = play(&sick, &Settings::new(), seed, Some(&mut Trace::default()))
+                let outcome = play(&stuck, &Settings::new(), seed, Some(&mut Trace::default()))
                     .expect("no rule is broken");
-                assert!(!outcome.is_cured() && outcome.successor.is_none(), "{}: {outcome:?}", sick.name);
-                assert!(outcome.unserved.contains(&"A".to_string()), "{}: {outcome:?}", sick.name);
+                assert!(
+                    !outcome.has_recovered() && outcome.successor.is_none(),
+                    "{}: {outcome:?}",
+                    stuck.name
+                );
+                assert!(outcome.unserved.contains(&"A".to_string()), "{}: {outcome:?}", stuck.name);
             }
         }
     }

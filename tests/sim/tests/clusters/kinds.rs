@@ -1,4 +1,4 @@
-//! What happens between a cluster's beginning and its repair: one kind of day each.
+//! What happens between a cluster's beginning and its repair: one kind of run each.
 
 use std::rc::Rc;
 
@@ -17,7 +17,7 @@ const OBEYED: &str = "with nothing broken, CLUSTER FAILOVER makes this replica a
 impl Run {
     /// A master dies that can be replaced. Some of its replicas may have less of the data than others.
     pub(crate) fn one_death(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
-        let able: Vec<&Shard> = shards.iter().filter(|shard| !self.heirs(shard).is_empty()).collect();
+        let able: Vec<&Shard> = shards.iter().filter(|shard| !self.candidates(shard).is_empty()).collect();
         let Some(shard) = self.rng.pick(&able).copied().cloned() else {
             return world.run_for(Millis::from_secs(3));
         };
@@ -32,9 +32,9 @@ impl Run {
         world.inflict(Fault::Kill(shard.master))?;
         // By then all that was on its way has arrived, and nobody has asked for votes.
         world.run_for(Millis(350))?;
-        let heirs = self.heirs(&shard);
+        let candidates = self.candidates(&shard);
         let offset = |id: &HostId| rules::node(world, *id).map(|node| (*id, node.replication_offset()));
-        let offsets: Vec<_> = heirs.iter().filter_map(offset).collect();
+        let offsets: Vec<_> = candidates.iter().filter_map(offset).collect();
         let audit = Rc::clone(&self.audit);
         let replaced = |_: &World<'_>| !audit.borrow().takeovers().is_empty();
         world.run_to(Millis::from_secs(60), REPLACED, replaced)?;
@@ -42,17 +42,17 @@ impl Run {
     }
 
     /// Replicas that may become masters by themselves.
-    fn heirs(&self, shard: &Shard) -> Vec<HostId> {
+    fn candidates(&self, shard: &Shard) -> Vec<HostId> {
         shard.replicas.iter().filter(|id| !self.setting.nodes[id.0].no_failover).copied().collect()
     }
 
     /// A master and a client see nobody but each other. Nobody is repaired before the others have gone on.
     pub(crate) fn one_is_cut_off(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
         let Some((master, _)) = self.setting.cut_off else { return Ok(()) };
-        let master = self.cast.nodes[master];
+        let master = self.roster.nodes[master];
         let Some(shard) = shards.iter().find(|shard| shard.master == master).cloned() else { return Ok(()) };
-        let client = self.cast.clients[0];
-        let others = self.cast.nodes.iter().chain(&self.cast.clients[1..]);
+        let client = self.roster.clients[0];
+        let others = self.roster.nodes.iter().chain(&self.roster.clients[1..]);
         for other in others.filter(|other| **other != shard.master) {
             world.inflict(Fault::Cut(shard.master, *other))?;
             world.inflict(Fault::Cut(client, *other))?;
@@ -66,7 +66,7 @@ impl Run {
             let epoch = self.setting.profile.epoch;
             let by_it = client.acknowledged().iter().rev().find(|ack| ack.by.host == ip);
             let last = by_it.map_or(Millis::ZERO, |ack| ack.at.since(epoch).since(cut));
-            self.last_words = Some(last);
+            self.last_ack = Some(last);
             if last > limit {
                 return Err(Broken::new(
                     STOPS,
@@ -84,10 +84,10 @@ impl Run {
             world.run_for(Millis(self.setting.timeout.0 * 2))?;
             // A spare replica may have moved meanwhile. A master that has not heard of that yet passes over its request, here as
             // in Redis.
-            let shards = self.peace(world, Millis::from_secs(60), AGREED)?;
+            let shards = self.converge(world, Millis::from_secs(60), AGREED)?;
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
             let Some(replica) = self.rng.pick(&able).copied() else { return Ok(()) };
-            self.hands.ordered += 1;
+            self.operator.ordered += 1;
             world.order(replica, "CLUSTER FAILOVER")?;
             let promoted = |world: &World<'_>| {
                 let view = rules::node(world, replica).and_then(|node| node.cluster_view());
@@ -99,20 +99,22 @@ impl Run {
         Ok(())
     }
 
-    pub(crate) fn bad_day(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
+    pub(crate) fn random_faults(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
         let begin = world.now();
         let masters: Vec<HostId> =
             shards.iter().filter(|shard| !shard.slots.is_empty()).map(|shard| shard.master).collect();
-        let plan = chaos::bad_day(&mut self.rng, begin, &self.cast, &masters);
+        let plan = chaos::random_faults(&mut self.rng, begin, &self.roster, &masters);
         world.plan(&plan);
         let end = begin + chaos::BUSY;
         // In some runs a node that has just voted is in danger.
-        let strike = self.rng.chance(50);
+        let kills_voters = self.rng.chance(50);
         let mut next_order = begin + Millis(self.rng.between(100, 3000));
         while world.now() < end {
             let audit = Rc::clone(&self.audit);
             let event = |world: &World<'_>| {
-                world.now() >= end || world.now() >= next_order || (strike && audit.borrow().has_new_voter())
+                world.now() >= end
+                    || world.now() >= next_order
+                    || (kills_voters && audit.borrow().has_new_voter())
             };
             world.run_to(Millis::from_secs(60), "time passes", event)?;
             if world.now() >= next_order {
@@ -120,20 +122,21 @@ impl Run {
                 next_order = world.now() + Millis(self.rng.between(300, 4000));
             }
             let voter = self.audit.borrow_mut().take_newest_voter();
-            if let Some((voter, stage)) = voter.filter(|_| strike && world.now() < end && self.rng.chance(30))
+            if let Some((voter, stage)) =
+                voter.filter(|_| kills_voters && world.now() < end && self.rng.chance(30))
             {
-                self.strike_down(world, voter, stage)?;
+                self.kill_voter(world, voter, stage)?;
             }
         }
         Ok(())
     }
 
     /// A node dies in the very moment in which it has decided its vote, or in which the vote has left; and is back soon.
-    fn strike_down(&mut self, world: &mut World<'_>, voter: HostId, stage: Stage) -> Result<(), Broken> {
+    fn kill_voter(&mut self, world: &mut World<'_>, voter: HostId, stage: Stage) -> Result<(), Broken> {
         world.inflict(Fault::Kill(voter))?;
         match stage {
-            Stage::Decided => self.struck_down.0 += 1,
-            Stage::Told => self.struck_down.1 += 1,
+            Stage::Decided => self.voters_killed.0 += 1,
+            Stage::Sent => self.voters_killed.1 += 1,
         }
         let back = world.now() + Millis(self.rng.between(1, 400));
         world.plan(&FaultPlan::none().at(back, Fault::Restart(voter)));

@@ -1,4 +1,4 @@
-//! What operators do on a bad day, and how they put things in order afterwards.
+//! What operators do while faults happen, and how they put things in order afterwards.
 //!
 //! They do that as `redis-cli --cluster fix` does, and they must. `CLUSTER ADDSLOTS` and `SETSLOT` are written and not synced,
 //! in Redis as here: a machine that dies soon after a slot was moved to it may come back without it. If the source has given
@@ -15,14 +15,14 @@ use sim::nodes::{PORT, rules};
 use sim::{HostId, World};
 
 use crate::play::Run;
-use crate::setting::Day;
+use crate::setting::Kind;
 
 const OVER: &str = "a manual failover ends, at the latest when its time is over";
-const MENDED: &str = "after all is repaired, slots on the move come to rest";
+const SLOTS_SETTLE: &str = "after all is repaired, slots on the move come to rest";
 
 /// What was done, and by whom.
 #[derive(Debug)]
-pub(crate) struct Hands {
+pub(crate) struct Operator {
     /// Who moves slots.
     mover: HostId,
     /// Manual failovers.
@@ -43,11 +43,11 @@ struct Mark {
     arrives: bool,
 }
 
-impl Hands {
-    pub(crate) fn new(world: &mut World<'_>, nodes: &[HostId]) -> Hands {
+impl Operator {
+    pub(crate) fn new(world: &mut World<'_>, nodes: &[HostId]) -> Operator {
         let nodes: Vec<Endpoint> = nodes.iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
         let mover = world.add("operator", &[], move |boot| Mover::new(nodes.clone(), boot));
-        Hands { mover, ordered: 0, moved: 0, chained: 0, orders: BTreeMap::new() }
+        Operator { mover, ordered: 0, moved: 0, chained: 0, orders: BTreeMap::new() }
     }
 }
 
@@ -55,14 +55,14 @@ impl Run {
     /// Somebody gives an order, to whoever is up.
     pub(crate) fn give_an_order(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let Some(host) = self.rng.pick(&self.joined).copied() else { return Ok(()) };
-        let free = self.setting.day == Day::Worst;
+        let free = self.setting.kind == Kind::FaultsAndOperator;
         match self.rng.below(if free { 18 } else { 5 }) {
             0..=2 => self.order_failover(world, host, "CLUSTER FAILOVER")?,
             3..=4 => self.order_failover(world, host, "CLUSTER FAILOVER FORCE")?,
             5..=6 => self.order_failover(world, host, "CLUSTER FAILOVER TAKEOVER")?,
             7 => drop(world.order(host, "CLUSTER BUMPEPOCH")?),
-            8..=9 if self.joined.len() < self.cast.nodes.len() => {
-                let new = self.cast.nodes[self.joined.len()];
+            8..=9 if self.joined.len() < self.roster.nodes.len() => {
+                let new = self.roster.nodes[self.joined.len()];
                 self.joined.push(new);
                 world.order(host, &format!("CLUSTER MEET {} {PORT}", new.ip()))?;
             }
@@ -73,8 +73,8 @@ impl Run {
     }
 
     fn order_failover(&mut self, world: &mut World<'_>, host: HostId, command: &str) -> Result<(), Broken> {
-        self.hands.ordered += 1;
-        self.hands.orders.insert(host, world.clock(host) + manual::TIMEOUT);
+        self.operator.ordered += 1;
+        self.operator.orders.insert(host, world.clock(host) + manual::TIMEOUT);
         world.order(host, command).map(drop)
     }
 
@@ -87,7 +87,8 @@ impl Run {
             .map(|member| member.id())
             .collect();
         // One that has keys.
-        let client = self.rng.pick(&self.cast.clients).and_then(|client| world.get::<ClusterClient>(*client));
+        let client =
+            self.rng.pick(&self.roster.clients).and_then(|client| world.get::<ClusterClient>(*client));
         let slots: Vec<Slot> =
             client.iter().flat_map(|client| client.acknowledged()).map(|ack| ack.slot).collect();
         let (Some(slot), Some(target)) = (self.rng.pick(&slots).copied(), self.rng.pick(&masters).copied())
@@ -109,9 +110,9 @@ impl Run {
         let (from, to) = (audit.host_of(source), audit.host_of(target));
         drop(audit);
         let (Some(from), Some(to)) = (from, to) else { return Ok(()) };
-        self.hands.moved += 1;
+        self.operator.moved += 1;
         let transfer = Transfer::new(slot, from.0, to.0, Vec::new());
-        world.act(self.hands.mover, |mover: &mut Mover, io| {
+        world.act(self.operator.mover, |mover: &mut Mover, io| {
             mover.give(io.now(), transfer, [source, target]);
         })?;
         Ok(())
@@ -127,41 +128,44 @@ impl Run {
         }
         // A manual failover that was ordered a moment ago may still be done; and later than that where the clock has been
         // set back since, as a node goes by its clock, in Redis as here.
-        let orders = std::mem::take(&mut self.hands.orders);
+        let orders = std::mem::take(&mut self.operator.orders);
         if !orders.is_empty() {
             let over = |world: &World<'_>| orders.iter().all(|(host, until)| world.clock(*host) > *until);
             world.run_to(Millis::from_secs(60), OVER, over)?;
             world.run_for(Millis(500))?;
         }
-        if self.hands.moved == 0 && self.bare(world).is_empty() {
+        if self.operator.moved == 0 && self.unowned(world).is_empty() {
             return Ok(());
         }
         for _ in 0..20 {
             world.run_for(Millis(2000 + self.setting.timeout.0 * 2))?;
-            let mover = self.hands.mover;
+            let mover = self.operator.mover;
             let idle = |world: &World<'_>| world.get::<Mover>(mover).is_some_and(Mover::is_idle);
-            world.run_to(Millis::from_secs(60), MENDED, idle)?;
-            let (marks, bare, strays) = (self.marks(world), self.bare(world), self.strays(world));
-            if marks.is_empty() && bare.is_empty() && strays.is_empty() {
+            world.run_to(Millis::from_secs(60), SLOTS_SETTLE, idle)?;
+            let (marks, unowned, strays) = (self.marks(world), self.unowned(world), self.strays(world));
+            if marks.is_empty() && unowned.is_empty() && strays.is_empty() {
                 return Ok(());
             }
             for (replica, master) in strays {
                 world.order(replica, &format!("CLUSTER REPLICATE {master}"))?;
             }
             for mark in &marks {
-                let is_bare = bare.contains(&mark.slot);
-                self.mend(world, mark, is_bare, &marks)?;
+                let is_unowned = unowned.contains(&mark.slot);
+                self.repair_slot(world, mark, is_unowned, &marks)?;
             }
             // A slot on its way may get its owner by that.
-            for slot in bare.into_iter().filter(|_| marks.is_empty()) {
+            for slot in unowned.into_iter().filter(|_| marks.is_empty()) {
                 self.cover(world, slot)?;
             }
         }
-        Err(Broken::new(MENDED, format!("{:?}, and {:?} are nobody's", self.marks(world), self.bare(world))))
+        Err(Broken::new(
+            SLOTS_SETTLE,
+            format!("{:?}, and {:?} are nobody's", self.marks(world), self.unowned(world)),
+        ))
     }
 
     /// Replicas that will not find their way by themselves. With `cluster-allow-replica-migration no` a replica follows an
-    /// heir only if that claims just what its master had. When a slot of those went elsewhere in the same moment nobody
+    /// successor only if that claims just what its master had. When a slot of those went elsewhere in the same moment nobody
     /// does, and no later claim makes it look again, in Redis as here: it is left where it is, for an operator.
     fn strays(&self, world: &World<'_>) -> Vec<(HostId, NodeId)> {
         if self.setting.allow_migration { Vec::new() } else { self.replicas_of_replicas(world) }
@@ -181,8 +185,8 @@ impl Run {
     ///
     /// A node looks for that only when somebody claims a slot that it takes for another's (`clusterUpdateSlotsConfigWith` is
     /// called for nothing else), here as in Redis 7.0. It can come too early. A packet that was held back says that the
-    /// heir is still a replica of the old master, which is not there and has not been told; the node follows the old
-    /// master, and when that becomes the heir's replica nobody claims anything any more. `redis-server` 7.0.15 leaves such a
+    /// successor is still a replica of the old master, which is not there and has not been told; the node follows the old
+    /// master, and when that becomes the successor's replica nobody claims anything any more. `redis-server` 7.0.15 leaves such a
     /// chain as it is, too: see `tests/cluster_bus.rs`.
     pub(crate) fn cut_chains(&mut self, world: &mut World<'_>) -> Result<u64, Broken> {
         let chained = self.replicas_of_replicas(world);
@@ -193,7 +197,7 @@ impl Run {
     }
 
     /// Slots that no node calls its own.
-    fn bare(&self, world: &World<'_>) -> Vec<Slot> {
+    fn unowned(&self, world: &World<'_>) -> Vec<Slot> {
         let views = self.joined.iter().filter_map(|id| rules::node(world, *id)?.cluster_view());
         let own: Vec<SlotSet> = views.map(|view| view.myself().slots().clone()).collect();
         Slot::all().filter(|slot| !own.iter().any(|own| own.contains(*slot))).collect()
@@ -211,7 +215,7 @@ impl Run {
             Some(((node.keyspace().db(0).count_in_slot(slot), named(view.me())), *host))
         });
         let Some((_, master)) = masters.max_by_key(|(worth, _)| *worth) else { return Ok(()) };
-        self.audit.borrow_mut().set_free_hand(true);
+        self.audit.borrow_mut().allow_unvoted_epochs(true);
         // It may take somebody else for the owner.
         world.order(master, &format!("CLUSTER DELSLOTS {slot}"))?;
         world.order(master, &format!("CLUSTER ADDSLOTS {slot}"))?;
@@ -231,11 +235,11 @@ impl Run {
 
     /// A slot that arrives is moved to its end, from whoever most others take for its owner. One that leaves for somebody
     /// who does not wait for it stays.
-    fn mend(
+    fn repair_slot(
         &mut self,
         world: &mut World<'_>,
         mark: &Mark,
-        is_bare: bool,
+        is_unowned: bool,
         all: &[Mark],
     ) -> Result<(), Broken> {
         let Mark { at, slot, arrives } = *mark;
@@ -251,7 +255,7 @@ impl Run {
         let owner = owners.into_iter().max_by_key(|(_, count)| *count).map(|(owner, _)| owner);
         match (owner, me) {
             // Whom the others take for its owner does not know of it, and could not give it away: it is to be covered.
-            (Some(owner), Some(me)) if arrives && owner != me && is_bare => {
+            (Some(owner), Some(me)) if arrives && owner != me && is_unowned => {
                 world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
             }
             (Some(owner), Some(me)) if arrives && owner != me && known == Some(owner) => {

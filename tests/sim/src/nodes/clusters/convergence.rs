@@ -36,7 +36,7 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
         let host = views.iter().find(|(_, view)| view.me() == id).map(|(host, _)| *host);
         host.map_or_else(|| id.short().to_string(), |host| world.name(host).to_string())
     };
-    let (first, told) = &views[0];
+    let (first, reference) = &views[0];
     for (host, view) in &views {
         let who = world.name(*host);
         if view.members().count() != nodes.len() {
@@ -47,7 +47,7 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
             if !member.is_known() || member.has_failed() || member.may_have_failed() {
                 return Err(format!("{who} does not hear {whom}"));
             }
-            let Some(other) = told.member(member.id()) else {
+            let Some(other) = reference.member(member.id()) else {
                 return Err(format!("{} does not know {whom}", world.name(*first)));
             };
             let differs = if (member.is_master(), member.master()) != (other.is_master(), other.master()) {
@@ -70,17 +70,17 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
             return Err(format!("the cluster does not serve in the eyes of {who}"));
         }
     }
-    if told.assigned() != usize::from(Slot::COUNT) {
-        return Err(format!("{} slots have no owner", usize::from(Slot::COUNT) - told.assigned()));
+    if reference.assigned() != usize::from(Slot::COUNT) {
+        return Err(format!("{} slots have no owner", usize::from(Slot::COUNT) - reference.assigned()));
     }
     let host_of = |id: NodeId| views.iter().find(|(_, view)| view.me() == id).map(|(host, _)| *host);
     let mut shards: Vec<Shard> = Vec::new();
-    for master in told.members().filter(|member| member.is_master()) {
+    for master in reference.members().filter(|member| member.is_master()) {
         let epoch = master.config_epoch();
         if let Some(other) = shards.iter().find(|shard| shard.epoch == epoch) {
             return Err(format!("{} and {} have epoch {epoch}", name(master.id()), world.name(other.master)));
         }
-        let replicas = told.members().filter(|member| member.master() == Some(master.id()));
+        let replicas = reference.members().filter(|member| member.master() == Some(master.id()));
         let host = host_of(master.id()).ok_or("a master that is nobody")?;
         let replicas: Vec<HostId> = replicas.filter_map(|member| host_of(member.id())).collect();
         if rules::node(world, host).is_none_or(|node| *node.role() != Role::Master) {

@@ -11,7 +11,7 @@ use crate::world::{Boot, Host, Input, Io};
 
 /// A command and its answer. Times are the client's, whose clock nobody sets.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Said {
+pub struct Exchange {
     /// The command as it was typed.
     pub command: String,
     /// When.
@@ -28,10 +28,10 @@ pub struct Said {
 const LOAD_PACE: Millis = Millis(100);
 
 /// A client of one node that is told what to say, and can write steadily.
-pub struct Customer {
+pub struct ScriptedClient {
     target: Endpoint,
     client: Client,
-    said: Vec<Said>,
+    said: Vec<Exchange>,
     /// Places in `said` of what waits for an answer; `None`: a write of the load.
     open: VecDeque<Option<usize>>,
     read: u64,
@@ -39,15 +39,23 @@ pub struct Customer {
     written: u64,
 }
 
-impl Customer {
+impl ScriptedClient {
     /// A client of `target` that says nothing by itself.
-    pub fn new(target: Endpoint, boot: &Boot) -> Customer {
+    pub fn new(target: Endpoint, boot: &Boot) -> ScriptedClient {
         let client = Client::new(target.clone(), boot);
-        Customer { target, client, said: Vec::new(), open: VecDeque::new(), read: 0, load: None, written: 0 }
+        ScriptedClient {
+            target,
+            client,
+            said: Vec::new(),
+            open: VecDeque::new(),
+            read: 0,
+            load: None,
+            written: 0,
+        }
     }
 
     /// All that it was told to say, in order.
-    pub fn said(&self) -> &[Said] {
+    pub fn said(&self) -> &[Exchange] {
         &self.said
     }
 
@@ -68,7 +76,7 @@ impl Customer {
             self.open.push_back(Some(self.said.len()));
         }
         let to = self.target.clone();
-        self.said.push(Said { command: command.into(), at: io.now(), sent, answer: None, to });
+        self.said.push(Exchange { command: command.into(), at: io.now(), sent, answer: None, to });
     }
 
     /// Writes a data set of so many bytes, at once.
@@ -124,7 +132,7 @@ impl Customer {
 /// No command of a load is shorter.
 const SHORTEST: usize = 64;
 
-impl Host for Customer {
+impl Host for ScriptedClient {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
         self.client.handle(input, io);
         self.read_replies(io.now());

@@ -46,7 +46,7 @@ impl FromIterator<Id> for Members {
 /// Something that breaks, and is whole again after a while.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the words above a variant say what its fields are")]
-pub enum Fault {
+pub enum Disruption {
     /// The member crashes in the middle of its next call that has more `steps` than that: so many still happen. It starts again `after` that.
     Crash { member: Id, steps: usize, after: Millis },
     /// The member stands still.
@@ -59,29 +59,29 @@ pub enum Fault {
     Double { from: Members, to: Members, lasts: Millis },
 }
 
-impl Fault {
+impl Disruption {
     /// The same, but half as long; nothing, if that is no difference worth a try.
-    pub(crate) fn shorter(self) -> Vec<Fault> {
-        let mut fault = self;
-        let time = match &mut fault {
-            Fault::Crash { after: time, .. }
-            | Fault::Pause { lasts: time, .. }
-            | Fault::Cut { lasts: time, .. }
-            | Fault::Slow { lasts: time, .. }
-            | Fault::Double { lasts: time, .. } => time,
+    pub(crate) fn shorter(self) -> Vec<Disruption> {
+        let mut disruption = self;
+        let time = match &mut disruption {
+            Disruption::Crash { after: time, .. }
+            | Disruption::Pause { lasts: time, .. }
+            | Disruption::Cut { lasts: time, .. }
+            | Disruption::Slow { lasts: time, .. }
+            | Disruption::Double { lasts: time, .. } => time,
         };
         *time = Millis(time.0 / 2);
-        if time.0 >= 20 { vec![fault] } else { Vec::new() }
+        if time.0 >= 20 { vec![disruption] } else { Vec::new() }
     }
 
     /// The same, but between fewer members: one half of those on one side.
-    pub(crate) fn narrower(mut self) -> Vec<Fault> {
+    pub(crate) fn narrower(mut self) -> Vec<Disruption> {
         let mut narrower = Vec::new();
         for side in 0..self.sides().len() {
             for half in self.sides()[side].halves() {
-                let mut fault = self;
-                *fault.sides()[side] = half;
-                narrower.push(fault);
+                let mut disruption = self;
+                *disruption.sides()[side] = half;
+                narrower.push(disruption);
             }
         }
         narrower
@@ -90,8 +90,10 @@ impl Fault {
     /// The members on both sides of a link.
     fn sides(&mut self) -> Vec<&mut Members> {
         match self {
-            Fault::Crash { .. } | Fault::Pause { .. } => Vec::new(),
-            Fault::Cut { from, to, .. } | Fault::Slow { from, to, .. } | Fault::Double { from, to, .. } => {
+            Disruption::Crash { .. } | Disruption::Pause { .. } => Vec::new(),
+            Disruption::Cut { from, to, .. }
+            | Disruption::Slow { from, to, .. }
+            | Disruption::Double { from, to, .. } => {
                 vec![from, to]
             }
         }
@@ -104,7 +106,7 @@ pub enum Act<R> {
     /// The world asks a member for something.
     Request(Id, R),
     /// Something breaks.
-    Fault(Fault),
+    Disruption(Disruption),
 }
 
 /// An act and its time.
@@ -117,9 +119,9 @@ pub struct Timed<R> {
 }
 
 /// A fault with the names of the members.
-pub(crate) struct Told<'a>(pub(crate) &'a Fault, pub(crate) &'a [String]);
+pub(crate) struct Described<'a>(pub(crate) &'a Disruption, pub(crate) &'a [String]);
 
-impl fmt::Display for Told<'_> {
+impl fmt::Display for Described<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let names = |members: &Members| {
             let among: Vec<_> = (0..self.1.len())
@@ -133,10 +135,10 @@ impl fmt::Display for Told<'_> {
             }
         };
         match self.0 {
-            Fault::Crash { member, steps: 0, after } => {
+            Disruption::Crash { member, steps: 0, after } => {
                 write!(f, "{} crashes, and starts again after {after}", self.1[*member])
             }
-            Fault::Crash { member, steps, after } => {
+            Disruption::Crash { member, steps, after } => {
                 let uses = if *steps == 1 { "one use" } else { "a few uses" };
                 write!(
                     f,
@@ -144,26 +146,26 @@ impl fmt::Display for Told<'_> {
                     self.1[*member]
                 )
             }
-            Fault::Pause { member, lasts } => write!(f, "{} stands still for {lasts}", self.1[*member]),
-            Fault::Cut { from, to, both: true, lasts } => {
+            Disruption::Pause { member, lasts } => write!(f, "{} stands still for {lasts}", self.1[*member]),
+            Disruption::Cut { from, to, both: true, lasts } => {
                 write!(f, "for {lasts}, nothing comes through between {} and {}", names(from), names(to))
             }
-            Fault::Cut { from, to, lasts, .. } => {
+            Disruption::Cut { from, to, lasts, .. } => {
                 write!(f, "for {lasts}, what {} sends to {} is lost", names(from), names(to))
             }
-            Fault::Slow { from, to, by, lasts } => {
+            Disruption::Slow { from, to, by, lasts } => {
                 write!(f, "for {lasts}, what {} sends to {} takes up to {by} longer", names(from), names(to))
             }
-            Fault::Double { from, to, lasts } => {
+            Disruption::Double { from, to, lasts } => {
                 write!(f, "for {lasts}, what {} sends to {} arrives twice", names(from), names(to))
             }
         }
     }
 }
 
-impl fmt::Debug for Fault {
+impl fmt::Debug for Disruption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let names: Vec<String> = (0..8).map(|member| member.to_string()).collect();
-        write!(f, "{}", Told(self, &names))
+        write!(f, "{}", Described(self, &names))
     }
 }

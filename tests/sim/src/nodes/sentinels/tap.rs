@@ -6,12 +6,12 @@ use core_types::{Epoch, RunId};
 
 /// What one process has told since it started.
 #[derive(Clone, Debug, Default)]
-pub struct Overheard {
+pub struct SentinelTap {
     events: Vec<String>,
     votes: Vec<(RunId, Epoch)>,
 }
 
-impl Overheard {
+impl SentinelTap {
     /// Lines of its log that are events: `+odown master …`.
     pub fn events(&self) -> &[String] {
         &self.events
@@ -57,11 +57,11 @@ mod tests {
     fn votes_are_told_from_other_answers() {
         let id = "0123456789012345678901234567890123456789";
         let text = format!("+PONG\r\n*3\r\n:1\r\n$1\r\n*\r\n:0\r\n*3\r\n:0\r\n$40\r\n{id}\r\n:12\r\n:1\r\n");
-        let mut overheard = Overheard::default();
-        overheard.said(text.as_bytes());
-        assert_eq!(overheard.votes(), [(RunId::parse(id.as_bytes()).unwrap(), Epoch(12))]);
-        overheard.logged("+odown master m 10.0.0.1 7000 #quorum 2/2");
-        overheard.logged("Sentinel ID is …");
-        assert_eq!(overheard.events().len(), 1);
+        let mut sentinel_tap = SentinelTap::default();
+        sentinel_tap.said(text.as_bytes());
+        assert_eq!(sentinel_tap.votes(), [(RunId::parse(id.as_bytes()).unwrap(), Epoch(12))]);
+        sentinel_tap.logged("+odown master m 10.0.0.1 7000 #quorum 2/2");
+        sentinel_tap.logged("Sentinel ID is …");
+        assert_eq!(sentinel_tap.events().len(), 1);
     }
 }

@@ -15,7 +15,7 @@ use crate::world::{HostId, World};
 
 /// Who takes part, and what a sentinel was told to go by.
 #[derive(Clone, Debug)]
-pub struct Cast {
+pub struct Roster {
     /// Who watches.
     pub sentinels: Vec<HostId>,
     /// Who is watched; the first one is the master when the run begins.
@@ -25,7 +25,7 @@ pub struct Cast {
     /// The client.
     pub client: Option<HostId>,
     /// The sentinels' rhythm.
-    pub rhythm: Periods,
+    pub periods: Periods,
     /// `down-after-milliseconds`
     pub down_after: Millis,
     /// Nothing that was said takes longer than this to arrive.
@@ -36,7 +36,7 @@ pub struct Cast {
 
 /// What was last seen of a sentinel.
 #[derive(Debug)]
-pub(super) struct Mind {
+pub(super) struct SentinelRecord {
     host: HostId,
     id: Option<RunId>,
     starts: u32,
@@ -54,7 +54,7 @@ pub(super) struct Mind {
 
 /// What was last seen of a node that is watched.
 #[derive(Debug)]
-pub(super) struct Body {
+pub(super) struct NodeRecord {
     host: HostId,
     starts: u32,
     /// The run ids of all its processes.
@@ -80,12 +80,12 @@ pub struct Elections {
     pub votes: u64,
 }
 
-/// The book. Shared with the world, whose rule it is.
+/// What has been seen so far. Shared with the world, which checks it after every step.
 #[derive(Debug)]
-pub struct Scrutiny {
-    pub(super) cast: Cast,
-    minds: Vec<Mind>,
-    pub(super) bodies: Vec<Body>,
+pub struct Audit {
+    pub(super) roster: Roster,
+    sentinels: Vec<SentinelRecord>,
+    pub(super) nodes: Vec<NodeRecord>,
     votes: BTreeMap<(Epoch, usize), RunId>,
     candidates: BTreeMap<Epoch, BTreeSet<usize>>,
     leaders: BTreeMap<Epoch, usize>,
@@ -100,22 +100,22 @@ fn clock_is_true(clock: Option<(Millis, Millis)>, world: &World<'_>, host: HostI
     clock.is_some_and(|(then, shown)| world.now().since(then) == world.clock(host).since(shown))
 }
 
-impl Mind {
+impl SentinelRecord {
     pub(super) fn clock_is_true(&self, world: &World<'_>) -> bool {
         clock_is_true(self.clock, world, self.host)
     }
 }
 
-impl Body {
+impl NodeRecord {
     pub(super) fn clock_is_true(&self, world: &World<'_>) -> bool {
         clock_is_true(self.clock, world, self.host)
     }
 }
 
-impl Scrutiny {
-    /// Begins to look at the cast, and makes what it sees a rule of the world.
-    pub fn watch(world: &mut World<'_>, cast: Cast) -> Rc<RefCell<Scrutiny>> {
-        let minds = cast.sentinels.iter().map(|host| Mind {
+impl Audit {
+    /// Begins to look at these hosts, and makes what it sees a rule of the world.
+    pub fn watch(world: &mut World<'_>, roster: Roster) -> Rc<RefCell<Audit>> {
+        let sentinels = roster.sentinels.iter().map(|host| SentinelRecord {
             host: *host,
             id: None,
             starts: 0,
@@ -128,7 +128,7 @@ impl Scrutiny {
             held_down: BTreeMap::new(),
             clock: Some((world.now(), world.clock(*host))),
         });
-        let bodies = cast.nodes.iter().map(|host| Body {
+        let nodes = roster.nodes.iter().map(|host| NodeRecord {
             host: *host,
             starts: 0,
             run_ids: BTreeSet::new(),
@@ -136,10 +136,10 @@ impl Scrutiny {
             was_online: false,
             clock: Some((world.now(), world.clock(*host))),
         });
-        let scrutiny = Scrutiny {
-            minds: minds.collect(),
-            bodies: bodies.collect(),
-            cast,
+        let audit = Audit {
+            sentinels: sentinels.collect(),
+            nodes: nodes.collect(),
+            roster,
             votes: BTreeMap::new(),
             candidates: BTreeMap::new(),
             leaders: BTreeMap::new(),
@@ -148,10 +148,10 @@ impl Scrutiny {
             stopwatch: Stopwatch::default(),
             newest_voter: None,
         };
-        let scrutiny = Rc::new(RefCell::new(scrutiny));
-        let book = Rc::clone(&scrutiny);
-        world.always(move |world| book.borrow_mut().check(world));
-        scrutiny
+        let audit = Rc::new(RefCell::new(audit));
+        let shared = Rc::clone(&audit);
+        world.always(move |world| shared.borrow_mut().check(world));
+        audit
     }
 
     /// The sentinel that has just told its vote in an epoch for the first time; asked for once.
@@ -183,17 +183,17 @@ impl Scrutiny {
 
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
         let id = world.last_stepped();
-        if self.cast.client == Some(id) {
+        if self.roster.client == Some(id) {
             self.note_writes(world, id);
-        } else if let Some(place) = self.minds.iter().position(|mind| mind.host == id) {
+        } else if let Some(place) = self.sentinels.iter().position(|record| record.host == id) {
             self.check_sentinel(world, place).map_err(|broken| {
                 Broken::new(broken.rule, format!("{}: {}", world.name(id), broken.detail))
             })?;
-        } else if let Some(place) = self.bodies.iter().position(|body| body.host == id) {
+        } else if let Some(place) = self.nodes.iter().position(|node_record| node_record.host == id) {
             self.look_at_node(world, place);
         }
         let newest = self.claims.last_key_value().map(|(_, (at, _))| at);
-        let nodes = &self.cast.nodes;
+        let nodes = &self.roster.nodes;
         let master =
             newest.and_then(|at| nodes.iter().find(|id| world.ip(**id) == at.host)).or(nodes.first());
         if let Some(master) = master.copied() {
@@ -203,37 +203,38 @@ impl Scrutiny {
     }
 
     fn look_at_node(&mut self, world: &World<'_>, place: usize) {
-        let body = &mut self.bodies[place];
-        let Some(node) = host(world, body.host).map(super::NodeHost::node) else { return };
-        if body.starts != world.starts(body.host) {
-            body.starts = world.starts(body.host);
-            body.run_ids.insert(node.run_id().to_string());
-            (body.apart_since, body.was_online) = (None, false);
+        let node_record = &mut self.nodes[place];
+        let Some(node) = host(world, node_record.host).map(super::NodeHost::node) else { return };
+        if node_record.starts != world.starts(node_record.host) {
+            node_record.starts = world.starts(node_record.host);
+            node_record.run_ids.insert(node.run_id().to_string());
+            (node_record.apart_since, node_record.was_online) = (None, false);
         }
         let online = *node.role() == Role::Master || node.link_state() == Some(LinkState::Online);
-        body.was_online |= online;
+        node_record.was_online |= online;
         match online {
-            true => body.apart_since = None,
-            false if body.was_online => drop(body.apart_since.get_or_insert(world.now())),
+            true => node_record.apart_since = None,
+            false if node_record.was_online => drop(node_record.apart_since.get_or_insert(world.now())),
             false => {}
         }
     }
 
     fn check_sentinel(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
-        let Some(host) = host(world, self.minds[place].host) else { return Ok(()) };
-        let Some(overheard) = host.overheard() else { return Ok(()) };
+        let Some(host) = host(world, self.sentinels[place].host) else { return Ok(()) };
+        let Some(sentinel_tap) = host.sentinel_tap() else { return Ok(()) };
         let node = host.node();
         self.begin_process(world, place, node)?;
         let Some(watched) = node.watched(NAME) else { return Ok(()) };
         self.look_into(world, place, node, &watched)?;
-        let mind = &mut self.minds[place];
-        let votes = overheard.votes()[std::mem::replace(&mut mind.votes, overheard.votes().len())..].to_vec();
+        let record = &mut self.sentinels[place];
+        let votes =
+            sentinel_tap.votes()[std::mem::replace(&mut record.votes, sentinel_tap.votes().len())..].to_vec();
         for (candidate, epoch) in votes {
             self.note_vote(place, epoch, candidate)?;
         }
-        let mind = &mut self.minds[place];
-        let from = std::mem::replace(&mut mind.events, overheard.events().len());
-        for event in &overheard.events()[from..] {
+        let record = &mut self.sentinels[place];
+        let from = std::mem::replace(&mut record.events, sentinel_tap.events().len());
+        for event in &sentinel_tap.events()[from..] {
             self.hear(world, place, event)?;
         }
         Ok(())
@@ -241,19 +242,19 @@ impl Scrutiny {
 
     /// A process that was not seen before: the same sentinel, if it is what it should be.
     fn begin_process(&mut self, world: &World<'_>, place: usize, node: &Node) -> Result<(), Broken> {
-        let mind = &mut self.minds[place];
-        if mind.starts == world.starts(mind.host) {
+        let record = &mut self.sentinels[place];
+        if record.starts == world.starts(record.host) {
             return Ok(());
         }
-        (mind.starts, mind.events, mind.votes) = (world.starts(mind.host), 0, 0);
-        (mind.attempt, mind.chosen) = (None, false);
-        (mind.config_epoch, mind.current_epoch) = (Epoch(0), Epoch(0));
+        (record.starts, record.events, record.votes) = (world.starts(record.host), 0, 0);
+        (record.attempt, record.chosen) = (None, false);
+        (record.config_epoch, record.current_epoch) = (Epoch(0), Epoch(0));
         let id = node.sentinel_id();
-        if mind.id.is_some() && mind.id != id {
-            let detail = format!("it was {:?}, and is {id:?}", mind.id);
+        if record.id.is_some() && record.id != id {
+            let detail = format!("it was {:?}, and is {id:?}", record.id);
             return Err(Broken::new("a sentinel keeps its id across a restart", detail));
         }
-        mind.id = id;
+        record.id = id;
         Ok(())
     }
 
@@ -267,42 +268,42 @@ impl Scrutiny {
     ) -> Result<(), Broken> {
         let now = world.now();
         let current = node.sentinel_epoch().unwrap_or_default();
-        let mind = &mut self.minds[place];
-        if watched.config_epoch() < mind.config_epoch || current < mind.current_epoch {
+        let record = &mut self.sentinels[place];
+        if watched.config_epoch() < record.config_epoch || current < record.current_epoch {
             let detail = format!(
                 "from {}/{} to {}/{current}",
-                mind.config_epoch,
-                mind.current_epoch,
+                record.config_epoch,
+                record.current_epoch,
                 watched.config_epoch()
             );
             return Err(Broken::new(EPOCHS_GROW, detail));
         }
-        mind.current_epoch = current;
+        record.current_epoch = current;
         if watched.is_down() {
-            mind.held_down.insert(watched.at().host.clone(), now);
+            record.held_down.insert(watched.at().host.clone(), now);
         }
         if let Some((epoch, stage)) = watched.failover() {
-            let is_new = mind.attempt != Some(epoch);
-            mind.attempt = Some(epoch);
+            let is_new = record.attempt != Some(epoch);
+            record.attempt = Some(epoch);
             let chosen = stage > Stage::ChooseReplica;
-            let just_chosen = chosen && (!mind.chosen || is_new);
-            mind.chosen = chosen;
+            let just_chosen = chosen && (!record.chosen || is_new);
+            record.chosen = chosen;
             if is_new {
                 self.candidates.entry(epoch).or_default().insert(place);
             }
             if just_chosen {
-                let mind = &self.minds[place];
-                self.check_choice(world, mind.host, mind, watched)?;
+                let record = &self.sentinels[place];
+                self.check_choice(world, record.host, record, watched)?;
             }
         }
-        let mind = &mut self.minds[place];
-        if mind.config_epoch != watched.config_epoch() {
-            mind.config_epoch = watched.config_epoch();
+        let record = &mut self.sentinels[place];
+        if record.config_epoch != watched.config_epoch() {
+            record.config_epoch = watched.config_epoch();
             let at = watched.address();
             let (before, by) =
                 self.claims.entry(watched.config_epoch()).or_insert_with(|| (at.clone(), place));
             if *before != at {
-                let other = world.name(self.minds[*by].host);
+                let other = world.name(self.sentinels[*by].host);
                 let detail = format!("{at} in epoch {}, {other} says {before}", watched.config_epoch());
                 return Err(Broken::new(ONE_CLAIM, detail));
             }
@@ -322,7 +323,7 @@ impl Scrutiny {
             return Err(Broken::new(ONE_VOTE, detail));
         }
         if new {
-            self.newest_voter = Some(self.minds[place].host);
+            self.newest_voter = Some(self.sentinels[place].host);
         }
         Ok(())
     }
@@ -342,8 +343,8 @@ impl Scrutiny {
             ["+switch-master", _, from, ..] => {
                 self.switches += 1;
                 // Who leads has made this configuration; the others have been told of it.
-                let mind = &self.minds[place];
-                if self.leaders.get(&mind.config_epoch) == Some(&place) {
+                let record = &self.sentinels[place];
+                if self.leaders.get(&record.config_epoch) == Some(&place) {
                     self.note_switch(world, from);
                 }
             }
@@ -353,16 +354,16 @@ impl Scrutiny {
     }
 
     fn check_leader(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
-        let mind = &self.minds[place];
-        let (Some(epoch), Some(id)) = (mind.attempt, mind.id) else { return Ok(()) };
+        let record = &self.sentinels[place];
+        let (Some(epoch), Some(id)) = (record.attempt, record.id) else { return Ok(()) };
         let other = *self.leaders.entry(epoch).or_insert(place);
         if other != place {
-            let other = world.name(self.minds[other].host);
+            let other = world.name(self.sentinels[other].host);
             return Err(Broken::new(ONE_LEADER, format!("in epoch {epoch} it was elected, and {other}")));
         }
         let of_epoch = self.votes.iter().filter(|((at, _), _)| *at == epoch);
         let votes = of_epoch.filter(|(_, candidate)| **candidate == id).count();
-        let needed = self.cast.quorum.max(self.cast.sentinels.len() / 2 + 1);
+        let needed = self.roster.quorum.max(self.roster.sentinels.len() / 2 + 1);
         if votes < needed {
             return Err(Broken::new(MAJORITY, format!("in epoch {epoch} it has {votes} of {needed}")));
         }
@@ -372,13 +373,14 @@ impl Scrutiny {
     /// It holds the master at `ip` for objectively down. Have enough others held it for down themselves? What they
     /// said may be old by now, and may have been about an earlier master, but not by more than `memory`.
     fn check_agreement(&self, world: &World<'_>, place: usize, ip: &str) -> Result<(), Broken> {
-        let oldest = Millis(world.now().0.saturating_sub(self.cast.memory.0));
-        let agrees =
-            |mind: &&Mind| mind.held_down.contains_key(ip) || mind.held_down.values().any(|at| *at >= oldest);
-        let others = self.minds.iter().enumerate().filter(|(other, _)| *other != place);
-        let count = 1 + others.map(|(_, mind)| mind).filter(agrees).count();
-        if count < self.cast.quorum || !self.minds[place].held_down.contains_key(ip) {
-            let detail = format!("{count} of {} have held {ip} for down", self.cast.quorum);
+        let oldest = Millis(world.now().0.saturating_sub(self.roster.memory.0));
+        let agrees = |record: &&SentinelRecord| {
+            record.held_down.contains_key(ip) || record.held_down.values().any(|at| *at >= oldest)
+        };
+        let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
+        let count = 1 + others.map(|(_, record)| record).filter(agrees).count();
+        if count < self.roster.quorum || !self.sentinels[place].held_down.contains_key(ip) {
+            let detail = format!("{count} of {} have held {ip} for down", self.roster.quorum);
             return Err(Broken::new(QUORUM, detail));
         }
         Ok(())

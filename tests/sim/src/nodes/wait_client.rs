@@ -5,8 +5,8 @@ use core_types::{ArgsBuf, Broken, Endpoint, Frame, Millis, Rng};
 use super::Client;
 use crate::world::{Boot, Host, Input, Io};
 
-/// A client that sets the key [`MARK`](Witness::MARK) to 1, 2, 3, … and after each asks `WAIT`.
-pub struct Witness {
+/// A client that sets the key [`MARK`](WaitClient::MARK) to 1, 2, 3, … and after each asks `WAIT`.
+pub struct WaitClient {
     client: Client,
     rng: Rng,
     /// How many replicas it asks for.
@@ -22,13 +22,13 @@ pub struct Witness {
     confirmed: Vec<(u64, u64)>,
 }
 
-impl Witness {
+impl WaitClient {
     /// The key that holds the newest mark, in database 0.
     pub const MARK: &'static [u8] = b"mark";
 
     /// Writes to `target`, and asks for so many replicas each time, for so long.
-    pub fn new(target: Endpoint, replicas: u64, patience: Millis, password: &str, boot: &Boot) -> Witness {
-        Witness {
+    pub fn new(target: Endpoint, replicas: u64, patience: Millis, password: &str, boot: &Boot) -> WaitClient {
+        WaitClient {
             client: Client::new(target, boot).with_password(password),
             rng: Rng::new(boot.seed ^ 0x9a7c),
             replicas,
@@ -44,7 +44,7 @@ impl Witness {
     /// The command that sets a mark.
     pub fn command(mark: u64) -> ArgsBuf {
         let mark = mark.to_string();
-        ArgsBuf::from_parts([b"SET".as_slice(), Witness::MARK, mark.as_bytes()])
+        ArgsBuf::from_parts([b"SET".as_slice(), WaitClient::MARK, mark.as_bytes()])
     }
 
     /// Marks that were set, each with the number of replicas that the node said have it.
@@ -83,7 +83,7 @@ impl Witness {
     }
 }
 
-impl Host for Witness {
+impl Host for WaitClient {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
         self.client.handle(input, io);
         self.read_replies();
@@ -91,7 +91,7 @@ impl Host for Witness {
             self.next = Some(io.now() + Millis(self.rng.between(100, 1500)));
             if self.client.is_connected() && self.client.sent == self.client.answered {
                 self.mark += 1;
-                self.client.send_command(io, Witness::command(self.mark));
+                self.client.send_command(io, WaitClient::command(self.mark));
                 let (replicas, patience) = (self.replicas.to_string(), self.patience.0.to_string());
                 self.client.send_command(io, ArgsBuf::from_parts(["WAIT", &replicas, &patience]));
             }

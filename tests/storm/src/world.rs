@@ -59,7 +59,7 @@ pub trait World: Default {
     const STORM: Millis;
     /// How long the run goes on after that.
     const CALM: Millis;
-    /// How many of 100 messages are lost in any weather.
+    /// How many of 100 messages are lost with or without a storm.
     const LOSS: u64 = 0;
     /// How many bytes a member can send in a millisecond. What it sends while its line is busy waits for its turn. None: no limit.
     const LINE: Option<u64> = None;
@@ -79,7 +79,7 @@ pub trait World: Default {
         &mut self,
         _member: Id,
         _request: &<Self::Task as Task>::Request,
-        _scene: &mut Scene<<Self::Task as Task>::Request>,
+        _context: &mut Context<<Self::Task as Task>::Request>,
     ) {
     }
 
@@ -91,23 +91,27 @@ pub trait World: Default {
         &mut self,
         by: Id,
         report: <Self::Task as Task>::Report,
-        scene: &mut Scene<<Self::Task as Task>::Request>,
+        context: &mut Context<<Self::Task as Task>::Request>,
     ) -> Result<(), Lost>;
 
     /// A member sends a message of so many bytes to another.
     fn sent(&mut self, _from: Id, _to: Id, _bytes: u64, _now: Millis) {}
 
     /// A member has crashed: what it reported counts no more.
-    fn crashed(&mut self, _member: Id, _scene: &mut Scene<<Self::Task as Task>::Request>) {}
+    fn crashed(&mut self, _member: Id, _context: &mut Context<<Self::Task as Task>::Request>) {}
 
     /// The storm is over.
-    fn calm(&mut self, _scene: &mut Scene<<Self::Task as Task>::Request>) {}
+    fn calm(&mut self, _context: &mut Context<<Self::Task as Task>::Request>) {}
 
-    /// The time of [`Scene::wake`] has come.
+    /// The time of [`Context::wake`] has come.
     ///
     /// # Errors
     /// If what the world sees breaks the promise.
-    fn woken(&mut self, _token: u64, _scene: &mut Scene<<Self::Task as Task>::Request>) -> Result<(), Lost> {
+    fn woken(
+        &mut self,
+        _token: u64,
+        _context: &mut Context<<Self::Task as Task>::Request>,
+    ) -> Result<(), Lost> {
         Ok(())
     }
 
@@ -115,7 +119,7 @@ pub trait World: Default {
     ///
     /// # Errors
     /// If something is not as it should be by now.
-    fn end(&self, scene: &Scene<<Self::Task as Task>::Request>) -> Result<(), Lost>;
+    fn end(&self, context: &Context<<Self::Task as Task>::Request>) -> Result<(), Lost>;
 
     /// What this run has cost, in the order of [`World::FIGURES`].
     fn figures(&self, meter: &Meter) -> Vec<u64>;
@@ -142,7 +146,7 @@ pub struct Line {
 }
 
 /// What a world can see and do.
-pub struct Scene<R> {
+pub struct Context<R> {
     /// The true time.
     pub now: Millis,
     /// Which members run.
@@ -155,10 +159,10 @@ pub struct Scene<R> {
     pub lines: Vec<Line>,
     /// Random numbers of the world's own.
     pub rng: Rng,
-    pub(crate) wishes: Vec<Wish<R>>,
+    pub(crate) intents: Vec<Intent<R>>,
 }
 
-pub(crate) enum Wish<R> {
+pub(crate) enum Intent<R> {
     Ask(Id, R),
     Wake(Millis, u64),
     Kill(Id),
@@ -166,29 +170,29 @@ pub(crate) enum Wish<R> {
     Finish,
 }
 
-impl<R> Scene<R> {
+impl<R> Context<R> {
     /// Asks a member for something, at once. One that is down does not hear it.
     pub fn ask(&mut self, member: Id, request: R) {
-        self.wishes.push(Wish::Ask(member, request));
+        self.intents.push(Intent::Ask(member, request));
     }
 
     /// Calls [`World::woken`] after this time.
     pub fn wake(&mut self, after: Millis, token: u64) {
-        self.wishes.push(Wish::Wake(self.now + after, token));
+        self.intents.push(Intent::Wake(self.now + after, token));
     }
 
     /// A member dies for good.
     pub fn kill(&mut self, member: Id) {
-        self.wishes.push(Wish::Kill(member));
+        self.intents.push(Intent::Kill(member));
     }
 
     /// A remark for the timeline.
     pub fn note(&mut self, text: impl Into<String>) {
-        self.wishes.push(Wish::Note(text.into()));
+        self.intents.push(Intent::Note(text.into()));
     }
 
     /// There is nothing more to see: the run ends now.
     pub fn finish(&mut self) {
-        self.wishes.push(Wish::Finish);
+        self.intents.push(Intent::Finish);
     }
 }

@@ -1,4 +1,4 @@
-//! A run as one would tell it: what is said again and again is said once, and what makes no difference is left out.
+//! The summary of a run: what is said again and again is said once, and what makes no difference is left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ const LONG: usize = 60;
 /// The whole run stays with the story.
 ///
 /// Where any message may be lost (`is_lossy`), the part of others is left out of short stories, too, and [`repeated`] has a rule of its own.
-pub(crate) fn story(whole: Trace, about: &[String], is_lossy: bool) -> Trace {
+pub(crate) fn summary(whole: Trace, about: &[String], is_lossy: bool) -> Trace {
     let mut repeated = repeated(&whole.events, about, is_lossy);
     for id in heard_before_reports(&whole.events, is_lossy) {
         repeated.remove(&id);
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     /// When the pings are sent that the story tells of. Two of them are lost.
-    fn told(is_lossy: bool) -> Vec<u64> {
+    fn pings_shown(is_lossy: bool) -> Vec<u64> {
         let mut run = Trace::default();
         for at in 0..6 {
             let id = run.send(Millis(at), "a", "b", "ping");
@@ -159,8 +159,8 @@ mod tests {
                 _ => run.receive(Millis(at), id),
             }
         }
-        let story = story(run, &["b".to_string()], is_lossy);
-        let sent = story.events.iter().filter(|event| matches!(event.kind, Kind::Send { .. }));
+        let summary = summary(run, &["b".to_string()], is_lossy);
+        let sent = summary.events.iter().filter(|event| matches!(event.kind, Kind::Send { .. }));
         sent.map(|event| event.at.0).collect()
     }
 
@@ -172,14 +172,14 @@ mod tests {
             run.receive(Millis(at), id);
         }
         run.state(Millis(9), "b", "reports that a is down");
-        let story = story(run, &[], false);
-        let sent = story.events.iter().filter(|event| matches!(event.kind, Kind::Send { .. }));
+        let summary = summary(run, &[], false);
+        let sent = summary.events.iter().filter(|event| matches!(event.kind, Kind::Send { .. }));
         assert_eq!(sent.map(|event| event.at.0).collect::<Vec<_>>(), [0, 3]);
     }
 
     #[test]
     fn a_lost_message_matters_where_any_may_be_lost() {
-        assert_eq!(told(false), [0]);
-        assert_eq!(told(true), [0, 2, 3, 4]);
+        assert_eq!(pings_shown(false), [0]);
+        assert_eq!(pings_shown(true), [0, 2, 3, 4]);
     }
 }

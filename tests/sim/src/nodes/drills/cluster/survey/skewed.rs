@@ -10,7 +10,7 @@ use super::super::{Cluster, Plan};
 /// Three hash tags have many keys each; one master holds larger pages than the others; one key is far larger than all
 /// others, and another one has more elements; one key is read all the time, and some others now and then. Keys are counted by use
 /// (`maxmemory-policy allkeys-lfu`).
-pub struct Town {
+pub struct SkewedCluster {
     /// The nodes.
     pub cluster: Cluster<'static>,
     /// How many keys there are.
@@ -21,21 +21,21 @@ pub struct Town {
     pub hot: String,
 }
 
-impl Town {
-    /// The town of a seed.
+impl SkewedCluster {
+    /// The cluster of a seed.
     ///
     /// # Errors
     /// A fault of the workbook.
-    pub fn build(seed: u64) -> Result<Town, Broken> {
+    pub fn build(seed: u64) -> Result<SkewedCluster, Broken> {
         let mut rng = Rng::new(seed);
         let masters = rng.between(3, 4) as usize;
         let map = Map::new(&vec![0; masters]);
         let plan = Plan { settings: Settings::new().nodes("maxmemory-policy allkeys-lfu"), ..Plan::new(map) };
         let mut cluster = Cluster::new(&plan, rng.next_u64(), None)?;
         cluster.form()?;
-        let mut town = Town { cluster, keys: 0, big: String::new(), hot: String::new() };
-        town.fill(&mut rng);
-        Ok(town)
+        let mut skewed = SkewedCluster { cluster, keys: 0, big: String::new(), hot: String::new() };
+        skewed.fill(&mut rng);
+        Ok(skewed)
     }
 
     fn fill(&mut self, rng: &mut Rng) {

@@ -3,11 +3,11 @@
 use core_types::{Millis, Rng};
 use design::Id;
 
-use crate::{Act, Fault, Members, Timed};
+use crate::{Act, Disruption, Members, Timed};
 
 /// How much of each fault there is at most. Every storm has between none and all of it.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Weather {
+pub struct DisruptionMix {
     /// Members that can be hit: `0..members`.
     pub members: usize,
     /// Faults begin until then.
@@ -24,31 +24,31 @@ pub struct Weather {
     pub doubles: u64,
 }
 
-impl Weather {
+impl DisruptionMix {
     /// One storm, in order of time.
     pub fn draw<R>(&self, rng: &mut Rng) -> Vec<Timed<R>> {
         let mut storm = Vec::new();
         for (count, make) in [
-            (self.crashes, Weather::crash as fn(&Weather, &mut Rng) -> Fault),
-            (self.pauses, Weather::pause),
-            (self.cuts, Weather::cut),
-            (self.slow, Weather::slow),
-            (self.doubles, Weather::double),
+            (self.crashes, DisruptionMix::crash as fn(&DisruptionMix, &mut Rng) -> Disruption),
+            (self.pauses, DisruptionMix::pause),
+            (self.cuts, DisruptionMix::cut),
+            (self.slow, DisruptionMix::slow),
+            (self.doubles, DisruptionMix::double),
         ] {
             for _ in 0..rng.between(0, count) {
                 let at = Millis(rng.below(self.until.0.max(1)));
-                storm.push(Timed { at, act: Act::Fault(make(self, rng)) });
+                storm.push(Timed { at, act: Act::Disruption(make(self, rng)) });
             }
         }
         if self.slow > 0 && rng.chance(50) {
-            // A day on which everything is slow: what usually comes one after the other now happens at the same time.
+            // A storm in which everything is slow: what usually comes one after the other now happens at the same time.
             let by = Millis(rng.between(50, 500));
-            let fault = Fault::Slow { from: Members::ALL, to: Members::ALL, by, lasts: self.until };
-            storm.push(Timed { at: Millis::ZERO, act: Act::Fault(fault) });
+            let disruption = Disruption::Slow { from: Members::ALL, to: Members::ALL, by, lasts: self.until };
+            storm.push(Timed { at: Millis::ZERO, act: Act::Disruption(disruption) });
         }
         if self.doubles > 0 && rng.chance(30) {
-            let fault = Fault::Double { from: Members::ALL, to: Members::ALL, lasts: self.until };
-            storm.push(Timed { at: Millis::ZERO, act: Act::Fault(fault) });
+            let disruption = Disruption::Double { from: Members::ALL, to: Members::ALL, lasts: self.until };
+            storm.push(Timed { at: Millis::ZERO, act: Act::Disruption(disruption) });
         }
         storm.sort_by_key(|timed| timed.at);
         storm
@@ -58,31 +58,31 @@ impl Weather {
         rng.below(self.members as u64) as Id
     }
 
-    fn crash(&self, rng: &mut Rng) -> Fault {
+    fn crash(&self, rng: &mut Rng) -> Disruption {
         let steps = if rng.chance(30) { 0 } else { rng.between(1, 3) as usize };
         // Back in a moment: whatever it has forgotten, others still remember.
         let after = if rng.chance(70) { rng.between(2, 50) } else { rng.between(50, 2000) };
-        Fault::Crash { member: self.member(rng), steps, after: Millis(after) }
+        Disruption::Crash { member: self.member(rng), steps, after: Millis(after) }
     }
 
-    fn pause(&self, rng: &mut Rng) -> Fault {
-        Fault::Pause { member: self.member(rng), lasts: Millis(rng.between(50, 2500)) }
+    fn pause(&self, rng: &mut Rng) -> Disruption {
+        Disruption::Pause { member: self.member(rng), lasts: Millis(rng.between(50, 2500)) }
     }
 
-    fn cut(&self, rng: &mut Rng) -> Fault {
+    fn cut(&self, rng: &mut Rng) -> Disruption {
         let (from, to) = self.sides(rng);
-        Fault::Cut { from, to, both: rng.chance(60), lasts: Millis(rng.between(50, 3000)) }
+        Disruption::Cut { from, to, both: rng.chance(60), lasts: Millis(rng.between(50, 3000)) }
     }
 
-    fn slow(&self, rng: &mut Rng) -> Fault {
+    fn slow(&self, rng: &mut Rng) -> Disruption {
         let (from, to) = self.sides(rng);
         let by = Millis(rng.between(50, 1500));
-        Fault::Slow { from, to, by, lasts: Millis(rng.between(100, 3000)) }
+        Disruption::Slow { from, to, by, lasts: Millis(rng.between(100, 3000)) }
     }
 
-    fn double(&self, rng: &mut Rng) -> Fault {
+    fn double(&self, rng: &mut Rng) -> Disruption {
         let (from, to) = self.sides(rng);
-        Fault::Double { from, to, lasts: Millis(rng.between(100, 3000)) }
+        Disruption::Double { from, to, lasts: Millis(rng.between(100, 3000)) }
     }
 
     /// One link, all that one member sends or hears, or all between two groups, in one direction.
