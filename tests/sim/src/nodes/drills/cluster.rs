@@ -82,14 +82,9 @@ impl<'t> Cluster<'t> {
             });
         }
         let tags = (0..shards.len()).map(|shard| layout.tag(shard)).collect();
-        let nodes = world.hosts().collect();
-        Ok(Cluster {
-            drill: Drill::around(world, nodes, Vec::new()),
-            map: plan.map.clone(),
-            layout,
-            tags,
-            writes: 0,
-        })
+        let mut drill = Drill::around(world);
+        drill.nodes = drill.world.hosts().collect();
+        Ok(Cluster { drill, map: plan.map.clone(), layout, tags, writes: 0 })
     }
 
     /// Starts everybody and waits until all agree and serve.

@@ -61,7 +61,8 @@ impl<'t> Drill<'t> {
     ) -> Result<Drill<'t>, Broken> {
         let nodes = deployment.ids(|part| matches!(part, Part::Node { .. }));
         let sentinels = deployment.ids(|part| matches!(part, Part::Sentinel { .. }));
-        let mut drill = Drill::around(deployment.build(seed, trace)?, nodes.clone(), sentinels.clone());
+        let mut drill = Drill::around(deployment.build(seed, trace)?);
+        (drill.nodes, drill.sentinels) = (nodes.clone(), sentinels.clone());
         drill.start(
             deployment.ids(|part| matches!(part, Part::Node { follows: None } | Part::Client { .. })),
         )?;
@@ -78,9 +79,10 @@ impl<'t> Drill<'t> {
         Ok(drill)
     }
 
-    /// A drill in a world that is built already. No host is started.
-    pub(super) fn around(world: World<'t>, nodes: Vec<HostId>, sentinels: Vec<HostId>) -> Drill<'t> {
-        Drill { world, nodes, sentinels, begin: Millis::ZERO }
+    /// A drill in a world that is built already, to play schedules in. No host is started, and none counts for
+    /// [`agreed`](Drill::agreed).
+    pub fn around(world: World<'t>) -> Drill<'t> {
+        Drill { world, nodes: Vec::new(), sentinels: Vec::new(), begin: Millis::ZERO }
     }
 
     /// The drill begins now: times count from here.
