@@ -5,7 +5,7 @@
 // uses only what even a wrong answer there gets right. So a mistake turns one exercise red, not four.
 
 use core_types::{Args, Broken, Frame, Millis, Protocol, Reply, Rng, Span, show_bytes, show_command};
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("numbers.rs");
@@ -16,17 +16,16 @@ include!("decoding.rs");
 include!("hello.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
-    let family = |seeds, run| Some(Family { seeds, run, agree: true });
     vec![
-        Check { id: "0.1", scenario: integers, family: family(100, random_integers) },
-        Check { id: "0.2", scenario: lines, family: family(100, random_lines) },
-        Check { id: "0.3", scenario: claims, family: family(100, random_claims) },
-        Check { id: "0.4", scenario: commands, family: family(200, random_commands) },
-        Check { id: "0.5", scenario: inline_commands, family: family(200, random_inline_commands) },
-        Check { id: "0.6", scenario: five_types, family: family(100, random_five_types) },
-        Check { id: "0.7", scenario: two_faces, family: family(100, random_two_faces) },
-        Check { id: "0.8", scenario: replies, family: family(200, random_replies) },
-        Check { id: "0.9", scenario: hellos, family: family(100, random_hellos) },
+        Check::seeded("0.1", integers, random_integers, 100),
+        Check::seeded("0.2", lines, random_lines, 100),
+        Check::seeded("0.3", claims, random_claims, 100),
+        Check::seeded("0.4", commands, random_commands, 200),
+        Check::seeded("0.5", inline_commands, random_inline_commands, 200),
+        Check::seeded("0.6", five_types, random_five_types, 100),
+        Check::seeded("0.7", two_faces, random_two_faces, 100),
+        Check::seeded("0.8", replies, random_replies, 200),
+        Check::seeded("0.9", hellos, random_hellos, 100),
     ]
 }
 

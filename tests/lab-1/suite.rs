@@ -11,7 +11,7 @@ use lab::{
     Apply, Attachment, Chunk, CommandTraits, Framing, Gate, LinkConfig, Next, Phase, PsyncReply, ReplicaOf,
     RoleStep, Step, StreamReader, StreamWriter, Transfer,
 };
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("handshake.rs");
@@ -23,23 +23,16 @@ include!("role.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("1.1", six_steps, Some((six_steps_from_seed, 500))),
-        check("1.2", psync_replies, Some((psync_replies_from_seed, 200))),
-        check("1.3", transfers, Some((transfer_from_seed, 500))),
-        check("1.4", attachments, Some((attachment_from_seed, 500))),
-        check("1.5", stream_is_written, Some((stream_is_written_from_seed, 200))),
-        check("1.6", stream_is_read, Some((stream_is_read_from_seed, 200))),
-        check("1.7", gate, Some((gate_from_seed, 512))),
-        check("1.8", expired_keys, None),
-        check("1.9", changes_of_role, Some((change_of_role_from_seed, 200))),
+        Check::seeded("1.1", six_steps, six_steps_from_seed, 500),
+        Check::seeded("1.2", psync_replies, psync_replies_from_seed, 200),
+        Check::seeded("1.3", transfers, transfer_from_seed, 500),
+        Check::seeded("1.4", attachments, attachment_from_seed, 500),
+        Check::seeded("1.5", stream_is_written, stream_is_written_from_seed, 200),
+        Check::seeded("1.6", stream_is_read, stream_is_read_from_seed, 200),
+        Check::seeded("1.7", gate, gate_from_seed, 512),
+        Check::fixed("1.8", expired_keys),
+        Check::seeded("1.9", changes_of_role, change_of_role_from_seed, 200),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
 }
 
 /// A millisecond later.

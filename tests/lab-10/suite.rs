@@ -2,12 +2,12 @@
 // test as `lab` and once with the reference answers.
 //
 // An answer is played with whole nodes, and judged by what happened: any schedule that does the job passes. So no run is compared
-// with the reference's (`agree: false`); a judge returns the rule that broke, in words without numbers, and leaves the story of the run in
+// with the reference's (`by_outcome`); a judge returns the rule that broke, in words without numbers, and leaves the story of the run in
 // the trace. The fixed scenario writes down the judgement alone, which is the same for every answer that passes.
 
 use core_types::{Broken, Frame, Millis, Rng, Slot};
 use drill::{Limits, Map, Move, Probe, Schedule, Settings, Sick, Site, Sort, Spot, Survey, Whose};
-use score::{Check, Family};
+use score::Check;
 use sim::Fault;
 use sim::nodes::drills::cluster::racks::Weakness;
 use sim::nodes::drills::cluster::survey::{Asker, SkewedCluster, Truth};
@@ -28,24 +28,17 @@ include!("skew.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("10.1", lost, (lost_from_seed, 8)),
-        check("10.2", bounded, (bounded_from_seed, 8)),
-        check("10.3", lost_though_confirmed, (lost_though_confirmed_from_seed, 8)),
-        check("10.4", looped, (looped_from_seed, 3)),
-        check("10.5", sized, (sized_from_seed, 6)),
-        check("10.6", stale_reads, (stale_reads_from_seed, 6)),
-        check("10.7", stops, (stops_from_seed, 6)),
-        check("10.8", placements, (placements_from_seed, 300)),
-        check("10.9", fixes, (fixes_from_seed, 12)),
-        check("10.10", surveys, (surveys_from_seed, 8)),
+        Check::seeded("10.1", lost, lost_from_seed, 8).by_outcome(),
+        Check::seeded("10.2", bounded, bounded_from_seed, 8).by_outcome(),
+        Check::seeded("10.3", lost_though_confirmed, lost_though_confirmed_from_seed, 8).by_outcome(),
+        Check::seeded("10.4", looped, looped_from_seed, 3).by_outcome(),
+        Check::seeded("10.5", sized, sized_from_seed, 6).by_outcome(),
+        Check::seeded("10.6", stale_reads, stale_reads_from_seed, 6).by_outcome(),
+        Check::seeded("10.7", stops, stops_from_seed, 6).by_outcome(),
+        Check::seeded("10.8", placements, placements_from_seed, 300).by_outcome(),
+        Check::seeded("10.9", fixes, fixes_from_seed, 12).by_outcome(),
+        Check::seeded("10.10", surveys, surveys_from_seed, 8).by_outcome(),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, (run, seeds): (SeededRun, u64)) -> Check {
-    Check { id, scenario, family: Some(Family { seeds, run, agree: false }) }
 }
 
 /// The slowest message of a seed's network, in milliseconds.

@@ -7,7 +7,7 @@ use lab::{
     Acks, BLOCK, Backlog, Held, Holder, Keepalive, Life, MasterBeat, Moment, Peer, PeerState, ReplicaBeat,
     Timers, Verdict, Wait, WaitStep, Why, Window, WriteGate,
 };
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("backlog.rs");
@@ -19,23 +19,16 @@ include!("life.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("2.1", backlog_keeps, (backlog_keeps_from_seed, 200)),
-        check("2.2", backlog_is_read, (backlog_is_read_from_seed, 300)),
-        check("2.3", decisions, (decisions_from_seed, 1000)),
-        check("2.4", questions, (questions_from_seed, 200)),
-        check("2.5", master_beats, (master_beats_from_seed, 300)),
-        check("2.6", replica_beats, (replica_beats_from_seed, 500)),
-        check("2.7", acknowledged, (acknowledged_from_seed, 500)),
-        check("2.8", gate, (gate_from_seed, 500)),
-        check("2.9", lives, (lives_from_seed, 300)),
+        Check::seeded("2.1", backlog_keeps, backlog_keeps_from_seed, 200),
+        Check::seeded("2.2", backlog_is_read, backlog_is_read_from_seed, 300),
+        Check::seeded("2.3", decisions, decisions_from_seed, 1000),
+        Check::seeded("2.4", questions, questions_from_seed, 200),
+        Check::seeded("2.5", master_beats, master_beats_from_seed, 300),
+        Check::seeded("2.6", replica_beats, replica_beats_from_seed, 500),
+        Check::seeded("2.7", acknowledged, acknowledged_from_seed, 500),
+        Check::seeded("2.8", gate, gate_from_seed, 500),
+        Check::seeded("2.9", lives, lives_from_seed, 300),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, (run, seeds): (SeededRun, u64)) -> Check {
-    Check { id, scenario, family: Some(Family { seeds, run, agree: true }) }
 }
 
 /// A millisecond later.

@@ -10,7 +10,7 @@ use lab::{
     Exceeded, Fanout, Fate, OutputLimit, OverLimit, Own, Past, Relay, Running, SnapshotPolicy, Start,
     Upstream, Waiter,
 };
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("fanout.rs");
@@ -22,22 +22,15 @@ include!("subtree.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("3.1", cursors, Some((cursors_from_seed, 200))),
-        check("3.2", pieces, Some((pieces_from_seed, 300))),
-        check("3.3", snapshots, Some((snapshot_from_seed, 1000))),
-        check("3.4", limits, Some((limits_from_seed, 300))),
-        check("3.5", relays, Some((relay_from_seed, 300))),
-        check("3.6", promotions, Some((promotions_from_seed, 300))),
-        check("3.7", offers, Some((offer_from_seed, 200))),
-        check("3.8", subtrees, None),
+        Check::seeded("3.1", cursors, cursors_from_seed, 200),
+        Check::seeded("3.2", pieces, pieces_from_seed, 300),
+        Check::seeded("3.3", snapshots, snapshot_from_seed, 1000),
+        Check::seeded("3.4", limits, limits_from_seed, 300),
+        Check::seeded("3.5", relays, relay_from_seed, 300),
+        Check::seeded("3.6", promotions, promotions_from_seed, 300),
+        Check::seeded("3.7", offers, offer_from_seed, 200),
+        Check::fixed("3.8", subtrees),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
 }
 
 /// A row that says what the rows below it are about.

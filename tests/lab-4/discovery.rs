@@ -33,7 +33,7 @@ fn peer(letter: char, place: u64) -> Peer {
 }
 
 fn sightings(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "who says hello");
+    *trace = Trace::table("who says hello");
     let two = [peer('a', 1), peer('b', 2)];
     note_known(trace, &[]);
     meet(trace, &[], id('m'), &at(9));
@@ -57,7 +57,7 @@ fn sightings(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn sighting_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "who says hello");
+    *trace = Trace::table("who says hello");
     let mut rng = Rng::new(seed);
     let mut known = Vec::new();
     for letter in ['a', 'b', 'c', 'd'] {

@@ -17,7 +17,7 @@ fn read_hello(trace: &mut Trace, text: &str) {
 }
 
 fn hellos(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "hellos");
+    *trace = Trace::table("hellos");
     let a = "a".repeat(40);
     for text in [
         format!("10.0.0.1,26379,{a},7,mymaster,10.0.0.9,6379,5"),
@@ -48,7 +48,7 @@ fn hellos(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn hello_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "hellos");
+    *trace = Trace::table("hellos");
     let mut rng = Rng::new(seed);
     let endpoint =
         |rng: &mut Rng| Endpoint::new(format!("10.0.0.{}", rng.below(256)), rng.between(1, 65_535) as u16);

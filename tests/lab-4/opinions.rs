@@ -105,7 +105,7 @@ fn ask(trace: &mut Trace, own: bool, at_once: bool, others: &[(bool, Option<u64>
 }
 
 fn questions(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "whom to ask, and what to answer");
+    *trace = Trace::table("whom to ask, and what to answer");
     let periods = Periods::default();
     let others = [(true, None), (true, Some(999)), (true, Some(1000)), (false, Some(5000))];
     note_others(trace, &others);
@@ -128,7 +128,7 @@ fn questions(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn questions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "whom to ask, and what to answer");
+    *trace = Trace::table("whom to ask, and what to answer");
     let mut rng = Rng::new(seed);
     let periods = Periods { ask: Millis(rng.between(100, 2000)), ..Periods::default() };
     let mut others = Vec::new();

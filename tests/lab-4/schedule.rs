@@ -29,7 +29,7 @@ fn spoken(contact: &mut Contact, heard: u64, pinged: u64) {
 }
 
 fn probes(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what is due");
+    *trace = Trace::table("what is due");
     let periods = Periods::default();
     let with = |change: fn(&mut Contact)| {
         let mut contact = well();
@@ -169,7 +169,7 @@ fn around(rng: &mut Rng, period: Millis) -> Millis {
 }
 
 fn probes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what is due");
+    *trace = Trace::table("what is due");
     let mut rng = Rng::new(seed);
     let periods = Periods {
         ping: Millis(rng.between(100, 2000)),

@@ -14,7 +14,7 @@ fn judge(
 }
 
 fn silences(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "subjectively down? (down-after is 5000 ms)");
+    *trace = Trace::table("subjectively down? (down-after is 5000 ms)");
     let periods = Periods::default();
     let unanswered = |millis: u64, alive: u64| Contact {
         unanswered_since: Some(ago(millis)),
@@ -78,7 +78,7 @@ fn near(rng: &mut Rng, bound: u64) -> u64 {
 }
 
 fn silence_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "subjectively down?");
+    *trace = Trace::table("subjectively down?");
     let mut rng = Rng::new(seed);
     let down_after = rng.between(100, 30_000);
     let periods = Periods { info: Millis(rng.between(100, 10_000)), ..Periods::default() };
@@ -114,7 +114,7 @@ fn listen(trace: &mut Trace, age: u64, silent: u64, periods: &Periods) {
 }
 
 fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "is the connection the cause? (down-after is 10000 ms)");
+    *trace = Trace::table("is the connection the cause? (down-after is 10000 ms)");
     let periods = Periods::default();
     for (age, unanswered, heard) in [
         (Some(60_000), Some(5001), 5001),
@@ -144,7 +144,7 @@ fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn dead_link_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "is the connection the cause?");
+    *trace = Trace::table("is the connection the cause?");
     let mut rng = Rng::new(seed);
     let periods = Periods {
         link_min_age: Millis(rng.between(100, 20_000)),

@@ -4,7 +4,7 @@
 
 use core_types::{Broken, Endpoint, Epoch, Frame, Millis, Periods, Rng, RunId};
 use lab::{Contact, Hello, Kind, Opinions, Peer, Probe, Question, Sighting, Tilt, TiltStep};
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("schedule.rs");
@@ -17,28 +17,16 @@ include!("tilt.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("4.1", probes, Some((probes_from_seed, 300))),
-        check("4.2", answers, Some((answers_from_seed, 300))),
-        check("4.3", hellos, Some((hello_from_seed, 300))),
-        check("4.4", sightings, Some((sighting_from_seed, 300))),
-        check("4.5", silences, Some((silence_from_seed, 400))),
-        check("4.6", dead_links, Some((dead_link_from_seed, 400))),
-        check("4.7", agreement, Some((agreement_from_seed, 300))),
-        check("4.8", questions, Some((questions_from_seed, 300))),
-        check("4.9", tilts, Some((tilt_from_seed, 300))),
+        Check::seeded("4.1", probes, probes_from_seed, 300),
+        Check::seeded("4.2", answers, answers_from_seed, 300),
+        Check::seeded("4.3", hellos, hello_from_seed, 300),
+        Check::seeded("4.4", sightings, sighting_from_seed, 300),
+        Check::seeded("4.5", silences, silence_from_seed, 400),
+        Check::seeded("4.6", dead_links, dead_link_from_seed, 400),
+        Check::seeded("4.7", agreement, agreement_from_seed, 300),
+        Check::seeded("4.8", questions, questions_from_seed, 300),
+        Check::seeded("4.9", tilts, tilt_from_seed, 300),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
-}
-
-fn table(trace: &mut Trace, title: &str) {
-    trace.title = title.into();
-    trace.timeless = true;
 }
 
 /// A run id of one letter, as far as a reader is concerned.

@@ -11,7 +11,7 @@ fn pulse(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
 }
 
 fn tilts(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "is the timer regular?");
+    *trace = Trace::table("is the timer regular?");
     let periods = Periods::default();
     let mut tilt = Tilt::new(Millis(10_000));
     for now in [
@@ -25,7 +25,7 @@ fn tilts(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "is the timer regular?");
+    *trace = Trace::table("is the timer regular?");
     let mut rng = Rng::new(seed);
     let periods = Periods {
         tilt_trigger: Millis(rng.between(100, 3000)),

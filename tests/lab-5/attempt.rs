@@ -55,7 +55,7 @@ fn delays(seed: u64) -> Result<(), Broken> {
 }
 
 fn attempts(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "attempts");
+    *trace = Trace::table("attempts");
     let usual = timing(180_000);
     start(trace, true, false, None, &usual);
     start(trace, false, false, None, &usual);
@@ -75,7 +75,7 @@ fn attempts(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn attempt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "attempts");
+    *trace = Trace::table("attempts");
     let mut rng = Rng::new(seed);
     let mut timing = timing(rng.between(100, 60_000));
     timing.periods.election_timeout = Millis(rng.between(100, 60_000));

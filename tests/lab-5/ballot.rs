@@ -15,7 +15,7 @@ fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: c
 }
 
 fn votes(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "votes");
+    *trace = Trace::table("votes");
     let mut ballot = Ballot { current: Epoch(3), ..Ballot::default() };
     for (epoch, candidate) in
         [(2, 'a'), (3, 'a'), (3, 'b'), (3, 'a'), (4, 'b'), (4, 'a'), (3, 'c'), (9, 'c'), (9, 'a'), (8, 'a')]
@@ -26,7 +26,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "votes");
+    *trace = Trace::table("votes");
     let mut rng = Rng::new(seed);
     // What came back from the disk.
     let leader_epoch = rng.below(5);

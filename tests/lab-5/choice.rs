@@ -45,7 +45,7 @@ fn pick(trace: &mut Trace, situation: &Situation, candidates: &[Candidate], peri
 }
 
 fn choices(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "which replica? (down-after 1000 ms, the master has been down for 5000 ms)");
+    *trace = Trace::table("which replica? (down-after 1000 ms, the master has been down for 5000 ms)");
     let periods = Periods::default();
     let down = Situation { master_down_since: Some(ago(5000)), down_after: Millis(1000) };
     let (a, b, c) = (good('a'), good('b'), good('c'));
@@ -82,7 +82,7 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "which replica?");
+    *trace = Trace::table("which replica?");
     let mut rng = Rng::new(seed);
     let periods = Periods {
         ping: Millis(rng.between(100, 2000)),

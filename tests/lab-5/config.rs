@@ -1,7 +1,7 @@
 // 5.7 and 5.8: which configuration is newer, and who does not live up to it.
 
 fn claims(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "is theirs newer?");
+    *trace = Trace::table("is theirs newer?");
     let place =
         |name: &str, epoch: u64| AdvertisedConfig { master: Endpoint::new(name, 6379), epoch: Epoch(epoch) };
     for (ours, theirs) in [
@@ -59,7 +59,8 @@ fn judge(trace: &mut Trace, reported: &Reported, standing: &Standing) {
 }
 
 fn corrections(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "which instances need a correction? (hello every 2000 ms, failover-timeout 20000 ms)");
+    *trace =
+        Trace::table("which instances need a correction? (hello every 2000 ms, failover-timeout 20000 ms)");
     let usual = standing();
     let master = |millis: u64| Reported::Master { since: ago(millis) };
     let follows = |host: &str, millis: u64| Reported::ReplicaOf {
@@ -87,7 +88,7 @@ fn corrections(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn correction_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "which instances need a correction?");
+    *trace = Trace::table("which instances need a correction?");
     let mut rng = Rng::new(seed);
     let mut standing = Standing {
         master_is_sane: rng.chance(85),

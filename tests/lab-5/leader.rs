@@ -1,7 +1,7 @@
 // 5.2: how many votes make a leader, and who has them.
 
 fn tallies(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "votes, counted");
+    *trace = Trace::table("votes, counted");
     // Four first: it is where the usual mistakes part.
     for known in [4, 1, 2, 3, 5, 6, 7] {
         for quorum in std::collections::BTreeSet::from([1, known / 2 + 1, known]) {
@@ -66,7 +66,7 @@ fn offer(trace: &mut Trace, others: &str) {
 }
 
 fn tally_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "votes, counted");
+    *trace = Trace::table("votes, counted");
     let mut rng = Rng::new(seed);
     let known = rng.between(1, 7) as usize;
     let quorum = rng.between(1, 7) as usize;

@@ -43,7 +43,7 @@ fn finished(trace: &mut Trace, replicas: &[(Reconfiguration, bool)]) {
 }
 
 fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the other replicas");
+    *trace = Trace::table("the other replicas");
     let periods = Periods::default();
     let sent = |millis: u64| Reconfiguration::Sent(ago(millis));
     for (state, follows_new, link_up) in [
@@ -86,7 +86,7 @@ fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn reconfiguration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the other replicas");
+    *trace = Trace::table("the other replicas");
     let mut rng = Rng::new(seed);
     let periods = Periods { reconf_timeout: Millis(rng.between(100, 20_000)), ..Periods::default() };
     let state = |rng: &mut Rng| match rng.below(5) {

@@ -7,7 +7,7 @@ use lab::{
     Act, AdvertisedConfig, Attempt, Ballot, Candidate, Correction, Facts, Failover, Reconfiguration,
     ReconfigurationStep, Reported, Situation, Standing, Timing, Vote,
 };
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("ballot.rs");
@@ -20,27 +20,15 @@ include!("config.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("5.1", votes, Some((votes_from_seed, 400)), true),
-        check("5.2", tallies, Some((tally_from_seed, 400)), true),
-        check("5.3", attempts, Some((attempt_from_seed, 300)), true),
-        check("5.4", choices, Some((choice_from_seed, 400)), true),
-        check("5.5", failovers, Some((failover_from_seed, 300)), true),
-        check("5.6", reconfigurations, Some((reconfiguration_from_seed, 400)), true),
-        check("5.7", claims, None, true),
-        check("5.8", corrections, Some((correction_from_seed, 400)), true),
+        Check::seeded("5.1", votes, votes_from_seed, 400),
+        Check::seeded("5.2", tallies, tally_from_seed, 400),
+        Check::seeded("5.3", attempts, attempt_from_seed, 300),
+        Check::seeded("5.4", choices, choice_from_seed, 400),
+        Check::seeded("5.5", failovers, failover_from_seed, 300),
+        Check::seeded("5.6", reconfigurations, reconfiguration_from_seed, 400),
+        Check::fixed("5.7", claims),
+        Check::seeded("5.8", corrections, correction_from_seed, 400),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>, agree: bool) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree }) }
-}
-
-fn table(trace: &mut Trace, title: &str) {
-    trace.title = title.into();
-    trace.timeless = true;
 }
 
 /// A run id of one letter, as far as a reader is concerned.

@@ -43,7 +43,7 @@ fn in_ranges(trace: &mut Trace, slots: &SlotSet) {
 }
 
 fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "sets of slots");
+    *trace = Trace::table("sets of slots");
     for slots in [&[][..], &[0], &[1], &[7], &[8], &[0, 7, 8, 15], &[5460, 5461], &[16383]] {
         write(trace, &set(slots));
     }
@@ -69,7 +69,7 @@ fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn bitmaps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "sets of slots");
+    *trace = Trace::table("sets of slots");
     let mut rng = Rng::new(seed);
     let mut slots = SlotSet::new();
     for _ in 0..rng.below(6) {

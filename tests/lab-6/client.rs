@@ -30,7 +30,7 @@ fn together(trace: &mut Trace, batches: &[(usize, &[usize])], sent: &[usize]) {
 }
 
 fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "pipelines");
+    *trace = Trace::table("pipelines");
     for nodes in [&[][..], &[2], &[0, 0, 0], &[0, 1, 2], &[0, 0, 1, 1], &[2, 0, 2, 1, 0, 2], &[9, 9, 0]] {
         divide(trace, nodes);
     }
@@ -44,7 +44,7 @@ fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "pipelines");
+    *trace = Trace::table("pipelines");
     let mut rng = Rng::new(seed);
     let nodes: Vec<usize> = (0..rng.below(12)).map(|_| rng.below(4) as usize).collect();
     divide(trace, &nodes);

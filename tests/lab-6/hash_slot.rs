@@ -5,7 +5,7 @@ fn checksum(trace: &mut Trace, bytes: &[u8]) {
 }
 
 fn checksums(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "checksums");
+    *trace = Trace::table("checksums");
     for bytes in [&b""[..], b"\0", b"\x01", b"\x80", b"\xff", b"\x01\0", b"\0\x01", b"A", b"AA", b"123456789"]
     {
         checksum(trace, bytes);
@@ -15,7 +15,7 @@ fn checksums(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn checksums_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "checksums");
+    *trace = Trace::table("checksums");
     let mut rng = Rng::new(seed);
     let bytes: Vec<u8> = (0..rng.below(40)).map(|_| rng.below(256) as u8).collect();
     checksum(trace, &bytes);
@@ -34,7 +34,7 @@ fn tagged(trace: &mut Trace, key: &[u8]) {
 }
 
 fn slots(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "slots");
+    *trace = Trace::table("slots");
     for key in
         ["key:test:2", "num", "{itcast}num", "", "cart:{7}:lines", "{7}", "{}", "{}{x}", "{x}{y}", "{a}b}"]
     {
@@ -61,7 +61,7 @@ fn slots(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn slots_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "slots");
+    *trace = Trace::table("slots");
     let mut rng = Rng::new(seed);
     for _ in 0..4 {
         let key: Vec<u8> = (0..rng.below(12)).map(|_| b"{}{}ab"[rng.below(6) as usize]).collect();

@@ -6,7 +6,7 @@ fn remainder(trace: &mut Trace, hash: u32, weights: &[u32]) {
 }
 
 fn remainders(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "remainders");
+    *trace = Trace::table("remainders");
     for hash in [0, 1, 2, 3, 4, u32::MAX] {
         remainder(trace, hash, &[1, 1, 1]);
     }
@@ -27,7 +27,7 @@ fn remainders(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn remainders_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "remainders");
+    *trace = Trace::table("remainders");
     let mut rng = Rng::new(seed);
     let weights: Vec<u32> = (0..rng.below(6)).map(|_| rng.below(4) as u32).collect();
     for _ in 0..5 {

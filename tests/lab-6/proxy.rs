@@ -68,7 +68,7 @@ fn reply(trace: &mut Trace, how: Join, elements: &[&[usize]], replies: Vec<Frame
 }
 
 fn routes(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "routes");
+    *trace = Trace::table("routes");
     for text in ["GET user1", "set user2 x", "PING", "KEYS *", "MULTI", "BLPOP list1 0", "GET", "NOSUCH key1"]
     {
         send(trace, text);
@@ -115,7 +115,7 @@ fn routes(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn routes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "routes");
+    *trace = Trace::table("routes");
     let mut rng = Rng::new(seed);
     let name = ["MGET", "DEL", "MSET", "SUNION", "PFCOUNT", "TOUCH"][rng.below(6) as usize];
     let mut text = name.to_string();

@@ -35,7 +35,7 @@ fn circle(trace: &mut Trace, servers: &[(&str, u32)], average: u32) {
 }
 
 fn circles(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "points");
+    *trace = Trace::table("points");
     points(trace, "10.0.0.1:6379", 4);
     points(trace, "10.0.0.1:6379", 8);
     points(trace, "cache", 160);
@@ -51,7 +51,7 @@ fn circles(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn circles_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "points");
+    *trace = Trace::table("points");
     let mut rng = Rng::new(seed);
     let names: Vec<String> = (0..rng.between(1, 5)).map(|_| format!("host{}", rng.below(1000))).collect();
     let servers: Vec<(&str, u32)> = names.iter().map(|name| (name.as_str(), rng.below(4) as u32)).collect();
@@ -68,7 +68,7 @@ fn own(trace: &mut Trace, points: &[(u32, usize)], hash: u32) {
 }
 
 fn owners(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "owners");
+    *trace = Trace::table("owners");
     let circle = [(100, 0), (200, 1), (300, 2), (400, 1)];
     for hash in [182, 220, 200, 201, 350, 99, 100, 0] {
         own(trace, &circle, hash);
@@ -85,7 +85,7 @@ fn owners(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn owners_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "owners");
+    *trace = Trace::table("owners");
     let mut rng = Rng::new(seed);
     let span = [10, 1000, u64::from(u32::MAX)][rng.below(3) as usize];
     let mut points: Vec<(u32, usize)> =

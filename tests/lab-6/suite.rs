@@ -4,7 +4,7 @@
 
 use core_types::{ArgsBuf, Broken, Frame, Millis, Rng, Slot, SlotSet, show_bytes};
 use lab::{Batch, Health, HealthSettings, Join, Part, Point, Ring, Route, Server};
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("modulo.rs");
@@ -17,28 +17,16 @@ include!("health.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("6.1", remainders, Some((remainders_from_seed, 300))),
-        check("6.2", circles, Some((circles_from_seed, 100))),
-        check("6.3", owners, Some((owners_from_seed, 300))),
-        check("6.4", checksums, Some((checksums_from_seed, 200))),
-        check("6.5", slots, Some((slots_from_seed, 300))),
-        check("6.6", bitmaps, Some((bitmaps_from_seed, 100))),
-        check("6.7", pipelines, Some((pipelines_from_seed, 300))),
-        check("6.8", routes, Some((routes_from_seed, 300))),
-        check("6.9", failures, Some((failures_from_seed, 300))),
+        Check::seeded("6.1", remainders, remainders_from_seed, 300),
+        Check::seeded("6.2", circles, circles_from_seed, 100),
+        Check::seeded("6.3", owners, owners_from_seed, 300),
+        Check::seeded("6.4", checksums, checksums_from_seed, 200),
+        Check::seeded("6.5", slots, slots_from_seed, 300),
+        Check::seeded("6.6", bitmaps, bitmaps_from_seed, 100),
+        Check::seeded("6.7", pipelines, pipelines_from_seed, 300),
+        Check::seeded("6.8", routes, routes_from_seed, 300),
+        Check::seeded("6.9", failures, failures_from_seed, 300),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
-}
-
-fn table(trace: &mut Trace, title: &str) {
-    trace.title = title.into();
-    trace.timeless = true;
 }
 
 /// A key as a person reads it; of a very long one only the length.

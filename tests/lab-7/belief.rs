@@ -55,7 +55,7 @@ fn hear(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
 }
 
 fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what to take over from a gossip entry");
+    *trace = Trace::table("what to take over from a gossip entry");
     let well =
         GossipEntry { failing: false, no_address: false, same_address: true, pong_received: ago(1000) };
     let ill = GossipEntry { failing: true, ..well };
@@ -93,7 +93,7 @@ fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn belief_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what to take over from a gossip entry");
+    *trace = Trace::table("what to take over from a gossip entry");
     let mut rng = Rng::new(seed);
     let known = Known {
         myself: rng.chance(10),

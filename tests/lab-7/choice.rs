@@ -43,7 +43,7 @@ fn fill(trace: &mut Trace, seed: u64, members: &[Candidate]) {
 }
 
 fn choices(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "which members a heartbeat reports on");
+    *trace = Trace::table("which members a heartbeat reports on");
     for known in [0, 1, 2, 3, 4, 5, 6, 29, 39, 40, 49, 200, 1000] {
         trace.call(format!("{known} known"), format!("draws {}", lab::wanted(known)));
     }
@@ -115,7 +115,7 @@ fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
 }
 
 fn choice_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "which members a heartbeat reports on");
+    *trace = Trace::table("which members a heartbeat reports on");
     let mut rng = Rng::new(seed);
     let members = rng.between(1, 26);
     let me = rng.below(members);

@@ -9,7 +9,7 @@ fn bill(trace: &mut Trace, plan: &Plan) {
 }
 
 fn costs(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the cost of gossip");
+    *trace = Trace::table("the cost of gossip");
     let plan = |nodes, here, entries, timeout| Plan { nodes, here, told: entries, timeout: Millis(timeout) };
     for plan in [
         plan(6, 1, 3, 15_000),
@@ -31,7 +31,7 @@ fn costs(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn cost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the cost of gossip");
+    *trace = Trace::table("the cost of gossip");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(2, 1000) as usize;
     let here = rng.between(1, (nodes as u64).min(50)) as usize;

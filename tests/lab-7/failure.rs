@@ -21,7 +21,7 @@ fn lift(trace: &mut Trace, owns_slots: bool, failed_for: u64, timeout: u64) {
 }
 
 fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "from PFAIL to FAIL (the node timeout is 1000 ms)");
+    *trace = Trace::table("from PFAIL to FAIL (the node timeout is 1000 ms)");
     let sure = Opinion { suspected: true, reports: 2, i_vote: true, voters: 5, already: false };
     for opinion in [
         Opinion { i_vote: false, reports: 3, ..sure },
@@ -139,7 +139,7 @@ fn watch(trace: &mut Trace, outage: &Outage) -> Result<(), Broken> {
 }
 
 fn verdict_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "from PFAIL to FAIL");
+    *trace = Trace::table("from PFAIL to FAIL");
     let mut rng = Rng::new(seed);
     let voters = rng.between(1, 9) as usize;
     let opinion = Opinion {

@@ -29,7 +29,7 @@ fn introduce(trace: &mut Trace, expected: Expected<char>, speaker: char, known: 
 }
 
 fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "getting to know each other");
+    *trace = Trace::table("getting to know each other");
     for (greeting, known) in [
         (Greeting::Ping, true),
         (Greeting::Ping, false),
@@ -161,7 +161,7 @@ impl Cluster {
 }
 
 fn handshakes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a cluster grows, and packets get lost");
+    *trace = Trace::table("a cluster grows, and packets get lost");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(3, 8) as usize;
     let mut cluster = Cluster::new(nodes);

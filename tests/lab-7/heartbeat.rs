@@ -34,7 +34,7 @@ fn contact(answered: u64, asked: Option<u64>) -> Contact {
 }
 
 fn dues(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what is due (milliseconds; the node timeout is 1000)");
+    *trace = Trace::table("what is due (milliseconds; the node timeout is 1000)");
     let linked = |contact: Contact, since: Option<u64>| Contact { linked: since.map(ago), ..contact };
     let packet = |contact: Contact, since: u64| Contact { data_received: ago(since), ..contact };
     for contact in [
@@ -112,7 +112,7 @@ fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, swallows: Option
 fn due_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let timeout = rng.between(10, 20_000);
-    table(trace, &format!("what is due (the node timeout is {timeout})"));
+    *trace = Trace::table(format!("what is due (the node timeout is {timeout})"));
     for _ in 0..5 {
         let edge = if rng.chance(50) { timeout / 2 } else { timeout };
         let asked = rng.chance(60).then(|| near(&mut rng, edge));
@@ -191,7 +191,7 @@ fn is_by_chance(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
 }
 
 fn extra_pings(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the extra ping: five draws, the oldest answer");
+    *trace = Trace::table("the extra ping: five draws, the oldest answer");
     let six = [None, Some(300), Some(900), Some(100), Some(700), Some(500)];
     for seed in [6, 3, 5, 1, 2, 4] {
         draw_one(trace, &mut Rng::new(seed), &six)?;
@@ -209,7 +209,7 @@ fn extra_pings(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn extra_ping_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the extra ping");
+    *trace = Trace::table("the extra ping");
     let mut rng = Rng::new(seed);
     let members = rng.between(1, 24);
     let reachable = rng.between(5, 100);

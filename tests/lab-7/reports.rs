@@ -16,7 +16,7 @@ fn tally(trace: &mut Trace, reports: &mut Reports<char>, at: u64, timeout: u64) 
 }
 
 fn reporting(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "reports (milliseconds; the node timeout is 1000)");
+    *trace = Trace::table("reports (milliseconds; the node timeout is 1000)");
     let all = &mut Reports::new();
     tally(trace, all, 10_000, 1000);
     add(trace, all, 10_000, 'A');
@@ -74,7 +74,7 @@ fn suspicions(trace: &mut Trace, apart: u64, last: u64) {
 fn reports_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let timeout = rng.between(100, 3000);
-    table(trace, &format!("reports (the node timeout is {timeout})"));
+    *trace = Trace::table(format!("reports (the node timeout is {timeout})"));
     let mut reports = Reports::new();
     let mut last = BTreeMap::new();
     let mut at = 10_000;

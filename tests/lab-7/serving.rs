@@ -34,7 +34,7 @@ fn look(trace: &mut Trace, node: &mut Serving, at: u64, timeout: u64, seen: Seen
 }
 
 fn serving(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "does it serve? (milliseconds; the node timeout is 1000)");
+    *trace = Trace::table("does it serve? (milliseconds; the node timeout is 1000)");
     let seen = quiet();
     let replica = Seen { i_am_master: false, ..seen };
     let cut_off = Seen { reachable: 2, ..seen };
@@ -161,7 +161,7 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
 fn serving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let timeout = *rng.pick(&[100, 500, 1000, 3000, 5000, 15_000]).unwrap_or(&1000);
-    table(trace, &format!("does it serve? (the node timeout is {timeout})"));
+    *trace = Trace::table(format!("does it serve? (the node timeout is {timeout})"));
     if rng.chance(30) {
         let masters = rng.between(2, 7) as usize;
         let cut = rng.between(10, 60) * 100;

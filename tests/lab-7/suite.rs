@@ -9,7 +9,7 @@ use lab::{
     Candidate, Contact, Due, Expected, GossipEntry, Greeting, Introduction, Known, Opinion, Plan, Reports,
     Seen, Serving, Welcome, Why,
 };
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("handshake.rs");
@@ -23,33 +23,17 @@ include!("cost.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("7.1", handshakes, Some((handshakes_from_seed, 100))),
-        check("7.2", dues, Some((due_from_seed, 400))),
+        Check::seeded("7.1", handshakes, handshakes_from_seed, 100),
+        Check::seeded("7.2", dues, due_from_seed, 400),
         // Which members are drawn is a matter of chance, so that no two answers need agree.
-        Check {
-            id: "7.3",
-            scenario: extra_pings,
-            family: Some(Family { seeds: 400, run: extra_ping_from_seed, agree: false }),
-        },
-        check("7.4", choices, Some((choice_from_seed, 300))),
-        check("7.5", beliefs, Some((belief_from_seed, 500))),
-        check("7.6", reporting, Some((reports_from_seed, 300))),
-        check("7.7", verdicts, Some((verdict_from_seed, 200))),
-        check("7.8", serving, Some((serving_from_seed, 200))),
-        check("7.9", costs, Some((cost_from_seed, 300))),
+        Check::seeded("7.3", extra_pings, extra_ping_from_seed, 400).by_outcome(),
+        Check::seeded("7.4", choices, choice_from_seed, 300),
+        Check::seeded("7.5", beliefs, belief_from_seed, 500),
+        Check::seeded("7.6", reporting, reports_from_seed, 300),
+        Check::seeded("7.7", verdicts, verdict_from_seed, 200),
+        Check::seeded("7.8", serving, serving_from_seed, 200),
+        Check::seeded("7.9", costs, cost_from_seed, 300),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
-}
-
-fn table(trace: &mut Trace, title: &str) {
-    trace.title = title.into();
-    trace.timeless = true;
 }
 
 /// Long ago enough that everything else can have happened before.

@@ -12,7 +12,7 @@ fn say(trace: &mut Trace, says: &mut Says, name: &str, dealt: Dealt, in_transact
 }
 
 fn asking(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what a connection has said");
+    *trace = Trace::table("what a connection has said");
     let mut says = Says::default();
     for (name, dealt, multi) in [
         ("GET", Dealt::Other, false),
@@ -47,7 +47,7 @@ fn asking(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn asking_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what a connection has said");
+    *trace = Trace::table("what a connection has said");
     let mut rng = Rng::new(seed);
     let (mut says, mut multi) = (Says::default(), false);
     for _ in 0..20 {

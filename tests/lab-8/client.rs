@@ -51,7 +51,7 @@ fn set_out(trace: &mut Trace, cache: &Cache, number: u16) -> Result<InFlightRequ
 }
 
 fn requests(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a smart client");
+    *trace = Trace::table("a smart client");
     let at = place;
     let s = slot(9252);
     let runs: Vec<(u16, Vec<Answer>)> = vec![
@@ -102,7 +102,7 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a smart client");
+    *trace = Trace::table("a smart client");
     let mut rng = Rng::new(seed);
     let mut cache = Cache::new([place(7000), place(7001)]);
     if rng.chance(70) {

@@ -67,7 +67,7 @@ fn plan_reshard(trace: &mut Trace, shares: &[Share<char>], count: usize) -> Resu
 }
 
 fn reshards(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a reshard plan");
+    *trace = Trace::table("a reshard plan");
     for (counts, count) in [
         (&[5462, 5461, 5461][..], 4096),
         (&[5462, 5461, 5461], 0),
@@ -92,7 +92,7 @@ fn reshards(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn reshard_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a reshard plan");
+    *trace = Trace::table("a reshard plan");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(1, 6);
     let mut shares: Vec<Share<char>> =
@@ -131,7 +131,7 @@ fn weighted(counts: &[u16], weights: &[f32]) -> Vec<Share<char>> {
 }
 
 fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a rebalance plan");
+    *trace = Trace::table("a rebalance plan");
     let even = [1.0; 6];
     for (counts, weights, threshold) in [
         (&[5462, 5461, 5461][..], &even[..], 2.0),
@@ -172,7 +172,7 @@ fn clear_parts(weights: &[f32]) -> bool {
 }
 
 fn rebalance_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a rebalance plan");
+    *trace = Trace::table("a rebalance plan");
     let mut rng = Rng::new(seed);
     let nodes = rng.between(1, 6) as usize;
     let mut counts = vec![0_u16; nodes];

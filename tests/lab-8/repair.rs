@@ -159,7 +159,7 @@ fn cover(trace: &mut Trace, findings: &[Finding<char>]) -> Result<(), Broken> {
 }
 
 fn repairs(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "an open slot");
+    *trace = Trace::table("an open slot");
     let (a, b, c) = (finding('A'), finding('B'), finding('C'));
     let owner = Finding { owns: true, ..a };
     let full = Finding { keys: 4, ..owner };
@@ -205,7 +205,7 @@ fn repairs(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn repair_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "an open slot");
+    *trace = Trace::table("an open slot");
     let mut rng = Rng::new(seed);
     let nobody = rng.chance(20);
     let owner = rng.below(3);

@@ -63,7 +63,7 @@ fn refuse(trace: &mut Trace, asked: &Asked, view: &View<char>) {
 }
 
 fn refusals(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "may this node answer at all?");
+    *trace = Trace::table("may this node answer at all?");
     let (read, write, mine) = (read(), write(), view());
     let two = Asked { several: true, crosses: true, ..read };
     let down = |serving| View { serving, ..mine };
@@ -118,7 +118,7 @@ fn any_view(rng: &mut Rng) -> View<char> {
 }
 
 fn refusal_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "may this node answer at all?");
+    *trace = Trace::table("may this node answer at all?");
     let mut rng = Rng::new(seed);
     refuse(trace, &any_asked(&mut rng), &any_view(&mut rng));
     Ok(())
@@ -130,7 +130,7 @@ fn rest(trace: &mut Trace, asked: &Asked, view: &View<char>) {
 }
 
 fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "who serves a slot that is at rest?");
+    *trace = Trace::table("who serves a slot that is at rest?");
     let mine = view();
     let theirs = View { owner: Some('B'), ..mine };
     let replica = View { my_master: Some('B'), ..theirs };
@@ -156,7 +156,7 @@ fn at_rest(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn at_rest_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "who serves a slot that is at rest?");
+    *trace = Trace::table("who serves a slot that is at rest?");
     let mut rng = Rng::new(seed);
     let asked = Asked { migrate: false, crosses: false, ..any_asked(&mut rng) };
     let view = View { moving: Moving::STABLE, serving: Serving::All, ..any_view(&mut rng) };
@@ -193,7 +193,7 @@ fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: Held) -
 }
 
 fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a slot on the move");
+    *trace = Trace::table("a slot on the move");
     let here = Held { present: 1, missing: 0 };
     let gone = Held { present: 0, missing: 1 };
     let both = Held { present: 2, missing: 0 };
@@ -234,7 +234,7 @@ fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a slot on the move");
+    *trace = Trace::table("a slot on the move");
     let mut rng = Rng::new(seed);
     let asked = Asked { crosses: false, ..any_asked(&mut rng) };
     let mut view = View { serving: Serving::All, ..any_view(&mut rng) };

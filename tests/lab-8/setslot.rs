@@ -58,7 +58,7 @@ fn set(trace: &mut Trace, state: &mut SlotState<char>, command: SetSlot<char>) -
 }
 
 fn set_slots(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "CLUSTER SETSLOT at node A");
+    *trace = Trace::table("CLUSTER SETSLOT at node A");
     let mine = SlotState { me: 'A', owner: Some('A'), moving: Moving::STABLE, keys: 3 };
     let theirs = SlotState { owner: Some('B'), keys: 0, ..mine };
     let leaving = SlotState { moving: Moving { to: Some('B'), from: None }, ..mine };
@@ -98,7 +98,7 @@ fn set_slots(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn set_slot_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "CLUSTER SETSLOT at node A");
+    *trace = Trace::table("CLUSTER SETSLOT at node A");
     let mut rng = Rng::new(seed);
     let owner = rng.pick(&[None, Some('A'), Some('A'), Some('B')]).copied().flatten();
     let mut state = SlotState { me: 'A', owner, moving: Moving::STABLE, keys: 0 };

@@ -12,7 +12,7 @@ use lab::{
     Portion, Progress, Repair, Says, Serving, SetSlot, Shard, Share, SlotState, Told, Topology, Transfer,
     View,
 };
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 
 include!("routing.rs");
@@ -26,29 +26,17 @@ include!("repair.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("8.1", refusals, Some((refusal_from_seed, 400))),
-        check("8.2", at_rest, Some((at_rest_from_seed, 400))),
-        check("8.3", moving_slots, Some((moving_from_seed, 400))),
-        check("8.4", asking, Some((asking_from_seed, 300))),
-        check("8.5", set_slots, Some((set_slot_from_seed, 400))),
-        check("8.6", requests, Some((request_from_seed, 300))),
-        check("8.7", transfers, Some((transfer_from_seed, 300))),
-        check("8.8", reshards, Some((reshard_from_seed, 150))),
-        check("8.9", rebalances, Some((rebalance_from_seed, 150))),
-        check("8.10", repairs, Some((repair_from_seed, 500))),
+        Check::seeded("8.1", refusals, refusal_from_seed, 400),
+        Check::seeded("8.2", at_rest, at_rest_from_seed, 400),
+        Check::seeded("8.3", moving_slots, moving_from_seed, 400),
+        Check::seeded("8.4", asking, asking_from_seed, 300),
+        Check::seeded("8.5", set_slots, set_slot_from_seed, 400),
+        Check::seeded("8.6", requests, request_from_seed, 300),
+        Check::seeded("8.7", transfers, transfer_from_seed, 300),
+        Check::seeded("8.8", reshards, reshard_from_seed, 150),
+        Check::seeded("8.9", rebalances, rebalance_from_seed, 150),
+        Check::seeded("8.10", repairs, repair_from_seed, 500),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
-}
-
-fn table(trace: &mut Trace, title: &str) {
-    trace.title = title.into();
-    trace.timeless = true;
 }
 
 fn slot(number: u16) -> Slot {

@@ -51,7 +51,7 @@ fn keys(names: &[&str]) -> Told {
 }
 
 fn transfers(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "slot 9252 from S to T");
+    *trace = Trace::table("slot 9252 from S to T");
     let ok = || Told::Ok;
     let runs: Vec<(&str, &[char], Vec<Told>)> = vec![
         (
@@ -130,7 +130,7 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "slot 9252 from S to T, with a client at work");
+    *trace = Trace::table("slot 9252 from S to T, with a client at work");
     let mut world = World::new(seed);
     let begin = || Transfer::new(slot(9252), 'S', 'T', vec!['O']);
     let mut transfer = begin();

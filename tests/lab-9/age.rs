@@ -22,7 +22,7 @@ fn show_age_at(trace: &mut Trace, now: Millis, link: MasterLink, validity: &Vali
 }
 
 fn ages(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the age of a replica's data");
+    *trace = Trace::table("the age of a replica's data");
     let validity = |factor| Validity { node_timeout: Millis(15_000), ping_period: Millis(10_000), factor };
     let down = |millis| MasterLink::Down { since: ago(millis) };
     let up = |millis| MasterLink::Up { heard: ago(millis) };
@@ -48,7 +48,7 @@ fn ages(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn age_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the age of a replica's data");
+    *trace = Trace::table("the age of a replica's data");
     let mut rng = Rng::new(seed);
     let validity = Validity {
         node_timeout: Millis(rng.between(1, 2000)),

@@ -37,7 +37,7 @@ fn show_loss(trace: &mut Trace, loss: Loss, may_migrate: bool) {
 }
 
 fn claims(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "claims");
+    *trace = Trace::table("claims");
     let owners: Owners<'_> = &[(1, 'a', 4), (2, 'b', 9), (3, 'c', 1)];
     for (by, epoch, claimed, moving) in [
         ('c', 5, vec![0, 1, 2, 3], vec![]),
@@ -69,7 +69,7 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
 
 /// Claims with any epochs; and then the news of one configuration in any order, which must end the same everywhere.
 fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "claims");
+    *trace = Trace::table("claims");
     let mut rng = Rng::new(seed);
     let mut owners: Vec<(u16, char, u64)> = Vec::new();
     let epochs: BTreeMap<char, u64> = ['a', 'b', 'c', 'd'].map(|name| (name, rng.below(6))).into();

@@ -17,7 +17,7 @@ fn show_fresh(trace: &mut Trace, mine: u64, current: u64, others: &[u64]) {
 }
 
 fn collisions(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "epochs");
+    *trace = Trace::table("epochs");
     for (me, mine, other, its) in [
         ('a', 5, 'b', 5),
         ('b', 5, 'a', 5),
@@ -44,7 +44,7 @@ fn collisions(trace: &mut Trace) -> Result<(), Broken> {
 
 /// Single decisions; and masters that begin with any epochs, and hear each other in any order until nothing changes.
 fn collision_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "epochs");
+    *trace = Trace::table("epochs");
     let mut rng = Rng::new(seed);
     let name = |rng: &mut Rng| ['a', 'b', 'c', 'd'][rng.below(4) as usize];
     let (me, other) = (name(&mut rng), name(&mut rng));

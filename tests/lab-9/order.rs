@@ -37,7 +37,7 @@ fn show_steps(trace: &mut Trace, current: u64, heard: u64, verdict: Answer) -> V
 }
 
 fn orders(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "what a voter does, in order");
+    *trace = Trace::table("what a voter does, in order");
     show_steps(trace, 7, 8, Answer::Grant(Epoch(8)));
     show_steps(trace, 8, 8, Answer::Grant(Epoch(8)));
     show_steps(trace, 7, 8, Answer::Refuse(Refusal::MasterIsUp));
@@ -55,7 +55,7 @@ struct Notes {
 
 /// Candidates ask one voter, which crashes between two steps now and then. The votes themselves are given by the rule of 9.3.
 fn order_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "a voter that crashes");
+    *trace = Trace::table("a voter that crashes");
     let mut rng = Rng::new(seed);
     let mut memory = Notes { current: Epoch(5), voted: Epoch(rng.between(3, 5)) };
     let mut disk = memory;

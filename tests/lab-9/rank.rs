@@ -13,7 +13,7 @@ fn show_delay(trace: &mut Trace, rank: usize, random: u64) {
 }
 
 fn ranks(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "ranks and delays");
+    *trace = Trace::table("ranks and delays");
     show_rank(trace, 100, &[]);
     show_rank(trace, 100, &[(90, false), (80, false)]);
     show_rank(trace, 100, &[(110, false), (80, false)]);
@@ -28,7 +28,7 @@ fn ranks(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn rank_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "ranks and delays");
+    *trace = Trace::table("ranks and delays");
     let mut rng = Rng::new(seed);
     let siblings: Vec<(u64, bool)> = (0..rng.below(6)).map(|_| (rng.below(8), rng.chance(25))).collect();
     show_rank(trace, rng.below(8), &siblings);

@@ -15,7 +15,7 @@ use lab::rank::{delay, rank};
 use lab::takeover::{Step as TakeoverStep, takeover};
 use lab::votes::{Answer, Asker, Refusal, Request, Step, Voter, answer, steps};
 use lab::wander::{MigrationCandidate, Replica, Shard, destination, is_orphan};
-use score::{Check, Family};
+use score::Check;
 use sim::trace::Trace;
 use solution_9 as reference_rules;
 
@@ -34,29 +34,17 @@ include!("wander.rs");
 
 pub(crate) fn suite() -> Vec<Check> {
     vec![
-        check("9.1", ranks, Some((rank_from_seed, 400))),
-        check("9.2", ages, Some((age_from_seed, 400))),
-        check("9.3", votes, Some((votes_from_seed, 400))),
-        check("9.4", orders, Some((order_from_seed, 300))),
-        check("9.5", elections, Some((election_from_seed, 400))),
-        check("9.6", takeovers, Some((takeover_from_seed, 200))),
-        check("9.7", claims, Some((claim_from_seed, 300))),
-        check("9.8", collisions, Some((collision_from_seed, 300))),
-        check("9.9", by_hand, Some((by_hand_from_seed, 400))),
-        check("9.10", migrations, Some((migration_from_seed, 500))),
+        Check::seeded("9.1", ranks, rank_from_seed, 400),
+        Check::seeded("9.2", ages, age_from_seed, 400),
+        Check::seeded("9.3", votes, votes_from_seed, 400),
+        Check::seeded("9.4", orders, order_from_seed, 300),
+        Check::seeded("9.5", elections, election_from_seed, 400),
+        Check::seeded("9.6", takeovers, takeover_from_seed, 200),
+        Check::seeded("9.7", claims, claim_from_seed, 300),
+        Check::seeded("9.8", collisions, collision_from_seed, 300),
+        Check::seeded("9.9", by_hand, by_hand_from_seed, 400),
+        Check::seeded("9.10", migrations, migration_from_seed, 500),
     ]
-}
-
-type Scenario = fn(&mut Trace) -> Result<(), Broken>;
-type SeededRun = fn(u64, &mut Trace) -> Result<(), Broken>;
-
-fn check(id: &'static str, scenario: Scenario, family: Option<(SeededRun, u64)>) -> Check {
-    Check { id, scenario, family: family.map(|(run, seeds)| Family { seeds, run, agree: true }) }
-}
-
-fn table(trace: &mut Trace, title: &str) {
-    trace.title = title.into();
-    trace.timeless = true;
 }
 
 /// A node's id of one letter, as far as a reader is concerned.

@@ -38,7 +38,7 @@ fn show_takeover(trace: &mut Trace, mine: u64, elected: u64, slots: &SlotSet) {
 }
 
 fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the winner");
+    *trace = Trace::table("the winner");
     show_takeover(trace, 3, 8, &slot_set([1, 2, 16_383]));
     show_takeover(trace, 8, 8, &slot_set([1]));
     show_takeover(trace, 9, 8, &slot_set([1, 2]));
@@ -47,7 +47,7 @@ fn takeovers(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn takeover_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the winner");
+    *trace = Trace::table("the winner");
     let mut rng = Rng::new(seed);
     let count = rng.between(1, 5);
     let slots = slot_set((0..count).map(|_| rng.below(16_384) as u16));

@@ -93,7 +93,7 @@ fn ask_for_vote(trace: &mut Trace, case: &Case) {
 }
 
 fn votes(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "the vote rule");
+    *trace = Trace::table("the vote rule");
     trace.note(
         Millis::ZERO,
         None,
@@ -140,7 +140,7 @@ fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     if seed % 4 == 3 {
         return run_world(seed, trace, Under::Votes);
     }
-    table(trace, "the vote rule");
+    *trace = Trace::table("the vote rule");
     let mut rng = Rng::new(seed);
     let timeout = rng.between(500, 15_000);
     let current = rng.between(2, 6);

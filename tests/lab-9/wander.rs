@@ -71,7 +71,7 @@ fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Sha
 }
 
 fn migrations(trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "orphans, and who moves (! failed, ? suspected)");
+    *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     for signs in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:"] {
         show_orphan(trace, signs);
     }
@@ -120,7 +120,7 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
 
 /// Random clusters, each seen by all its replicas alike: at most one of them may move.
 fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    table(trace, "orphans, and who moves (! failed, ? suspected)");
+    *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     let mut rng = Rng::new(seed);
     let mut names = "abcdefghij".chars();
     let mut shards: Vec<Shard> = Vec::new();

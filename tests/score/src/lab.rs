@@ -33,6 +33,29 @@ pub struct Check {
     pub family: Option<Family>,
 }
 
+impl Check {
+    /// An exercise with a fixed scenario only.
+    pub fn fixed(id: &'static str, scenario: fn(&mut Trace) -> Result<(), Broken>) -> Check {
+        Check { id, scenario, family: None }
+    }
+
+    /// An exercise with a fixed scenario, and so many that `run` makes from seeds. Each run must equal the reference's.
+    pub fn seeded(
+        id: &'static str,
+        scenario: fn(&mut Trace) -> Result<(), Broken>,
+        run: fn(u64, &mut Trace) -> Result<(), Broken>,
+        seeds: u64,
+    ) -> Check {
+        Check { id, scenario, family: Some(Family { seeds, run, agree: true }) }
+    }
+
+    /// The chapter leaves a choice: a run need not [`agree`](Family::agree) with the reference's.
+    #[must_use]
+    pub fn by_outcome(self) -> Check {
+        Check { family: self.family.map(|family| Family { agree: false, ..family }), ..self }
+    }
+}
+
 /// Scenarios that are made from a seed: `0..seeds`, or the one given by `--seed`.
 pub struct Family {
     /// How many to run.
