@@ -5,7 +5,7 @@
 use core_types::Millis;
 use serde::Serialize;
 use sim::nodes::clusters::ClusterClient;
-use sim::nodes::drills::{Customer, Said};
+use sim::nodes::drills::{Exchange, ScriptedClient};
 use sim::trace::Kind as Happened;
 use sim::{HostId, World};
 use switch::wire::split_inline;
@@ -219,7 +219,7 @@ impl Observer {
 }
 
 /// All commands that a client has been told to send.
-fn said<'w>(world: &'w World<'_>, id: HostId) -> &'w [Said] {
+fn said<'w>(world: &'w World<'_>, id: HostId) -> &'w [Exchange] {
     let in_cluster = || world.get::<ClusterClient>(id).map_or(&[][..], ClusterClient::said);
-    world.get::<Customer>(id).map_or_else(in_cluster, Customer::said)
+    world.get::<ScriptedClient>(id).map_or_else(in_cluster, ScriptedClient::said)
 }

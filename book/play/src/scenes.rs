@@ -9,7 +9,7 @@ mod start;
 
 use core_types::Millis;
 use drill::Settings;
-use sim::nodes::drills::SHOP;
+use sim::nodes::SHOP;
 use switch::Mistakes;
 
 use crate::fields::quoted;

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use core_types::{ArgsBuf, Broken, Millis};
 use sim::nodes::NodeHost;
 use sim::nodes::clusters::{ClusterClient, Mover};
-use sim::nodes::drills::{Customer, Drill};
+use sim::nodes::drills::{Drill, ScriptedClient};
 use sim::{Trace, World};
 
 use crate::act::Act;
@@ -203,9 +203,9 @@ impl Simulation {
 
     fn say(&mut self, client: &str, command: &str, words: ArgsBuf) -> Result<(), Broken> {
         let (id, world) = (self.drill.id(client), &mut self.drill.world);
-        if world.get::<Customer>(id).is_some() {
+        if world.get::<ScriptedClient>(id).is_some() {
             return world
-                .act(id, |customer: &mut Customer, io| customer.say_words(io, command, words))
+                .act(id, |customer: &mut ScriptedClient, io| customer.say_words(io, command, words))
                 .map(drop);
         }
         world.act(id, |client: &mut ClusterClient, io| client.say_words(io, command, words)).map(drop)

@@ -9,8 +9,7 @@ use node::layers::one_replica::LinkState;
 use node::{MemberView, Node};
 use serde::{Serialize, Serializer};
 use sim::World;
-use sim::nodes::drills::SHOP;
-use sim::nodes::rules;
+use sim::nodes::{SHOP, rules};
 use switch::sharding::ranges;
 
 use crate::hosts::Kind;

@@ -12,7 +12,7 @@ use press::serve::{Recorded, Site};
 use proof::look::chromium::{self, Chromium};
 use serde_json::{Value, json};
 use sim::Trace;
-use sim::nodes::drills::{Drill, Scene, told};
+use sim::nodes::drills::{Deployment, Drill, summary};
 
 /// What the tests of the player do in a page.
 const HELPERS: &str = include_str!("play.js");
@@ -31,11 +31,11 @@ fn record(file: &Path) {
         .at(Millis(27_000), kill("s2"))
         .at(Millis(28_000), restart("s2"));
     let mut whole = Trace::new("A write");
-    let mut drill = Drill::set(&Scene::watched(2, 3, Millis(5)), 1, Some(&mut whole)).expect("a scene");
+    let mut drill = Drill::set(&Deployment::watched(2, 3, Millis(5)), 1, Some(&mut whole)).expect("a scene");
     drill.play(&day).and_then(|()| drill.calm_down()).expect("they agree in the end");
     let begin = drill.begin();
     drop(drill);
-    let story = told(&whole, begin, &["client"]);
+    let story = summary(&whole, begin, &["client"]);
     let recorded =
         |trace: &Trace| serde_json::from_str::<Value>(&trace.to_json()).expect("what was just written");
     let run = json!({

@@ -9,9 +9,8 @@ use core_types::{Endpoint, Frame, Millis};
 use play::stepper::Stop;
 use proxy::config::Config;
 use serde::Deserialize;
-use sim::nodes::NodeHost;
-use sim::nodes::drills::Customer;
-use sim::nodes::stories::PORT;
+use sim::nodes::drills::ScriptedClient;
+use sim::nodes::{NodeHost, PORT};
 use sim::{Fault, HostId, Profile, World};
 
 use self::proxy_host::ProxyHost;
@@ -75,7 +74,7 @@ impl Pool {
         let config = Rc::new(RefCell::new(proxy_config(&servers)?));
         let file = Rc::clone(&config);
         let proxy = world.add("proxy", &[PORT], move |boot| ProxyHost::new(&file.borrow(), boot));
-        let client = world.add("client", &[], |boot| Customer::new(Endpoint::new("proxy", PORT), boot));
+        let client = world.add("client", &[], |boot| ScriptedClient::new(Endpoint::new("proxy", PORT), boot));
         world.start_all()?;
         Ok(Pool { world, servers, config, proxy, client })
     }
@@ -102,14 +101,13 @@ impl Pool {
                 self.world.start(server)?;
                 self.servers.push(name.clone());
                 self.config.replace(proxy_config(&self.servers)?);
-                self.world.inflict(Fault::Crash(self.proxy))?;
+                self.world.inflict(Fault::Kill(self.proxy))?;
                 self.world.inflict(Fault::Restart(self.proxy))?;
                 format!("added {name}")
             }
             Action::Kill(name) => {
                 let host = self.world.hosts().find(|id| self.world.name(*id) == name);
-                self.world
-                    .inflict(Fault::Crash(host.ok_or_else(|| format!("there is no host `{name}`"))?))?;
+                self.world.inflict(Fault::Kill(host.ok_or_else(|| format!("there is no host `{name}`"))?))?;
                 format!("killed {name}")
             }
         })
@@ -117,8 +115,9 @@ impl Pool {
 
     fn send(&mut self, command: &str) -> Result<Frame, Stop> {
         let client = self.client;
-        let reply = |world: &World<'_>| Some(world.get::<Customer>(client)?.said().last()?.answer.clone()?.1);
-        self.world.act(client, |customer: &mut Customer, io| customer.say(io, command))?;
+        let reply =
+            |world: &World<'_>| Some(world.get::<ScriptedClient>(client)?.said().last()?.answer.clone()?.1);
+        self.world.act(client, |customer: &mut ScriptedClient, io| customer.say(io, command))?;
         self.world.run_to(PACE, "The proxy answers.", |world| reply(world).is_some())?;
         Ok(reply(&self.world).expect("the world has run until the reply came"))
     }

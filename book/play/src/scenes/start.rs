@@ -4,9 +4,9 @@ use core_types::{Broken, Endpoint, Millis};
 use drill::{Map, Settings, Shard};
 use node::layers::redirection::transfer::Transfer;
 use sim::nodes::clusters::{ClusterClient, Mover};
-use sim::nodes::drills::cluster::{Cluster, PORT, Plan};
+use sim::nodes::drills::cluster::{Cluster, Plan};
 use sim::nodes::drills::{self, Drill, Part};
-use sim::nodes::rules;
+use sim::nodes::{PORT, rules};
 use sim::{HostId, Trace};
 use switch::sharding::key_slot;
 
@@ -28,7 +28,7 @@ impl Setup {
         if self.hosts.count(Role::ClusterMaster) > 0 {
             return self.start_cluster(lines, trace);
         }
-        let mut scene = drills::Scene::new(Millis(5)).given(|_| lines);
+        let mut scene = drills::Deployment::new(Millis(5)).given(|_| lines);
         for (name, role) in &self.hosts.0 {
             let part = match role {
                 Role::ReplicaOf(other) => Part::Node { follows: Some((*other).into()) },
@@ -99,14 +99,13 @@ impl Setup {
                 _ => continue,
             };
             operator = operator.or(matches!(role, Role::Operator).then_some(id));
-            cluster.drill.join(name, id, Part::Client { of: nodes[0].host.clone() });
         }
         cluster.form()?;
         for (host, rate) in &self.rates {
             cluster.drill.world.set_bandwidth(cluster.drill.id(host), Some(*rate));
         }
         if let Some(operator) = operator {
-            let masters = [cluster.host(&nodes[0].host), cluster.host(&nodes[1].host)];
+            let masters = [cluster.drill.id(&nodes[0].host), cluster.drill.id(&nodes[1].host)];
             self.assign_slot(&mut cluster.drill, operator, masters)?;
         }
         Ok(cluster.drill)

@@ -92,7 +92,7 @@ fn rules_of_thumb() -> Table {
     let flaps = experiments::flapping(Millis(50), seconds(1));
     // The whole data set is 8 MiB; a tenth and a fifth of it.
     let [data, ..] = experiments::SETTING;
-    let struggle = experiments::struggle(data / 20, seconds(60), seconds(1));
+    let struggle = experiments::sync_progress(data / 20, seconds(60), seconds(1));
     let healed = |healed: bool| if healed { "partial sync" } else { "full sync" };
     Table::new(
         "Rules of thumb, and a run where each fails",

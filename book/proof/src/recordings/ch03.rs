@@ -1,14 +1,14 @@
 //! Plots of chapter 3.
 
 use core_types::Millis;
-use sim::nodes::experiments::{self, KIB, MIB, Struggle, Tree};
+use sim::nodes::experiments::{self, KIB, MIB, SyncProgress, Tree};
 
 use chapters::data::{Axis, Plot, Recording, Shape, Unit, Which};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let limits = [256 * KIB, MIB];
     let struggles =
-        limits.map(|limit| (limit, experiments::struggle(limit, Millis::from_secs(30), Millis(200))));
+        limits.map(|limit| (limit, experiments::sync_progress(limit, Millis::from_secs(30), Millis(200))));
     vec![
         ("ch03-outgoing", outgoing().into()),
         ("ch03-spread", spread().into()),
@@ -70,7 +70,7 @@ fn delay() -> Plot {
 }
 
 /// What waits at the master for a replica in its first synchronisation, with two limits.
-fn small_buffer(struggles: &[(u64, Struggle)]) -> Plot {
+fn small_buffer(struggles: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
         "A limit that is too small, and one that is not",
         Shape::Lines,
@@ -85,7 +85,7 @@ fn small_buffer(struggles: &[(u64, Struggle)]) -> Plot {
 }
 
 /// What the master has sent for it.
-fn small_buffer_sent(struggles: &[(u64, Struggle)]) -> Plot {
+fn small_buffer_sent(struggles: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
         "What the master sends with a limit that is too small, and with one that is not",
         Shape::Lines,
@@ -98,7 +98,7 @@ fn small_buffer_sent(struggles: &[(u64, Struggle)]) -> Plot {
     })
 }
 
-fn named(limit: u64, struggle: &Struggle) -> String {
+fn named(limit: u64, struggle: &SyncProgress) -> String {
     let syncs = match struggle.full_syncs {
         1 => "1 full sync".to_string(),
         count => format!("{count} full syncs"),

@@ -3,8 +3,7 @@
 use anyhow::Result;
 use core_types::{Endpoint, Millis, Role};
 use node::config::{Config, Fsync};
-use sim::nodes::stories::{PORT, config};
-use sim::nodes::{Client, NodeHost};
+use sim::nodes::{Client, NodeHost, PORT, config};
 use sim::{HostId, Profile, World};
 
 use crate::recordings::script::{Run, Scripts};

@@ -9,8 +9,7 @@ use play::{Act, Hosts, Role};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use sim::nodes::drills::Drill;
-use sim::nodes::stories::PORT;
-use sim::nodes::{Client, NodeHost};
+use sim::nodes::{Client, NodeHost, PORT};
 use sim::trace::Kind;
 use sim::{Fault, HostId, Trace};
 

@@ -8,10 +8,8 @@ use node::config::Config;
 use play::{Hosts, Role};
 use serde::Deserialize;
 use sim::nodes::clusters::ClusterClient;
-use sim::nodes::drills::{Drill, SHOP, WATCH_PORT};
-use sim::nodes::experiments::run_id;
-use sim::nodes::stories::PORT;
-use sim::nodes::{Client, NodeHost};
+use sim::nodes::drills::Drill;
+use sim::nodes::{Client, NodeHost, PORT, SENTINEL_PORT, SHOP, run_id};
 use sim::{Profile, Trace, World};
 
 const BUS_PORT: u16 = 17_000;
@@ -47,12 +45,12 @@ impl Setup {
         let calm = Profile::calm();
         let profile =
             Profile { epoch: Millis(self.clock), buffer: self.buffer.unwrap_or(calm.buffer), ..calm };
-        let mut drill = Drill::around(World::new(1, profile, Some(trace)), Vec::new());
+        let mut drill = Drill::around(World::new(1, profile, Some(trace)));
         for &(name, role) in &hosts.0 {
             let world = &mut drill.world;
-            let id = match role {
+            match role {
                 Role::ClientOf(node) => {
-                    let port = if hosts.0.contains(&(node, Role::Sentinel)) { WATCH_PORT } else { PORT };
+                    let port = if hosts.0.contains(&(node, Role::Sentinel)) { SENTINEL_PORT } else { PORT };
                     world.add(name, &[], move |boot| Client::new(Endpoint::new(node, port), boot))
                 }
                 Role::ClusterClient => {
@@ -65,8 +63,6 @@ impl Setup {
                 Role::Operator => bail!("a script has no operator: send its commands with `ask`"),
                 _ => self.add_server(world, &hosts, name, role)?,
             };
-            // A drill needs a host's part only to start it and to talk to it, which a script does by itself.
-            drill.join(name, id, sim::nodes::drills::Part::Node { follows: None });
         }
         Ok((drill, hosts))
     }
