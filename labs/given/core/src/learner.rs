@@ -21,7 +21,7 @@ struct Runs {
     exercise: &'static Exercise,
     times: u64,
     /// The value of `times` when the log mentioned this exercise last.
-    told: u64,
+    logged: u64,
 }
 
 thread_local! {
@@ -32,7 +32,7 @@ thread_local! {
 pub fn ran(exercise: &'static Exercise) {
     RUNS.with_borrow_mut(|runs| match runs.iter_mut().find(|runs| runs.exercise.id == exercise.id) {
         Some(runs) => runs.times += 1,
-        None => runs.push(Runs { exercise, times: 1, told: 0 }),
+        None => runs.push(Runs { exercise, times: 1, logged: 0 }),
     });
 }
 
@@ -47,19 +47,19 @@ pub fn runs() -> Vec<((u32, u32), u64)> {
 /// Returns the exercises whose decision this log line reports: the line begins as they have declared, and they have run
 /// since the last such line.
 pub fn told_by(line: &str) -> Vec<&'static Exercise> {
-    tell(|runs| runs.times > runs.told && runs.exercise.log.iter().any(|head| line.starts_with(head)))
+    tell(|runs| runs.times > runs.logged && runs.exercise.log.iter().any(|head| line.starts_with(head)))
 }
 
 /// Returns the exercises that have run for the first time, and that have no log lines of their own.
 pub fn new() -> Vec<&'static Exercise> {
-    tell(|runs| runs.told == 0 && runs.exercise.log.is_empty())
+    tell(|runs| runs.logged == 0 && runs.exercise.log.is_empty())
 }
 
 fn tell(is_due: impl Fn(&Runs) -> bool) -> Vec<&'static Exercise> {
     RUNS.with_borrow_mut(|runs| {
         let due = runs.iter_mut().filter(|runs| is_due(runs));
         due.map(|runs| {
-            runs.told = runs.times;
+            runs.logged = runs.times;
             runs.exercise
         })
         .collect()

@@ -57,7 +57,7 @@ impl<M: Member> Io<M> {
             "there is no member {to} to send to: they are 0 to {}",
             self.place.members - 1
         );
-        let text = self.told(&message);
+        let text = self.describe(&message);
         let bytes = bytes(&message, "message");
         self.push(Effect::Send { to, bytes, text });
     }
@@ -71,7 +71,7 @@ impl<M: Member> Io<M> {
     /// Writes to the disk, and replaces what was there. The data are safe from a crash as soon as the next step begins.
     #[track_caller]
     pub fn save(&mut self, disk: &M::Disk) {
-        let text = self.told(disk);
+        let text = self.describe(disk);
         let bytes = bytes(disk, "disk");
         self.push(Effect::Save { bytes, text });
     }
@@ -83,7 +83,7 @@ impl<M: Member> Io<M> {
     }
 
     /// What a timeline shows. Words cost time, so there are none unless somebody will read them.
-    fn told(&self, value: &impl std::fmt::Debug) -> String {
+    fn describe(&self, value: &impl std::fmt::Debug) -> String {
         if self.place.is_told { format!("{value:?}") } else { String::new() }
     }
 
