@@ -119,11 +119,6 @@ impl Contents {
 }
 
 impl Page {
-    /// `2` for a chapter, the name for any other page.
-    pub fn short(&self) -> String {
-        self.number.map_or_else(|| self.name.clone(), |number| number.to_string())
-    }
-
     fn read(&mut self, text: &str, folder: &Path) {
         let mut fence: Option<(String, bool)> = None;
         for line in text.lines() {
@@ -238,7 +233,7 @@ mod tests {
         let page = contents.page("of-it.md").unwrap();
         let fragments: Vec<&str> = page.sections.iter().map(|section| section.fragment.as_str()).collect();
         assert_eq!(fragments, ["3-of-it", "the-get-of-it", "of-it", "of-it-1", "old-words"]);
-        assert_eq!((page.short().as_str(), page.number), ("3", Some(3)));
+        assert_eq!(page.number, Some(3));
         assert_eq!(contents.section("of-it.md#the-get-of-it").unwrap().1.title, "The `GET` of it");
         for (link, what) in
             [("no.md#x", "no page `no.md`"), ("of-it.md", "no section"), ("of-it.md#x", "`#x`")]

@@ -8,6 +8,9 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
+use crate::figure::with_code;
+use crate::language::{Language, fill};
+
 /// How such a section begins.
 const HEADS: [&str; 2] = ["# Differences from ", "# Known differences"];
 
@@ -19,10 +22,13 @@ static LINK: LazyLock<Regex> =
 ///
 /// # Errors
 /// If there is no such file or section.
-pub fn of(root: &Path, file: &str) -> Result<String, String> {
+pub fn of(root: &Path, file: &str, language: &dyn Language) -> Result<String, String> {
     let text = std::fs::read_to_string(root.join(file)).map_err(|error| format!("{file}: {error}"))?;
     let section = section(&text).ok_or_else(|| format!("{file} has no section `{}…`", HEADS[0]))?;
-    Ok(format!("{}\n\n<p class=\"source\">From the head of <code>{file}</code>.</p>", shown(&section)))
+    let source =
+        language.text("From the head of `{file}`.", "Below a text from the first comment of a source file.");
+    let source = with_code(&fill(&source, &[("file", file)]));
+    Ok(format!("{}\n\n<p class=\"source\">{source}</p>", language.document(&shown(&section))))
 }
 
 /// The lines of the section, without the marks of a comment.
@@ -88,6 +94,7 @@ fn rust_files(folder: &Path, found: &mut Vec<PathBuf>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::language::English;
 
     const SOURCE: &str = "//! A thing.\n//!\n//! # Differences from Redis\n//!\n//! - [`Thing`] and [`other`](crate::other) are new,\n\
         //!   see [`spec`](https://redis.io).\n//!\n//! [`Thing`]: crate::Thing\n//!\n//! # More\n//!\n//! No.\n\nuse x;\n";
@@ -97,13 +104,13 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("a.rs"), SOURCE).unwrap();
         assert_eq!(
-            of(root.path(), "a.rs").unwrap(),
+            of(root.path(), "a.rs", &English).unwrap(),
             "- `Thing` and `other` are new,\n  see [`spec`](https://redis.io).\n\n\
              <p class=\"source\">From the head of <code>a.rs</code>.</p>"
         );
         std::fs::write(root.path().join("b.rs"), "//! # Different\n").unwrap();
-        assert!(of(root.path(), "b.rs").unwrap_err().contains("no section"));
-        assert!(of(root.path(), "c.rs").is_err());
+        assert!(of(root.path(), "b.rs", &English).unwrap_err().contains("no section"));
+        assert!(of(root.path(), "c.rs", &English).is_err());
     }
 
     #[test]

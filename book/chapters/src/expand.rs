@@ -16,6 +16,7 @@ use crate::contents::Contents;
 use crate::data::Recording;
 use crate::experiment::Experiment;
 use crate::include::Include;
+use crate::language::Language;
 use crate::mistakes::{Mistakes, Proofs};
 use crate::problem::Problem;
 use crate::promises::Promises;
@@ -30,6 +31,10 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?P<escape>\\)?\{\{\s*#(?P<name>\w*)\s*(?P<argument>[^}]*)\}\}").expect("a fixed pattern")
 });
 
+/// What a translator is told about the name of a page.
+pub(crate) const PAGE_NAME: &str = "The name of a page.";
+const CAPTION: &str = "A caption.";
+
 /// What came of a whole book.
 #[derive(Debug, Default)]
 pub struct Expanded {
@@ -40,14 +45,17 @@ pub struct Expanded {
 }
 
 /// Expands every chapter of `book` in place. `src` is the folder with the chapters.
-pub fn book(book: &mut Book, src: &Path) -> Expanded {
+pub fn book(book: &mut Book, src: &Path, language: &dyn Language) -> Expanded {
     let mut all = Expanded::default();
-    let whole = Whole::collect(book, src, &mut all);
+    let whole = Whole::collect(book, src, language, &mut all);
     book.for_each_chapter_mut(|chapter| {
         let Some(path) = &chapter.source_path else { return };
-        let mut page = Page { file: src.join(path), src, whole: &whole, fence: None, done: &mut all };
-        chapter.content = page.expand(&chapter.content);
-        if let Err(what) = whole.quiz.insert(path, &mut chapter.content) {
+        let mut page =
+            Page { file: src.join(path), src, language, whole: &whole, fence: None, done: &mut all };
+        language.at(path, 0);
+        chapter.name = language.text(&chapter.name, PAGE_NAME);
+        chapter.content = page.expand(&language.document(&chapter.content));
+        if let Err(what) = whole.quiz.insert(path, &mut chapter.content, language) {
             page.problem(0, what);
         }
     });
@@ -64,7 +72,7 @@ struct Whole {
 }
 
 impl Whole {
-    fn collect(book: &Book, src: &Path, done: &mut Expanded) -> Whole {
+    fn collect(book: &Book, src: &Path, language: &dyn Language, done: &mut Expanded) -> Whole {
         let catalog = Catalog::read(&root(src));
         done.sources.extend(catalog.files.iter().cloned());
         let times = Times::read(src).unwrap_or_else(|what| {
@@ -78,19 +86,12 @@ impl Whole {
         let contents = Contents::collect(book, src);
         let mut quiz = Quiz::default();
         for page in &contents.pages {
-            if let Err(what) = quiz.read(&root(src), page, &contents, &catalog) {
+            if let Err(what) = quiz.read(&root(src), page, &contents, &catalog, language) {
                 done.problems.push(Problem::new(src.join(&page.path), 0, what));
             }
         }
         done.sources.extend(quiz.files.iter().cloned());
         Whole { mistakes: Mistakes::collect(book), contents, catalog, times, quiz }
-    }
-}
-
-impl Whole {
-    /// What the words of a cell are looked up in.
-    fn known(&self) -> syllabus::Known<'_> {
-        syllabus::Known { contents: &self.contents, catalog: &self.catalog }
     }
 }
 
@@ -103,6 +104,7 @@ pub(crate) fn root(src: &Path) -> PathBuf {
 struct Page<'a> {
     file: PathBuf,
     src: &'a Path,
+    language: &'a dyn Language,
     whole: &'a Whole,
     /// The code block we are in.
     fence: Option<Fence>,
@@ -123,6 +125,7 @@ impl Page<'_> {
         let mut out = String::with_capacity(text.len());
         let mut lines = text.lines().enumerate().map(|(index, line)| (index + 1, line));
         while let Some((number, line)) = lines.next() {
+            self.language.at(self.path(), number);
             let outside = self.fence.is_none();
             if let Some(block) = session::Console::read(line).filter(|_| outside) {
                 let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
@@ -132,7 +135,7 @@ impl Page<'_> {
                 let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
                 self.must_close(text, number, &body);
                 match session::Block::parse(&block, number, &body) {
-                    Ok(block) => out.push_str(&block.to_html()),
+                    Ok(block) => out.push_str(&block.to_html(self.language)),
                     Err((line, what)) => self.problem(line, what),
                 }
             } else if let Some(block) = session::Opening::of("experiment", line).filter(|_| outside) {
@@ -140,15 +143,14 @@ impl Page<'_> {
                 self.must_close(text, number, &body);
                 match Experiment::parse(number, &body) {
                     Ok(experiment) => {
-                        let page = self.file.strip_prefix(self.src).unwrap_or(&self.file);
-                        out.push_str(&experiment.to_html(page));
+                        out.push_str(&experiment.translated(self.language).to_html(self.path()))
                     }
                     Err((line, what)) => self.problem(line, what),
                 }
             } else if let Some(block) = session::Opening::of("play", line).filter(|_| outside) {
                 let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
                 self.must_close(text, number, &body);
-                match Scene::parse(number, &body).and_then(|scene| self.scene(number, &scene)) {
+                match Scene::parse(number, &body).and_then(|scene| self.scene(number, scene)) {
                     Ok(html) => out.push_str(&html),
                     Err((line, what)) => self.problem(line, what),
                 }
@@ -234,7 +236,7 @@ impl Page<'_> {
     }
 
     fn directive(&mut self, name: &str, argument: &str, alone: bool) -> Result<String, String> {
-        let argument = argument.trim();
+        let (argument, language) = (argument.trim(), self.language);
         match name {
             "include" => {
                 let include = Include::parse(argument)?;
@@ -257,32 +259,32 @@ impl Page<'_> {
                     self.done.sources.insert(file);
                     proofs
                 });
-                self.whole.mistakes.to_markdown(&proofs.unwrap_or_default(), &self.whole.known())
+                self.whole.mistakes.to_markdown(&proofs.unwrap_or_default(), &self.known())
             }
-            "understood" => Ok(self.whole.quiz.overview()),
+            "understood" => Ok(self.whole.quiz.overview(language)),
             "syllabus" => {
                 let (syllabus, file) = syllabus::read(self.src)?;
                 self.done.sources.insert(file);
-                syllabus.to_markdown(&self.whole.known())
+                syllabus.to_markdown(&self.known())
             }
             "differences" => {
                 let root = root(self.src);
                 self.done.sources.insert(root.join(argument));
-                differences::of(&root, argument)
+                differences::of(&root, argument, language)
             }
-            "times" => Ok(self.times()?.head(self.contents()?, &self.whole.catalog, argument)),
+            "times" => Ok(self.times()?.head(self.contents()?, &self.whole.catalog, argument, language)),
             "promises" | "riddle" => {
                 let (root, chapter) =
                     (root(self.src), self.contents()?.number.ok_or("only a chapter has promises")?);
                 self.done
                     .sources
                     .extend(lessons::room(&root, chapter).map(|room| room.join("promises.toml")));
-                let promises = Promises::load(&root, chapter, &self.whole.catalog)?;
+                let promises = Promises::load(&root, chapter, &self.whole.catalog, language)?;
                 let page = Path::new(&self.contents()?.path);
                 Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })
             }
             "way" | "extras" => {
-                self.times()?.answer(name, argument, &self.whole.contents, &self.whole.catalog)
+                self.times()?.answer(name, argument, &self.whole.contents, &self.whole.catalog, language)
             }
             "transcript" => match self.recording(argument)? {
                 Recording::Run(trace) => Ok(figure::transcript(&trace)),
@@ -290,26 +292,30 @@ impl Page<'_> {
             },
             "figure" => {
                 let (name, caption) = figure::name_and_caption(name, argument)?;
-                match self.recording(name)? {
-                    Recording::Run(trace) => Ok(figure::figure(name, &trace, caption)),
+                match self.drawing(name)? {
+                    Recording::Run(trace) => {
+                        Ok(figure::figure(name, &trace, &language.text(caption, CAPTION), language))
+                    }
                     _ => Err(other_kind(name, "a run")),
                 }
             }
             "plot" => {
                 let (name, caption) = figure::name_and_caption(name, argument)?;
-                match self.recording(name)? {
-                    Recording::Plot(plot) => figure::plot(name, &plot, caption),
+                match self.drawing(name)? {
+                    Recording::Plot(plot) => {
+                        figure::plot(name, &plot, &language.text(caption, CAPTION), language)
+                    }
                     _ => Err(other_kind(name, "a plot")),
                 }
             }
             "table" => {
                 let (name, caption) = match argument.contains('"') {
                     true => figure::name_and_caption(name, argument)
-                        .map(|(name, caption)| (name, Some(caption)))?,
+                        .map(|(name, caption)| (name, Some(language.text(caption, CAPTION))))?,
                     false => (argument, None),
                 };
-                match self.recording(name)? {
-                    Recording::Table(table) => Ok(table::table(name, &table, caption)),
+                match self.drawing(name)? {
+                    Recording::Table(table) => Ok(table::table(name, &table, caption.as_deref(), language)),
                     _ => Err(other_kind(name, "a table")),
                 }
             }
@@ -323,29 +329,46 @@ impl Page<'_> {
     }
 
     /// A scene, with the recorded figure that stands in for it.
-    fn scene(&mut self, line: usize, scene: &Scene) -> Result<String, (usize, String)> {
+    fn scene(&mut self, line: usize, scene: Scene) -> Result<String, (usize, String)> {
+        let scene = scene.translated(self.language);
         let recorded = match scene.recording() {
-            Some(name) => match self.recording(&name).map_err(|what| (line, what))? {
-                Recording::Run(trace) => figure::figure(&name, &trace, &scene.caption),
+            Some(name) => match self.drawing(&name).map_err(|what| (line, what))? {
+                Recording::Run(trace) => figure::figure(&name, &trace, &scene.caption, self.language),
                 _ => return Err((line, other_kind(&name, "a run"))),
             },
             None => {
-                "<p>This part of the page is interactive. It needs a browser with scripts and WebAssembly.</p>"
-                    .into()
+                let text =
+                    "This part of the page is interactive. It needs a browser with scripts and WebAssembly.";
+                format!("<p>{}</p>", figure::escape(&self.language.text(text, "")))
             }
         };
-        let page = self.file.strip_prefix(self.src).unwrap_or(&self.file);
-        Ok(scene.to_html(page, &recorded))
+        Ok(scene.to_html(self.path(), &recorded))
+    }
+
+    /// What the words of a cell are looked up in.
+    fn known(&self) -> syllabus::Known<'_> {
+        let Whole { contents, catalog, .. } = self.whole;
+        syllabus::Known { contents, catalog, language: self.language }
+    }
+
+    /// The chapter's path below `src`.
+    fn path(&self) -> &Path {
+        self.file.strip_prefix(self.src).unwrap_or(&self.file)
     }
 
     /// What the book's contents say of this page.
     fn contents(&self) -> Result<&crate::contents::Page, &'static str> {
-        let path = self.file.strip_prefix(self.src).unwrap_or(&self.file).to_string_lossy();
+        let path = self.path().to_string_lossy();
         self.whole.contents.page(&path.replace('\\', "/")).ok_or("this page is not in the book")
     }
 
     fn times(&self) -> Result<&Times, String> {
         self.whole.times.as_ref().ok_or_else(|| format!("there is no file {}", crate::times::FILE))
+    }
+
+    /// A recording in the language of the page. A transcript is not drawn: it is what a program prints, and stays English.
+    fn drawing(&mut self, name: &str) -> Result<Recording, String> {
+        self.recording(name).map(|recording| self.language.recording(recording))
     }
 
     fn recording(&mut self, name: &str) -> Result<Recording, String> {
@@ -368,6 +391,7 @@ mod tests {
 
     use super::*;
     use crate::data::{Axis, Plot, Shape, Table, Unit};
+    use crate::language::English;
 
     fn expand(text: &str) -> (String, Vec<String>) {
         let folder = tempfile::tempdir().unwrap();
@@ -390,7 +414,7 @@ mod tests {
         }
         let chapter = Chapter::new("A", text.to_string(), "a.md", Vec::new());
         let mut whole = Book::new_with_items(vec![BookItem::Chapter(chapter)]);
-        let expanded = book(&mut whole, folder.path());
+        let expanded = book(&mut whole, folder.path(), &English);
         let text = whole.chapters().next().unwrap().content.clone();
         (text, expanded.problems.iter().map(|p| format!("{}: {}", p.line, p.what)).collect())
     }

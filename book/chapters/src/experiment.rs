@@ -7,6 +7,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::language::Language;
 use crate::playable;
 
 /// What an `experiment` block says. The page's script reads the same fields, as JSON.
@@ -19,6 +20,9 @@ pub struct Experiment {
     question: String,
     /// Two or three answers to choose from.
     guesses: Vec<String>,
+    /// The guesses in English, on a page in another language.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    english: Option<Vec<String>>,
     /// The right one, counted from 1.
     answer: usize,
     /// Why it is right.
@@ -45,6 +49,15 @@ impl Experiment {
             return Err((opening, "`answer` is the number of the right guess, counted from 1".into()));
         }
         Ok(experiment)
+    }
+
+    /// The same with its words in this language.
+    pub(crate) fn translated(mut self, language: &dyn Language) -> Experiment {
+        self.question = language.text(&self.question, "The question of an experiment.");
+        self.english = playable::translate_guesses(&mut self.guesses, language);
+        self.because = language.text(&self.because, "Why the right guess is right.");
+        self.button = language.text(&self.button, "A button.");
+        self
     }
 
     /// The element. `page` is the chapter's path below `src`.

@@ -1,10 +1,13 @@
 //! Recordings on a page: a run as a transcript or as a space-time diagram, numbers as a plot.
 
-use trace::SvgOptions;
-use trace::Trace;
+use trace::{Kind, SvgOptions, Trace};
 
 use crate::data::Plot;
+use crate::language::{Language, is_wide};
 use crate::{plot, table};
+
+/// A diagram measures a label by counting its letters. While it is drawn, this one follows each wide letter.
+const FILLER: char = '\u{2060}';
 
 /// `text` with the characters that HTML would read as its own replaced.
 pub fn escape(text: &str) -> String {
@@ -75,23 +78,49 @@ fn time_end(line: &str) -> usize {
 }
 
 /// The space-time diagram of a run with its caption, in which `code` may stand between backticks.
-pub fn figure(name: &str, trace: &Trace, caption: &str) -> String {
-    let svg = trace.to_svg(&SvgOptions::default());
+pub fn figure(name: &str, trace: &Trace, caption: &str, language: &dyn Language) -> String {
+    let mut trace = trace.clone();
+    for label in trace.events.iter_mut().filter_map(|event| label(&mut event.kind)) {
+        *label = label
+            .chars()
+            .flat_map(|letter| [Some(letter), is_wide(letter).then_some(FILLER)])
+            .flatten()
+            .collect();
+    }
+    let mut svg = trace.to_svg(&SvgOptions::default()).replace(FILLER, "");
+    // The diagram's own words.
+    for english in ["crashes", "starts again"] {
+        let words = escape(&language.text(english, "In a figure, beside the line of a host."));
+        svg = svg.replace(&format!(">{english}</text>"), &format!(">{words}</text>"));
+    }
     // Markdown ends a block of HTML at the first blank line.
     let svg: Vec<&str> = svg.lines().filter(|line| !line.trim().is_empty()).collect();
     framed("run", name, &svg.join("\n"), caption, "")
+}
+
+/// The text that a diagram writes for an event.
+pub fn label(event: &mut Kind) -> Option<&mut String> {
+    match event {
+        Kind::Send { label, .. }
+        | Kind::State { label, .. }
+        | Kind::Note { label, .. }
+        | Kind::Fault { label } => Some(label),
+        Kind::Drop { why, .. } => Some(why),
+        _ => None,
+    }
 }
 
 /// The drawing of a plot with its caption, and its numbers folded below.
 ///
 /// # Errors
 /// What would make it unreadable.
-pub fn plot(name: &str, plot: &Plot, caption: &str) -> Result<String, String> {
+pub fn plot(name: &str, plot: &Plot, caption: &str, language: &dyn Language) -> Result<String, String> {
     let numbers = format!(
-        "\n<details class=\"numbers\"><summary>The numbers</summary>\n{}\n</details>",
-        table::of_plot(plot)
+        "\n<details class=\"numbers\"><summary>{}</summary>\n{}\n</details>",
+        escape(&language.text("The numbers", "The title of a fold below a plot.")),
+        table::of_plot(plot, language)
     );
-    Ok(framed("run data", name, &plot::svg(plot)?, caption, &numbers))
+    Ok(framed("run data", name, &plot::svg(plot, language)?, caption, &numbers))
 }
 
 /// A drawing in a frame that scrolls by itself, with its caption and what follows that.

@@ -10,6 +10,7 @@
 //! - [`scene`] puts what the reader can play into a chapter; the player itself is in `book/src/play`.
 //! - `promises` makes the table of a chapter's promises, and its riddle.
 //! - `quiz` puts the questions into the chapters, and makes their overview.
+//! - [`language`] is what all of them ask for their words.
 //! - [`session`] reads the terminal sessions; `proof` runs them.
 
 pub mod catalog;
@@ -21,6 +22,7 @@ pub mod expand;
 pub mod experiment;
 pub mod figure;
 pub mod include;
+pub mod language;
 pub mod mistakes;
 mod playable;
 pub mod plot;

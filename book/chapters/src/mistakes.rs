@@ -6,12 +6,15 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use mdbook_preprocessor::book::Book;
+use regex::Regex;
 use serde::Deserialize;
 
 use crate::contents::Section;
-use crate::syllabus::Known;
+use crate::language::{Language, fill};
+use crate::syllabus::{HEADING, Known};
 
 /// The file that names what shows each of them, below the folder with the chapters.
 pub const FILE: &str = "mistakes.toml";
@@ -45,7 +48,7 @@ impl Mistakes {
     pub fn collect(book: &Book) -> Mistakes {
         let chapters = book.chapters().filter(|chapter| chapter.number.is_some()).filter_map(|chapter| {
             let path = chapter.source_path.as_ref()?.to_str()?.replace('\\', "/");
-            let mistakes = mistakes_of(&chapter.content, &path);
+            let mistakes = mistakes_of(&chapter.content);
             Some(Chapter { name: chapter.name.clone(), path, mistakes })
         });
         Mistakes { chapters: chapters.filter(|chapter| !chapter.mistakes.is_empty()).collect() }
@@ -56,17 +59,21 @@ impl Mistakes {
     /// # Errors
     /// What of the proofs leads nowhere.
     pub fn to_markdown(&self, proofs: &Proofs, known: &Known<'_>) -> Result<String, String> {
-        let mut out = String::new();
-        for chapter in &self.chapters {
-            let _ = writeln!(out, "## {}\n", chapter.name);
-            for mistake in &chapter.mistakes {
+        let (mut out, language) = (String::new(), known.language);
+        for Chapter { name, path, mistakes } in &self.chapters {
+            let _ = writeln!(out, "{}\n", language.document(&format!("## {name}")));
+            for mistake in mistakes {
                 let Mistake { section, text } = mistake;
                 let Section { title, fragment } = section;
-                let _ = write!(out, "- {text} → [{title}]({}#{fragment})", chapter.path);
+                // A link within its page leads to that page.
+                let told = told(text, language).replace("](#", &format!("]({path}#"));
+                let _ = write!(out, "- {told} → [{}]({path}#{fragment})", language.line(title, HEADING));
                 let shown: Vec<String> =
                     proofs.of(text).iter().map(|word| known.show(word)).collect::<Result<_, _>>()?;
                 if !shown.is_empty() {
-                    let _ = write!(out, "<br>Shown by {}", shown.join("; "));
+                    let line =
+                        language.line("Shown by {proofs}", "Links to what proves a common mistake wrong.");
+                    let _ = write!(out, "<br>{}", fill(&line, &[("proofs", &shown.join("; "))]));
                 }
                 out.push_str("\n\n");
             }
@@ -113,7 +120,15 @@ impl Proofs {
     }
 }
 
-fn mistakes_of(text: &str, path: &str) -> Vec<Mistake> {
+/// The text of a mistake in this language: its box in the chapter, without the title in bold.
+fn told(text: &str, language: &dyn Language) -> String {
+    static TITLE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(\*\*.*?\*\*|<strong>.*?</strong>) ?").expect("a fixed pattern"));
+    let whole = language.line(&format!("{}{text}", MARK.trim_start_matches("> ")), "");
+    TITLE.replace(&whole, "").into_owned()
+}
+
+fn mistakes_of(text: &str) -> Vec<Mistake> {
     let (mut section, mut found, mut in_code) = (Section::default(), Vec::new(), false);
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
@@ -124,9 +139,7 @@ fn mistakes_of(text: &str, path: &str) -> Vec<Mistake> {
                 while let Some(more) = lines.next_if(|line| line.starts_with('>')) {
                     let _ = write!(text, " {}", more.trim_start_matches(['>', ' ']));
                 }
-                // A link within its page leads to that page.
-                let text = text.trim_end().replace("](#", &format!("]({path}#"));
-                found.push(Mistake { section: section.clone(), text });
+                found.push(Mistake { section: section.clone(), text: text.trim_end().into() });
             }
             None if !in_code && line.starts_with('#') => {
                 section = Section::of(line.trim_start_matches('#'));
@@ -144,6 +157,7 @@ mod tests {
     use super::*;
     use crate::catalog::Catalog;
     use crate::contents::Contents;
+    use crate::language::English;
 
     #[test]
     fn mistakes_are_listed_with_the_place_that_shows_them() {
@@ -155,7 +169,7 @@ mod tests {
         let book = Book::new_with_items(vec![BookItem::Chapter(chapter), BookItem::Chapter(appendix)]);
         let mistakes = Mistakes::collect(&book);
         let (contents, catalog) = (Contents::collect(&book, Path::new(".")), Catalog::default());
-        let known = Known { contents: &contents, catalog: &catalog };
+        let known = Known { contents: &contents, catalog: &catalog, language: &English };
         let proofs: Proofs = toml::from_str("[shown]\n'\"So.\"' = ['test a.rs']\n'No.' = []").unwrap();
         assert_eq!(
             mistakes.to_markdown(&proofs, &known).unwrap(),

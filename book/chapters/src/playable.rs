@@ -6,6 +6,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::figure::escape;
+use crate::language::Language;
 
 /// Reads the lines between the fences. An error names its line, and `what` it is in.
 pub(crate) fn read<T: DeserializeOwned>(
@@ -19,6 +20,15 @@ pub(crate) fn read<T: DeserializeOwned>(
         let at = error.span().map_or(0, |span| text[..span.start].matches('\n').count());
         (body.get(at).map_or(opening, |(line, _)| *line), format!("this {what}: {}", error.message()))
     })
+}
+
+/// Translates the `guesses` of a question, and returns the English ones if they differ. A reader's guess is stored in English, so
+/// that it holds in every language.
+pub(crate) fn translate_guesses(guesses: &mut Vec<String>, language: &dyn Language) -> Option<Vec<String>> {
+    let translated =
+        guesses.iter().map(|guess| language.text(guess, "A guess for the question above.")).collect();
+    let english = std::mem::replace(guesses, translated);
+    (english != *guesses).then_some(english)
 }
 
 /// The element, with its block as JSON and `inside` it what paper shows. `page` is the chapter's path below `src`.

@@ -12,6 +12,7 @@ use std::fmt::Write;
 
 use crate::data::{Plot, Series, Unit};
 use crate::figure::escape;
+use crate::language::{Language, columns, fill};
 
 /// The width of every plot in user units: text of [`FONT`] is then still readable on a telephone.
 const WIDTH: f64 = 460.0;
@@ -28,10 +29,10 @@ const LONGEST: usize = 56;
 ///
 /// # Errors
 /// What would make it unreadable.
-pub fn svg(plot: &Plot) -> Result<String, String> {
+pub fn svg(plot: &Plot, language: &dyn Language) -> Result<String, String> {
     let names = plot.series.iter().map(|series| &series.name).chain([&plot.x.name, &plot.y.name]);
     let labels = plot.marks.iter().map(|mark| &mark.label);
-    if let Some(long) = names.chain(labels).find(|name| name.chars().count() > LONGEST) {
+    if let Some(long) = names.chain(labels).find(|name| columns(name) > LONGEST) {
         return Err(format!("\"{long}\" is too long for a plot: at most {LONGEST} characters"));
     }
     if plot.series.len() > SERIES {
@@ -52,23 +53,28 @@ pub fn svg(plot: &Plot) -> Result<String, String> {
          viewBox=\"0 0 {WIDTH} {height}\" style=\"max-width:100%;height:auto\" fill=\"none\" stroke=\"currentColor\" \
          font-family=\"ui-monospace, 'Source Code Pro', Menlo, Consolas, monospace\" font-size=\"{FONT}\">\n\
          <title>{title}</title>\n<desc>{}</desc>\n{}{}</svg>",
-        escape(&description(plot)),
+        escape(&description(plot, language)),
         canvas.shapes,
         canvas.labels
     ))
 }
 
 /// The plot in words, for those who cannot see it; the numbers themselves follow it as a table.
-fn description(plot: &Plot) -> String {
-    let mut text = format!("{} against {}.", plot.y.name, plot.x.name);
+fn description(plot: &Plot, language: &dyn Language) -> String {
+    let say = |english, values: &[(&str, &str)]| {
+        fill(&language.text(english, "Describes a plot to a screen reader."), values)
+    };
+    let mut text = say("{y} against {x}.", &[("y", &*plot.y.name), ("x", &*plot.x.name)]);
     for Series { name, points, .. } in &plot.series {
         let at = |x: f64| match plot.has_bars() {
             true => plot.categories[x as usize].clone(),
             false => plot.x.unit.show(x),
         };
         let ends = [points.first(), points.last()].map(|point| *point.expect("a checked plot has points"));
-        let [first, last] = ends.map(|(x, y)| format!("{} at {}", plot.y.unit.show(y), at(x)));
-        let _ = write!(text, " {name}: from {first} to {last}.");
+        let [first, last] =
+            ends.map(|(x, y)| say("{y} at {x}", &[("y", &plot.y.unit.show(y)), ("x", &at(x))]));
+        let values = [("series", &**name), ("first", &first), ("last", &last)];
+        let _ = write!(text, " {}", say("{series}: from {first} to {last}.", &values));
     }
     text
 }
@@ -85,7 +91,7 @@ struct Canvas {
 
 /// Width of a text.
 fn width(text: &str) -> f64 {
-    CHAR * text.chars().count() as f64
+    CHAR * columns(text) as f64
 }
 
 /// Width and dashes of a series' line.
@@ -217,10 +223,11 @@ impl Canvas {
 mod tests {
     use super::*;
     use crate::data::{Axis, Shape, Which};
+    use crate::language::English;
 
     fn drawn(plot: &Plot) -> String {
         plot.check().unwrap();
-        let svg = svg(plot).unwrap();
+        let svg = svg(plot, &English).unwrap();
         assert!(svg.starts_with("<svg ") && svg.ends_with("</svg>") && !svg.contains("NaN"), "{svg}");
         assert!(svg.lines().all(|line| !line.trim().is_empty()));
         assert_eq!(svg.matches("<g ").count(), svg.matches("</g>").count());
@@ -307,9 +314,9 @@ mod tests {
     fn what_nobody_could_read_is_an_error() {
         let axis = || Axis::new("x", Unit::Number);
         let plot = || Plot::new("t", Shape::Lines, axis(), axis());
-        assert!(svg(&plot().series(&"x".repeat(57), [(1.0, 1.0)])).is_err());
+        assert!(svg(&plot().series(&"x".repeat(57), [(1.0, 1.0)]), &English).is_err());
         let many = (0..6).fold(plot(), |plot, n| plot.series(&n.to_string(), [(1.0, 1.0)]));
-        assert!(svg(&many).is_err());
+        assert!(svg(&many, &English).is_err());
     }
 
     #[test]

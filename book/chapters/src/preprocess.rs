@@ -7,18 +7,31 @@ use mdbook_preprocessor::book::Book;
 use mdbook_preprocessor::{Preprocessor, PreprocessorContext};
 
 use crate::expand::{self, Expanded};
+use crate::language::{English, Language};
 use crate::problem::Problem;
 
 /// The preprocessor's name in `book.toml`. An older mdBook says that this one has failed: then the name is the explanation.
 pub const NAME: &str = "workbook-for-mdbook-0-5";
 
 /// Our blocks for mdBook, see [`expand`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone)]
 pub struct Workbook {
+    language: Arc<dyn Language>,
     expanded: Arc<Mutex<Expanded>>,
 }
 
+impl Default for Workbook {
+    fn default() -> Workbook {
+        Workbook::new(Arc::new(English))
+    }
+}
+
 impl Workbook {
+    /// The preprocessor for pages in this language.
+    pub fn new(language: Arc<dyn Language>) -> Workbook {
+        Workbook { language, expanded: Arc::default() }
+    }
+
     /// What came of the last run.
     pub fn take(&self) -> Expanded {
         std::mem::take(&mut *self.expanded.lock().expect("nobody panics while holding it"))
@@ -31,7 +44,7 @@ impl Preprocessor for Workbook {
     }
 
     fn run(&self, context: &PreprocessorContext, mut book: Book) -> Result<Book> {
-        let expanded = expand::book(&mut book, &context.root.join(&context.config.book.src));
+        let expanded = expand::book(&mut book, &context.root.join(&context.config.book.src), &*self.language);
         let problems = expanded.problems.clone();
         *self.expanded.lock().expect("nobody panics while holding it") = expanded;
         if !problems.is_empty() {

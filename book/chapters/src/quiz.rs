@@ -3,18 +3,28 @@
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use lessons::promises::{self, Promise};
 use lessons::questions::{self, Question};
 use lessons::review::{INTERVALS, ROUND};
+use regex::Regex;
 use serde::Serialize;
 
 use crate::catalog::Catalog;
-use crate::contents::{Contents, Page};
+use crate::contents::{Contents, Page, Section};
+use crate::expand::PAGE_NAME;
+use crate::figure::escape;
+use crate::language::{Language, fill};
+use crate::syllabus;
 
 /// The heading below which a chapter has its mixed questions.
 const HEADING: &str = "## Check your understanding";
+
+/// The first line of an exercise's box in any language: `> **Exercise 5.2 · …`. A translation has tags in place of the stars.
+static EXERCISE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^> (?:\*\*|<)[^·]*?(\d+\.\d+) ?·").expect("a fixed pattern"));
 
 /// The questions of all chapters, in the order of the book.
 #[derive(Debug, Default)]
@@ -62,20 +72,32 @@ impl Quiz {
         page: &Page,
         contents: &Contents,
         catalog: &Catalog,
+        language: &dyn Language,
     ) -> Result<(), String> {
         let Some(number) = page.number else { return Ok(()) };
         let Some(room) = lessons::room(root, number) else { return Ok(()) };
         self.files.extend(["questions.toml", "promises.toml"].map(|name| room.join(name)));
-        let entry = |question: Question| {
+        // The questions come last in their chapter.
+        language.at(Path::new(&page.path), usize::MAX);
+        let entry = |mut question: Question| {
             let section = contents.section(&question.section.replacen(".html", ".md", 1));
             let (_, section) = section.map_err(|what| format!("question {}: {what}", question.id))?;
-            Ok(Entry { answer: question.answer(), heading: section.title.clone(), question })
+            question.situation = language.text(&question.situation, "A question of the quiz.");
+            for choice in &mut question.choices {
+                choice.text = language.text(&choice.text, "A choice for the question above.");
+                choice.why = language.text(&choice.why, "Why that choice is right or wrong.");
+            }
+            Ok(Entry {
+                answer: question.answer(),
+                heading: language.text(&section.title, syllabus::HEADING),
+                question,
+            })
         };
         let questions: Vec<_> =
             questions::load(root, number)?.into_iter().map(entry).collect::<Result<_, String>>()?;
         if !questions.is_empty() {
             let (name, path, detour) =
-                (page.name.clone(), page.path.clone(), catalog.detours.contains(&number));
+                (language.text(&page.name, PAGE_NAME), page.path.clone(), catalog.detours.contains(&number));
             self.chapters.push(Chapter {
                 number,
                 name,
@@ -89,26 +111,36 @@ impl Quiz {
     }
 
     /// Inserts the quizzes into the text of the page at `path`.
-    pub(crate) fn insert(&self, path: &Path, text: &mut String) -> Result<(), String> {
+    pub(crate) fn insert(
+        &self,
+        path: &Path,
+        text: &mut String,
+        language: &dyn Language,
+    ) -> Result<(), String> {
         let Some(index) = self.chapters.iter().position(|chapter| Path::new(&chapter.path) == path) else {
             return Ok(());
         };
-        if !text.lines().any(|line| line == HEADING) {
+        // By its id, which is the same in every language.
+        let id = |line: &str| line.strip_prefix("## ").map(|title| Section::of(title).fragment);
+        let is_heading = |line: &str| id(line) == id(HEADING);
+        if !text.lines().any(is_heading) {
             return Err(format!("this chapter has questions, so it needs the heading `{HEADING}`"));
         }
         let chapter = &self.chapters[index];
         let mut out = String::new();
         let mut open_box = None;
         for line in text.lines().chain([""]) {
-            if let Some(rest) = line.strip_prefix("> **Exercise ") {
-                open_box =
-                    rest.split(' ').next().filter(|id| chapter.has(|question| question.exercise == *id));
+            if let Some(found) = EXERCISE.captures(line) {
+                open_box = found
+                    .get(1)
+                    .map(|id| id.as_str())
+                    .filter(|id| chapter.has(|question| question.exercise == *id));
             } else if let Some(id) = open_box.take_if(|_| line.is_empty()) {
-                out += &chapter.element("Check yourself", &format!("data-exercise=\"{id}\""));
+                out += &chapter.element("Check yourself", &format!("data-exercise=\"{id}\""), language);
             }
             let _ = writeln!(out, "{line}");
-            if line == HEADING {
-                out += &chapter.element("Ten questions", "data-mixed");
+            if is_heading(line) {
+                out += &chapter.element("Ten questions", "data-mixed", language);
             }
         }
         *text = out + &scripts(&self.chapters[..=index]);
@@ -116,20 +148,24 @@ impl Quiz {
     }
 
     /// The overview as Markdown: a table of the chapters, then each chapter's promises with their questions.
-    pub(crate) fn overview(&self) -> String {
-        let mut out = "| Chapter | Promises | Questions |\n|---|---|---|\n".to_string();
+    pub(crate) fn overview(&self, language: &dyn Language) -> String {
+        let mut out = language.document("| Chapter | Promises | Questions |\n|---|---|---|\n");
         for Chapter { number, name, .. } in &self.chapters {
             let count = |what| format!("<ha-understood data-chapter=\"{number}\" {what}></ha-understood>");
             let _ =
                 writeln!(out, "| [{name}](#chapter-{number}) | {} | {} |", count("data-promises"), count(""));
         }
         for chapter @ Chapter { number, name, path, .. } in &self.chapters {
-            let _ = writeln!(out, "\n## {name} {{#chapter-{number}}}\n\n[Read the chapter.]({path})");
-            out += &chapter.element("The whole chapter", "");
+            let read = language.line("Read the chapter.", "A link.");
+            let _ = writeln!(out, "\n## {name} {{#chapter-{number}}}\n\n[{read}]({path})");
+            out += &chapter.element("The whole chapter", "", language);
             for Promise { id, name, .. } in &chapter.promises {
-                let _ = writeln!(out, "Promise: **{name}**. [Take it away.]({path}#without-{id})\n");
+                let line = language.line("Promise: **{name}**. [Take it away.]({link})", "");
+                let (name, link) =
+                    (language.text(name, crate::promises::NAME), format!("{path}#without-{id}"));
+                let _ = writeln!(out, "{}\n", fill(&line, &[("name", &name), ("link", &link)]));
                 if chapter.has(|question| question.promises.contains(id)) {
-                    out += &chapter.element("Check yourself", &format!("data-promise=\"{id}\""));
+                    out += &chapter.element("Check yourself", &format!("data-promise=\"{id}\""), language);
                 }
             }
         }
@@ -143,8 +179,8 @@ impl Chapter {
     }
 
     /// A quiz as a block of HTML. The attribute `filter` chooses its questions.
-    fn element(&self, label: &str, filter: &str) -> String {
-        let number = self.number;
+    fn element(&self, label: &str, filter: &str, language: &dyn Language) -> String {
+        let (number, label) = (self.number, escape(&language.text(label, "The title of a quiz.")));
         format!(
             "\n<div><ha-quiz data-label=\"{label}\" data-chapter=\"{number}\" {filter}></ha-quiz></div>\n\n"
         )

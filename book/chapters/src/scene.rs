@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 
 use crate::figure::escape;
+use crate::language::Language;
 use crate::playable;
 
 /// What a `play` block says. The player reads the same fields, as JSON.
@@ -28,6 +29,9 @@ pub struct Scene {
     /// Two or three answers to choose from.
     #[serde(default)]
     guesses: Vec<String>,
+    /// The guesses in English, on a page in another language.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    english: Option<Vec<String>>,
     /// The right one, counted from 1.
     #[serde(default)]
     answer: usize,
@@ -128,6 +132,20 @@ impl Scene {
             (asked && self.steps.is_empty(), "a question needs at least one of `[[steps]]`"),
         ];
         wrong.iter().find(|(is_wrong, _)| *is_wrong).map(|(_, what)| (*what).into())
+    }
+
+    /// The same with its words in this language.
+    pub(crate) fn translated(mut self, language: &dyn Language) -> Scene {
+        let translate = |text: &mut String, what| *text = language.text(text, what);
+        translate(&mut self.caption, "A caption.");
+        translate(&mut self.question, "The question of a scene.");
+        self.english = playable::translate_guesses(&mut self.guesses, language);
+        translate(&mut self.because, "Why the right guess is right.");
+        self.steps.iter_mut().for_each(|step| translate(&mut step.label, "A button."));
+        self.words.values_mut().for_each(|text| translate(text, "A line in the log of a scene."));
+        let results = self.again.iter_mut().flat_map(|again| &mut again.results);
+        results.for_each(|text| translate(text, "The result of a scene with one value of a setting."));
+        self
     }
 
     /// The recorded run that stands in for it.

@@ -33,6 +33,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use crate::figure::escape;
+use crate::language::Language;
 
 /// Is this the id of a node?
 pub fn is_id(text: &str) -> bool {
@@ -272,7 +273,7 @@ impl Block {
 
     /// The block as the reader sees it. The prompt is drawn by the style sheet, so that copying a command
     /// leaves it out.
-    pub fn to_html(&self) -> String {
+    pub fn to_html(&self, language: &dyn Language) -> String {
         let shown = self.steps.iter().filter_map(|step| match &step.action {
             action @ (Action::Shown { expected, .. } | Action::Typed { expected, .. }) => {
                 let output = expected.iter().map(|line| escape(line));
@@ -281,13 +282,13 @@ impl Block {
             _ => None,
         });
         let shown = shown.collect::<Vec<_>>().join("\n");
-        let html = format!("<pre class=\"session\">{shown}</pre>{}", self.every_step());
+        let html = format!("<pre class=\"session\">{shown}</pre>{}", self.every_step(language));
         let indentation = " ".repeat(self.indentation);
         format!("{indentation}{}", html.replace('\n', &format!("\n{indentation}")))
     }
 
     /// A fold with all commands, for a reader who types along. Empty if the page shows them all.
-    fn every_step(&self) -> String {
+    fn every_step(&self, language: &dyn Language) -> String {
         let is_hidden = |step: &Step| {
             matches!(step.action, Action::Start(_) | Action::Run(_) | Action::Kill(_) | Action::File { .. })
         };
@@ -296,8 +297,11 @@ impl Block {
         }
         let commands: Vec<String> = self.steps.iter().filter_map(|step| step.action.to_html()).collect();
         format!(
-            "\n<details class=\"every-step\"><summary>Every step, to type along</summary>\n\
+            "\n<details class=\"every-step\"><summary>{}</summary>\n\
              <pre class=\"session\">{}</pre></details>",
+            escape(
+                &language.text("Every step, to type along", "The title of a fold below a terminal session.")
+            ),
             commands.join("\n")
         )
     }
@@ -430,6 +434,7 @@ pub fn blocks(text: &str) -> Vec<Block> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::language::English;
 
     const CHAPTER: &str = "\
 # A
@@ -456,7 +461,7 @@ $ ha-cli -p 7000 GET \"a<b\"
         assert_eq!(blocks.len(), 1);
         assert_eq!((blocks[0].name.as_str(), blocks[0].line, blocks[0].steps.len()), ("one", 9, 4));
         assert_eq!(
-            blocks[0].to_html(),
+            blocks[0].to_html(&English),
             "<pre class=\"session\"><span class=\"command\">ha-cli -p 7000 GET &quot;a&lt;b&quot;</span>\n(nil)\n# Replication</pre>\n\
              <details class=\"every-step\"><summary>Every step, to type along</summary>\n<pre class=\"session\">\
              <span class=\"command\">ha-server --port 7000 &amp;</span>\n\
@@ -468,7 +473,7 @@ $ ha-cli -p 7000 GET \"a<b\"
     fn what_the_page_leaves_out_can_be_typed_too() {
         let text = "```session s\n#file a.conf ~ port 7001\n$ ha-server a.conf\n#kill 7001\n#wait ha-cli ~ x\n\
                     #start ha-server --port 7002 --cluster-enabled yes\n```\n";
-        let html = blocks(text)[0].to_html();
+        let html = blocks(text)[0].to_html(&English);
         let (_, steps) = html.split_once("<details").unwrap();
         let commands: Vec<&str> = steps.lines().skip(1).collect();
         assert_eq!(commands.len(), 4, "{html}");
@@ -489,7 +494,7 @@ $ ha-cli -p 7000 GET \"a<b\"
         );
         assert!(matches!(&block.steps[2].action, Action::Shown { stays: false, .. }));
         assert_eq!(
-            block.to_html(),
+            block.to_html(&English),
             "<pre class=\"session\"><span class=\"command\">ha-cli</span>\n<span class=\"typed\"><span class=\"prompt\">\
              127.0.0.1:7000[1](TX)&gt; </span>GET a</span>\n&quot;1&quot;\n<span class=\"command\">ha-cli PING</span>\nPONG</pre>"
         );

@@ -20,11 +20,16 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use crate::catalog::Catalog;
-use crate::contents::Contents;
+use crate::contents::{Contents, Page, Section};
+use crate::expand::PAGE_NAME;
 use crate::figure::escape;
+use crate::language::{Language, fill};
 
 /// The file with the rows, below the folder with the chapters.
 pub const FILE: &str = "syllabus.toml";
+
+/// What a translator is told about a heading.
+pub(crate) const HEADING: &str = "A heading.";
 
 /// All rows.
 #[derive(Debug, Deserialize)]
@@ -67,6 +72,8 @@ pub struct Known<'a> {
     pub contents: &'a Contents,
     /// The exercises.
     pub catalog: &'a Catalog,
+    /// The language of the page.
+    pub language: &'a dyn Language,
 }
 
 /// Reads the rows and the file they are in.
@@ -88,10 +95,15 @@ impl Syllabus {
     pub fn to_markdown(&self, known: &Known<'_>) -> Result<String, String> {
         let mut out = String::new();
         let mut wrong = Vec::new();
+        let language = known.language;
+        let heads = ["what", "explained in", "to do", "shown by"]
+            .map(|head| language.text(head, "The head of a column."));
         for Part { title, rows } in &self.parts {
+            let title = language.document(&format!("## {title}"));
             let _ = write!(
                 out,
-                "## {title}\n\n<div class=\"syllabus\">\n\n| what | explained in | to do | shown by |\n|---|---|---|---|\n"
+                "{title}\n\n<div class=\"syllabus\">\n\n| {} |\n|---|---|---|---|\n",
+                heads.join(" | ")
             );
             for row in rows {
                 let mut cell = |words: &[String]| {
@@ -103,8 +115,9 @@ impl Syllabus {
                     });
                     shown.collect::<Vec<_>>().join("<br>").replace('|', "\\|")
                 };
+                let says = language.line(&row.says, "A subject of the syllabus.");
                 let (read, tasks, shown) = (cell(&row.read), cell(&row.tasks), cell(&row.shown));
-                let _ = writeln!(out, "| {} | {read} | {tasks} | {shown} |", row.says.replace('|', "\\|"));
+                let _ = writeln!(out, "| {} | {read} | {tasks} | {shown} |", says.replace('|', "\\|"));
             }
             out.push_str("\n</div>\n\n");
         }
@@ -163,13 +176,28 @@ impl Known<'_> {
             };
         }
         if let Some(exercise) = self.catalog.get(word) {
-            return Ok(format!("[{} {}]({})", exercise.id, exercise.title, exercise.link()));
+            let title = self.language.text(&exercise.title, "The title of an exercise, as in its box.");
+            return Ok(format!("[{} {title}]({})", exercise.id, exercise.link()));
         }
         if !word.contains('#') {
             return Err(format!("there is no exercise `{word}`"));
         }
         let (page, section) = self.contents.section(word)?;
-        Ok(format!("[{} · {}]({word})", page.short(), plain(&section.title)))
+        Ok(format!("[{}]({word})", self.place(page, section)))
+    }
+
+    /// `2 · The backlog`.
+    fn place(&self, page: &Page, section: &Section) -> String {
+        let page = page
+            .number
+            .map_or_else(|| self.language.text(&page.name, PAGE_NAME), |number| number.to_string());
+        format!("{page} · {}", plain(&self.language.line(&section.title, HEADING)))
+    }
+
+    /// A link whose words have values in them.
+    fn link(&self, english: &str, values: &[(&str, &str)], target: &str) -> String {
+        let what = "A link in an index. A place is a chapter's number and a heading.";
+        format!("[{}]({target})", fill(&self.language.text(english, what), values))
     }
 
     fn lab(&self, number: &str) -> Result<String, String> {
@@ -178,7 +206,10 @@ impl Known<'_> {
             self.contents.pages.iter().find(|page| page.number.is_some_and(|n| n.to_string() == number));
         match (count, page) {
             (0, _) | (_, None) => Err(format!("there is no lab {number}")),
-            (count, Some(page)) => Ok(format!("[lab {number}, all {count} exercises]({})", page.path)),
+            (count, Some(page)) => {
+                let values = [("number", number), ("count", &count.to_string())];
+                Ok(self.link("lab {number}, all {count} exercises", &values, &page.path))
+            }
         }
     }
 
@@ -187,7 +218,9 @@ impl Known<'_> {
         let at = page.sections.iter().position(|known| known == section);
         let here = page.shown.iter().any(|shown| shown.kind == "mistake" && Some(shown.section) == at);
         match here {
-            true => Ok(format!("[common mistake in {} · {}]({link})", page.short(), plain(&section.title))),
+            true => {
+                Ok(self.link("common mistake in {place}", &[("place", &self.place(page, section))], link))
+            }
             false => Err(format!("`{link}` tells of no common mistake")),
         }
     }
@@ -202,11 +235,15 @@ impl Known<'_> {
             // Neither has an id of its own.
             _ => section.fragment.clone(),
         };
-        let what = match kind {
-            "session" => "terminal session".to_string(),
-            _ => format!("{kind} \"{}\"", words(name)),
+        let (english, name) = match kind {
+            "session" => ("terminal session in {place}".into(), String::new()),
+            _ => (
+                format!("{kind} \"{{name}}\" in {{place}}"),
+                self.language.text(&words(name), "The short name of a figure or table, in an index."),
+            ),
         };
-        Ok(format!("[{what} in {} · {}]({}#{fragment})", page.short(), plain(&section.title), page.path))
+        let values = [("name", &*name), ("place", &self.place(page, section))];
+        Ok(self.link(&english, &values, &format!("{}#{fragment}", page.path)))
     }
 }
 
@@ -240,6 +277,7 @@ mod tests {
 
     use super::*;
     use crate::catalog::Exercise;
+    use crate::language::English;
 
     const TEXT: &str = "# 2. Offsets\n\n## The backlog\n\n> **Common mistake.** No.\n\n{{#figure ch02-cut-short \"x\"}}\n\n```session pair\n```\n";
 
@@ -254,7 +292,7 @@ mod tests {
             ..Exercise::default()
         };
         let catalog = Catalog { exercises: vec![exercise], ..Catalog::default() };
-        show(&Known { contents: &contents, catalog: &catalog });
+        show(&Known { contents: &contents, catalog: &catalog, language: &English });
     }
 
     #[test]

@@ -1,21 +1,19 @@
 //! Recorded numbers as an HTML table.
 
-use crate::data::{Cell, Column, Plot, Table, Unit};
+use crate::data::{Cell, Column, Measured, Plot, Table, Unit};
 use crate::figure::{escape, with_code};
+use crate::language::{Language, fill};
 
 /// A recorded table with its caption, if it has one. Numbers that were measured say how.
-pub fn table(name: &str, table: &Table, caption: Option<&str>) -> String {
+pub fn table(name: &str, table: &Table, caption: Option<&str>, language: &dyn Language) -> String {
     let mut caption = caption.map(with_code).unwrap_or_default();
     if let Some(measured) = &table.measured {
         let gap = if caption.is_empty() { "" } else { " " };
-        caption = format!(
-            "{caption}{gap}<span class=\"measured\">Measured, not simulated: <code>{}</code> with {}, {}, {}. \
-             On your machine it will differ.</span>",
-            escape(&measured.command),
-            escape(&measured.with),
-            escape(&measured.machine),
-            escape(&measured.date)
-        );
+        let Measured { command, with, machine, date } = measured;
+        let english = "Measured, not simulated: `{command}` with {with}, {machine}, {date}. On your machine it will differ.";
+        let values = [("command", &**command), ("with", with), ("machine", machine), ("date", date)];
+        let origin = with_code(&fill(&language.text(english, "Below a table."), &values));
+        caption = format!("{caption}{gap}<span class=\"measured\">{origin}</span>");
     }
     let below = match caption.is_empty() {
         true => String::new(),
@@ -28,7 +26,7 @@ pub fn table(name: &str, table: &Table, caption: Option<&str>) -> String {
 }
 
 /// The numbers behind a plot, as a table.
-pub fn of_plot(plot: &Plot) -> String {
+pub fn of_plot(plot: &Plot, language: &dyn Language) -> String {
     let mut columns = vec![Column { name: plot.x.name.clone(), unit: plot.x.unit }];
     columns.extend(plot.series.iter().map(|series| Column { name: series.name.clone(), unit: plot.y.unit }));
     let mut places: Vec<f64> =
@@ -50,7 +48,8 @@ pub fn of_plot(plot: &Plot) -> String {
             std::iter::once(first).chain(plot.series.iter().map(|series| value(&series.points))).collect()
         })
         .collect();
-    html(&columns, &rows, &escape(&format!("{}: the numbers", plot.title)))
+    let label = language.text("{title}: the numbers", "Names the table below a plot for a screen reader.");
+    html(&columns, &rows, &escape(&fill(&label, &[("title", &plot.title)])))
 }
 
 /// A table that scrolls by itself if the page is too narrow, as mdBook makes them.
@@ -91,13 +90,14 @@ fn show(cell: &Cell, unit: Unit) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::data::{Axis, Measured, Shape};
+    use crate::data::{Axis, Shape};
+    use crate::language::English;
 
     #[test]
     fn numbers_have_units_and_words_may_hold_code() {
         let data = Table::new("sizes", &[("what", Unit::Number), ("size", Unit::Bytes)])
             .row(["`SET` < x".into(), 2048_u64.into()]);
-        let html = table("sizes", &data, Some("All `sizes`."));
+        let html = table("sizes", &data, Some("All `sizes`."), &English);
         assert!(html.contains("<td><code>SET</code> &lt; x</td><td class=\"number\">2 KiB</td>"), "{html}");
         assert!(html.contains("<figcaption>All <code>sizes</code>.</figcaption>"), "{html}");
         assert!(!html.contains("Measured") && !html.contains("\n\n"));
@@ -109,7 +109,7 @@ mod tests {
         let [command, machine, with, date] =
             ["bench <x>", "2 cores", "Redis 7", "2026-11-22"].map(String::from);
         data.measured = Some(Measured { command, machine, with, date });
-        let html = table("measured/times", &data, None);
+        let html = table("measured/times", &data, None, &English);
         assert!(
             html.contains("Measured, not simulated: <code>bench &lt;x&gt;</code> with Redis 7, 2 cores"),
             "{html}"
@@ -123,7 +123,7 @@ mod tests {
         let plot = Plot::new("p", Shape::Lines, axis("x"), axis("y"))
             .series("a", [(1.0, 10.0), (2.0, 20.0)])
             .series("b", [(2.0, 5.0)]);
-        let html = of_plot(&plot);
+        let html = of_plot(&plot, &English);
         let cells = |texts: [&str; 3]| texts.map(|text| format!("<td class=\"number\">{text}</td>")).concat();
         assert!(html.contains(&cells(["1", "10", ""])) && html.contains(&cells(["2", "20", "5"])), "{html}");
     }

@@ -12,6 +12,7 @@ use serde::Deserialize;
 
 use crate::catalog::{Catalog, Exercise};
 use crate::contents::{Amount, Contents, Page};
+use crate::language::{Language, fill};
 
 /// The file with paces and minutes, below the folder with the chapters.
 pub const FILE: &str = "times.toml";
@@ -96,6 +97,7 @@ impl Times {
         page: &str,
         contents: &Contents,
         catalog: &Catalog,
+        language: &dyn Language,
     ) -> Result<String, String> {
         let of = |page: &Page| match kind {
             "way" => self.way(page, catalog).iter().sum(),
@@ -109,42 +111,54 @@ impl Times {
                 (_, true) => of(page) + self.way(page, catalog).iter().sum::<u32>(),
             };
             let chapters = contents.pages.iter().filter(|page| page.number.is_some());
-            return Ok(format!("{}\u{a0}h", (chapters.map(of).sum::<u32>() + 30) / 60));
+            return Ok(duration((chapters.map(of).sum::<u32>() + 30) / 60 * 60, language));
         }
         let page = contents.page(page).ok_or_else(|| format!("the book has no page `{page}`"))?;
-        Ok(rounded(of(page)))
+        Ok(duration(rounded(of(page)), language))
     }
 
     /// The lines at the head of a page: its times, and what it builds on.
-    pub fn head(&self, page: &Page, catalog: &Catalog, text: &str) -> String {
-        let [reading, doing] = self.way(page, catalog);
-        let doing = if doing == 0 { String::new() } else { format!(", {} to do", rounded(doing)) };
-        let extras = match self.extras(page, catalog) {
-            0 => String::new(),
-            minutes => format!(", and {} more for all extras", rounded(minutes)),
+    pub fn head(&self, page: &Page, catalog: &Catalog, text: &str, language: &dyn Language) -> String {
+        let ([reading, doing], extras) = (self.way(page, catalog), self.extras(page, catalog));
+        let english = match (doing, extras) {
+            (0, 0) => "**About {reading} to read.** {text}",
+            (_, 0) => "**About {reading} to read, {doing} to do.** {text}",
+            (0, _) => "**About {reading} to read, and {extras} more for all extras.** {text}",
+            _ => "**About {reading} to read, {doing} to do, and {extras} more for all extras.** {text}",
         };
-        let reading = rounded(reading);
-        format!(
-            "<div class=\"chapter-head\">\n\n**About {reading} to read{doing}{extras}.** {text}\n\n</div>"
-        )
+        let head = language.line(english, "Below the title of a chapter: times, and then what it assumes.");
+        let [reading, doing, extras] =
+            [reading, doing, extras].map(|minutes| duration(rounded(minutes), language));
+        let text = language.line(text, "What a chapter assumes.");
+        let values = [("reading", &*reading), ("doing", &doing), ("extras", &extras), ("text", &text)];
+        format!("<div class=\"chapter-head\">\n\n{}\n\n</div>", fill(&head, &values))
     }
 }
 
 /// Minutes in steps that nobody takes for a promise: 5 minutes, from an hour on a quarter of an hour.
-fn rounded(minutes: u32) -> String {
+fn rounded(minutes: u32) -> u32 {
     let step = if minutes < 60 { 5 } else { 15 };
-    let minutes = ((minutes + step / 2) / step * step).max(5);
+    ((minutes + step / 2) / step * step).max(5)
+}
+
+/// Minutes as hours and minutes.
+fn duration(minutes: u32, language: &dyn Language) -> String {
+    let (hours, minutes) = (minutes / 60, minutes % 60);
+    let english = match (hours, minutes) {
+        (0, _) => "{minutes} min",
+        (_, 0) => "{hours} h",
+        _ => "{hours} h {minutes} min",
+    };
+    let values = [("hours", &*hours.to_string()), ("minutes", &minutes.to_string())];
     // A number and its unit stay on one line.
-    match (minutes / 60, minutes % 60) {
-        (0, minutes) => format!("{minutes}\u{a0}min"),
-        (hours, 0) => format!("{hours}\u{a0}h"),
-        (hours, minutes) => format!("{hours}\u{a0}h\u{a0}{minutes}\u{a0}min"),
-    }
+    fill(&language.text(english, "How long it takes to read or to do something."), &values)
+        .replace(' ', "\u{a0}")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::language::English;
 
     fn times() -> Times {
         toml::from_str(
@@ -184,7 +198,7 @@ mod tests {
         // words and an exercise of 40.
         let contents = Contents { pages: vec![page()] };
         let ask = |kind, page| {
-            let answer = times().answer(kind, page, &contents, &catalog());
+            let answer = times().answer(kind, page, &contents, &catalog(), &English);
             answer.map(|answer| answer.replace('\u{a0}', " "))
         };
         assert_eq!(ask("way", "ch03.md").unwrap(), "45 min");
@@ -192,7 +206,7 @@ mod tests {
         assert_eq!(ask("way", "all").unwrap(), "1 h");
         assert!(ask("way", "none.md").is_err());
         assert_eq!(
-            times().head(&page(), &catalog(), "It goes on.").replace('\u{a0}', " "),
+            times().head(&page(), &catalog(), "It goes on.", &English).replace('\u{a0}', " "),
             "<div class=\"chapter-head\">\n\n**About 25 min to read, 20 min to do, and 45 min more for all extras.** It goes on.\n\n</div>"
         );
     }
@@ -208,7 +222,7 @@ mod tests {
             (68, "1 h 15 min"),
             (240, "4 h"),
         ] {
-            assert_eq!(rounded(minutes).replace('\u{a0}', " "), shown, "{minutes}");
+            assert_eq!(duration(rounded(minutes), &English).replace('\u{a0}', " "), shown, "{minutes}");
         }
     }
 }

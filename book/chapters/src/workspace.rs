@@ -40,6 +40,21 @@ impl Workspace {
         self.src().join("traces")
     }
 
+    /// The folder with the translations.
+    pub fn po(&self) -> PathBuf {
+        self.book.join("po")
+    }
+
+    /// The languages that the book has beside English: `zh-CN` for `book/po/zh-CN.po`.
+    pub fn languages(&self) -> Vec<String> {
+        let files = std::fs::read_dir(self.po()).into_iter().flatten().flatten();
+        let code =
+            |file: std::fs::DirEntry| Some(file.file_name().to_str()?.strip_suffix(".po")?.to_string());
+        let mut codes: Vec<String> = files.filter_map(code).collect();
+        codes.sort();
+        codes
+    }
+
     /// `path` as a person at the workspace's root would type it.
     pub fn show<'a>(&self, path: &'a Path) -> std::path::Display<'a> {
         path.strip_prefix(&self.root).unwrap_or(path).display()

@@ -11,7 +11,7 @@ use serde_json::json;
 const LOADER: &str = include_str!("offline.js");
 
 /// Writes `offline.js` beside the modules of the built pages in `output`. A book without a player needs none.
-pub(crate) fn write(output: &Path) -> Result<()> {
+pub fn write(output: &Path) -> Result<()> {
     let folder = output.join("play");
     let Ok(engine) = fs::read(folder.join("engine.wasm")) else { return Ok(()) };
     let modules = texts(&folder, |name| name.ends_with(".js") && !["load.js", "offline.js"].contains(&name))?;

@@ -55,13 +55,25 @@ pub fn load(workspace: &Workspace, output: Option<&Path>) -> Result<MDBook> {
     MDBook::load_with_config(&workspace.book, config)
 }
 
-/// Builds the book.
+/// A way to build the book: [`build`], or one that adds other languages.
+pub type Build = fn(&Workspace, Option<&Path>) -> Built;
+
+/// Builds the English book.
 pub fn build(workspace: &Workspace, output: Option<&Path>) -> Built {
+    build_and(workspace, output, |_| Ok(()))
+}
+
+/// Builds the English book, and lets `add` work in the folder with the new pages before they replace the old ones.
+pub fn build_and(
+    workspace: &Workspace,
+    output: Option<&Path>,
+    add: impl FnOnce(&Path) -> Result<()>,
+) -> Built {
     let workbook = Workbook::default();
     let (result, logged) = logs::collect(|| {
         let mut book = load(workspace, output)?;
         book.with_preprocessor(workbook.clone());
-        write(book)
+        write(book, add)
     });
     let expanded = workbook.take();
     let failure = match result {
@@ -73,11 +85,12 @@ pub fn build(workspace: &Workspace, output: Option<&Path>) -> Built {
 }
 
 /// Writes the pages. The old ones stay until all new ones are there.
-fn write(mut book: MDBook) -> Result<()> {
+fn write(mut book: MDBook, add: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
     let output = book.root.join(&book.config.build.build_dir);
     book.config.build.build_dir = output.join(NEW);
     book.build()?;
     offline::write(&book.build_dir_for("html"))?;
+    add(&book.build_dir_for("html"))?;
     replace(&output)
 }
 
@@ -140,7 +153,7 @@ mod tests {
             fs::write(workspace.src().join("one.md"), text).unwrap();
             let mut book = load(&workspace, None).unwrap();
             book.with_renderer(reader);
-            write(book).unwrap();
+            write(book, |_| Ok(())).unwrap();
         };
         build("The old text", Reader { address, seen: seen.clone() });
         assert!(page(address).contains("The old text"));

@@ -35,17 +35,19 @@ pub struct Options {
     pub mine: Vec<u32>,
     /// A run that the harness of the labs has kept: it gets a page.
     pub run: Option<PathBuf>,
+    /// The path at which the reader begins: `/`, or that of another language.
+    pub start: String,
 }
 
 /// How many requests are answered at the same time. Those that wait for a change don't count.
 const WORKERS: usize = 4;
 
 /// Serves the book until the process is ended.
-pub fn run(workspace: &Workspace, options: &Options) -> Result<()> {
+pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Result<()> {
     let root = pages::output(workspace)?;
     let recorded = options.run.as_deref().map(Recorded::read).transpose()?;
     let mut site = Site::listen(root, &options.hostname, options.port)?;
-    let mut built = pages::build(workspace, None);
+    let mut built = build(workspace, None);
     for line in built.report(workspace) {
         eprintln!("{line}");
     }
@@ -59,7 +61,8 @@ pub fn run(workspace: &Workspace, options: &Options) -> Result<()> {
         let site = site.clone();
         std::thread::spawn(move || site.answer());
     }
-    let (what, page) = if site.recorded.is_some() { ("run", recorded::PAGE) } else { ("book", "/") };
+    let (what, page) =
+        if site.recorded.is_some() { ("run", recorded::PAGE) } else { ("book", &*options.start) };
     let url = format!("http://{}{page}", site.address()?);
     println!("The {what} is at {url} (Ctrl-C ends it)");
     if options.open {
@@ -72,7 +75,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Result<()> {
         println!("{} changed", workspace.show(&changed));
         // A broken chapter leaves the old pages, and its problems are shown on top of them.
         let sources = std::mem::take(&mut built.sources);
-        built = pages::build(workspace, None);
+        built = build(workspace, None);
         if !built.is_good() {
             built.sources.extend(sources);
         }

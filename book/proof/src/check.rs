@@ -10,6 +10,7 @@ pub mod html;
 mod rendered;
 mod sessions;
 mod traces;
+mod translations;
 mod words;
 
 use std::path::Path;
@@ -33,7 +34,7 @@ pub enum Part {
     Config,
     /// The chapters build, and mdBook logs neither warning nor error.
     Chapters,
-    /// Every link and fragment in the rendered pages leads somewhere, and none to the network.
+    /// Every link and fragment in the rendered pages leads somewhere, and none to the network. All languages have the same sections.
     Links,
     /// Every exercise names a section that exists, and has its minutes.
     Exercises,
@@ -43,6 +44,8 @@ pub enum Part {
     Differences,
     /// No text that people read has a coined word where Redis has one of its own.
     Words,
+    /// Each translation keeps the markup, links and placeholders of its English, and uses the agreed terms.
+    Translations,
     /// The recorded runs are what a run of today gives.
     Traces,
     /// Every promise has an experiment that ends as its page says, with the promise and without it, over 20 seeds.
@@ -69,6 +72,8 @@ pub struct Options {
     pub only: Only,
     /// Told what is done next.
     pub progress: fn(Part),
+    /// Told what is worth knowing, and no problem.
+    pub remark: fn(&str),
 }
 
 impl Default for Options {
@@ -81,6 +86,7 @@ impl Default for Options {
             recordings: crate::recordings::all,
             only: Only::default(),
             progress: |_| {},
+            remark: |_| {},
         }
     }
 }
@@ -107,6 +113,7 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
             }
             Part::Differences => collected::check_differences(workspace),
             Part::Words => words::check(workspace),
+            Part::Translations => translations::check(workspace, options.remark),
             Part::Traces => {
                 let mut found = traces::check(workspace, options.recordings, &options.only);
                 found.extend(crate::defaults::check(workspace));
@@ -148,7 +155,7 @@ impl Rendered {
                 .prefix("book-check-")
                 .tempdir()
                 .expect("the system has a folder for temporary files");
-            let built = pages::build(workspace, Some(folder.path()));
+            let built = translation::build(workspace, Some(folder.path()));
             let pages = html::Pages::read(folder.path());
             Rendered { folder, built, pages }
         })
@@ -169,7 +176,10 @@ impl Rendered {
     }
 
     fn links(&self, workspace: &Workspace) -> Vec<Problem> {
-        self.pages().map_or_else(|problems| problems, |pages| rendered::check_links(workspace, pages))
+        let check = |pages| {
+            [rendered::check_links(workspace, pages), translations::check_pages(workspace, pages)].concat()
+        };
+        self.pages().map_or_else(|problems| problems, check)
     }
 
     fn exercises(&self, workspace: &Workspace) -> Vec<Problem> {

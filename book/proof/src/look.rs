@@ -95,9 +95,15 @@ pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
     Ok((pages.len(), problems))
 }
 
-/// How a page is looked at. The one to print holds all others once more, and is as long as all of them.
+/// How a page is looked at. The one to print holds all others once more, and is as long as all of them. A page in
+/// another language has the colours of the English one, so each width is enough in one theme.
 fn views(page: &Path) -> &'static [View] {
-    if page == Path::new("print.html") { &VIEWS[..1] } else { &VIEWS }
+    let is_translated = page.components().count() > 1;
+    match page.ends_with("print.html") {
+        true => &VIEWS[..1],
+        false if is_translated => &VIEWS[1..3],
+        false => &VIEWS,
+    }
 }
 
 /// Opens one page and returns what is wrong with it, each complaint once.
@@ -134,16 +140,17 @@ fn pages(root: &Path) -> Result<Vec<PathBuf>> {
                 folders.push(path);
             } else if path.extension().is_some_and(|extension| extension == "html") {
                 let name = path.strip_prefix(root).expect("found below it").to_path_buf();
-                if name != Path::new("toc.html") {
+                if !name.ends_with("toc.html") {
                     found.push(name);
                 }
             }
         }
     }
     // The first chapter is there twice, as `index.html` too: that one goes.
-    found.sort_by_key(|name| (name == Path::new("index.html"), name.clone()));
+    found.sort_by_key(|name| (name.ends_with("index.html"), name.clone()));
     let mut known = BTreeSet::new();
-    found.retain(|name| std::fs::read(root.join(name)).is_ok_and(|content| known.insert(content)));
+    let text = |page: String| page.split("<main>").last().unwrap_or_default().to_string();
+    found.retain(|name| std::fs::read_to_string(root.join(name)).is_ok_and(|page| known.insert(text(page))));
     Ok(found)
 }
 

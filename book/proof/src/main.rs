@@ -7,7 +7,6 @@ use std::process::ExitCode;
 use anyhow::{Context, Result};
 use chapters::workspace::Workspace;
 use clap::{Parser, Subcommand};
-use press::pages;
 use proof::check::{self, Part};
 use proof::only::Only;
 use proof::{defaults, look, recordings};
@@ -112,7 +111,7 @@ fn run(task: Task) -> Result<ExitCode> {
 fn look(workspace: &Workspace, options: &look::Options) -> Result<ExitCode> {
     let folder =
         tempfile::Builder::new().prefix("book-look-").tempdir().context("no folder for the pages")?;
-    let built = pages::build(workspace, Some(folder.path()));
+    let built = translation::build(workspace, Some(folder.path()));
     if !built.is_good() {
         built.report(workspace).iter().for_each(|line| println!("{line}"));
         return Ok(ExitCode::FAILURE);
@@ -128,6 +127,7 @@ fn look(workspace: &Workspace, options: &look::Options) -> Result<ExitCode> {
 
 fn check(workspace: &Workspace, mut options: check::Options) -> ExitCode {
     options.progress = |part| eprintln!("checking {part:?}");
+    options.remark = |line| println!("{line}");
     let problems = check::run(workspace, &options);
     for problem in &problems {
         println!("{problem}");

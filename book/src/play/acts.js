@@ -1,5 +1,7 @@
 // The reader's actions ("acts"): as sentences, as lines of lab 10's schedules, and as fields for the address.
 
+import { t } from "./language.js";
+
 /** The fields of each act, in the order in which the address has them: a host, a list of hosts, a number, a yes or no. */
 export const FIELDS = {
     kill: { host: "text" },
@@ -20,7 +22,11 @@ export const FIELDS = {
 };
 
 /** Names as in a sentence: `A, B and C`. */
-export const list = hosts => hosts.length < 2 ? hosts.join("") : `${hosts.slice(0, -1).join(", ")} and ${hosts.at(-1)}`;
+export function list(hosts) {
+    if (hosts.length < 2) return hosts.join("");
+    const others = hosts.slice(0, -1).reduce((before, next) => t("{before}, {next}" /* Within a list of names. */, { before, next }));
+    return t("{others} and {last}" /* The end of a list of names. */, { others, last: hosts.at(-1) });
+}
 
 /** The act as the engine takes it. In the page, an empty `to` means all other hosts; the engine wants their names. */
 export function complete(act, hosts) {
@@ -30,27 +36,28 @@ export function complete(act, hosts) {
 
 /** What the reader has done, as a sentence. */
 export function words(act) {
-    const others = () => list(act.to) || "all other hosts";
+    const sides = () => ({ hosts: list(act.from), others: list(act.to) || t("all other hosts"), ms: act.ms });
+    const jump = () => ({ host: act.host, seconds: Math.abs(act.ms) / 1000 });
     switch (act.do) {
-        case "kill": return `You kill ${act.host}.`;
-        case "restart": return `You start ${act.host} again.`;
-        case "pause": return `You freeze ${act.host}.`;
-        case "resume": return `You let ${act.host} go on.`;
-        case "fill-disk": return `You fill the disk of ${act.host}.`;
-        case "free-disk": return `You free the disk of ${act.host}.`;
-        case "slow-disk": return `You let each sync of the disk of ${act.host} take ${act.ms} ms.`;
+        case "kill": return t("You kill {host}.", act);
+        case "restart": return t("You start {host} again.", act);
+        case "pause": return t("You freeze {host}.", act);
+        case "resume": return t("You let {host} go on.", act);
+        case "fill-disk": return t("You fill the disk of {host}.", act);
+        case "free-disk": return t("You free the disk of {host}.", act);
+        case "slow-disk": return t("You let each sync of the disk of {host} take {ms} ms.", act);
         case "cut": return act.oneWay
-            ? `You cut one direction: nothing gets from ${list(act.from)} to ${others()}.`
-            : `You cut ${list(act.from)} off from ${others()}.`;
-        case "heal": return `You repair the links between ${list(act.from)} and ${others()}.`;
-        case "heal-all": return "You repair all links.";
-        case "slow": return `You slow the links between ${list(act.from)} and ${others()} down to ${act.ms} ms.`;
-        case "fast": return `You make the links between ${list(act.from)} and ${others()} fast again.`;
-        case "jump": return `You set the clock of ${act.host} ${Math.abs(act.ms) / 1000} s ${act.ms < 0 ? "back" : "ahead"}.`;
-        case "write": return `You let ${act.client} write once.`;
-        case "load": if (act.client === "operator") return act.every ? `You let the operator take a step every ${act.every} ms.` : "You let the operator stop.";
-            return act.every ? `You let ${act.client} write every ${act.every} ms.` : `You let ${act.client} stop writing.`;
-        case "ask": return `You ask ${act.host}: ${act.command.length > 60 ? `${act.command.slice(0, 60)}…` : act.command}`;
+            ? t("You cut one direction: nothing gets from {hosts} to {others}.", sides())
+            : t("You cut {hosts} off from {others}.", sides());
+        case "heal": return t("You repair the links between {hosts} and {others}.", sides());
+        case "heal-all": return t("You repair all links.");
+        case "slow": return t("You slow the links between {hosts} and {others} down to {ms} ms.", sides());
+        case "fast": return t("You make the links between {hosts} and {others} fast again.", sides());
+        case "jump": return act.ms < 0 ? t("You set the clock of {host} {seconds} s back.", jump()) : t("You set the clock of {host} {seconds} s ahead.", jump());
+        case "write": return t("You let {client} write once.", act);
+        case "load": if (act.client === "operator") return act.every ? t("You let the operator take a step every {every} ms.", act) : t("You let the operator stop.");
+            return act.every ? t("You let {client} write every {every} ms.", act) : t("You let {client} stop writing.", act);
+        case "ask": return t("You ask {host}: {command}", { host: act.host, command: act.command.length > 60 ? `${act.command.slice(0, 60)}…` : act.command });
         default: return act.do;
     }
 }

@@ -5,6 +5,7 @@
 // Two tildes part the settings from the acts. The check tells a run that was cut off or edited from a whole one.
 
 import { FIELDS } from "./acts.js";
+import { t } from "./language.js";
 
 const VERSION = "1";
 const START = "#play=";
@@ -57,7 +58,7 @@ export function fromAddress(hash) {
     if (!hash.startsWith(START)) return null;
     const [, version, sum, body] = /^([^.]*)\.?([^.]*)\.?(.*)$/s.exec(hash.slice(START.length));
     if (version !== VERSION) {
-        return { wrong: "The run in this address was made by another version of this book. Here is the scene from its beginning." };
+        return { wrong: t("The run in this address was made by another version of this book. Here is the scene from its beginning.") };
     }
     try {
         if (check(body) !== sum) throw new Error("changed");
@@ -73,6 +74,6 @@ export function fromAddress(hash) {
         });
         return { scene: take(scene), seed: read.number(seed), at: read.number(at), settings, acts };
     } catch {
-        return { wrong: "The run in this address is damaged: the address was cut off or changed. Here is the scene from its beginning." };
+        return { wrong: t("The run in this address is damaged: the address was cut off or changed. Here is the scene from its beginning.") };
     }
 }

@@ -2,6 +2,7 @@
 // why there is no answer.
 
 import { button, make, reveal, withCode } from "./dom.js";
+import { t, tParts } from "./language.js";
 import { Question } from "./question.js";
 import { hasDeviated, nextStep } from "./steps.js";
 
@@ -25,7 +26,7 @@ export class Answer {
         this.shown = key;
         const { reply } = this.question;
         if (isAnswered) this.question.answer(...this.comparison());
-        else if (key) reply.replaceChildren(make("p", {}, key), button("Back to the question", () => player.restart()));
+        else if (key) reply.replaceChildren(make("p", {}, key), button(t("Back to the question"), () => player.restart()));
         else reply.replaceChildren();
         if (key && at >= player.length) reveal(reply, player.element);
     }
@@ -33,10 +34,10 @@ export class Answer {
     /** Why the question has no answer yet, if the reader needs to know. */
     notice() {
         const { player } = this;
-        if (player.at < player.length) return hasDeviated(player) ? "This run goes another way than the question, so it may not answer it." : "";
+        if (player.at < player.length) return hasDeviated(player) ? t("This run goes another way than the question, so it may not answer it.") : "";
         const step = nextStep(player);
-        if (step && !hasDeviated(player)) return `The run waits for you: press “${step.label}”.`;
-        return "This run went another way, and has ended without answering the question.";
+        if (step && !hasDeviated(player)) return t("The run waits for you: press “{label}”.", step);
+        return t("This run went another way, and has ended without answering the question.");
     }
 
     /** Both values of the setting, each with its result or with the button that plays it. */
@@ -50,8 +51,8 @@ export class Answer {
                 player.replay({ ...settings, [again.setting]: value }, results.find(Boolean));
                 player.view.follow();
             };
-            const result = results[index] ? make("p", {}, withCode(again.results[index])) : button("Play the same again", play);
-            return make("div", {}, make("p", {}, "With ", make("code", {}, value)), result);
+            const result = results[index] ? make("p", {}, withCode(again.results[index])) : button(t("Play the same again"), play);
+            return make("div", {}, make("p", {}, tParts("With {value}" /* Above the result of a run with this value of a setting. */, { value: make("code", {}, value) })), result);
         });
         return [make("p", {}, make("code", {}, again.setting)), make("div", { class: "play-results" }, sides)];
     }

@@ -1,6 +1,7 @@
 // Sends requests to the engine: to a worker that runs it in WebAssembly, or to the server of `cargo book serve`, if the page names
 // one. Both give the same answer. On a page with a recorded run, `recorded.js` answers in place of an engine.
 
+import { fromEngine, t } from "./language.js";
 import { lean } from "./messages.js";
 
 const native = () => document.documentElement.dataset.playEngine;
@@ -29,13 +30,13 @@ function post(request) {
         worker ??= new Worker(new URL("worker.js", import.meta.url), { type: "module" });
         worker.onmessage = ({ data: { begun, run, failed } }) => {
             // The time to download the engine does not count.
-            if (begun) timer = setTimeout(() => fail(new DOMException("it has computed for too long", "TimeoutError")), PATIENCE);
+            if (begun) timer = setTimeout(() => fail(new DOMException(t("it has computed for too long" /* Why the engine has stopped. */), "TimeoutError")), PATIENCE);
             else if (failed) fail(new DOMException(failed.message, failed.name));
             else done(run);
         };
         worker.onerror = event => {
             event.preventDefault();
-            fail(new Error(event.message || "the engine does not start"));
+            fail(new Error(event.message || t("the engine does not start" /* Why the engine has stopped. */)));
         };
         worker.postMessage(request);
     }).finally(() => clearTimeout(timer));
@@ -44,6 +45,20 @@ function post(request) {
 /** The answer to a request: a run, the list of scenes, or `{error}` with a sentence for the reader. */
 export async function ask(request) {
     if (recorded()) return (await import("./recorded.js")).ask(recorded(), request);
+    return translated(await inEnglish(request));
+}
+
+/** The answer with its sentences in the language of the page. */
+function translated(answer) {
+    const scenes = Array.isArray(answer) ? answer : [];
+    const parts = [answer, ...scenes, ...scenes.flatMap(scene => scene.settings), ...answer.moments ?? [], ...answer.answers ?? []];
+    for (const part of parts) {
+        for (const field of ["error", "title", "about", "label", "text"].filter(field => field in part)) part[field] = fromEngine(part[field]);
+    }
+    return answer;
+}
+
+async function inEnglish(request) {
     const text = JSON.stringify({ version: 1, ...request });
     // Wrong answers always run in the worker, which can be stopped.
     if (!native() || request.mistakes) return inWorker(text);

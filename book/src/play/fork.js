@@ -1,13 +1,14 @@
 // Draws recorded runs: a fork, whose two runs are one line until they diverge, or a single run.
 
 import { button, make, withCode } from "./dom.js";
+import { sentences, t } from "./language.js";
 import { clock } from "./story.js";
 
 const WRITES = {
-    k: { name: "kept", words: "answered with `OK`" },
-    l: { name: "lost", words: "answered with `OK`, and lost" },
-    r: { name: "refused", words: "refused" },
-    u: { name: "unanswered", words: "not answered" },
+    k: { name: "kept", words: t("answered with `OK`" /* What became of a write. */) },
+    l: { name: "lost", words: t("answered with `OK`, and lost") },
+    r: { name: "refused", words: t("refused" /* What became of a write. */) },
+    u: { name: "unanswered", words: t("not answered" /* What became of a write. */) },
 };
 
 /** Both runs. Their parts appear one after the other: `--turn` says when, from 0 to 1. */
@@ -19,7 +20,7 @@ export function drawFork({ shared, question, with: kept, without }) {
     const side = (run, name, title) => make(
         "div",
         { class: `fork-side ${name}` },
-        make("p", { class: "fork-title", style: turn(shared.length + 1) }, withCode(`${title}: ${run.answer}`)),
+        make("p", { class: "fork-title", style: turn(shared.length + 1) }, withCode(title)),
         make("div", {}, lines(run.lines, shared.length + 2)),
         outcome(run),
     );
@@ -28,8 +29,8 @@ export function drawFork({ shared, question, with: kept, without }) {
         { class: "fork" },
         make("div", { class: "fork-line" }, lines(shared, 0)),
         make("p", { class: "fork-question", style: turn(shared.length) }, withCode(question)),
-        side(kept, "with", "With the promise"),
-        side(without, "without", "Without it"),
+        side(kept, "with", t("With the promise: {answer}", kept)),
+        side(without, "without", t("Without it: {answer}" /* Without the promise. */, without)),
         legend(kept.writes + without.writes),
     );
 }
@@ -54,16 +55,16 @@ function line({ at, text, action }, isTimed, style = null) {
 
 function outcome({ outcome, writes }) {
     const squares = [...writes].map((letter, place) => make("i", { class: WRITES[letter].name, style: `--turn:${place / writes.length}` }));
-    const counts = kinds(writes).map(([letter, { name }]) => `${writes.split(letter).length - 1} ${name}`);
-    const picture = writes && make("div", { class: "fork-writes", role: "img", "aria-label": `Writes: ${counts.join(", ")}` }, squares);
+    const counts = Object.fromEntries(Object.entries(WRITES).map(([letter, { name }]) => [name, writes.split(letter).length - 1]));
+    const label = t("Writes: {kept} kept, {lost} lost, {refused} refused, {unanswered} unanswered", counts);
+    const picture = writes && make("div", { class: "fork-writes", role: "img", "aria-label": label }, squares);
     return make("div", {}, make("p", { class: "fork-outcome" }, withCode(outcome)), picture);
 }
 
-const kinds = writes => Object.entries(WRITES).filter(([letter]) => writes.includes(letter));
-
 function legend(writes) {
-    const samples = kinds(writes).map(([, { name, words }]) => make("span", {}, make("i", { class: name }), " ", withCode(words)));
-    return writes && make("p", { class: "fork-legend" }, "Each square is a write:", samples);
+    const kinds = Object.entries(WRITES).filter(([letter]) => writes.includes(letter));
+    const samples = kinds.map(([, { name, words }]) => make("span", {}, make("i", { class: name }), " ", withCode(words)));
+    return writes && make("p", { class: "fork-legend" }, t("Each square is a write:"), samples);
 }
 
 /** A button that opens the nodes of a recorded run below itself. Only then are the player and the engine loaded. */
@@ -72,7 +73,7 @@ export function playButton(label, { request, lines = [] }, about) {
     const holder = make("div", { class: "fork-player" });
     const open = button(label, async () => {
         open.hidden = true;
-        const status = make("p", { role: "status" }, "The nodes are starting…");
+        const status = make("p", { role: "status" }, t("The nodes are starting…"));
         holder.replaceChildren(status);
         try {
             const { RequestPlayer } = await import("./request.js");
@@ -80,7 +81,7 @@ export function playButton(label, { request, lines = [] }, about) {
             await holder.player.open();
             status.remove();
         } catch (error) {
-            status.textContent = `The nodes did not start. ${error.message}`;
+            status.textContent = sentences(t("The nodes did not start."), error.message);
             open.hidden = false;
         }
     }, "fork-play");

@@ -1,8 +1,9 @@
 // The buttons for the chosen host: what a reader can do to it in its present state.
 
 import { make } from "./dom.js";
+import { t, tParts } from "./language.js";
 
-const EVERYBODY = "all other hosts";
+const EVERYBODY = t("all other hosts");
 /** Messages on a slow link take up to so long. */
 const SLOW = 800;
 const CLOCK = 30_000;
@@ -13,14 +14,14 @@ export class Hands {
         const { hosts, names } = player.run;
         const changed = () => player.view.show();
         const options = names => names.map(name => make("option", {}, name));
-        this.who = make("select", { "aria-label": "Host", onchange: changed }, options(names));
+        this.who = make("select", { "aria-label": t("Host"), onchange: changed }, options(names));
         this.who.value = (hosts.find(host => host.kind === "node") ?? hosts[0]).name;
         this.whom = make("select", { onchange: changed }, options([EVERYBODY, ...names]));
         [this.simple, this.links, this.others] = [0, 1, 2].map(() => make("span", { class: "play-row" }));
         /** The host and the most common actions. */
         this.root = make("div", { class: "play-row play-hands" }, this.who, this.simple);
         /** Faults that few readers need. */
-        this.more = make("div", { class: "play-more" }, make("div", { class: "play-row" }, make("label", {}, "The link to ", this.whom), this.links), this.others);
+        this.more = make("div", { class: "play-more" }, make("div", { class: "play-row" }, make("label", {}, tParts("The link to {host}", { host: this.whom })), this.links), this.others);
     }
 
     get host() {
@@ -46,26 +47,26 @@ export class Hands {
         const to = others.length === everybody.length ? [] : others;
 
         this.put(this.simple, [
-            isClient && ["Write once", { do: "write", client: host }],
-            !isClient && (up ? ["Kill", { do: "kill", host }] : ["Start again", { do: "restart", host }]),
-            !isClient && up && (paused ? ["Unfreeze", { do: "resume", host }] : ["Freeze", { do: "pause", host }]),
-            is(isCut, everybody) ? ["Reconnect", heal] : ["Cut off", cut],
-            broken.size > 0 && ["Repair all links", { do: "heal-all" }],
-            past.length > 0 && ["Undo", null],
+            isClient && [t("Write once"), { do: "write", client: host }],
+            !isClient && (up ? [t("Kill" /* A button: kill the chosen host. */), { do: "kill", host }] : [t("Start again" /* A button: restart the chosen host. */), { do: "restart", host }]),
+            !isClient && up && (paused ? [t("Unfreeze"), { do: "resume", host }] : [t("Freeze"), { do: "pause", host }]),
+            is(isCut, everybody) ? [t("Reconnect"), heal] : [t("Cut off" /* A button: cut the chosen host off from all others. */), cut],
+            broken.size > 0 && [t("Repair all links"), { do: "heal-all" }],
+            past.length > 0 && [t("Undo"), null],
         ]);
         this.put(this.links, others.length ? [
-            is(isCut, others) ? ["Repair", { ...heal, to }] : ["Cut", { ...cut, to }],
-            ["Cut one way", { ...cut, to, oneWay: true }],
-            is(Number, others) ? ["Fast again", { do: "fast", from: [host], to }] : ["Slow", { do: "slow", from: [host], to, ms: SLOW }],
+            is(isCut, others) ? [t("Repair" /* A button: repair a link. */), { ...heal, to }] : [t("Cut" /* A button: cut a link. */), { ...cut, to }],
+            [t("Cut one way"), { ...cut, to, oneWay: true }],
+            is(Number, others) ? [t("Fast again" /* A button: make a slow link fast. */), { do: "fast", from: [host], to }] : [t("Slow" /* A button: make a link slow. */), { do: "slow", from: [host], to, ms: SLOW }],
         ] : []);
         this.put(this.others, isClient ? [
-            ["Write 10 times a second", { do: "load", client: host, every: 100 }],
-            ["Stop writing", { do: "load", client: host, every: 0 }],
+            [t("Write 10 times a second"), { do: "load", client: host, every: 100 }],
+            [t("Stop writing"), { do: "load", client: host, every: 0 }],
         ] : [
-            ["Clock 30 s ahead", { do: "jump", host, ms: CLOCK }],
-            ["Clock 30 s back", { do: "jump", host, ms: -CLOCK }],
-            ["Fill the disk", { do: "fill-disk", host }],
-            ["Free the disk", { do: "free-disk", host }],
+            [t("Clock 30 s ahead"), { do: "jump", host, ms: CLOCK }],
+            [t("Clock 30 s back"), { do: "jump", host, ms: -CLOCK }],
+            [t("Fill the disk"), { do: "fill-disk", host }],
+            [t("Free the disk"), { do: "free-disk", host }],
         ]);
     }
 

@@ -2,12 +2,13 @@
 // them, and the picture writes their words beside them.
 
 import { list } from "./acts.js";
+import { t } from "./language.js";
 
 /** Messages of one kind that are sent within so many milliseconds travel together. */
 export const TOGETHER = 10;
 
-const REQUEST = { word: "Vote for me", noun: "a request for a vote" };
-const VOTE = { word: "My vote", noun: "a vote" };
+const REQUEST = { word: t("Vote for me" /* On a message in the picture. */), noun: t("a request for a vote") };
+const VOTE = { word: t("My vote" /* On a message in the picture. */), noun: t("a vote") };
 
 /** `label` matches the part of a message that makes it new: a repetition is not highlighted. */
 const KINDS = [
@@ -18,7 +19,7 @@ const KINDS = [
     { label: /^\[:[01], "[^*].*", :\d+\]$/, ...VOTE, only: ({ label, to }) => label.includes(`"${to}"`) },
     { label: /^FAIL \S+/, word: "FAIL", noun: "`FAIL`", once: true },
     { label: /^-ASK/, word: "ASK", noun: "`ASK`", moment: "ask" },
-    { label: /^RESTORE-ASKING/, word: "a key", noun: "the first key of the slot" },
+    { label: /^RESTORE-ASKING/, word: t("a key" /* On a message in the picture. */), noun: t("the first key of the slot") },
     { label: /^-MOVED/, word: "MOVED", noun: "`MOVED`", moment: "moved" },
 ];
 
@@ -41,6 +42,8 @@ export function highlights({ messages, moments }) {
     }
     return found.map(({ at, kind, messages }) => {
         const [from, to] = ["from", "to"].map(end => [...new Set(messages.map(message => message[end]))].sort());
-        return { at, word: kind.word, messages, text: `${list(from)} ${from.length > 1 ? "each send" : "sends"} ${kind.noun} to ${list(to)}.` };
+        const values = { hosts: list(from), message: kind.noun, others: list(to) };
+        const text = from.length > 1 ? t("{hosts} each send {message} to {others}.", values) : t("{hosts} sends {message} to {others}.", values);
+        return { at, word: kind.word, messages, text };
     });
 }

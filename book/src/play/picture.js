@@ -1,11 +1,14 @@
 // The picture of a run: the hosts with their roles and opinions, the links between them, and messages on their way.
 
 import { draw } from "./dom.js";
+import { columns, t } from "./language.js";
 import { HIGH, Layout, along, path } from "./layout.js";
 import { Traffic } from "./traffic.js";
 
 /** Of the keys of a moving slot, at most so many are drawn. */
 const MOST_KEYS = 10;
+
+const ROLES = { master: t("master" /* A role. */), replica: t("replica" /* A role. */) };
 
 /** How the picture writes one host's opinion of another: Redis's words for a suspicion and for an agreement. */
 const OPINIONS = { sdown: "down?", pfail: "fail?", odown: "down", fail: "fail" };
@@ -57,9 +60,9 @@ export class Picture {
     host(run, name, kind, at) {
         if (kind === "client") {
             const write = run.lastWrite(name, at);
-            const outcome = { acknowledged: "OK", refused: "refused", unanswered: "no answer" };
+            const outcome = { acknowledged: "OK", refused: t("refused"), unanswered: t("no answer" /* In the box of a host: at most 6 Chinese signs. */) };
             const told = write && write.answered !== null && write.answered <= at ? outcome[write.outcome] : "…";
-            return { name, classes: "client", lines: write ? [`SET ${write.key}`, told] : ["client"] };
+            return { name, classes: "client", lines: write ? [`SET ${write.key}`, told] : [t("client" /* A role. */)] };
         }
         const state = run.host(name, at) ?? {};
         const opinions = Object.entries(state.sees ?? {}).filter(([, opinion]) => OPINIONS[opinion]);
@@ -67,18 +70,19 @@ export class Picture {
             ? `${opinions.length} ${OPINIONS[opinions[0][1]]}`
             : opinions.map(([other, opinion]) => `${other} ${OPINIONS[opinion]}`)[0];
         const classes = [kind, state.role, state.up === false && "dead", state.paused && "paused"].filter(Boolean).join(" ");
-        if (state.up === false) return { name, classes, lines: ["killed"] };
-        if (state.paused) return { name, classes, lines: ["frozen"] };
-        if (kind === "sentinel") return { name, classes, lines: ["sentinel", opinion ?? ""] };
+        if (state.up === false) return { name, classes, lines: [t("killed" /* In the box of a host: at most 6 Chinese signs. */)] };
+        if (state.paused) return { name, classes, lines: [t("frozen" /* In the box of a host: at most 6 Chinese signs. */)] };
+        if (kind === "sentinel") return { name, classes, lines: [t("sentinel" /* A role. */), opinion ?? ""] };
         if (state.serves === false && state.slots) return { name, classes: `${classes} refusing`, lines: ["CLUSTERDOWN", opinion ?? ""] };
         if (state.moving) {
             const { slot, importing, keys } = state.moving;
             const squares = "▪".repeat(Math.min(keys, MOST_KEYS));
-            return { name, classes, lines: [`slot ${slot} ${importing ? "arrives" : "leaves"}`, `${keys} ${keys === 1 ? "key" : "keys"} ${squares}`] };
+            const moves = importing ? t("slot {slot} arrives", { slot }) : t("slot {slot} leaves", { slot });
+            return { name, classes, lines: [moves, `${keys === 1 ? t("1 key") : t("{keys} keys", { keys })} ${squares}`] };
         }
-        const link = state.role === "replica" && state.link === "down" ? "link down" : null;
-        const has = state.slots ? `slots ${state.slots}` : state.offset === undefined ? "" : `offset ${state.offset ?? 0}`;
-        const role = state.role === "replica" && state.of ? `follows ${state.of}` : state.role ?? "";
+        const link = state.role === "replica" && state.link === "down" ? t("link down" /* In the box of a host: at most 6 Chinese signs. */) : null;
+        const has = state.slots ? t("slots {slots}", state) : state.offset === undefined ? "" : t("offset {offset}", { offset: state.offset ?? 0 });
+        const role = state.role === "replica" && state.of ? t("follows {host}", { host: state.of }) : ROLES[state.role] ?? "";
         return { name, classes, lines: [role, opinion ?? link ?? has] };
     }
 
@@ -117,6 +121,6 @@ export class Picture {
 /** A text that fits into this width: with narrower letters if that is enough, and cut otherwise. */
 function fitted(text, width, attributes) {
     const room = Math.floor(width / 4.8);
-    const narrower = text.length * 6.3 > width ? { textLength: width, lengthAdjust: "spacingAndGlyphs" } : {};
+    const narrower = columns(text) * 6.3 > width ? { textLength: width, lengthAdjust: "spacingAndGlyphs" } : {};
     return draw("text", { ...attributes, ...narrower }, text.length <= room ? text : `${text.slice(0, room - 1)}…`);
 }

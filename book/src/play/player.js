@@ -5,6 +5,7 @@ import { complete } from "./acts.js";
 import { fromAddress, toAddress } from "./address.js";
 import { setAddress } from "./dom.js";
 import { ask, scenes } from "./engine.js";
+import { t } from "./language.js";
 import { Run } from "./run.js";
 import { pendingStep } from "./steps.js";
 import { settlement, story } from "./story.js";
@@ -87,7 +88,7 @@ export class Player {
         const { wrong, at, ...plan } = shared;
         const isHere = this.block.scene ? plan.scene === this.block.scene : this.scenes.some(({ name }) => name === plan.scene);
         if (wrong || !isHere) {
-            this.problem = wrong ?? "The run in this address belongs to another scene. Here is this page's scene from its beginning.";
+            this.problem = wrong ?? t("The run in this address belongs to another scene. Here is this page's scene from its beginning.");
             return;
         }
         this.reset(plan.scene);
@@ -153,7 +154,7 @@ export class Player {
     /** The engine's answer for a plan: a run, or `{error}`. */
     request(plan, until) {
         const acts = plan.acts.map(act => complete(act, this.hosts));
-        return ask({ ...plan, acts, until }).catch(cause => ({ error: `The engine has stopped: ${cause.message}`, cause }));
+        return ask({ ...plan, acts, until }).catch(cause => ({ error: t("The engine has stopped: {message}", cause), cause }));
     }
 
     /** Returns to the plan before, because the engine refuses this one. */
@@ -175,7 +176,7 @@ export class Player {
         const later = acts.every(act => act.do === "ask") ? this.plan.acts.slice(kept.length) : [];
         const dropped = this.plan.acts.length - kept.length - later.length;
         this.change({ ...this.plan, acts: [...kept, ...acts.map(act => ({ at, ...act })), ...later] });
-        this.problem = dropped ? "This removed the later actions. Undo brings them back." : "";
+        this.problem = dropped ? t("This removed the later actions. Undo brings them back.") : "";
         this.play();
     }
 

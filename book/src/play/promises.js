@@ -1,8 +1,9 @@
-// "Take it away": the buttons in a chapter's table of promises, and below a promise that is away the fork of its experiment.
+// t("Take it away" /* A button: take the promise away. */): the buttons in a chapter's table of promises, and below a promise that is away the fork of its experiment.
 
 import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, playButton, wholeRun } from "./fork.js";
+import { sentences, t, tParts } from "./language.js";
 import { styles } from "./styles.js";
 
 const START = "#without-";
@@ -13,12 +14,12 @@ export async function open(element) {
     const cells = element.querySelectorAll("tbody tr");
     const rows = JSON.parse(element.dataset.block).map((promise, place) => new Row(promise, cells[place]));
     const status = make("p", { class: "play-status", role: "status" });
-    element.prepend(make("p", {}, "Take a promise away, and compare the same run with it and without it."), status);
+    element.prepend(make("p", {}, t("Take a promise away, and compare the same run with it and without it.")), status);
 
     const follow = async () => {
         if (!location.hash.startsWith(START)) return;
         const row = rows.find(row => row.address === location.hash);
-        status.textContent = row ? "" : "The promise in this address is not in this chapter any more. Here are the chapter's promises.";
+        status.textContent = row ? "" : t("The promise in this address is not in this chapter any more. Here are the chapter's promises.");
         await row?.takeAway();
         (row?.row ?? status).scrollIntoView();
         row?.toggle.focus({ preventScroll: true });
@@ -39,7 +40,7 @@ class Row {
 
     mark(isAway) {
         this.row.classList.toggle("away", isAway);
-        this.toggle.textContent = isAway ? "Give it back" : "Take it away";
+        this.toggle.textContent = isAway ? t("Give it back" /* A button: give the promise back. */) : t("Take it away" /* A button: take the promise away. */);
         this.toggle.setAttribute("aria-expanded", isAway);
     }
 
@@ -53,7 +54,7 @@ class Row {
         try {
             content.append(...proof(this.promise, await loadFork(this.promise.fork)));
         } catch (error) {
-            content.append(make("p", { role: "alert" }, `The runs could not be loaded (${error.message}). Give the promise back, and try again.`));
+            content.append(make("p", { role: "alert" }, t("The runs could not be loaded ({message}). Give the promise back, and try again.", error)));
         }
         bringIntoView(content, this.row);
     }
@@ -67,16 +68,17 @@ class Row {
 }
 
 function proof({ name, exercise, link, habit }, fork) {
-    const task = habit ? "You will practise this: " : "You will write this decision: ";
-    const about = `“${name}” is still away. The run repeats the experiment: step in whenever you like.`;
+    const values = { exercise: make("a", { href: link }, t("exercise {exercise}", { exercise })) };
+    const task = habit ? tParts("You will practise this: {exercise}.", values) : tParts("You will write this decision: {exercise}.", values);
+    const about = t("“{name}” is still away. The run repeats the experiment: step in whenever you like." /* The name is that of a promise. */, { name });
     return [
-        make("p", { class: "fork-change" }, withCode(`${fork.change} Nothing else has changed.`)),
+        make("p", { class: "fork-change" }, withCode(sentences(fork.change, t("Nothing else has changed.")))),
         drawFork(fork),
         make(
             "div",
             { class: "play-row fork-after" },
-            link && make("span", {}, task, make("a", { href: link }, `exercise ${exercise}`), "."),
-            playButton("Play it yourself", wholeRun(fork), about),
+            link && make("span", {}, task),
+            playButton(t("Play it yourself"), wholeRun(fork), about),
         ),
     ];
 }

@@ -1,17 +1,19 @@
 // A question that a reader answers before anything happens, and the reply below it.
 
 import { make, reveal, withCode } from "./dom.js";
+import { sentences, t } from "./language.js";
 import { withStorage } from "./storage.js";
 
 export class Question {
     /** `element` is the scene or experiment in the page; `name` tells its question from all others in the book. */
     constructor(element, block, name) {
         Object.assign(this, { element, block, key: `workbook-guess-${name}` });
-        // The guess is stored as its text: another edition may have the choices in another order.
+        // The guess is stored as its English text: another edition may have the choices in another order, or in another language.
         const stored = withStorage(storage => storage.getItem(this.key));
-        const choices = block.guesses.map(text => {
-            const onchange = () => withStorage(storage => storage.setItem(this.key, text));
-            const choice = make("input", { type: "radio", name: this.key, value: text, checked: text === stored, onchange });
+        const choices = block.guesses.map((text, place) => {
+            const value = block.english?.[place] ?? text;
+            const onchange = () => withStorage(storage => storage.setItem(this.key, value));
+            const choice = make("input", { type: "radio", name: this.key, value, checked: value === stored, onchange });
             return make("label", {}, choice, make("span", {}, withCode(text)));
         });
         this.choices = make("fieldset", { class: "play-question" }, make("legend", {}, withCode(block.question)), choices);
@@ -22,8 +24,9 @@ export class Question {
     /** Says whether the guess was right and why, with `more` below. The guess is final now. */
     answer(...more) {
         const { guesses, answer, because } = this.block;
-        const [guess, right] = [this.choices.querySelector(":checked")?.value, guesses[answer - 1]];
-        const verdict = guess === right ? "You guessed right." : `${guess ? "Not quite. " : ""}The answer: ${right}`;
+        const guess = [...this.choices.elements].findIndex(choice => choice.checked) + 1;
+        const correction = sentences(guess && t("Not quite."), t("The answer: {answer}", { answer: guesses[answer - 1] }));
+        const verdict = guess === answer ? t("You guessed right.") : correction;
         this.reply.replaceChildren(make("p", { class: "play-verdict" }, withCode(verdict)), make("p", {}, withCode(because)), ...more);
         this.choices.disabled = true;
         // The chapter's text that would have given the answer away.

@@ -1,6 +1,7 @@
 // A player for the request of a recorded run: a scene of its own, whose nodes may run wrong answers. Such a node can panic, flood the
 // network or loop for ever. The run then ends with a sentence.
 
+import { t } from "./language.js";
 import { Player } from "./player.js";
 
 /** The last moment before a node has stopped the engine is found to within so many milliseconds. */
@@ -12,7 +13,7 @@ export class RequestPlayer extends Player {
         this.block = { scene: plan.scene };
         this.first = { ...plan, settings: {} };
         this.observations = lines.filter(line => !line.action).map(({ at, text }) => ({ at, kind: "moment", text }));
-        this.scene = { title: "Nodes to play with", about, hosts: [], length: until };
+        this.scene = { title: t("Nodes to play with"), about, hosts: [], length: until };
     }
 
     async open() {
@@ -61,8 +62,8 @@ export class RequestPlayer extends Player {
             else [good, run] = [middle, attempt];
         }
         if (plan !== this.plan) return answer;
-        const why = isEndless ? "a node computes without end" : "a node panics";
-        const text = answer.cause ? `The run ends here: after this moment, ${why}.` : answer.error;
+        const why = isEndless ? t("The run ends here: after this moment, a node computes without end.") : t("The run ends here: after this moment, a node panics.");
+        const text = answer.cause ? why : answer.error;
         const at = Math.max(good, plan.acts.findLast(act => act.at <= good + PRECISION)?.at ?? 0);
         this.stopped = { plan, at };
         this.at = Math.min(this.at, at);

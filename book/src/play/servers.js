@@ -1,20 +1,21 @@
 // One more server joins a cache. Each square is a page, drawn at the server where clients look for it.
 
 import { draw, make } from "./dom.js";
+import { sentences, t, tParts } from "./language.js";
 
 /** Of 100 requests, so many are for pages that no server has. */
 const NEW = 5;
 const SIZE = 9;
 const ACROSS = 5;
 const GAP = 14;
-const WAYS = { modulo: "hash modulo the number of servers", ring: "a ring with 160 points a server", slots: "slots, and a table" };
+const WAYS = { modulo: t("hash modulo the number of servers"), ring: t("a ring with 160 points a server"), slots: t("slots, and a table") };
 
 export class Servers {
     constructor(onchange) {
         this.way = make("select", { onchange }, Object.entries(WAYS).map(([value, text]) => make("option", { value }, text)));
         this.count = make("input", { type: "range", min: 2, max: 9, value: 4, oninput: onchange });
         this.servers = make("output", {});
-        this.controls = [make("label", {}, "Place a page by ", this.way), make("label", {}, "Servers before ", this.count, " ", this.servers)];
+        this.controls = [make("label", {}, tParts("Place a page by {choice}", { choice: this.way })), make("label", {}, tParts("Servers before {slider}" /* Before one more joins. */, { slider: this.count }), " ", this.servers)];
         this.drawing = draw("svg", { class: "play-pages", role: "img" });
         this.told = make("p", { class: "play-tally", "aria-live": "polite" });
         this.picture = make("div", {}, this.drawing, this.told);
@@ -31,10 +32,11 @@ export class Servers {
         const missing = places.filter((place, page) => place !== before[page]).length;
         const database = Math.round(NEW + (100 - NEW) * missing / places.length);
         this.servers.textContent = old;
-        const why = missing ? " A hollow square is a page that clients look for on the wrong server." : "";
-        this.told.textContent = `Of 100 requests, ${database} go to the database.${why}`;
+        const why = missing && t("A hollow square is a page that clients look for on the wrong server.");
+        this.told.textContent = sentences(t("Of 100 requests, {database} go to the database.", { database }), why);
         this.told.classList.toggle("lost", database > 2 * NEW);
-        this.drawing.setAttribute("aria-label", `${places.length} pages on ${hasJoined ? old + 1 : old} servers. ${missing} of them are not where clients look.`);
+        const counts = { pages: places.length, servers: hasJoined ? old + 1 : old, missing };
+        this.drawing.setAttribute("aria-label", t("{pages} pages on {servers} servers. {missing} of them are not where clients look.", counts));
         const filled = Array(old + 1).fill(0);
         const squares = places.map((place, page) => {
             const nth = filled[place]++;
@@ -43,7 +45,7 @@ export class Servers {
         });
         const height = Math.ceil(Math.max(...filled) / ACROSS) * SIZE;
         const names = filled.map((_, place) => {
-            const name = place < old ? `${place + 1}` : hasJoined ? `${place + 1} (new)` : "";
+            const name = place < old ? `${place + 1}` : hasJoined ? t("{number} (new)" /* Below the new server. */, { number: place + 1 }) : "";
             return draw("text", { x: place * (ACROSS * SIZE + GAP) + ACROSS * SIZE / 2, y: height + 12 }, name);
         });
         this.drawing.setAttribute("viewBox", `-1 -1 ${(old + 1) * (ACROSS * SIZE + GAP)} ${height + 19}`);

@@ -1,6 +1,7 @@
 // The messages, one below the other: a vertical line for each host, and an arrow for each message. The figure grows as time goes on.
 
 import { draw, make } from "./dom.js";
+import { t } from "./language.js";
 import { clock } from "./story.js";
 
 const NARROWEST = 88;
@@ -13,8 +14,8 @@ const MOST = 40;
 export class SpaceTime {
     /** `show` is called when the reader opens the figure: it is drawn only then. */
     constructor(show) {
-        this.figure = make("div", { class: "play-spacetime", tabindex: 0, "aria-label": "Messages, the latest at the bottom" });
-        this.root = make("details", { ontoggle: show }, make("summary", {}, "Who said what"), this.figure);
+        this.figure = make("div", { class: "play-spacetime", tabindex: 0, "aria-label": t("Messages, the latest at the bottom") });
+        this.root = make("details", { ontoggle: show }, make("summary", {}, t("Who said what")), this.figure);
     }
 
     show(run, at) {

@@ -1,9 +1,10 @@
 // The steps that a scene's author offers, compared with what the reader has done.
 
+import { t } from "./language.js";
 import { is } from "./story.js";
 
 /** A scene without steps has one button. */
-const START = [{ label: "Start", acts: [] }];
+const START = [{ label: t("Start" /* A button. */), acts: [] }];
 
 const matches = (act, wanted) => Object.entries(wanted).every(([name, value]) => JSON.stringify(act[name]) === JSON.stringify(value));
 

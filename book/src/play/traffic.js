@@ -1,6 +1,7 @@
 // The messages in the picture: a dot for each, and for a highlighted one also its way and its words.
 
 import { draw } from "./dom.js";
+import { columns, t } from "./language.js";
 import { HIGH, along, path } from "./layout.js";
 
 /** A real message takes a millisecond or two. The drawn one takes this long, at any speed, so that a reader sees it. */
@@ -48,8 +49,8 @@ export class Traffic {
         for (const { from, to, lost } of messages) {
             const route = this.layout.route(from, to);
             if (!route) continue;
-            const text = lost ? `${word} (lost)` : word;
-            const wide = 32 + 6 * text.length;
+            const text = lost ? t("{message} (lost)", { message: word }) : word;
+            const wide = 32 + 6 * columns(text);
             const boxes = RESTS.map(rest => ({ ...along(route, rest), rest, wide, high: LABEL_HIGH }));
             const covered = box => taken.reduce((sum, other) => sum + overlap(box, other), 0);
             const box = boxes.reduce((best, box) => covered(box) < covered(best) ? box : best);

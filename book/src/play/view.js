@@ -5,12 +5,13 @@ import { schedule } from "./acts.js";
 import { Answer } from "./answer.js";
 import { bringIntoView, button, make, put, reveal, withCode } from "./dom.js";
 import { Hands } from "./hands.js";
+import { t, tParts } from "./language.js";
 import { Picture } from "./picture.js";
 import { SpaceTime } from "./spacetime.js";
 import { nextStep } from "./steps.js";
 import { clock } from "./story.js";
 
-const SPEEDS = [["slow motion", 0.1], ["real time", 1], ["2 × faster", 2], ["10 × faster", 10]];
+const SPEEDS = [[t("slow motion"), 0.1], [t("real time"), 1], [t("2 × faster"), 2], [t("10 × faster"), 10]];
 
 /** The engine refuses longer commands. */
 const LONGEST_COMMAND = 64 * 1024;
@@ -34,7 +35,7 @@ export class View {
         this.status = make("p", { class: "play-status", role: "status" });
         this.step = button("", () => this.doStep(), "play-first");
         this.picture = new Picture(host => this.choose(host));
-        this.log = make("div", { class: "play-log", role: "log", tabindex: 0, "aria-label": "What happens" });
+        this.log = make("div", { class: "play-log", role: "log", tabindex: 0, "aria-label": t("What happens") });
         this.tally = make("p", { class: "play-tally" });
         this.hands = new Hands(player);
         const others = [this.hands.root, this.terminal(), this.more(), this.share()];
@@ -82,19 +83,19 @@ export class View {
         const { player } = this;
         const options = player.scenes.map(({ name, title }) => make("option", { value: name, selected: name === player.scene.name }, title));
         const choose = make("select", { onchange: () => player.restart(choose.value) }, options);
-        return make("div", { class: "play-question" }, make("label", {}, "Scene ", choose), make("p", {}, player.scene.about));
+        return make("div", { class: "play-question" }, make("label", {}, tParts("Scene {choice}", { choice: choose })), make("p", {}, player.scene.about));
     }
 
     time() {
         const { player } = this;
         this.toggle = button("", () => player.playing ? player.pause() : player.play(), "play-toggle");
-        this.back = button("◂ Back", () => player.back());
-        this.next = button("Next ▸", () => player.next());
-        this.line = make("input", { type: "range", min: 0, step: 100, "aria-label": "Time", oninput: () => { player.pause(); player.jump(Number(this.line.value)); } });
+        this.back = button(t("◂ Back"), () => player.back());
+        this.next = button(t("Next ▸"), () => player.next());
+        this.line = make("input", { type: "range", min: 0, step: 100, "aria-label": t("Time"), oninput: () => { player.pause(); player.jump(Number(this.line.value)); } });
         this.marks = make("div", { class: "play-marks", "aria-hidden": "true" });
         this.now = make("span", { class: "play-now" });
         const options = SPEEDS.map(([name, speed]) => make("option", { value: speed, selected: speed === player.speed }, name));
-        const speed = make("select", { "aria-label": "Speed", onchange: () => { player.speed = Number(speed.value); } }, options);
+        const speed = make("select", { "aria-label": t("Speed"), onchange: () => { player.speed = Number(speed.value); } }, options);
         return make(
             "div",
             { class: "play-time" },
@@ -106,19 +107,19 @@ export class View {
     /** Commands to the chosen host, and what it answers. */
     terminal() {
         this.prompt = make("span");
-        this.screen = make("pre", { class: "play-screen", tabindex: 0, "aria-label": "Answers" });
+        this.screen = make("pre", { class: "play-screen", tabindex: 0, "aria-label": t("Answers") });
         const command = make("input", { autocomplete: "off", autocapitalize: "off", spellcheck: "false", placeholder: "INFO replication" });
         const onsubmit = event => {
             event.preventDefault();
             const text = command.value.trim() || command.placeholder;
             if (text.length > LONGEST_COMMAND) {
-                this.say(`A command has at most ${LONGEST_COMMAND / 1024} KB here.`);
+                this.say(t("A command has at most {size} KB here.", { size: LONGEST_COMMAND / 1024 }));
                 return;
             }
             this.player.act({ do: "ask", host: this.hands.host, command: text });
             command.value = "";
         };
-        return make("details", { class: "play-terminal" }, make("summary", {}, "Ask a node"), this.screen, make("form", { class: "play-row", onsubmit }, make("label", { class: "play-row" }, this.prompt, command), make("button", {}, "Ask")));
+        return make("details", { class: "play-terminal" }, make("summary", {}, t("Ask a node")), this.screen, make("form", { class: "play-row", onsubmit }, make("label", { class: "play-row" }, this.prompt, command), make("button", {}, t("Ask" /* A button: send the command. */))));
     }
 
     /** Faults that few need, and the scene's settings. */
@@ -129,15 +130,15 @@ export class View {
             return { name, value, choose };
         });
         const fields = this.chosen.map(({ name, choose }, index) => make("label", {}, make("code", {}, name), " ", choose, ` ${player.scene.settings[index].label}`));
-        const again = fields.length ? [make("p", {}, "Play the same run again with another setting:"), ...fields] : [];
-        return make("details", {}, make("summary", {}, "More faults, other settings"), this.hands.more, again);
+        const again = fields.length ? [make("p", {}, t("Play the same run again with another setting:")), ...fields] : [];
+        return make("details", {}, make("summary", {}, t("More faults, other settings")), this.hands.more, again);
     }
 
     share() {
         const { player } = this;
         const link = () => new URL(player.address, location.href).href;
         const text = () => schedule(player.plan.acts, player.run.writes);
-        this.copied = make("textarea", { class: "play-copied", readonly: true, hidden: true, "aria-label": "Copied text" });
+        this.copied = make("textarea", { class: "play-copied", readonly: true, hidden: true, "aria-label": t("Copied text") });
         const restart = () => {
             this.reply?.question.forget();
             player.restart();
@@ -150,10 +151,10 @@ export class View {
         return make(
             "div",
             { class: "play-row play-share" },
-            button("From the beginning", restart),
-            player.address && button("Copy link to this run", () => this.copy(link())),
-            button("Copy as a schedule", () => this.copy(text())),
-            recorded && button("Recorded run", unfold),
+            button(t("From the beginning"), restart),
+            player.address && button(t("Copy link to this run"), () => this.copy(link())),
+            button(t("Copy as a schedule"), () => this.copy(text())),
+            recorded && button(t("Recorded run"), unfold),
             this.copied,
         );
     }
@@ -165,7 +166,7 @@ export class View {
         this.copied.rows = Math.min(8, text.split("\n").length + 1);
         this.copied.select();
         const done = await navigator.clipboard?.writeText(text).then(() => true, () => false);
-        this.say(done ? "Copied." : "The browser did not copy the text. Please copy it from here.");
+        this.say(done ? t("Copied.") : t("The browser did not copy the text. Please copy it from here."));
     }
 
     say(text) {
@@ -220,11 +221,13 @@ export class View {
         this.picture.show(run, at, started && !player.scene.isRecorded ? this.hands.host : null);
         this.tell();
         if (!started) return;
-        const { acknowledged, refused, unanswered, lost } = run.tally(at);
-        put(this.tally, `Writes: ${acknowledged} acknowledged, ${refused} refused${unanswered ? `, ${unanswered} unanswered` : ""}, ${lost} lost`);
+        const tally = run.tally(at);
+        put(this.tally, tally.unanswered
+            ? t("Writes: {acknowledged} acknowledged, {refused} refused, {unanswered} unanswered, {lost} lost", tally)
+            : t("Writes: {acknowledged} acknowledged, {refused} refused, {lost} lost", tally));
         this.tally.hidden = player.scene.isRecorded || !run.writes.length;
-        this.tally.classList.toggle("lost", lost > 0);
-        put(this.toggle, player.playing ? "Pause" : "Play");
+        this.tally.classList.toggle("lost", tally.lost > 0);
+        put(this.toggle, player.playing ? t("Pause" /* A button: stop the time. */) : t("Play" /* A button: let the time run. */));
         // Not `disabled`, which would take the keyboard's focus out of the scene.
         this.back.setAttribute("aria-disabled", at <= 0);
         this.next.setAttribute("aria-disabled", at >= player.length);

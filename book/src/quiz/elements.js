@@ -6,6 +6,12 @@ if (!customElements.get("ha-quiz")) {
     const now = () => Math.floor(Date.now() / 1000);
     const root = new URL("..", document.currentScript.src);
 
+    // As in `play/language.js`, which is a module: a page on a disk cannot load one.
+    const tParts = (english, values) => (globalThis.haWords?.texts[english] ?? english).split(/\{(\w+)\}/).map((part, index) => (index % 2 ? values[part] : part));
+    const t = (english, values) => tParts(english, values).join("");
+    /** What comes between a sentence and the next one. A Chinese full stop has its space in itself. */
+    const gap = sentence => (/[。？！：]$/.test(sentence) ? "" : " ");
+
     /** An element with properties and children. Text is never read as HTML, and a child that is false is left out. */
     const element = (tag, properties, ...children) => {
         const made = Object.assign(document.createElement(tag), properties);
@@ -38,10 +44,11 @@ if (!customElements.get("ha-quiz")) {
             const details = element("details", { open: this.isMixed }, summary, this.body);
             details.ontoggle = () => this.body.hasChildNodes() || this.start();
             this.replaceChildren(details);
-            if (this.isMixed) this.body.append(...this.invitation("Start"));
+            if (this.isMixed) this.body.append(...this.invitation(t("Start")));
             storage.watch(() => {
                 const [done, all] = [understood(this.own), this.own.length];
-                count.textContent = `${done === all ? "✓ " : ""}${done} of ${all} understood${this.isMixed ? " in this chapter" : ""}`;
+                const text = this.isMixed ? t("{done} of {all} understood in this chapter", { done, all }) : t("{done} of {all} understood", { done, all });
+                count.textContent = `${done === all ? "✓ " : ""}${text}`;
             });
         }
 
@@ -54,7 +61,7 @@ if (!customElements.get("ha-quiz")) {
                 const box = element("input", { type: "checkbox", checked: storage.isRead(chapter), ariaLabel: chapter.name, onchange });
                 return element("label", { title: chapter.name }, box, String(chapter.number));
             });
-            const legend = element("legend", {}, "From this chapter, and from the earlier ones that you have read:");
+            const legend = element("legend", {}, t("From this chapter, and from the earlier ones that you have read:"));
             return [element("fieldset", { className: "quiz-chapters" }, legend, boxes), start];
         }
 
@@ -74,12 +81,12 @@ if (!customElements.get("ha-quiz")) {
                 const radio = element("input", { type: "radio", name: "choice", value, required: true });
                 return element("label", {}, radio, element("span", {}, prose(choice.text)));
             });
-            const place = element("small", {}, `Question ${index + 1} of ${this.round.length} `);
+            const place = element("small", {}, t("Question {number} of {all}", { number: index + 1, all: this.round.length }), " ");
             const legend = element("legend", {}, place, prose(question.situation));
             const group = element("fieldset", { role: "radiogroup", tabIndex: -1 }, legend, choices);
             const feedback = element("div", { role: "status" });
             // One button answers and then goes on, so the focus stays in place while a screen reader speaks the feedback.
-            const submit = element("button", {}, "Answer");
+            const submit = element("button", {}, t("Answer" /* Also the button that sends a choice, and shows the answer. */));
             const isLast = index + 1 === this.round.length;
             const form = element("form", {}, group, feedback, submit);
             form.onsubmit = event => {
@@ -92,7 +99,7 @@ if (!customElements.get("ha-quiz")) {
                 choices[chosen].className = "quiz-wrong";
                 choices[question.answer].className = "quiz-right";
                 feedback.append(...this.explanation(question, chosen));
-                submit.textContent = isLast ? "Finish" : "Next question";
+                submit.textContent = isLast ? t("Finish" /* A button. */) : t("Next question");
                 submit.focus();
                 group.disabled = true;
             };
@@ -102,24 +109,25 @@ if (!customElements.get("ha-quiz")) {
 
         explanation(question, chosen) {
             const [choice, right] = [question.choices[chosen], question.choices[question.answer]];
-            const paragraph = (lead, text) => element("p", {}, element("strong", {}, lead), " ", prose(text));
+            const paragraph = (lead, text) => element("p", {}, element("strong", {}, lead), gap(lead), prose(text));
             const section = link(prose(question.heading), question.section);
             // Another page opens beside this one, so that the round goes on.
             if (section.pathname !== location.pathname) section.target = "_blank";
             return [
-                paragraph(choice === right ? "Right." : "Not quite.", choice.why),
-                choice !== right && paragraph("The right answer:", `${right.text} ${right.why}`),
-                element("p", {}, "Read: ", section),
-                !storage.isUnderstood(question) && element("small", {}, "A right answer counts again one hour after a wrong one."),
-                storage.isRefused() && element("small", {}, "Your browser does not store your answers. They last until you leave this page."),
+                paragraph(choice === right ? t("Right.") : t("Not quite."), choice.why),
+                choice !== right && paragraph(t("The right answer:"), right.text + gap(right.text) + right.why),
+                element("p", {}, tParts("Read: {section}", { section })),
+                !storage.isUnderstood(question) && element("small", {}, t("A right answer counts again one hour after a wrong one.")),
+                storage.isRefused() && element("small", {}, t("Your browser does not store your answers. They last until you leave this page.")),
             ].filter(Boolean);
         }
 
         finish() {
-            const score = element("strong", {}, `${this.rightAnswers} of ${this.round.length} right.`);
-            const later = this.rightAnswers < this.round.length && " The questions that you missed will come back later.";
-            const result = element("p", { tabIndex: -1 }, score, later, " See ", link("what you have understood", "understood.html"), ".");
-            this.body.replaceChildren(result, ...this.invitation("Another round"));
+            const score = t("{right} of {all} right.", { right: this.rightAnswers, all: this.round.length });
+            const later = this.rightAnswers < this.round.length && t("The questions that you missed will come back later.");
+            const overview = tParts("See {link}.", { link: link(t("what you have understood" /* A link to the page of that name. */), "understood.html") });
+            const result = element("p", { tabIndex: -1 }, element("strong", {}, score), gap(score), later && later + gap(later), overview);
+            this.body.replaceChildren(result, ...this.invitation(t("Another round")));
             result.focus();
         }
     }
@@ -134,7 +142,7 @@ if (!customElements.get("ha-quiz")) {
                 : questions.map(question => [question]);
             storage.watch(() => {
                 const value = groups.filter(group => group.every(storage.isUnderstood)).length;
-                this.replaceChildren(`${value} of ${groups.length}`, element("progress", { max: groups.length, value, ariaHidden: "true" }));
+                this.replaceChildren(t("{done} of {all}", { done: value, all: groups.length }), element("progress", { max: groups.length, value, ariaHidden: "true" }));
             });
         }
     }

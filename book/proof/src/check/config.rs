@@ -11,6 +11,7 @@ use mdbook_preprocessor::{Preprocessor, PreprocessorContext};
 
 use super::read;
 use chapters::expand;
+use chapters::language::English;
 use chapters::problem::{Problem, line_of};
 use chapters::workspace::Workspace;
 use press::pages;
@@ -111,7 +112,7 @@ pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
 /// Our command must make of the book what the preprocessor inside `cargo book` makes of it.
 fn compare(loaded: &mdbook_driver::MDBook, external: &CmdPreprocessor) -> Result<(), String> {
     let mut inside: Book = loaded.book.clone();
-    if !expand::book(&mut inside, &loaded.source_dir()).problems.is_empty() {
+    if !expand::book(&mut inside, &loaded.source_dir(), &English).problems.is_empty() {
         // The chapters have problems of their own, and the command would fail on the same ones.
         return Ok(());
     }

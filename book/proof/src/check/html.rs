@@ -17,6 +17,8 @@ pub struct Page {
     /// Every name that a fragment may point to.
     pub ids: BTreeSet<String>,
     links: Vec<Link>,
+    /// The names of its scenes, quizzes and other elements of our own, in their order.
+    pub elements: Vec<String>,
     /// How often `{{#` stands in its text.
     pub directives: usize,
 }
@@ -167,6 +169,7 @@ impl Reader {
             return TokenSinkResult::Continue;
         }
         let mut page = self.page.borrow_mut();
+        page.elements.extend(tag.name.starts_with("ha-").then(|| tag.name.to_string()));
         for attribute in &tag.attrs {
             let value = attribute.value.to_string();
             match (&*tag.name, &*attribute.name.local) {

@@ -3,12 +3,13 @@
 
 mod answers;
 mod promises;
+mod translated;
 
 use std::path::{Path, PathBuf};
 use std::thread;
 
 use chapters::workspace::Workspace;
-use press::pages;
+use press::pages::{self, Build};
 use press::serve::Site;
 use proof::look::chromium::{self, Chromium};
 use serde_json::{Value, json};
@@ -33,6 +34,10 @@ struct Book {
 
 impl Book {
     fn open() -> Option<Book> {
+        Book::built_by(pages::build)
+    }
+
+    fn built_by(build: Build) -> Option<Book> {
         if chromium::find().is_none() {
             assert!(
                 std::env::var_os("HA_REQUIRE_CHROMIUM").is_none(),
@@ -44,7 +49,7 @@ impl Book {
         let workspace = Workspace::find().expect("we are in it");
         let folder = tempfile::tempdir().expect("a folder");
         let output = folder.path().join("some/where");
-        let built = pages::build(&workspace, Some(&output));
+        let built = build(&workspace, Some(&output));
         assert!(built.is_good(), "{:#?}", built.report(&workspace));
         let site = Site::listen(folder.path().to_path_buf(), "127.0.0.1", 0).expect("a free port").still();
         for _ in 0..WORKERS {

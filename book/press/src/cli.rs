@@ -1,0 +1,175 @@
+//! `cargo book build | serve | translate`, and the way to `cargo book check | look | record`.
+
+use std::ffi::OsString;
+use std::io::{IsTerminal, stderr};
+use std::path::PathBuf;
+use std::process::{Command, ExitCode};
+
+use anyhow::{Context, Result, ensure};
+use chapters::workspace::Workspace;
+use clap::{Parser, Subcommand};
+
+use crate::{pages, serve};
+
+/// What only the program of the crate `translation` can do. Its dependencies take a while to build, and readers of the English book
+/// should not wait for them.
+pub struct Translation {
+    /// Builds the book in all languages.
+    pub build: pages::Build,
+    /// Brings the file of one language up to date, and says what is left to translate.
+    pub update: fn(&Workspace, &str) -> Result<String>,
+}
+
+const ENGLISH: &str = "en";
+
+/// Builds, serves and checks the book
+#[derive(Parser)]
+#[command(name = "cargo book", version, disable_help_subcommand = true)]
+struct Cli {
+    #[command(subcommand)]
+    command: Task,
+}
+
+#[derive(Subcommand)]
+enum Task {
+    /// Write the pages to book/book
+    Build {
+        /// Write them to this folder instead
+        #[arg(long, value_name = "FOLDER")]
+        output: Option<PathBuf>,
+        /// Write only the English pages, and not those of other languages
+        #[arg(long)]
+        english: bool,
+    },
+    /// Serve the book for a browser, and reload its pages when a file changes
+    Serve {
+        /// The port to listen on
+        #[arg(long, short, default_value_t = 3000)]
+        port: u16,
+        /// The name or address to listen on
+        #[arg(long, short = 'n', default_value = "127.0.0.1")]
+        hostname: String,
+        /// Open a browser
+        #[arg(long, short)]
+        open: bool,
+        /// The language to read: en, or zh-CN for Chinese beside English
+        #[arg(long, short, default_value = ENGLISH)]
+        language: String,
+        /// In the scenes, use what you have written in these labs: 5, or 1,2,5
+        #[arg(long, value_name = "LABS", value_delimiter = ',', value_parser = clap::value_parser!(u32).range(0..=9))]
+        mine: Vec<u32>,
+        /// Show this run, which `cargo workbook show` has kept
+        #[arg(long, value_name = "FILE", hide = true)]
+        run: Option<PathBuf>,
+    },
+    /// Bring the translations in book/po up to date with the English text
+    Translate,
+    /// Check the book: includes, links, recordings, terminal sessions, book.toml
+    #[command(disable_help_flag = true)]
+    Check(Passed),
+    /// Open every page in Chromium, light and dark, wide and narrow, and report what looks wrong
+    #[command(disable_help_flag = true)]
+    Look(Passed),
+    /// Record the runs behind transcripts and figures, and the numbers behind plots and tables
+    #[command(disable_help_flag = true)]
+    Record(Passed),
+}
+
+/// What another program understands: to check the book takes whole nodes, and readers should not wait for these.
+#[derive(clap::Args)]
+struct Passed {
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]
+    arguments: Vec<OsString>,
+}
+
+/// Does what the command line says.
+pub fn main(translation: Option<Translation>) -> ExitCode {
+    match run(Cli::parse().command, translation) {
+        Ok(code) => code,
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
+    let workspace = Workspace::find()?;
+    let languages = workspace.languages();
+    let is_translated = match &task {
+        Task::Build { english, .. } => !english && !languages.is_empty(),
+        Task::Serve { language, .. } if language != ENGLISH => {
+            let known = languages.join(", ");
+            ensure!(
+                languages.contains(language),
+                "the book has no language `{language}`: choose one of {ENGLISH}, {known}"
+            );
+            true
+        }
+        Task::Translate => true,
+        _ => false,
+    };
+    if is_translated && translation.is_none() {
+        return hand_over(&workspace, "translation", std::env::args_os().skip(1));
+    }
+    let translation = translation.filter(|_| is_translated);
+    let build = translation.as_ref().map_or(pages::build as pages::Build, |translation| translation.build);
+    match task {
+        Task::Build { output, .. } => {
+            let output = output.map(std::path::absolute).transpose().context("no current folder")?;
+            let built = build(&workspace, output.as_deref());
+            for line in built.report(&workspace) {
+                eprintln!("{line}");
+            }
+            if built.is_good() {
+                let output = output.map_or_else(|| pages::output(&workspace), Ok)?;
+                println!("The pages are in {}", workspace.show(&output));
+            }
+            Ok(if built.is_good() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        }
+        Task::Serve { port, hostname, open, language, mine, run } => {
+            let start = if is_translated { format!("/{language}/") } else { "/".into() };
+            serve::run(&workspace, &serve::Options { hostname, port, open, mine, run, start }, build)?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Task::Translate => {
+            let update = translation.context("this program has no translations")?.update;
+            for language in &languages {
+                println!("{}", update(&workspace, language)?);
+            }
+            Ok(ExitCode::SUCCESS)
+        }
+        Task::Check(passed) => prove(&workspace, "check", &passed),
+        Task::Look(passed) => prove(&workspace, "look", &passed),
+        Task::Record(passed) => prove(&workspace, "record", &passed),
+    }
+}
+
+/// Lets `proof` do it.
+fn prove(workspace: &Workspace, task: &str, passed: &Passed) -> Result<ExitCode> {
+    hand_over(workspace, "proof", std::iter::once(task.into()).chain(passed.arguments.iter().cloned()))
+}
+
+/// Builds the program of another package, and runs it.
+fn hand_over(
+    workspace: &Workspace,
+    package: &str,
+    arguments: impl Iterator<Item = OsString>,
+) -> Result<ExitCode> {
+    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+    let status = Command::new(cargo)
+        .args(["run", "--quiet", "--profile", "reader", "--package", package])
+        // As the alias `cargo book` does: a long build in silence looks as if nothing happened.
+        .args(
+            ["--config", "term.progress.when='always'", "--config", "term.progress.width=60"]
+                .iter()
+                .filter(|_| stderr().is_terminal()),
+        )
+        .arg("--manifest-path")
+        .arg(workspace.root.join("Cargo.toml"))
+        .arg("--")
+        .args(arguments)
+        .status()
+        .context("cargo does not start")?;
+    Ok(status.code().and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from))
+}

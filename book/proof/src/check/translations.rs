@@ -1,0 +1,44 @@
+//! The book in its other languages.
+
+use chapters::problem::Problem;
+use chapters::workspace::Workspace;
+use translation::Checked;
+
+use super::html::Pages;
+
+/// What is broken in the translations. What is missing there is only a `remark`.
+pub(super) fn check(workspace: &Workspace, remark: fn(&str)) -> Vec<Problem> {
+    let mut found = Vec::new();
+    for language in workspace.languages() {
+        match translation::check(workspace, &language) {
+            Ok(Checked { problems, messages, untranslated }) => {
+                if untranslated > 0 {
+                    remark(&format!(
+                        "{language}: {untranslated} of {messages} texts are shown in English (book/po/README.md)"
+                    ));
+                }
+                found.extend(problems);
+            }
+            Err(error) => found.push(Problem::new(workspace.po(), 0, format!("{error:#}"))),
+        }
+    }
+    found
+}
+
+/// Each translated page has the ids of the English one, so that every link and the switch work in both, and the same scenes and quizzes.
+pub(super) fn check_pages(workspace: &Workspace, Pages { pages, .. }: &Pages) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for language in workspace.languages() {
+        for (path, page) in pages {
+            let Some(english) = path.strip_prefix(&language).ok().and_then(|name| pages.get(name)) else {
+                continue;
+            };
+            let ids =
+                english.ids.difference(&page.ids).map(|id| format!("lacks the `#{id}` of the English page"));
+            let elements = (english.elements != page.elements)
+                .then(|| "has other scenes or quizzes than the English page".into());
+            problems.extend(ids.chain(elements).map(|what| Problem::new(path, 0, what)));
+        }
+    }
+    problems
+}

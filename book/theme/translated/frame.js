@@ -1,0 +1,31 @@
+// Translates the words of mdBook's own theme, which has no setting for them. `book/po/elsewhere.toml` lists them.
+
+{
+    const t = english => haWords.texts[english] ?? english;
+
+    for (const name of ["title", "aria-label", "placeholder"]) {
+        for (const element of document.querySelectorAll(`[${name}]:not(main *), main .buttons [${name}]`)) {
+            element.setAttribute(name, t(element.getAttribute(name)));
+        }
+    }
+
+    const LOST = "#document-not-found-404";
+    for (const { lastChild } of document.querySelectorAll(`.mdbook-help-title, .theme, .blockquote-tag-title, ${LOST} a, ${LOST} + p`)) {
+        lastChild.textContent = t(lastChild.textContent.trim());
+    }
+
+    for (const line of document.querySelectorAll("#mdbook-help-popup p")) {
+        const english = [...line.childNodes].map(part => part.textContent).join("`");
+        const key = textContent => Object.assign(document.createElement("kbd"), { textContent });
+        line.replaceChildren(...t(english).split("`").map((part, index) => index % 2 ? key(part) : part));
+    }
+
+    // Words that the style sheets write.
+    const written = {
+        untranslated: t("not yet translated" /* A small mark behind a paragraph that is shown in English. */),
+        "explained-in": t("explained in"),
+        "to-do": t("to do"),
+        "shown-by": t("shown by"),
+    };
+    for (const [name, text] of Object.entries(written)) document.documentElement.style.setProperty(`--wb-${name}`, JSON.stringify(text));
+}

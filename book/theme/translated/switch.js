@@ -1,0 +1,23 @@
+// Lets the switch of language lead to the section that the reader is in. Headings have the same ids in every language.
+
+{
+    /** A heading counts as reached while it is less than this part of the window below its top. */
+    const REACHED = 0.25;
+    /** A run, a riddle or an open fork in the address is shown in the other language, too. */
+    const STATE = /^#(play=|riddle=|without-)/;
+
+    const place = () => {
+        const isShown = element => {
+            const { top, bottom } = element.getBoundingClientRect();
+            return top < innerHeight && bottom > 0;
+        };
+        if (STATE.test(location.hash) && [...document.querySelectorAll("ha-play, ha-riddle, ha-promises")].some(isShown)) return location.hash;
+        const headings = [...document.querySelectorAll("main :is(h2, h3, h4)[id]")].filter(heading => heading.offsetParent);
+        return headings.findLast(heading => heading.getBoundingClientRect().top < innerHeight * REACHED)?.id ?? "";
+    };
+
+    for (const link of document.querySelectorAll("a.language")) {
+        // Also before a reader copies the link, or opens it in another tab.
+        for (const event of ["pointerdown", "focus", "click"]) link.addEventListener(event, () => { link.hash = place(); });
+    }
+}

@@ -1,0 +1,119 @@
+//! The recorded forks in another language. Their sentences have the values of a run in them; the messages are the templates in
+//! `promises.toml` that they were made from.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, anyhow};
+use chapters::contents::Contents;
+use chapters::language::{Language, fill};
+use chapters::workspace::Workspace;
+use lessons::forks::{self, Fork};
+
+use crate::markdown::has_words;
+use crate::template;
+use crate::translator::Translator;
+
+/// The fields of an experiment that a reader sees, in their order, with what a translator is told about them.
+const FIELDS: [(&str, &str); 5] = [
+    ("change", "An experiment: what is different without the promise."),
+    ("say", "An experiment: a step. Names of hosts stay."),
+    ("question", "An experiment: the decision at which its two runs part."),
+    ("answer", "An experiment: the answer of one run to the decision."),
+    ("outcome", "An experiment: how one run ends, as a headline."),
+];
+
+/// Each fork with its name.
+pub(crate) fn translated(
+    workspace: &Workspace,
+    contents: &Contents,
+    translator: &Translator,
+) -> Result<Vec<(String, Fork)>> {
+    let mut translated = Vec::new();
+    for page in &contents.pages {
+        let Some(chapter) = page.number.filter(|number| lessons::room(&workspace.root, *number).is_some())
+        else {
+            continue;
+        };
+        // After the chapter's text, and before its questions.
+        translator.at(Path::new(&page.path), usize::MAX - 1);
+        for promise in lessons::promises::load(&workspace.root, chapter).map_err(|what| anyhow!(what))? {
+            let name = forks::name(chapter, &promise.id);
+            let file = forks::folder(&workspace.root).join(format!("{name}.json"));
+            // `cargo book check` reports a fork that is missing.
+            let (Some(experiment), Ok(text)) = (promise.experiment, std::fs::read_to_string(&file)) else {
+                continue;
+            };
+            let mut fork =
+                serde_json::from_str(&text).with_context(|| format!("cannot read {}", file.display()))?;
+            translate(&mut fork, &experiment.into(), translator);
+            translated.push((name, fork));
+        }
+    }
+    Ok(translated)
+}
+
+fn translate(fork: &mut Fork, experiment: &toml::Value, translator: &Translator) {
+    let (mut english, mut translations) = (Vec::new(), Vec::new());
+    for (field, what) in FIELDS {
+        for text in texts(experiment, field).into_iter().filter(|text| has_words(&template::words(text))) {
+            translations.push(translator.text(text, what));
+            english.push(text.to_string());
+        }
+    }
+    let bytes = translator.text("{count} bytes", "A size in a sentence of an experiment.");
+    for sentence in sentences(fork) {
+        let Some((found, mut values)) = template::recognise(sentence, &english) else { continue };
+        for (_, size) in values.iter_mut().filter(|(name, _)| name.ends_with(":bytes")) {
+            if let Some(count) = size.strip_suffix(" bytes") {
+                *size = fill(&bytes, &[("count", count)]);
+            }
+        }
+        let place = english.iter().position(|template| template == found).expect("it is one of them");
+        *sentence = template::fill(&translations[place], &values);
+    }
+}
+
+/// All that a reader sees of a fork in words.
+fn sentences(fork: &mut Fork) -> Vec<&mut String> {
+    let Fork { change, shared, question, with, without, despite } = fork;
+    let mut sentences = vec![change, question];
+    sentences.extend(shared.iter_mut().map(|line| &mut line.text));
+    for side in [with, without].into_iter().chain(despite.values_mut()) {
+        sentences.extend([&mut side.answer, &mut side.outcome]);
+        sentences.extend(side.lines.iter_mut().map(|line| &mut line.text));
+    }
+    sentences
+}
+
+/// Every text under this name, however deep it lies.
+fn texts<'a>(value: &'a toml::Value, field: &str) -> Vec<&'a str> {
+    match value {
+        toml::Value::Array(items) => items.iter().flat_map(|item| texts(item, field)).collect(),
+        toml::Value::Table(table) => {
+            let own = table.get(field).and_then(toml::Value::as_str);
+            own.into_iter().chain(table.values().flat_map(|value| texts(value, field))).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_sentence_of_this_books_forks_has_a_message() {
+        let workspace = Workspace::find().unwrap();
+        let messages = crate::messages::all(&workspace).unwrap().into_iter();
+        let catalog = messages.map(|message| (message.english.clone(), format!("译{}", message.english)));
+        let translator = Translator::new(&workspace, catalog.collect()).unwrap();
+        let contents =
+            Contents::collect(&press::pages::load(&workspace, None).unwrap().book, &workspace.src());
+        let mut forks = translated(&workspace, &contents, &translator).unwrap();
+        assert!(!forks.is_empty());
+        let all = forks.iter_mut().flat_map(|(_, fork)| sentences(fork));
+        let english: Vec<_> =
+            all.filter(|sentence| has_words(sentence) && !sentence.starts_with('译')).collect();
+        assert!(english.is_empty(), "{english:#?}");
+    }
+}

@@ -1,0 +1,239 @@
+//! The passages of a page that are translated one by one: paragraphs, headings, cells and items.
+//!
+//! `mdbook-i18n-helpers` groups a page into messages, and spells each in one way, so that a paragraph keeps its translation when
+//! its lines are broken anew. But we do not let it write the page again: it knows neither mdBook's boxes nor our blocks, and would
+//! translate the comments in listings. A translation replaces only the bytes of its passage.
+
+use std::ops::Range;
+use std::sync::LazyLock;
+
+use chapters::contents::Section;
+use chapters::language::is_wide;
+use mdbook_i18n_helpers::{Group, group_events, reconstruct_markdown};
+use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
+use regex::Regex;
+
+fn pattern(text: &str) -> Regex {
+    Regex::new(text).expect("a fixed pattern")
+}
+
+/// A paragraph that is one directive. The directive asks for its own words.
+static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(\{\{#[^}]*\}\}\s*)+$"));
+static SUMMARY: LazyLock<Regex> = LazyLock::new(|| pattern("<summary>(.+?)</summary>"));
+/// What tells a drawing from a program's output: lines and arrows, or words in columns.
+static DRAWN: LazyLock<Regex> = LazyLock::new(|| pattern("[─│▶]|[^ \n] {3,}[a-z]| {9}[a-z]"));
+
+/// A part of a page.
+#[derive(Debug)]
+pub(crate) struct Passage {
+    /// Its bytes in the page.
+    pub(crate) range: Range<usize>,
+    /// Its message; none if it has no words.
+    pub(crate) english: Option<String>,
+    pub(crate) place: Place,
+}
+
+#[derive(Debug)]
+pub(crate) enum Place {
+    Prose,
+    /// With the id that mdBook makes of the English words, unless the heading names one.
+    Heading {
+        id: Option<String>,
+    },
+    Cell {
+        is_first: bool,
+    },
+    /// The title of a fold.
+    Summary,
+    /// A whole block of `text`.
+    Drawing,
+}
+
+/// The passages of a page, in their order.
+pub(crate) fn passages(page: &str) -> Vec<Passage> {
+    let options = Options::ENABLE_TABLES
+        | Options::ENABLE_STRIKETHROUGH
+        | Options::ENABLE_HEADING_ATTRIBUTES
+        | Options::ENABLE_GFM;
+    let (mut found, mut events) = (Vec::new(), Vec::new());
+    let mut parser = Parser::new_ext(page, options).into_offset_iter();
+    while let Some((event, range)) = parser.next() {
+        match event {
+            Event::Start(Tag::CodeBlock(kind)) => {
+                let _ = parser.find(|(event, _)| *event == Event::End(TagEnd::CodeBlock));
+                if kind == CodeBlockKind::Fenced("text".into()) {
+                    found.extend(drawing(page, range.clone()));
+                }
+                // Something must part the text before the block from the text after it.
+                events.push((Event::Rule, range));
+            }
+            Event::Html(_) => {
+                let title = SUMMARY.captures(&page[range.clone()]).and_then(|found| found.get(1));
+                found.extend(title.map(|title| Passage {
+                    range: range.start + title.start()..range.start + title.end(),
+                    english: Some(title.as_str().replace("<code>", "`").replace("</code>", "`")),
+                    place: Place::Summary,
+                }));
+            }
+            Event::SoftBreak => events.push((Event::Text(" ".into()), range)),
+            _ => events.push((event, range)),
+        }
+    }
+    found.extend(prose(page, &events));
+    found.sort_by_key(|passage| passage.range.start);
+    found
+}
+
+/// A line of Markdown as one passage.
+pub(crate) fn line(text: &str) -> Passage {
+    let heading = as_heading(text);
+    let events: Vec<_> = inline(&heading).map(|(event, _)| (0, event)).collect();
+    Passage { range: 0..text.len(), english: message(&events), place: Place::Prose }
+}
+
+/// Within a heading, no line can begin a list or another block.
+pub(crate) fn as_heading(line: &str) -> String {
+    format!("# {line}")
+}
+
+/// The events within a heading, each with its bytes.
+pub(crate) fn inline(heading: &str) -> impl Iterator<Item = (Event<'_>, Range<usize>)> {
+    let events = Parser::new_ext(heading, Options::ENABLE_STRIKETHROUGH).into_offset_iter();
+    events.skip(1).take_while(|(event, _)| !matches!(event, Event::End(TagEnd::Heading(_))))
+}
+
+fn prose(page: &str, events: &[(Event<'_>, Range<usize>)]) -> Vec<Passage> {
+    // The number beside an event is meant for its line. Here it is its index, which leads back to its bytes.
+    let numbered: Vec<_> = events.iter().map(|(event, _)| event.clone()).enumerate().collect();
+    let mut ids = Vec::new();
+    let mut found = Vec::new();
+    for group in group_events(&numbered).expect("only a block of code can fail, and there is none") {
+        let Group::Translate { events: mut group, .. } = group else { continue };
+        group.retain(|(_, event)| {
+            !matches!(event, Event::Start(Tag::Paragraph) | Event::End(TagEnd::Paragraph))
+        });
+        let (Some(&(first, _)), Some(&(last, _))) = (group.first(), group.last()) else { continue };
+        // The bytes of an escaped letter begin behind its backslash.
+        let start = events[first].1.start;
+        let range = start - usize::from(page[..start].ends_with('\\'))..events[last].1.end;
+        let place = match &events[..first] {
+            [.., (Event::Start(Tag::Heading { id, .. }), _)] => {
+                Place::Heading { id: id.is_none().then(|| unique_id(&page[range.clone()], &mut ids)) }
+            }
+            [.., (before, _), (Event::Start(Tag::TableCell), _)] => {
+                Place::Cell { is_first: *before == Event::Start(Tag::TableRow) }
+            }
+            _ => Place::Prose,
+        };
+        if !DIRECTIVE.is_match(&page[range.clone()]) {
+            found.push(Passage { range, english: message(&group), place });
+        }
+    }
+    found
+}
+
+/// The id of a heading. mdBook numbers one that is `taken`.
+fn unique_id(title: &str, taken: &mut Vec<String>) -> String {
+    let id = Section::of(title).fragment;
+    let before = taken.iter().filter(|other| **other == id).count();
+    taken.push(id.clone());
+    if before == 0 { id } else { format!("{id}-{before}") }
+}
+
+fn message(events: &[(usize, Event<'_>)]) -> Option<String> {
+    let texts = events.iter().map(|(_, event)| if let Event::Text(text) = event { &**text } else { " " });
+    let (message, _) = reconstruct_markdown(events, None).ok()?;
+    has_words(&texts.collect::<String>()).then_some(message)
+}
+
+/// A block that is not within a list or a box, if it is a drawing with words in it.
+fn drawing(page: &str, range: Range<usize>) -> Option<Passage> {
+    let text = page[range.clone()].strip_prefix("```text\n")?.strip_suffix("\n```")?;
+    (DRAWN.is_match(text) && has_words(text)).then(|| Passage {
+        range,
+        english: Some(text.into()),
+        place: Place::Drawing,
+    })
+}
+
+/// False for a text that is the same in every language: numbers with units, code, directives, and words of the protocol.
+pub(crate) fn has_words(text: &str) -> bool {
+    static NO_WORDS: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"`[^`]*`|\{\{#[^}]*\}\}|[\d ](ms|min|kb|mb|gb)\b"));
+    let rest = NO_WORDS.replace_all(text, " ");
+    rest.as_bytes().windows(2).any(|pair| pair[0].is_ascii_alphabetic() && pair[1].is_ascii_lowercase())
+}
+
+/// A line of Markdown with tags in place of the stars and underscores of its emphasis.
+///
+/// CommonMark wants a space or a punctuation mark outside of `**注意。**`, and Chinese has no spaces. So while the line is parsed, a
+/// punctuation mark stands between such a delimiter and a Chinese sign.
+pub(crate) fn with_tags(line: &str) -> String {
+    const MARK: char = '\u{2e31}';
+    let is_border = |one: char, other: char| matches!(one, '*' | '_') && !other.is_ascii();
+    let mut marked = String::new();
+    for letter in line.chars() {
+        if marked.chars().next_back().is_some_and(|last| is_border(last, letter) || is_border(letter, last)) {
+            marked.push(MARK);
+        }
+        marked.push(letter);
+    }
+    let heading = as_heading(&marked);
+    let (mut tagged, mut done) = (String::new(), as_heading("").len());
+    for (event, Range { start, end }) in inline(&heading) {
+        let (delimiter, tag) = match event {
+            Event::Start(Tag::Strong) => (start..start + 2, "<strong>"),
+            Event::End(TagEnd::Strong) => (end - 2..end, "</strong>"),
+            // The style sheet stresses Chinese signs in another way than letters.
+            Event::Start(Tag::Emphasis) if heading[start..end].contains(is_wide) => {
+                (start..start + 1, "<em class=\"wide\">")
+            }
+            Event::Start(Tag::Emphasis) => (start..start + 1, "<em>"),
+            Event::End(TagEnd::Emphasis) => (end - 1..end, "</em>"),
+            _ => continue,
+        };
+        tagged.extend([&heading[done..delimiter.start], tag]);
+        done = delimiter.end;
+    }
+    (tagged + &heading[done..]).replace(MARK, "")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn messages(page: &str) -> Vec<String> {
+        passages(page).into_iter().filter_map(|passage| passage.english).collect()
+    }
+
+    #[test]
+    fn a_message_does_not_depend_on_its_lines_or_its_box() {
+        let message = "**Predict.** Is _it_ `so`?";
+        assert_eq!(messages("> [!TIP]\n> **Predict.** Is\n> *it* `so`?\n"), [message]);
+        assert_eq!(messages("- **Predict.**\n  Is *it* `so`?\n"), [message]);
+        assert_eq!(line("**Predict.** Is *it* `so`?").english.unwrap(), message);
+    }
+
+    #[test]
+    fn code_output_numbers_and_directives_are_no_messages() {
+        let page = "```rust\n// A comment\n```\n\n```text\nport 7000\n```\n\n{{#figure a \"Its caption\"}}\n\n\
+                    | `code` | 10 ms | ASK | {{#default port}} | a word |\n|-|-|-|-|-|\n\n\
+                    ```text\none ─▶ two\n```\n\n<details><summary>Answer</summary>\n";
+        assert_eq!(messages(page), ["a word", "one ─▶ two", "Answer"]);
+    }
+
+    #[test]
+    fn emphasis_needs_no_spaces_beside_chinese() {
+        for (line, tagged) in [
+            ("**预测。**哨兵", "<strong>预测。</strong>哨兵"),
+            (
+                "叫**“纪元”**的数，_不_是*b*的",
+                "叫<strong>“纪元”</strong>的数，<em class=\"wide\">不</em>是<em>b</em>的",
+            ),
+            ("**[承诺](#a)：**一票", "<strong>[承诺](#a)：</strong>一票"),
+            ("5. 用 `*中*` 和 a_b_c，2 * 3", "5. 用 `*中*` 和 a_b_c，2 * 3"),
+        ] {
+            assert_eq!(with_tags(line), tagged);
+        }
+    }
+}

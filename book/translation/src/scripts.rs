@@ -1,0 +1,99 @@
+//! The words that a page needs while it runs: those of our scripts, of the engine, and of mdBook's own buttons.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::sync::LazyLock;
+
+use anyhow::{Context, Result};
+use chapters::language::Language;
+use chapters::workspace::Workspace;
+use regex::Regex;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::messages::Form;
+use crate::template;
+use crate::translator::Translator;
+
+/// The folders with scripts, from `book/src`.
+const FOLDERS: [&str; 3] = ["play", "quiz", "../theme/translated"];
+
+/// `t("…")` or `tParts("…")`, and a comment for the translator that may follow the text: `t("Cut" /* A verb. */)`.
+static CALL: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\bt(?:Parts)?\(("(?:[^"\\]|\\.)*")(?: /\* (.*?) \*/)?"#).expect("a fixed pattern")
+});
+
+/// What a translator is told about a sentence of the engine.
+pub(crate) const MOMENT: &str =
+    "A line in the log of a scene. The values are names of hosts, keys or numbers.";
+
+/// The texts that other programs bring into a page, as `book/po/elsewhere.toml` lists them.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Elsewhere {
+    /// What the engine says when something happens.
+    pub(crate) moments: Vec<String>,
+    /// Its titles and descriptions of scenes and settings.
+    scenes: Vec<String>,
+    /// What it says when it cannot do what the reader wants.
+    refusals: Vec<String>,
+    /// The words of mdBook's theme.
+    mdbook: Vec<String>,
+}
+
+impl Elsewhere {
+    /// The name of the file in `book/po`.
+    pub const FILE: &str = "elsewhere.toml";
+
+    /// Reads the list; a book without one has no such texts.
+    pub fn read(workspace: &Workspace) -> Result<Elsewhere> {
+        let file = workspace.po().join(Self::FILE);
+        let text = fs::read_to_string(&file).unwrap_or_default();
+        toml::from_str(&text).with_context(|| format!("cannot read {}", workspace.show(&file)))
+    }
+
+    /// True if this text of the engine can be translated.
+    pub fn knows(&self, text: &str) -> bool {
+        [&self.moments, &self.scenes, &self.refusals]
+            .iter()
+            .any(|list| template::recognise(text, list).is_some())
+    }
+}
+
+/// The script that gives all others their words.
+pub(crate) fn words(workspace: &Workspace, translator: &Translator) -> Result<String> {
+    let mut ours = BTreeMap::new();
+    for folder in FOLDERS.map(Path::new) {
+        let entries = fs::read_dir(workspace.src().join(folder)).into_iter().flatten().flatten();
+        let mut files: Vec<_> = entries.map(|entry| folder.join(entry.file_name())).collect();
+        files.sort();
+        for file in files.iter().filter(|file| file.extension().is_some_and(|kind| kind == "js")) {
+            translator.at(file, 0);
+            for call in CALL.captures_iter(&fs::read_to_string(workspace.src().join(file))?) {
+                let english: String = serde_json::from_str(&call[1])
+                    .with_context(|| format!("{}: {}", file.display(), &call[0]))?;
+                ours.extend(pair(&english, call.get(2).map_or("", |what| what.as_str()), translator));
+            }
+        }
+    }
+    translator.at(&Path::new("../po").join(Elsewhere::FILE), 0);
+    let Elsewhere { moments, scenes, refusals, mdbook } = &translator.elsewhere;
+    let lists = [
+        (moments, MOMENT),
+        (scenes, "Describes a scene or a setting."),
+        (refusals, "The engine refuses something."),
+    ];
+    let texts = lists.into_iter().flat_map(|(list, what)| list.iter().map(move |english| (english, what)));
+    // Also those without a translation: otherwise a shorter template would take their sentences.
+    let engine: BTreeMap<_, _> =
+        texts.map(|(english, what)| (english, translator.text(english, what))).collect();
+    ours.extend(
+        mdbook.iter().filter_map(|english| pair(english, "In mdBook's frame around the page.", translator)),
+    );
+    Ok(format!("globalThis.haWords = {};\n", json!({ "texts": ours, "engine": engine })))
+}
+
+fn pair<'a>(english: &str, what: &str, translator: &'a Translator) -> Option<(String, &'a str)> {
+    Some((english.into(), translator.find(english, Form::Plain, what)?))
+}

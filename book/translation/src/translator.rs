@@ -1,0 +1,146 @@
+//! Gives the preprocessor its words in another language, and notes what it was asked for.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard};
+
+use anyhow::Result;
+use chapters::data::Recording;
+use chapters::figure::{escape, with_code};
+use chapters::language::{Language, is_wide};
+use chapters::workspace::Workspace;
+
+use crate::catalog::Catalog;
+use crate::markdown::{self, Passage, Place};
+use crate::messages::{Form, Message};
+use crate::recordings;
+use crate::scripts::Elsewhere;
+
+/// The page on which the first cell of a row is a term. It is shown in both languages.
+const GLOSSARY: &str = "glossary.md";
+
+/// One language.
+pub(crate) struct Translator {
+    catalog: Catalog,
+    pub(crate) elsewhere: Elsewhere,
+    notes: Mutex<Notes>,
+}
+
+#[derive(Default)]
+struct Notes {
+    file: PathBuf,
+    line: usize,
+    asked: Vec<Message>,
+}
+
+impl Translator {
+    pub(crate) fn new(workspace: &Workspace, catalog: Catalog) -> Result<Translator> {
+        Ok(Translator { catalog, elsewhere: Elsewhere::read(workspace)?, notes: Mutex::default() })
+    }
+
+    /// Every message that it was asked for, as often as it was asked.
+    pub(crate) fn asked(&self) -> Vec<Message> {
+        std::mem::take(&mut self.notes().asked)
+    }
+
+    /// The translation of a message, if there is one.
+    pub(crate) fn find(&self, english: &str, form: Form, what: &str) -> Option<&str> {
+        let mut notes = self.notes();
+        let (files, line) = (vec![notes.file.clone()], notes.line);
+        notes.asked.push(Message { english: english.into(), form, what: what.into(), files, line });
+        self.catalog.get(english).map(String::as_str)
+    }
+
+    fn notes(&self) -> MutexGuard<'_, Notes> {
+        self.notes.lock().expect("nobody panics while holding it")
+    }
+
+    /// What takes the place of a passage, whose text in the page is `source`.
+    fn passage(&self, Passage { english, place, .. }: &Passage, source: &str, what: &str) -> String {
+        let prose = |what| match english.as_ref().map(|english| self.find(english, Form::Markdown, what)) {
+            Some(Some(translation)) => markdown::with_tags(translation),
+            Some(None) => untranslated(source),
+            None => source.into(),
+        };
+        match place {
+            Place::Prose => prose(what),
+            Place::Heading { id: Some(id) } => format!("{} {{#{id}}}", prose("A heading.")),
+            Place::Heading { id: None } => prose("A heading."),
+            Place::Cell { is_first } => {
+                let cell = prose("A cell of a table.").replace("\\|", "|").replace('|', "\\|");
+                let is_term = *is_first && self.notes().file == Path::new(GLOSSARY);
+                match source
+                    .split("**")
+                    .nth(1)
+                    .filter(|term| is_term && !cell.contains(&format!("**{term}**")))
+                {
+                    Some(term) if !cell.starts_with(&format!("<strong>{term}<")) => {
+                        format!("<span class=\"term\" lang=\"en\">{term}</span> {cell}")
+                    }
+                    _ => cell,
+                }
+            }
+            Place::Summary => {
+                let found = english
+                    .as_ref()
+                    .and_then(|english| self.find(english, Form::Plain, "The title of a fold."));
+                found.map_or_else(|| untranslated(source), with_code)
+            }
+            Place::Drawing => {
+                let what = "A drawing. Keep its columns: a Chinese sign takes two. Commands and names from the code stay.";
+                let found = english.as_ref().and_then(|english| self.find(english, Form::Drawing, what));
+                found.map_or_else(|| source.into(), drawing)
+            }
+        }
+    }
+}
+
+impl Language for Translator {
+    fn at(&self, file: &Path, line: usize) {
+        let mut notes = self.notes();
+        (notes.file, notes.line) = (file.into(), line);
+    }
+
+    fn document(&self, english: &str) -> String {
+        // Otherwise it is a text that a directive has brought in, all of which belongs to the directive's line.
+        let is_page = self.notes().line == 0;
+        let (mut translated, mut done) = (String::new(), 0);
+        for passage in markdown::passages(english) {
+            let range = passage.range.clone();
+            if is_page {
+                self.notes().line = english[..range.start].matches('\n').count() + 1;
+            }
+            translated += &english[done..range.start];
+            translated += &self.passage(&passage, &english[range.clone()], "");
+            done = range.end;
+        }
+        translated + &english[done..]
+    }
+
+    fn line(&self, english: &str, what: &str) -> String {
+        self.passage(&markdown::line(english), english, what)
+    }
+
+    fn text(&self, english: &str, what: &str) -> String {
+        let found = if english.is_empty() { None } else { self.find(english, Form::Plain, what) };
+        found.unwrap_or(english).into()
+    }
+
+    fn recording(&self, english: Recording) -> Recording {
+        recordings::translated(english, self)
+    }
+}
+
+/// English with the mark that the style sheet shows.
+fn untranslated(english: &str) -> String {
+    format!("<span class=\"untranslated\" lang=\"en\">{english}</span>")
+}
+
+/// A drawing as HTML. No font makes a Chinese sign exactly as wide as two letters, so the style sheet does.
+fn drawing(text: &str) -> String {
+    let letters: Vec<char> = escape(text).chars().collect();
+    let runs = letters.chunk_by(|one, other| is_wide(*one) == is_wide(*other)).map(|run| {
+        let text: String = run.iter().collect();
+        if is_wide(run[0]) { format!("<span class=\"wide\">{text}</span>") } else { text }
+    });
+    format!("<pre><code class=\"nohighlight\">{}</code></pre>", runs.collect::<String>())
+}

@@ -1,0 +1,244 @@
+//! A small book in two languages: its pages, its file of translations, and the check of that file.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Command, Stdio};
+
+use chapters::workspace::Workspace;
+use trace::Trace;
+
+const PAGE: &str = r#"# 1. The vote
+
+> [!TIP]
+> **Predict.** Who gets
+> the vote of [epoch](#the-epoch) `3`?
+
+## The epoch
+
+It only grows, and each voter has one vote in it.
+
+{{#figure run "A run."}}
+
+```text
+PING    a question
+```
+
+```experiment
+name = "reads"
+question = "Which one?"
+guesses = ["This.", "That."]
+answer = 1
+because = "So it is."
+button = "Try"
+```
+"#;
+
+const BOX: &str = "**Predict.** Who gets the vote of [epoch](#the-epoch) `3`?";
+const PARAGRAPH: &str = "It only grows, and each voter has one vote in it.";
+const MOMENT: &str = "{host} is a master now.";
+
+const CHINESE: [(&str, &str); 9] = [
+    ("(this language)", "中文"),
+    ("1. The vote", "1. 投票"),
+    (BOX, "**预测。**谁得到[纪元](#the-epoch) `3` 的票？"),
+    ("The epoch", "纪元"),
+    (PARAGRAPH, "它只增不减。"),
+    ("A run.", "一次运行。"),
+    (MOMENT, "{host} 现在是主节点。"),
+    ("PING    a question", "PING    提问"),
+    ("This.", "这个。"),
+];
+
+struct Book {
+    workspace: Workspace,
+    _folder: tempfile::TempDir,
+}
+
+impl Book {
+    fn new(translations: &[(&str, &str)]) -> Book {
+        let folder = tempfile::tempdir().unwrap();
+        let book = Book { workspace: Workspace::at(folder.path()), _folder: folder };
+        let mut run = Trace::new("the run");
+        run.message(core_types::Millis(1), "a", "b", "PING");
+        run.note(core_types::Millis(2), None, "b is a master now.");
+        book.write("book.toml", "[output.html]\n");
+        book.write("src/SUMMARY.md", "- [1. The vote](a.md)\n");
+        book.write("src/a.md", PAGE);
+        book.write("src/traces/run.json", &run.to_json());
+        book.write("po/elsewhere.toml", &format!("moments = [{MOMENT:?}]"));
+        book.write(
+            "po/README.md",
+            "| English | 中文 | not |\n|---|---|---|\n| epoch | 纪元 | 时代、任期 |\n",
+        );
+        let real = Workspace::find().unwrap();
+        for asset in
+            ["switch.js", "frame.js", "search.js", "text.css"].map(|name| format!("theme/translated/{name}"))
+        {
+            book.write(&asset, &fs::read_to_string(real.book.join(&asset)).unwrap());
+        }
+        let file = fs::read_to_string(real.po().join("zh-CN.po")).unwrap().replace('\r', "");
+        let head = file.trim_start().split("\n\n").next().unwrap();
+        let entries = translations
+            .iter()
+            .map(|(english, chinese)| format!("\nmsgid {english:?}\nmsgstr {chinese:?}\n"));
+        book.write("po/zh-CN.po", &format!("{head}\n{}", entries.collect::<String>()));
+        book
+    }
+
+    fn write(&self, path: &str, text: &str) {
+        let path = self.workspace.book.join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.workspace.book.join(path)).unwrap()
+    }
+
+    /// Builds the book, and returns its Chinese page.
+    fn build(&self) -> String {
+        let built = translation::build(&self.workspace, None);
+        assert!(built.is_good(), "{:#?}", built.report(&self.workspace));
+        self.read("book/zh-CN/a.html")
+    }
+
+    fn check(&self) -> translation::Checked {
+        translation::check(&self.workspace, "zh-CN").unwrap()
+    }
+
+    fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_translation"));
+        command.current_dir(&self.workspace.root).args(arguments);
+        command
+    }
+}
+
+#[track_caller]
+fn has_all(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "no {part} in {text}");
+    }
+}
+
+#[test]
+fn the_chinese_page_has_the_ids_of_the_english_one_and_each_leads_to_the_other() {
+    let book = Book::new(&CHINESE);
+    has_all(
+        &book.build(),
+        &[
+            "<html lang=\"zh-CN\"",
+            "<title>1. 投票",
+            "<h2 id=\"the-epoch\">",
+            "blockquote-tag-tip",
+            "<strong>预测。</strong>谁得到<a href=\"#the-epoch\">纪元</a> <code>3</code> 的票？",
+            ">b 现在是主节点。</text>",
+            "<figcaption>一次运行。</figcaption>",
+            "PING    <span class=\"wide\">提问</span>",
+            "[&quot;这个。&quot;,&quot;That.&quot;],&quot;english&quot;:[&quot;This.&quot;,",
+            "href=\"../a.html\" hreflang=\"en\"",
+        ],
+    );
+    has_all(
+        &book.read("book/a.html"),
+        &[PARAGRAPH, "href=\"zh-CN/a.html\" hreflang=\"zh-CN\" lang=\"zh-CN\">中文</a>"],
+    );
+}
+
+#[test]
+fn a_paragraph_that_has_changed_is_english_with_a_mark_until_it_is_translated_again() {
+    let book = Book::new(&CHINESE);
+    let before = book.check().untranslated;
+    book.write("src/a.md", &PAGE.replace("one vote", "two votes"));
+    let marked =
+        "<span class=\"untranslated\" lang=\"en\">It only grows, and each voter has two votes in it.</span>";
+    has_all(&book.build(), &[marked]);
+    let checked = book.check();
+    assert_eq!((checked.untranslated, checked.problems), (before + 1, Vec::new()));
+
+    assert!(book.command(&["translate"]).output().unwrap().status.success());
+    let file = book.read("po/zh-CN.po");
+    let fuzzy = "#: src/a.md\n#, fuzzy\nmsgid \"It only grows, and each voter has two votes in it.\"\nmsgstr \"它只增不减。\"";
+    has_all(&file, &[fuzzy, "msgid \"The epoch\"\nmsgstr \"纪元\"", "msgid \"Which one?\"\nmsgstr \"\""]);
+    assert!(!file.contains(PARAGRAPH) && file.find("The epoch") < file.find("Which one?"), "{file}");
+    has_all(&book.build(), &[marked]);
+    translation::update(&book.workspace, "zh-CN").unwrap();
+    assert_eq!(book.read("po/zh-CN.po"), file);
+
+    book.write("po/zh-CN.po", &file.replace("#, fuzzy\n", ""));
+    has_all(&book.build(), &["<p>它只增不减。</p>"]);
+}
+
+#[test]
+fn what_is_broken_in_a_translation_has_its_line() {
+    for (english, chinese, what) in [
+        (BOX, "**预测。**纪元 `3`？", "lacks link to #the-epoch"),
+        (BOX, "**预测。**[纪元](#the-epoch) `4`？", "lacks code `3`"),
+        (BOX, "**预测。[纪元](#the-epoch) `3`？", "lacks bold text"),
+        (PARAGRAPH, "它<b>只增不减。", "has no tag <b>"),
+        (PARAGRAPH, "它*只增不减。", "has no single *"),
+        (PARAGRAPH, "它只增\n不减。", "has no line break"),
+        ("A run.", "**一次**运行。", "has no bold text"),
+        (MOMENT, "{主机} 现在是主节点。", "lacks placeholder {host}"),
+        ("The epoch", "任期", "write 纪元, not 任期"),
+    ] {
+        let book = Book::new(&[(english, chinese)]);
+        let problems = book.check().problems;
+        let problem = problems.iter().find(|problem| problem.what.contains(what));
+        let line = problem.unwrap_or_else(|| panic!("{chinese}: {problems:#?}")).line;
+        assert_eq!(book.read("po/zh-CN.po").lines().nth(line - 1).unwrap(), format!("msgid {english:?}"));
+    }
+}
+
+#[test]
+fn a_file_that_is_no_gettext_stops_the_build_and_says_where() {
+    let book = Book::new(&CHINESE);
+    let file = book.read("po/zh-CN.po");
+    let line = chapters::problem::line_of(&file, "这个");
+    for (from, to, what) in [
+        ("这个", "\"这个", format!("zh-CN.po:{line}: ")),
+        ("Plural-Forms", "Forms", "lacks `Plural-Forms`".into()),
+    ] {
+        book.write("po/zh-CN.po", &file.replace(from, to));
+        has_all(&translation::build(&book.workspace, None).report(&book.workspace).concat(), &[&what]);
+        has_all(&book.check().problems[0].to_string(), &[&what]);
+    }
+}
+
+/// `cargo book serve`, until it goes out of scope.
+struct Server(Child);
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
+/// Serves the book, and returns the answers for the address that it names and for the path `other`.
+fn served(book: &Book, language: &str, other: &str) -> [String; 2] {
+    let mut command = book.command(&["serve", "--port", "0", "--language", language]);
+    let mut server = Server(command.stdout(Stdio::piped()).spawn().unwrap());
+    let line = BufReader::new(server.0.stdout.as_mut().unwrap()).lines().next().unwrap().unwrap();
+    let url = line.split(' ').find_map(|word| word.strip_prefix("http://")).unwrap();
+    let (address, first) = url.split_at(url.find('/').unwrap());
+    [first, other].map(|path| {
+        let mut stream = TcpStream::connect(address).unwrap();
+        write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).unwrap();
+        answer
+    })
+}
+
+#[test]
+fn a_served_page_has_a_switch_only_if_the_other_language_is_served_too() {
+    let book = Book::new(&CHINESE);
+    let [chinese, english] = served(&book, "zh-CN", "/index.html");
+    has_all(&chinese, &["它只增不减。", "href=\"../index.html\""]);
+    has_all(&english, &[PARAGRAPH, "href=\"zh-CN/index.html\""]);
+    let [english, chinese] = served(&book, "en", "/zh-CN/index.html");
+    assert!(english.contains(PARAGRAPH) && !english.contains("zh-CN") && chinese.starts_with("HTTP/1.0 404"));
+
+    let refused = book.command(&["serve", "--language", "zh"]).output().unwrap();
+    has_all(&String::from_utf8_lossy(&refused.stderr), &["no language `zh`: choose one of en, zh-CN"]);
+}
