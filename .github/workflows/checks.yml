@@ -40,6 +40,7 @@ jobs:
       # It installs the newest Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       - run: bash .ci/run
+      # English at the top, Chinese below /zh-CN/.
       - run: cargo book build --output target/site
       - uses: actions/upload-pages-artifact@v3
         with:
