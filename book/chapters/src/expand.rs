@@ -143,7 +143,7 @@ impl Page<'_> {
                 self.must_close(text, number, &body);
                 match Experiment::parse(number, &body) {
                     Ok(experiment) => {
-                        out.push_str(&experiment.translated(self.language).to_html(self.path()))
+                        out.push_str(&experiment.translated(self.language).to_html(self.path()));
                     }
                     Err((line, what)) => self.problem(line, what),
                 }

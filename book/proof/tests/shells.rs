@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
+use chapters::language::English;
 use chapters::session::{self, Console};
 use regex::Regex;
 
@@ -99,7 +100,7 @@ fn in_blocks(text: &str) -> Vec<String> {
     static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"<span class="command( more)?">(.*?)</span>"#).expect("a fixed pattern")
     });
-    let mut html: String = session::blocks(text).iter().map(session::Block::to_html).collect();
+    let mut html: String = session::blocks(text).iter().map(|block| block.to_html(&English)).collect();
     let mut lines = text.lines().enumerate();
     while let Some((_, line)) = lines.next() {
         if let Some(console) = Console::read(line) {

@@ -28,8 +28,11 @@ export function fromEngine(english) {
     return found ? filled(found.translation, found.pattern.exec(english).groups).join("") : english;
 }
 
-/** Sentences, one after the other. A Chinese full stop has its space in itself. */
-export const sentences = (...all) => all.filter(Boolean).join(" ").replace(/([。？！：]) /g, "$1");
+/** A sentence that another one follows. A Chinese full stop has its space in itself. */
+export const spaced = sentence => /[。？！：]$/.test(sentence) ? sentence : `${sentence} `;
+
+/** Sentences, one after the other. */
+export const sentences = (...all) => all.filter(Boolean).map(spaced).join("").trimEnd();
 
 /** How many letters are as wide as a text: a Chinese sign counts as two. */
 export const columns = text => text.replace(WIDE, "..").length;

@@ -3,7 +3,7 @@
 import { bringIntoView, button, make, setAddress, withCode } from "./dom.js";
 import { loadFork } from "./files.js";
 import { drawFork, drawRun, playButton } from "./fork.js";
-import { sentences, t } from "./language.js";
+import { sentences, spaced, t } from "./language.js";
 import { START, fromAddress, riddles, shuffled, toAddress } from "./riddles.js";
 import { withStorage } from "./storage.js";
 import { styles } from "./styles.js";
@@ -63,7 +63,7 @@ export async function open(element) {
 /** The ways to try the nodes out: by hand, and with experiments whose timing no hand could meet. */
 function trials({ missing, choices }, address) {
     const experiments = shuffled(choices, address).map(({ promise, run }, place) => {
-        const title = make("summary", {}, make("b", {}, t("Experiment {number}.", { number: place + 1 }), " "), withCode(beginning(promise.recorded)));
+        const title = make("summary", {}, make("b", {}, spaced(t("Experiment {number}.", { number: place + 1 }))), withCode(beginning(promise.recorded)));
         return make("details", { class: "riddle-experiment" }, title, playable(run));
     });
     // In the scene of its own experiment, the missing promise is sure to matter.

@@ -1,7 +1,7 @@
 // Searches for words that have no spaces around them. mdBook's index knows only words of Latin letters, but it also holds the text of
 // each section. So for any other word we look through these texts, and mdBook shows the results.
 
-if (globalThis.elasticlunr) {
+{
     const t = (english, values) => (haWords.texts[english] ?? english).replace(/\{(\w+)\}/g, (_, name) => values[name]);
     const NO_SPACES = /\p{Script=Han}/u;
     /** A word in a heading counts as much as so many in the text. */

@@ -167,16 +167,20 @@ pub(crate) fn has_words(text: &str) -> bool {
 /// A line of Markdown with tags in place of the stars and underscores of its emphasis.
 ///
 /// CommonMark wants a space or a punctuation mark outside of `**注意。**`, and Chinese has no spaces. So while the line is parsed, a
-/// punctuation mark stands between such a delimiter and a Chinese sign.
+/// delimiter beside a Chinese sign has a punctuation mark on both sides.
 pub(crate) fn with_tags(line: &str) -> String {
     const MARK: char = '\u{2e31}';
-    let is_border = |one: char, other: char| matches!(one, '*' | '_') && !other.is_ascii();
+    let letters: Vec<char> = line.chars().collect();
+    let is_delimiter = |letter: &char| matches!(letter, '*' | '_');
     let mut marked = String::new();
-    for letter in line.chars() {
-        if marked.chars().next_back().is_some_and(|last| is_border(last, letter) || is_border(letter, last)) {
-            marked.push(MARK);
-        }
-        marked.push(letter);
+    let mut end = 0;
+    for run in letters.chunk_by(|one, other| is_delimiter(one) == is_delimiter(other)) {
+        end += run.len();
+        let around = [letters[..end - run.len()].last(), letters.get(end)];
+        let is_marked = is_delimiter(&run[0]) && around.iter().flatten().any(|letter| !letter.is_ascii());
+        let [before, behind] =
+            around.map(|letter| letter.filter(|letter| is_marked && !letter.is_whitespace()).map(|_| &MARK));
+        marked.extend(before.into_iter().chain(run).chain(behind));
     }
     let heading = as_heading(&marked);
     let (mut tagged, mut done) = (String::new(), as_heading("").len());
@@ -230,6 +234,7 @@ mod tests {
                 "叫**“纪元”**的数，_不_是*b*的",
                 "叫<strong>“纪元”</strong>的数，<em class=\"wide\">不</em>是<em>b</em>的",
             ),
+            ("**满了。**Redis 和 A**“甲”**", "<strong>满了。</strong>Redis 和 A<strong>“甲”</strong>"),
             ("**[承诺](#a)：**一票", "<strong>[承诺](#a)：</strong>一票"),
             ("5. 用 `*中*` 和 a_b_c，2 * 3", "5. 用 `*中*` 和 a_b_c，2 * 3"),
         ] {

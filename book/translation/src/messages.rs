@@ -1,7 +1,7 @@
 //! All that there is to translate, in the order in which a reader meets it.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use chapters::contents::Contents;
@@ -51,7 +51,7 @@ pub(crate) fn all(workspace: &Workspace) -> Result<Vec<Message>> {
 
     let mut asked = translator.asked();
     asked.sort_by_cached_key(|Message { files, line, .. }| {
-        let page = contents.pages.iter().position(|page| files[0] == PathBuf::from(&page.path));
+        let page = contents.pages.iter().position(|page| files[0] == Path::new(&page.path));
         (page.unwrap_or(usize::MAX), *line)
     });
     Ok(merged(asked))

@@ -20,6 +20,17 @@ use crate::{catalog, forks};
 
 /// The folder, in the theme and beside the pages, with the scripts and styles that a book in several languages needs.
 const ASSETS: &str = "translated";
+/// The script with the words of a language. It is written for each; the others are copied from the theme.
+const WORDS: &str = "words.js";
+/// What a translated page loads, each before this text of mdBook's. An English page loads only the first.
+const INSERTED: [(&str, &str); 5] = [
+    ("switch.js", "</body>"),
+    ("frame.js", "</body>"),
+    (WORDS, "</head>"),
+    ("text.css", "</head>"),
+    // An address can begin a search at once.
+    ("search.js", "<script src=\"searcher"),
+];
 /// Where the switch goes in mdBook's menu bar.
 const MENU: &str = "<div class=\"right-buttons\">";
 
@@ -30,6 +41,14 @@ struct Edition {
     name: String,
     /// Its folder, from that of the English pages: `zh-CN/`.
     folder: String,
+}
+
+impl Edition {
+    /// The switch that leads to one of its pages.
+    fn link(&self, page: &str) -> String {
+        let (code, name) = (&self.code, escape(&self.name));
+        format!("<a class=\"language\" href=\"{page}\" hreflang=\"{code}\" lang=\"{code}\">{name}</a>")
+    }
 }
 
 /// Builds the book in all its languages.
@@ -81,7 +100,7 @@ fn write(workspace: &Workspace, code: &str, output: &Path) -> Result<Edition> {
     }
     press::offline::write(&output)?;
     fs::create_dir_all(output.join(ASSETS))?;
-    fs::write(output.join(ASSETS).join("words.js"), scripts::words(workspace, &translator)?)?;
+    fs::write(output.join(ASSETS).join(WORDS), scripts::words(workspace, &translator)?)?;
     Ok(Edition { code: code.into(), name, folder: format!("{code}/") })
 }
 
@@ -90,22 +109,13 @@ fn write(workspace: &Workspace, code: &str, output: &Path) -> Result<Edition> {
 fn finish(workspace: &Workspace, edition: &Edition, all: &[Edition], output: &Path) -> Result<()> {
     let output = output.join(&edition.folder);
     let is_english = edition.folder.is_empty();
-    let assets: &[&str] =
-        if is_english { &["switch.js"] } else { &["switch.js", "frame.js", "search.js", "text.css"] };
+    let assets = if is_english { &INSERTED[..1] } else { &INSERTED };
     fs::create_dir_all(output.join(ASSETS))?;
-    for asset in assets {
+    for (asset, _) in assets.iter().filter(|(asset, _)| *asset != WORDS) {
         let file = workspace.book.join("theme").join(ASSETS).join(asset);
         fs::copy(&file, output.join(ASSETS).join(asset))
             .with_context(|| format!("cannot copy {}", file.display()))?;
     }
-    // The words are there before any script that asks for them.
-    let words =
-        if is_english { String::new() } else { format!("<script src=\"{ASSETS}/words.js\"></script>\n") };
-    let tag = |asset: &&str| match asset.ends_with(".css") {
-        true => format!("<link rel=\"stylesheet\" href=\"{ASSETS}/{asset}\">\n"),
-        false => format!("<script defer src=\"{ASSETS}/{asset}\"></script>\n"),
-    };
-    let head = words + &assets.iter().map(tag).collect::<String>();
     let up = if is_english { "" } else { "../" };
     for entry in fs::read_dir(&output)? {
         let file = entry?.path();
@@ -115,11 +125,17 @@ fn finish(workspace: &Workspace, edition: &Edition, all: &[Edition], output: &Pa
             continue;
         }
         let same = if name == "404.html" { "index.html" } else { &name };
-        let links = all.iter().filter(|other| other.code != edition.code).map(|Edition { code, name, folder }| {
-            format!("<a class=\"language\" href=\"{up}{folder}{same}\" hreflang=\"{code}\" lang=\"{code}\">{}</a>", escape(name))
-        });
-        let page = page.replacen(MENU, &format!("{MENU}{}", links.collect::<String>()), 1);
-        fs::write(&file, page.replacen("</head>", &format!("{head}</head>"), 1))?;
+        let others = all.iter().filter(|other| other.code != edition.code);
+        let links = others.map(|other| other.link(&format!("{up}{}{same}", other.folder)));
+        let mut page = page.replacen(MENU, &format!("{MENU}{}", links.collect::<String>()), 1);
+        for (asset, place) in assets {
+            let tag = match asset.ends_with(".css") {
+                true => format!("<link rel=\"stylesheet\" href=\"{ASSETS}/{asset}\">"),
+                false => format!("<script src=\"{ASSETS}/{asset}\"></script>"),
+            };
+            page = page.replacen(place, &format!("{tag}\n{place}"), 1);
+        }
+        fs::write(&file, page)?;
     }
     Ok(())
 }
