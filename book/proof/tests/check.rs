@@ -261,3 +261,34 @@ fn a_session_without_a_name() {
     let book = SmallBook::new("# A\n\n```session\n$ ha-cli PING\n```\n");
     one(&book.check(&[Part::Chapters]), "book/src/a.md:3: ", "needs a name");
 }
+
+#[test]
+fn a_missing_translation_is_no_problem_and_a_broken_one_is() {
+    let book = SmallBook::new("# A\n\nOne <a id=\"x\"></a>word.\n\nSee [it](#x).\n");
+    let real = chapters::workspace::Workspace::find().unwrap();
+    for asset in ["switch.js", "frame.js", "search.js", "text.css"] {
+        book.write(&format!("book/theme/translated/{asset}"), "");
+    }
+    let file = std::fs::read_to_string(real.po().join("zh-CN.po")).unwrap();
+    let head = file.trim_start().split("\n\n").next().unwrap();
+    book.write("book/po/zh-CN.po", head);
+    assert_eq!(book.check(&[Part::Chapters, Part::Links, Part::Translations]), Vec::<String>::new());
+
+    book.write("book/po/zh-CN.po", &format!("{head}\n\nmsgid \"See [it](#x).\"\nmsgstr \"见[它](#y)。\"\n"));
+    let problems = book.check(&[Part::Links]);
+    assert!(
+        problems.iter().any(|problem| problem.contains("zh-CN") && problem.contains("has no `#y`")),
+        "{problems:#?}"
+    );
+    assert_eq!(book.check(&[Part::Translations]).len(), 2, "a link is lost, and one is new");
+
+    book.write(
+        "book/po/zh-CN.po",
+        &format!("{head}\n\nmsgid \"One <a id=\\\"x\\\"></a>word.\"\nmsgstr \"一个词。\"\n"),
+    );
+    let problems = book.check(&[Part::Links]);
+    assert!(
+        problems.iter().any(|problem| problem.contains("lacks the `#x` of the English page")),
+        "{problems:#?}"
+    );
+}

@@ -19,7 +19,7 @@ const TERMS: &str = "README.md";
 
 /// A directive, a real brace, or a placeholder.
 static BRACES: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\{\{#[^}]*\}\}|\{\{|\}\}|\{[^{}]*\}").expect("a fixed pattern"));
+    LazyLock::new(|| Regex::new(r"\{\{#[^}]*\}\}|\{\{|\}\}|\{[^{}`]*\}").expect("a fixed pattern"));
 /// The number in the title of an exercise's box, by which the quiz finds the box.
 static EXERCISE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^\*\*[^·*]*?(\d+\.\d+) ?·").expect("a fixed pattern"));
@@ -137,4 +137,17 @@ fn line_of(text: &str, english: &str) -> usize {
         parts.collect::<String>() == english
     };
     (0..lines.len()).find(is_at).map_or(0, |index| index + 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_between_two_braces_in_code_are_no_placeholder() {
+        assert_eq!(
+            kept("Between `{` and `}`.", Form::Markdown),
+            kept("在 `{` 与 `}` 之间。", Form::Markdown)
+        );
+    }
 }

@@ -18,6 +18,9 @@ use crate::scripts::Elsewhere;
 /// The page on which the first cell of a row is a term. It is shown in both languages.
 const GLOSSARY: &str = "glossary.md";
 
+/// A cell with so many Chinese signs is marked, and the style sheet keeps its column wide enough to read.
+const LONG_CELL: usize = 16;
+
 /// One language.
 pub(crate) struct Translator {
     catalog: Catalog,
@@ -66,18 +69,8 @@ impl Translator {
             Place::Heading { id: Some(id) } => format!("{} {{#{id}}}", prose("A heading.")),
             Place::Heading { id: None } => prose("A heading."),
             Place::Cell { is_first } => {
-                let cell = prose("A cell of a table.").replace("\\|", "|").replace('|', "\\|");
                 let is_term = *is_first && self.notes().file == Path::new(GLOSSARY);
-                match source
-                    .split("**")
-                    .nth(1)
-                    .filter(|term| is_term && !cell.contains(&format!("**{term}**")))
-                {
-                    Some(term) if !cell.starts_with(&format!("<strong>{term}<")) => {
-                        format!("<span class=\"term\" lang=\"en\">{term}</span> {cell}")
-                    }
-                    _ => cell,
-                }
+                cell(&prose("A cell of a table."), source.split("**").nth(1).filter(|_| is_term))
             }
             Place::Summary => {
                 let found = english
@@ -133,6 +126,18 @@ impl Language for Translator {
 /// English with the mark that the style sheet shows.
 fn untranslated(english: &str) -> String {
     format!("<span class=\"untranslated\" lang=\"en\">{english}</span>")
+}
+
+/// A cell of a table, below the English `term` if it does not have that in bold itself.
+fn cell(text: &str, term: Option<&str>) -> String {
+    let mut cell = text.replace("\\|", "|").replace('|', "\\|");
+    let is_there =
+        |term: &&str| text.contains(&format!("**{term}**")) || text.contains(&format!(">{term}</strong>"));
+    if let Some(term) = term.filter(|term| !is_there(term)) {
+        cell = format!("<span class=\"term\" lang=\"en\">{term}</span> {cell}");
+    }
+    let is_long = text.chars().filter(|letter| is_wide(*letter)).count() >= LONG_CELL;
+    if is_long { format!("<span class=\"long\">{cell}</span>") } else { cell }
 }
 
 /// A drawing as HTML. No font makes a Chinese sign exactly as wide as two letters, so the style sheet does.

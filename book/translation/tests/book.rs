@@ -170,6 +170,16 @@ fn a_paragraph_that_has_changed_is_english_with_a_mark_until_it_is_translated_ag
 }
 
 #[test]
+fn the_glossary_has_both_words() {
+    let book = Book::new(&[("**epoch**", "**纪元**"), ("**gossip**", "**gossip**（传闻）")]);
+    book.write("src/SUMMARY.md", "- [A](a.md)\n- [Glossary](glossary.md)\n");
+    book.write("src/glossary.md", "| Term |\n|---|\n| **epoch** |\n| **gossip** |\n");
+    book.build();
+    let both = "<td><span class=\"term\" lang=\"en\">epoch</span> <strong>纪元</strong>";
+    has_all(&book.read("book/zh-CN/glossary.html"), &[both, "<td><strong>gossip</strong>"]);
+}
+
+#[test]
 fn what_is_broken_in_a_translation_has_its_line() {
     for (english, chinese, what) in [
         (BOX, "**预测。**纪元 `3`？", "lacks link to #the-epoch"),
