@@ -66,8 +66,8 @@ impl Mistakes {
                 let Mistake { section, text } = mistake;
                 let Section { title, fragment } = section;
                 // A link within its page leads to that page.
-                let told = told(text, language).replace("](#", &format!("]({path}#"));
-                let _ = write!(out, "- {told} → [{}]({path}#{fragment})", language.line(title, HEADING));
+                let words = explanation(text, language).replace("](#", &format!("]({path}#"));
+                let _ = write!(out, "- {words} → [{}]({path}#{fragment})", language.line(title, HEADING));
                 let shown: Vec<String> =
                     proofs.of(text).iter().map(|word| known.show(word)).collect::<Result<_, _>>()?;
                 if !shown.is_empty() {
@@ -121,7 +121,7 @@ impl Proofs {
 }
 
 /// The text of a mistake in this language: its box in the chapter, without the title in bold.
-fn told(text: &str, language: &dyn Language) -> String {
+fn explanation(text: &str, language: &dyn Language) -> String {
     static TITLE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(\*\*.*?\*\*|<strong>.*?</strong>) ?").expect("a fixed pattern"));
     let whole = language.line(&format!("{}{text}", MARK.trim_start_matches("> ")), "");

@@ -101,7 +101,7 @@
             return until(() => lines().find(line => !before.includes(line) && line.includes("You ")));
         },
         /** All that a reader sees of a run. */
-        told: () => [lines(), part(".play-tally").textContent, part(".play-picture").getAttribute("aria-label"), now()],
+        shown: () => [lines(), part(".play-tally").textContent, part(".play-picture").getAttribute("aria-label"), now()],
         /** The address follows the run a little later. */
         isInAddress: () => location.hash === play.player.address,
         address: () => location.hash,

@@ -96,11 +96,14 @@ fn a_recorded_run_can_be_watched_and_nothing_else() {
             assert_eq!(value("part('.play-cross') !== null"), json!(crosses), "{at}: {shown}");
         }
         value("press('Back')");
-        let told = value("lines()").to_string();
-        assert!(told.contains("client → master: SET order:1") && told.contains("+switch-master"), "{told}");
+        let lines = value("lines()").to_string();
+        assert!(
+            lines.contains("client → master: SET order:1") && lines.contains("+switch-master"),
+            "{lines}"
+        );
         value("document.querySelector('ha-play').player.jump(1e6)");
-        let told = value("lines()").to_string();
-        assert!(told.contains("Here the rule is broken: it is there."), "{told}");
+        let lines = value("lines()").to_string();
+        assert!(lines.contains("Here the rule is broken: it is there."), "{lines}");
         let others = value("part('.play-hands, .play-terminal, .play-share') === null");
         assert_eq!(others, json!(true), "there is nothing to be done to it");
         assert_eq!(value("tooWide()"), json!(0));

@@ -119,10 +119,10 @@ fn other_programs_are_not_run() {
 #[test]
 fn nothing_stays_behind_an_error() {
     let book = SmallBook::new("");
-    let told = book.path("port.txt");
+    let file = book.path("port.txt");
     let chapter = format!(
         "# A\n\n```session s\n#start ha-server --port 7000\n#run ha-cli -p 7000 TELL '{}'\n$ rm x\n```\n",
-        told.display()
+        file.display()
     );
     book.write("book/src/a.md", &chapter);
     let problems = book.sessions(false, LONG);
@@ -191,9 +191,12 @@ fn a_client_says_no_more_than_the_page() {
     let chapter = "# A\n\n```session s\n#start ha-server --port 7000\n$ ha-cli -p 7000\n127.0.0.1:7000> INFO\n# Replication\n```\n";
     let problems = SmallBook::new(chapter).sessions(false, SHORT * 2);
     // Whether the second line came together with the first one, or behind it, is up to the machine.
-    let told =
+    let expected =
         ["prints more than the page shows: `port:7000`", "the page has no more, the run has `port:7000`"];
-    assert!(problems.len() == 1 && told.iter().any(|told| problems[0].contains(told)), "{problems:?}");
+    assert!(
+        problems.len() == 1 && expected.iter().any(|expected| problems[0].contains(expected)),
+        "{problems:?}"
+    );
 }
 
 const BESIDE: &str = "\

@@ -174,11 +174,11 @@ fn every_scene_is_played_by_mouse_and_by_keyboard_and_its_address_shows_the_same
         book.value("until(() => part('.play-spacetime .play-arrow') !== null)");
 
         // Another reader opens the address, and sees the same.
-        let told = book.value("until(() => isInAddress() && told())");
+        let shown = book.value("until(() => isInAddress() && shown())");
         let address = book.value("address()");
         book.is_calm(&scene);
         book.visit(&scene, 1280, address.as_str().expect("a text"));
-        assert_eq!(book.value("told()"), told, "{scene:?}");
+        assert_eq!(book.value("shown()"), shown, "{scene:?}");
         book.is_calm(&scene);
 
         // By keyboard alone, on a telephone.

@@ -14,7 +14,7 @@
 //!
 //! # Differences from Redis
 //!
-//! - The node serves on, as said. A key under way is written a little later than it would be there. Commands that change
+//! - The node serves other clients meanwhile. A key under way is written a little later than it would be there. Commands that change
 //!   whose data these are, or all of them at once (`FLUSHALL`, `SWAPDB`, `REPLICAOF`, `FAILOVER`, `SHUTDOWN`), wait for
 //!   the end, and so does a replica that asks for our place (`CLUSTER FAILOVER`).
 //! - Inside `MULTI` this node stands still, too; see [`blocked_transaction`](crate::node::blocked_transaction).
