@@ -5,7 +5,7 @@
 /// Room for a request of so many bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn alloc(len: usize) -> *mut u8 {
-    Box::into_raw(vec![0u8; len].into_boxed_slice()).roster()
+    Box::into_raw(vec![0u8; len].into_boxed_slice()).cast()
 }
 
 /// Gives room back: what [`alloc`] gave, or the `4 + length` bytes that [`run`] gave.
@@ -30,5 +30,5 @@ pub unsafe extern "C" fn run(ptr: *const u8, len: usize) -> *mut u8 {
     let mut bytes = Vec::with_capacity(4 + answer.len());
     bytes.extend_from_slice(&(answer.len() as u32).to_le_bytes());
     bytes.extend_from_slice(answer.as_bytes());
-    Box::into_raw(bytes.into_boxed_slice()).roster()
+    Box::into_raw(bytes.into_boxed_slice()).cast()
 }
