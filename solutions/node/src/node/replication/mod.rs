@@ -31,6 +31,12 @@ pub(super) struct ReplicationHost {
 impl Node {
     /// Lets replication deal with an event, and does what it asks for.
     pub(super) fn in_replication<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
+        let result = event(&mut self.replication_context());
+        self.serve_replication();
+        result
+    }
+
+    fn replication_context(&mut self) -> Context<'_> {
         let activity = Activity {
             is_saving: self.persistence.job.is_some(),
             in_transaction: self.propagation.in_unit(),
@@ -38,11 +44,13 @@ impl Node {
             is_handing_over: self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing()),
         };
         let Node { replication, config, rng, .. } = self;
-        let result = event(&mut Context { replication, now: self.now, config, rng, activity });
+        Context { replication, now: self.now, config, rng, activity }
+    }
+
+    fn serve_replication(&mut self) {
         for output in self.replication.take_outputs() {
             self.do_for_replication(output);
         }
-        result
     }
 
     fn do_for_replication(&mut self, output: Output) {
