@@ -93,6 +93,12 @@ pub enum Output {
 }
 
 impl Replication {
+    /// True if an event has asked for something.
+    #[inline]
+    pub fn has_outputs(&self) -> bool {
+        !self.outputs.is_empty()
+    }
+
     /// What the events since the last call have asked for, in order.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.outputs)

@@ -85,6 +85,7 @@ impl Batch<'_> {
     }
 
     /// Moves on to the first command that has not been read. False if there is no whole one.
+    #[inline]
     pub fn has_command(&mut self) -> bool {
         self.begin = self.read;
         let rest = &(if self.pending.is_empty() { self.fresh } else { &self.pending })[self.begin..];
@@ -107,6 +108,7 @@ impl Batch<'_> {
     }
 
     /// The present command.
+    #[inline]
     pub fn command(&self) -> Args<'_> {
         self.decoder.args(&self.bytes()[self.begin..])
     }
@@ -136,20 +138,26 @@ impl Replication {
 
 impl Context<'_> {
     /// Counts the present command of a batch as applied. A command that is not read stays for the next batch.
+    #[inline]
     pub fn read_command(&mut self, batch: &mut Batch<'_>) -> Work {
         batch.read = batch.end;
         let Some(upstream) = &self.replication.upstream else { return Work::Nothing };
         batch.before = upstream.reader.clone();
-        let opens = upstream.received.transaction.is_none() && batch.command().is(0, "MULTI");
-        if opens {
+        if upstream.received.transaction.is_none() {
+            let args = batch.command();
+            if !args.is(0, "MULTI") {
+                return self.count(args, batch.end - batch.begin).map_or(Work::Nothing, Work::Command);
+            }
             // Commands before it are applied, and the following ones wait for the EXEC.
             self.replication.pass_on(batch, batch.begin);
         }
+        self.queue(batch.command(), batch.end - batch.begin)
+    }
+
+    /// Adds a command to the open transaction. `EXEC` ends it, and all its commands count.
+    fn queue(&mut self, args: Args<'_>, length: usize) -> Work {
         let Some(upstream) = &mut self.replication.upstream else { return Work::Nothing };
-        let (received, args, length) = (&mut upstream.received, batch.command(), batch.end - batch.begin);
-        if !opens && received.transaction.is_none() {
-            return self.count(args, length).map_or(Work::Nothing, Work::Command);
-        }
+        let received = &mut upstream.received;
         received.transaction.get_or_insert_default().push((args.to_buf(), length));
         received.queued += length;
         let Some(commands) = received.transaction.take_if(|_| args.is(0, "EXEC")) else {
@@ -162,6 +170,7 @@ impl Context<'_> {
     }
 
     /// Moves the offset past a command. Returns its database if the host has to run it.
+    #[inline]
     fn count(&mut self, args: Args<'_>, length: usize) -> Option<usize> {
         match self.replication.upstream.as_mut()?.reader.apply(args, length) {
             Apply::Run { db } => return Some(db),

@@ -24,7 +24,7 @@ impl Node {
     /// Runs the commands of a batch, up to the first that a pause holds back or that cannot run here.
     pub(super) fn apply_batch(&mut self, mut batch: Batch<'_>) {
         self.gauges.start();
-        while batch.has_command() && !self.is_paused_for_master(batch.command()) {
+        while batch.has_command() && !(self.paused.is_some() && self.is_paused_for_master(batch.command())) {
             let applied = match self.in_replication(|context| context.read_command(&mut batch)) {
                 Work::Nothing => Ok(()),
                 Work::Command(db) => self.apply_command(db, batch.command()),
@@ -49,6 +49,7 @@ impl Node {
     }
 
     /// The command that our master means; `None` for `TRIMSLOTS`, which is in no table.
+    #[inline]
     fn find_for_master(&self, db: usize, args: Args<'_>) -> Result<Option<&'static Command>, Obstacle> {
         let databases = self.keyspace.databases();
         match self.config.commands.lookup_propagated(args.name()) {

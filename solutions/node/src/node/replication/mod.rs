@@ -32,10 +32,14 @@ impl Node {
     /// Lets replication deal with an event, and does what it asks for.
     pub(super) fn in_replication<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
         let result = event(&mut self.replication_context());
-        self.serve_replication();
+        // Most commands of our master's stream ask for nothing.
+        if self.replication.has_outputs() {
+            self.serve_replication();
+        }
         result
     }
 
+    #[inline]
     fn replication_context(&mut self) -> Context<'_> {
         let activity = Activity {
             is_saving: self.persistence.job.is_some(),
