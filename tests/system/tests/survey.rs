@@ -35,7 +35,8 @@ fn fill(server: &Server) {
 fn the_same_is_found_as_by_redis_cli() {
     let Some(real) = redis_tool_or_skip("the_same_is_found_as_by_redis_cli", "redis-cli") else { return };
     for kind in [Kind::Ours, Kind::Redis] {
-        let server = Server::start(kind, &["--maxmemory-policy", "allkeys-lfu"]);
+        // Counters fall at each full minute of the clock, which may come between the two programs.
+        let server = Server::start(kind, &["--maxmemory-policy", "allkeys-lfu", "--lfu-decay-time", "0"]);
         fill(&server);
         for _ in 0..500 {
             server.run("GET plain:77");
