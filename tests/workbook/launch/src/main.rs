@@ -2,6 +2,7 @@
 //!
 //! It builds `workbook`, where that is missing or older than its sources, and hands over to it. For `start`, the same
 //! call of cargo also builds the press, which draws the book: so no processor is idle, and the first page comes sooner.
+//! Until then the reader has a preview of the introduction.
 
 mod fresh;
 
@@ -29,11 +30,19 @@ fn run(arguments: &[OsString]) -> Result<ExitCode, String> {
     outlive_ctrl_c()?;
     let here =
         env::current_exe().map_err(|error| format!("this program does not know where it is: {error}"))?;
-    // Cargo puts both in the same folder, whatever that is.
-    let workbook = here.with_file_name(format!("workbook{}", env::consts::EXE_SUFFIX));
+    // Cargo puts all programs in the same folder, whatever that is.
+    let program = |name: &str| here.with_file_name(format!("{name}{}", env::consts::EXE_SUFFIX));
+    let with_book = arguments.first().is_some_and(|first| first == "start");
+    if with_book && !program("book").exists() {
+        eprintln!("\n  The book is not built yet. A preview comes first, in a few seconds.");
+        // The preview says itself what goes wrong, and the book does not need it.
+        let _ = cargo("run").args(["--package", "preview"]).status();
+    }
+    let workbook = program("workbook");
     let stamp = Stamp::beside(&workbook);
     if !stamp.is_fresh() {
-        let with_book = arguments.first().is_some_and(|first| first == "start");
+        let what = if with_book { "`cargo workbook` and the book" } else { "`cargo workbook`" };
+        eprintln!("  Building {what}. The first time, this takes a minute or two.");
         let begun = stamp.remove();
         let status = build(with_book).map_err(|error| format!("cannot run cargo: {error}"))?;
         if !status.success() {
@@ -44,21 +53,18 @@ fn run(arguments: &[OsString]) -> Result<ExitCode, String> {
     hand_over(&workbook, arguments).map_err(|error| format!("cannot run {}: {error}", workbook.display()))
 }
 
-/// Cargo shows how far it is. Standard output stays free for what the command itself prints.
 fn build(with_book: bool) -> io::Result<ExitStatus> {
+    cargo("build").args(WORKBOOK).args(if with_book { &BOOK[..] } else { &[] }).status()
+}
+
+/// Cargo shows how far it is. Standard output stays free for what the command itself prints.
+fn cargo(task: &str) -> Command {
     let mut cargo = Command::new(env::var_os("CARGO").as_deref().unwrap_or(OsStr::new("cargo")));
-    cargo.args(["build", "--quiet", "--profile", "reader"]).args(WORKBOOK);
+    cargo.args([task, "--quiet", "--profile", "reader"]);
     // What somebody types or sends meanwhile is meant for `workbook`.
     cargo.stdin(Stdio::null());
     cargo.env("CARGO_TERM_PROGRESS_WHEN", "always").env("CARGO_TERM_PROGRESS_WIDTH", "60");
-    if with_book {
-        cargo.args(BOOK);
-        eprintln!("\n  Building the book and `cargo workbook`. The first time, this takes a few minutes.");
-        eprintln!("  If you want to read now: the first page is the file book/src/introduction.md.\n");
-    } else {
-        eprintln!("  Building `cargo workbook`. The first time, this takes a minute or two.");
-    }
-    cargo.status()
+    cargo
 }
 
 /// `workbook` takes the place of this program, with its process, its terminal and its signals.

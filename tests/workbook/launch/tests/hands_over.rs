@@ -109,12 +109,13 @@ fn cargo_is_asked_only_after_a_change() {
 }
 
 #[test]
-fn start_builds_the_book_in_the_same_call() {
+fn start_shows_the_preview_and_then_builds_the_book_in_the_same_call() {
     let room = Room::new();
     room.run(&["start", "--pair"], "");
     let calls = room.calls();
-    assert!(calls.len() == 1 && calls[0].contains("--package workbook"), "{calls:?}");
-    assert!(calls[0].ends_with("--package book"), "{calls:?}");
+    let [preview, build] = &calls[..] else { panic!("{calls:?}") };
+    assert!(preview.starts_with("run ") && preview.ends_with("--package preview"), "{preview}");
+    assert!(build.contains("--package workbook") && build.ends_with("--package book"), "{build}");
 }
 
 #[test]
