@@ -126,9 +126,11 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
         if json {
             add_understanding(&mut report, &Progress::load(repo)?, &questions::load(&repo.root, lab.id)?);
         }
-        let good = match all {
-            true => report.exercises.iter().all(|score| score.state != State::Failed),
-            false => report.points == report.of,
+        let good = match &report.task {
+            _ if all => report.exercises.iter().all(|score| score.state != State::Failed),
+            // As in `cargo test`: a design decides only where it is all that was asked for.
+            Some(task) if report.exercises.is_empty() => task.state == State::Passed,
+            _ => report.points == report.of,
         };
         passed &= good && report.error.is_none();
         reports.push(report.to_json());

@@ -9,7 +9,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
-use formats::report::{Report, Score, State};
+use formats::report::{Design, Report, Score, State};
 use tempfile::TempDir;
 
 /// The real labs, with progress of their own.
@@ -57,4 +57,15 @@ fn a_learner_stays_in_their_lab_and_only_a_wrong_answer_fails() {
     assert_eq!(workbook(&copy, &["score", "--all"]).0, Some(1));
     let (_, overview) = workbook(&copy, &[]);
     assert!(overview.contains("Next  2.1"), "{overview}");
+}
+
+#[test]
+fn a_design_that_is_scored_alone_decides() {
+    let copy = untouched_copy();
+    for (state, code) in [(State::Failed, 1), (State::Passed, 0)] {
+        let report =
+            Report::new(5, Vec::new(), Some(Design { id: "5.9".into(), state, ..Design::default() }));
+        fs::write(copy.path().join("lab-5.json"), report.to_json().to_string()).unwrap();
+        assert_eq!(workbook(&copy, &["score", "5.9"]).0, Some(code), "{state}");
+    }
 }
