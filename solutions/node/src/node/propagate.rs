@@ -48,7 +48,7 @@ impl Node {
 
     /// A client's command on data has run.
     pub(super) fn after_data(&mut self, conn: &Conn, args: Args<'_>) {
-        let mut effects = std::mem::take(&mut self.propagation.effects);
+        let effects = &mut self.propagation.effects;
         self.stats.keyspace_hits += effects.hits;
         self.stats.keyspace_misses += effects.misses;
         self.stats.expired_keys += effects.expired;
@@ -56,30 +56,36 @@ impl Node {
             self.warn(format!("Refused to restore a key: {why}"));
         }
         if self.replication.is_replica() {
-            self.expiry.remember_own(&self.keyspace, &effects.events);
+            self.expiry.remember_own(&self.keyspace, &self.propagation.effects.events);
         }
-        self.note_changes(conn.db, &mut effects);
+        self.note_changes(conn.db);
+        let effects = &self.propagation.effects;
         if effects.dirty > 0 || !effects.before.is_empty() || !effects.elsewhere.is_empty() {
             if self.is_propagating() {
+                let effects = std::mem::take(&mut self.propagation.effects);
                 self.propagate_effects(conn, args, &effects);
+                self.propagation.effects = effects;
             }
-            self.blocking.keys_ready(effects.ready.drain(..));
+            self.blocking.keys_ready(self.propagation.effects.ready.drain(..));
         }
-        effects.clear();
-        self.propagation.effects = effects;
+        self.propagation.effects.clear();
     }
 
     /// Counts what a command has changed, and informs the clients that watch those keys.
     #[inline]
-    pub(super) fn note_changes(&mut self, db: usize, effects: &mut Effects) {
-        self.persistence.changes += effects.dirty;
+    pub(super) fn note_changes(&mut self, db: usize) {
+        self.persistence.changes += self.propagation.effects.dirty;
+        self.persistence.emptied_now |= self.propagation.effects.emptied;
         if self.keyspace.db(db).has_leftovers() {
             self.leave_work();
         }
-        effects.events.drain(..).for_each(|event| self.happened(event));
-        self.persistence.emptied_now |= effects.emptied;
-        if !effects.replaced.is_empty() {
-            self.data_replaced(&effects.replaced);
+        if !self.propagation.effects.events.is_empty() {
+            let mut events = std::mem::take(&mut self.propagation.effects.events);
+            events.drain(..).for_each(|event| self.happened(event));
+            self.propagation.effects.events = events;
+        }
+        if !self.propagation.effects.replaced.is_empty() {
+            self.data_replaced(&self.propagation.effects.replaced.clone());
         }
     }
 

@@ -5,15 +5,14 @@
 //! so the start ends with one line that names it and its place. Scripts and functions hold no data, and what they did
 //! was written as other commands: to load them is all that is passed over.
 
-use core_types::{ArgsBuf, ExpiredKey, Protocol};
-use keyspace::{Ctx, Flags};
+use core_types::{ArgsBuf, ExpiredKey};
+use keyspace::Flags;
 
 use super::loading::{Loading, Stage};
 use crate::effect::FileEffect;
 use crate::layers::wire::Limits;
 use crate::node::Node;
 use crate::node::conn::Input;
-use crate::node::discard::Discard;
 use crate::table::Run;
 
 /// Strings in our own files may have any length: `proto-max-bulk-len` may have been higher when they were written.
@@ -150,20 +149,7 @@ impl Node {
         if !known.spec.flags.contains(Flags::WRITE) {
             return Ok(());
         }
-        let mut reply = Discard::default();
-        handler(
-            &mut Ctx {
-                keyspace: &mut self.keyspace,
-                db: *db,
-                now: self.now,
-                expired: ExpiredKey::Keep,
-                protocol: Protocol::Resp2,
-                may_block: false,
-                reply: &mut reply,
-                effects: &mut self.propagation.effects,
-            },
-            args,
-        );
+        self.run_unanswered(*db, ExpiredKey::Keep, handler, args);
         let missing = self.propagation.effects.missing.take();
         self.propagation.effects.clear();
         match missing {

@@ -1,13 +1,12 @@
 //! Our master's stream runs on the data set. Its commands were executed there, so no client hears a reply.
 
 use core_types::{Args, ArgsBuf, LogLevel, Origin};
-use keyspace::{Ctx, Handler};
+use keyspace::Handler;
 
 use super::halt::Obstacle;
 use super::newer::trimmed_slots;
 use crate::layers::one_replica::expired_key;
 use crate::node::Node;
-use crate::node::discard::Discard;
 use crate::node::memory::OUT_OF_MEMORY;
 use crate::node::pubsub::Space;
 use crate::replication::{Batch, Work};
@@ -24,12 +23,14 @@ impl Node {
     /// Runs the commands of a batch, up to the first that a pause holds back or that cannot run here.
     pub(super) fn apply_batch(&mut self, mut batch: Batch<'_>) {
         self.gauges.start();
+        let activity = self.activity();
         while batch.has_command() && !(self.paused.is_some() && self.is_paused_for_master(batch.command())) {
-            let applied = match self.in_replication(|context| context.read_command(&mut batch)) {
-                Work::Nothing => Ok(()),
-                Work::Command(db) => self.apply_command(db, batch.command()),
-                Work::Transaction(commands) => self.apply_transaction(&commands),
-            };
+            let applied =
+                match self.in_replication_during(activity, |context| context.read_command(&mut batch)) {
+                    Work::Nothing => Ok(()),
+                    Work::Command(db) => self.apply_command(db, batch.command()),
+                    Work::Transaction(commands) => self.apply_transaction(&commands),
+                };
             if let Err(obstacle) = applied {
                 return self.in_replication(|context| context.halt_batch(batch, &obstacle.to_string()));
             }
@@ -90,34 +91,22 @@ impl Node {
         args: Args<'_>,
     ) -> Result<Option<String>, Obstacle> {
         self.propagation.effects.wanted = self.wanted_events(Origin::MasterLink);
-        let mut reply = Discard::default();
-        let mut ctx = Ctx {
-            keyspace: &mut self.keyspace,
-            db,
-            now: self.now,
-            expired: expired_key(self.replication.role(), Origin::MasterLink),
-            protocol: core_types::Protocol::Resp2,
-            may_block: false,
-            reply: &mut reply,
-            effects: &mut self.propagation.effects,
-        };
-        handler(&mut ctx, args);
+        let expired = expired_key(self.replication.role(), Origin::MasterLink);
+        let error = self.run_unanswered(db, expired, handler, args);
+        self.note_changes(db);
         // Replicas of this replica get the master's own bytes; only our files hear of it here.
-        let mut effects = std::mem::take(&mut self.propagation.effects);
-        self.note_changes(db, &mut effects);
         if self.persistence.aof.is_recording() {
-            for command in effects.propagated(args) {
-                self.propagate(db, command);
-            }
+            let effects = std::mem::take(&mut self.propagation.effects);
+            effects.propagated(args).for_each(|command| self.propagate(db, command));
+            self.propagation.effects = effects;
         }
-        let missing = effects.missing;
-        effects.clear();
-        self.propagation.effects = effects;
+        let missing = self.propagation.effects.missing;
+        self.propagation.effects.clear();
         match missing {
             Some(kind) => {
                 Err(Obstacle::Value { kind, command: String::from_utf8_lossy(args.name()).into_owned() })
             }
-            None => Ok(reply.error),
+            None => Ok(error),
         }
     }
 

@@ -31,7 +31,18 @@ pub(super) struct ReplicationHost {
 impl Node {
     /// Lets replication deal with an event, and does what it asks for.
     pub(super) fn in_replication<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
-        let result = event(&mut self.replication_context());
+        self.in_replication_during(self.activity(), event)
+    }
+
+    /// The same for one of many events, between which the activity does not change.
+    #[inline]
+    fn in_replication_during<T>(
+        &mut self,
+        activity: Activity,
+        event: impl FnOnce(&mut Context<'_>) -> T,
+    ) -> T {
+        let Node { replication, config, rng, .. } = self;
+        let result = event(&mut Context { replication, now: self.now, config, rng, activity });
         // Most commands of our master's stream ask for nothing.
         if self.replication.has_outputs() {
             self.serve_replication();
@@ -40,15 +51,13 @@ impl Node {
     }
 
     #[inline]
-    fn replication_context(&mut self) -> Context<'_> {
-        let activity = Activity {
+    fn activity(&self) -> Activity {
+        Activity {
             is_saving: self.persistence.job.is_some(),
             in_transaction: self.propagation.in_unit(),
             is_paused: self.is_paused(),
             is_handing_over: self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing()),
-        };
-        let Node { replication, config, rng, .. } = self;
-        Context { replication, now: self.now, config, rng, activity }
+        }
     }
 
     fn serve_replication(&mut self) {
