@@ -52,6 +52,7 @@ pub use mode::Mode;
 pub use process::{OomScoreMode, ShutdownOn, Supervised};
 pub use runtime::Changed;
 pub(crate) use runtime::failed;
+pub(crate) use values::Choice;
 
 use crate::table::Names;
 
@@ -304,24 +305,9 @@ pub enum Fsync {
     No,
 }
 
-impl Fsync {
-    const WORDS: &'static [&'static str] = &["everysec", "always", "no"];
-
-    fn word(self) -> &'static str {
-        match self {
-            Fsync::Always => "always",
-            Fsync::EverySec => "everysec",
-            Fsync::No => "no",
-        }
-    }
-
-    fn of(word: &str) -> Fsync {
-        match word {
-            "always" => Fsync::Always,
-            "no" => Fsync::No,
-            _ => Fsync::EverySec,
-        }
-    }
+impl Choice for Fsync {
+    const WORDS: &'static [(&'static str, Self)] =
+        &[("everysec", Self::EverySec), ("always", Self::Always), ("no", Self::No)];
 }
 
 impl Default for Config {

@@ -1,5 +1,7 @@
 //! How the nodes of a cluster are named to its clients.
 
+use super::Choice;
+
 /// `cluster-preferred-endpoint-type`
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EndpointType {
@@ -11,24 +13,9 @@ pub enum EndpointType {
     Unknown,
 }
 
-impl EndpointType {
-    pub(super) const WORDS: &'static [&'static str] = &["ip", "hostname", "unknown-endpoint"];
-
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            EndpointType::Ip => "ip",
-            EndpointType::Hostname => "hostname",
-            EndpointType::Unknown => "unknown-endpoint",
-        }
-    }
-
-    pub(super) fn of(word: &str) -> EndpointType {
-        match word {
-            "hostname" => EndpointType::Hostname,
-            "unknown-endpoint" => EndpointType::Unknown,
-            _ => EndpointType::Ip,
-        }
-    }
+impl Choice for EndpointType {
+    const WORDS: &'static [(&'static str, Self)] =
+        &[("ip", Self::Ip), ("hostname", Self::Hostname), ("unknown-endpoint", Self::Unknown)];
 }
 
 /// What may be announced as a name (`isValidAnnouncedHostname` in Redis's `config.c`).

@@ -30,7 +30,7 @@ impl Shape {
             Shape::YesNo => values::show_yes_or_no(values::yes_or_no(word)?),
             Shape::Number(min, max) => values::in_range(values::integer(word)?, min, max)?.to_string(),
             Shape::Memory(min, max) => values::in_range(values::memory(word)?, min, max)?.to_string(),
-            Shape::Word(words) => values::one_of(word, words)?.to_owned(),
+            Shape::Word(words) => words[values::place_among(word, words)?].to_owned(),
             Shape::Text | Shape::Words(_) => word.to_owned(),
         })
     }

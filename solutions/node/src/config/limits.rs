@@ -5,7 +5,7 @@ use std::fmt;
 use core_types::Millis;
 use keyspace::{Evict, Keyspace, Usage};
 
-use super::{Config, values};
+use super::{Choice, Config, values};
 
 /// What is done when the process has reached `maxmemory`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -21,39 +21,17 @@ pub enum Policy {
     NoEviction,
 }
 
-impl Policy {
-    /// The words for them, in the order in which Redis lists them.
-    pub(super) const WORDS: &'static [&'static str] = &[
-        "volatile-lru",
-        "volatile-lfu",
-        "volatile-random",
-        "volatile-ttl",
-        "allkeys-lru",
-        "allkeys-lfu",
-        "allkeys-random",
-        "noeviction",
+impl Choice for Policy {
+    const WORDS: &'static [(&'static str, Self)] = &[
+        ("volatile-lru", Self::Evict { by: Evict::LeastRecentlyUsed, volatile: true }),
+        ("volatile-lfu", Self::Evict { by: Evict::LeastFrequentlyUsed, volatile: true }),
+        ("volatile-random", Self::Evict { by: Evict::Random, volatile: true }),
+        ("volatile-ttl", Self::Evict { by: Evict::SoonestToExpire, volatile: true }),
+        ("allkeys-lru", Self::Evict { by: Evict::LeastRecentlyUsed, volatile: false }),
+        ("allkeys-lfu", Self::Evict { by: Evict::LeastFrequentlyUsed, volatile: false }),
+        ("allkeys-random", Self::Evict { by: Evict::Random, volatile: false }),
+        ("noeviction", Self::NoEviction),
     ];
-
-    const ALL: [Policy; 8] = [
-        Policy::Evict { by: Evict::LeastRecentlyUsed, volatile: true },
-        Policy::Evict { by: Evict::LeastFrequentlyUsed, volatile: true },
-        Policy::Evict { by: Evict::Random, volatile: true },
-        Policy::Evict { by: Evict::SoonestToExpire, volatile: true },
-        Policy::Evict { by: Evict::LeastRecentlyUsed, volatile: false },
-        Policy::Evict { by: Evict::LeastFrequentlyUsed, volatile: false },
-        Policy::Evict { by: Evict::Random, volatile: false },
-        Policy::NoEviction,
-    ];
-
-    /// The word for this one.
-    pub fn word(self) -> &'static str {
-        Policy::ALL.iter().position(|policy| *policy == self).map_or("noeviction", |at| Policy::WORDS[at])
-    }
-
-    pub(super) fn of(word: &str) -> Policy {
-        let found = Policy::WORDS.iter().position(|known| *known == word);
-        found.map_or(Policy::NoEviction, |at| Policy::ALL[at])
-    }
 }
 
 /// How much memory the buffers of all clients may take.
@@ -148,22 +126,11 @@ impl Access {
     pub(crate) fn allows(self, local: bool) -> bool {
         self == Access::Yes || (self == Access::Local && local)
     }
+}
 
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            Access::No => "no",
-            Access::Yes => "yes",
-            Access::Local => "local",
-        }
-    }
-
-    pub(super) fn of(word: &str) -> Access {
-        match word {
-            "yes" => Access::Yes,
-            "local" => Access::Local,
-            _ => Access::No,
-        }
-    }
+impl Choice for Access {
+    const WORDS: &'static [(&'static str, Self)] =
+        &[("no", Self::No), ("yes", Self::Yes), ("local", Self::Local)];
 }
 
 /// Where a replica puts a snapshot that arrives (`repl-diskless-load`).
@@ -177,20 +144,9 @@ pub enum DisklessLoad {
     SwapDb,
 }
 
-impl DisklessLoad {
-    pub(super) const WORDS: &'static [&'static str] = &["disabled", "on-empty-db", "swapdb"];
-
-    pub(super) fn word(self) -> &'static str {
-        DisklessLoad::WORDS[self as usize]
-    }
-
-    pub(super) fn of(word: &str) -> DisklessLoad {
-        match word {
-            "on-empty-db" => DisklessLoad::OnEmptyDb,
-            "swapdb" => DisklessLoad::SwapDb,
-            _ => DisklessLoad::Disabled,
-        }
-    }
+impl Choice for DisklessLoad {
+    const WORDS: &'static [(&'static str, Self)] =
+        &[("disabled", Self::Disabled), ("on-empty-db", Self::OnEmptyDb), ("swapdb", Self::SwapDb)];
 }
 
 /// How much may wait to be sent to a client of one class. Zero stands for any amount.
@@ -225,7 +181,7 @@ pub(super) fn show_output_limits(config: &Config) -> String {
     shown.collect::<Vec<_>>().join(" ")
 }
 
-pub(super) fn begin_migrationput_limits(config: &mut Config, words: &[&str]) -> Result<(), String> {
+pub(super) fn set_output_limits(config: &mut Config, words: &[&str]) -> Result<(), String> {
     if words.is_empty() || !words.len().is_multiple_of(4) {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }

@@ -1,7 +1,7 @@
 //! How the process is started, and what the signals that end it ask for.
 
 use super::Config;
-use super::values::{self, WRONG_NUMBER};
+use super::values::{self, Choice, WRONG_NUMBER};
 
 /// Who is told when the process is ready (`supervised`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -16,26 +16,9 @@ pub enum Supervised {
     Auto,
 }
 
-impl Supervised {
-    pub(super) const WORDS: &'static [&'static str] = &["upstart", "systemd", "auto", "no"];
-
-    pub(crate) fn word(self) -> &'static str {
-        match self {
-            Supervised::Upstart => "upstart",
-            Supervised::Systemd => "systemd",
-            Supervised::Auto => "auto",
-            Supervised::No => "no",
-        }
-    }
-
-    pub(super) fn of(word: &str) -> Supervised {
-        match word {
-            "upstart" => Supervised::Upstart,
-            "systemd" => Supervised::Systemd,
-            "auto" => Supervised::Auto,
-            _ => Supervised::No,
-        }
-    }
+impl Choice for Supervised {
+    const WORDS: &'static [(&'static str, Self)] =
+        &[("upstart", Self::Upstart), ("systemd", Self::Systemd), ("auto", Self::Auto), ("no", Self::No)];
 }
 
 /// Whether the process asks the system for something when memory runs out (`oom-score-adj`).
@@ -49,24 +32,13 @@ pub enum OomScoreMode {
     Absolute,
 }
 
-impl OomScoreMode {
-    pub(super) const WORDS: &'static [&'static str] = &["no", "yes", "relative", "absolute"];
-
-    pub(super) fn word(self) -> &'static str {
-        match self {
-            OomScoreMode::No => "no",
-            OomScoreMode::Relative => "yes",
-            OomScoreMode::Absolute => "absolute",
-        }
-    }
-
-    pub(super) fn of(word: &str) -> OomScoreMode {
-        match word {
-            "yes" | "relative" => OomScoreMode::Relative,
-            "absolute" => OomScoreMode::Absolute,
-            _ => OomScoreMode::No,
-        }
-    }
+impl Choice for OomScoreMode {
+    const WORDS: &'static [(&'static str, Self)] = &[
+        ("no", Self::No),
+        ("yes", Self::Relative),
+        ("relative", Self::Relative),
+        ("absolute", Self::Absolute),
+    ];
 }
 
 /// `oom-score-adj-values`: for a master, a replica, and a process that saves.
@@ -113,7 +85,7 @@ pub(super) fn set_shutdown(of: &mut ShutdownOn, words: &[&str]) -> Result<(), St
     let mut wanted = ShutdownOn::default();
     // No word at all is none of these either.
     for word in if words.is_empty() { &[""] } else { words } {
-        let word = values::one_of(word, WORDS)?;
+        let word = WORDS[values::place_among(word, WORDS)?];
         match word {
             "save" | "nosave" => {
                 let save = word == "save";

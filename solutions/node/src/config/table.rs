@@ -1,15 +1,15 @@
-use core_types::{LogLevel, Millis};
+use core_types::Millis;
 
-use super::endpoints::{EndpointType, announced_name};
+use super::Config;
+use super::endpoints::announced_name;
 use super::inert::{INERT, Shape};
-use super::limits::{self, Access, DisklessLoad, Policy};
-use super::process::{self, OomScoreMode, Supervised};
-use super::values::{self, WRONG_NUMBER};
+use super::limits;
+use super::process;
+use super::values::{self, Choice, WRONG_NUMBER};
 use super::words::{
-    plain_append_name, plain_file_name, plain_folder_name, set_bind, set_events, set_replicaof, set_save,
-    show_replicaof, show_save,
+    any_text, plain_append_name, plain_file_name, plain_folder_name, set_bind, set_events, set_replicaof,
+    set_save, show_replicaof, show_save,
 };
-use super::{Config, Fsync};
 
 /// One directive. The table below is the only place that knows it.
 pub(super) struct Directive {
@@ -34,55 +34,22 @@ pub(super) enum Change {
 }
 
 pub(super) enum Kind {
-    YesNo {
-        get: fn(&Config) -> bool,
-        set: fn(&mut Config, bool),
-    },
-    Number {
-        get: fn(&Config) -> i64,
-        set: fn(&mut Config, i64),
-        min: i64,
-        max: i64,
-        memory: bool,
-    },
-    Text {
-        get: fn(&Config) -> &str,
-        set: fn(&mut Config, String),
-        check: fn(&str) -> Result<(), String>,
-    },
-    /// One of these words.
-    Choice {
-        get: fn(&Config) -> &'static str,
-        set: fn(&mut Config, &str),
-        words: &'static [&'static str],
-    },
-    Level {
-        get: fn(&Config) -> LogLevel,
-        set: fn(&mut Config, LogLevel),
-    },
+    /// Takes one word.
+    Word { get: fn(&Config) -> String, set: fn(&mut Config, &str) -> Result<(), String> },
+    /// A number within bounds; of bytes, which may be written with a unit, if `memory`.
+    Number { get: fn(&Config) -> i64, set: fn(&mut Config, i64), min: i64, max: i64, memory: bool },
     /// Checked, remembered and shown, without effect: what it steers in Redis does not exist here.
-    Inert {
-        name: &'static str,
-        shape: Shape,
-        default: &'static str,
-    },
+    Inert { name: &'static str, shape: Shape, default: &'static str },
     /// Takes several words, or one argument that holds them.
-    Words {
-        get: fn(&Config) -> String,
-        set: fn(&mut Config, &[&str]) -> Result<(), String>,
-    },
+    Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), String> },
 }
 
 impl Directive {
     /// The value as `CONFIG GET` prints it.
     pub(super) fn show(&self, config: &Config) -> String {
         match self.kind {
-            Kind::YesNo { get, .. } => values::show_yes_or_no(get(config)),
+            Kind::Word { get, .. } | Kind::Words { get, .. } => get(config),
             Kind::Number { get, .. } => get(config).to_string(),
-            Kind::Text { get, .. } => get(config).to_owned(),
-            Kind::Level { get, .. } => values::show_level(get(config)).to_owned(),
-            Kind::Choice { get, .. } => get(config).to_owned(),
-            Kind::Words { get, .. } => get(config),
             Kind::Inert { name, default, .. } => {
                 config.inert.get(name).map_or_else(|| default.to_owned(), Clone::clone)
             }
@@ -104,29 +71,16 @@ impl Directive {
 
     /// Sets it from the words behind its name. On an error nothing has changed.
     pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), String> {
-        match &self.kind {
-            Kind::Words { set, .. } => return set(config, words),
-            Kind::Inert { name, shape, .. } => {
-                config.inert.insert(name, shape.read(words)?);
-                return Ok(());
-            }
-            _ => {}
-        }
-        let &[word] = words else { return Err(WRONG_NUMBER.into()) };
-        match self.kind {
-            Kind::YesNo { set, .. } => set(config, values::yes_or_no(word)?),
-            Kind::Number { set, min, max, memory, .. } => {
+        match (&self.kind, words) {
+            (Kind::Words { set, .. }, _) => set(config, words)?,
+            (Kind::Inert { name, shape, .. }, _) => drop(config.inert.insert(name, shape.read(words)?)),
+            (Kind::Word { set, .. }, [word]) => set(config, word)?,
+            (&Kind::Number { set, min, max, memory, .. }, [word]) => {
                 let number = if memory { values::memory(word)? } else { values::integer(word)? };
                 // Redis takes a size beyond 64 bits for a number outside the range, and so do we.
                 set(config, values::in_range(number, min, max)?);
             }
-            Kind::Text { set, check, .. } => {
-                check(word)?;
-                set(config, word.to_owned());
-            }
-            Kind::Level { set, .. } => set(config, values::level(word)?),
-            Kind::Choice { set, words, .. } => set(config, values::one_of(word, words)?),
-            Kind::Words { .. } | Kind::Inert { .. } => unreachable!("handled above"),
+            _ => return Err(WRONG_NUMBER.into()),
         }
         Ok(())
     }
@@ -162,15 +116,28 @@ pub(super) const fn hidden(directive: Directive) -> Directive {
 
 macro_rules! yes_no {
     ($field:ident) => {
-        Kind::YesNo { get: |config| config.$field, set: |config, value| config.$field = value }
+        Kind::Word {
+            get: |config| values::show_yes_or_no(config.$field),
+            set: |config, word| values::yes_or_no(word).map(|value| config.$field = value),
+        }
+    };
+}
+
+/// A field whose type is a [`Choice`].
+macro_rules! choice {
+    ($field:ident) => {
+        Kind::Word {
+            get: |config| config.$field.word().to_owned(),
+            set: |config, word| Choice::read(word).map(|value| config.$field = value),
+        }
     };
 }
 
 macro_rules! number {
-    ($field:ident, $min:expr, $max:expr) => {
+    ($($field:tt).+, $min:expr, $max:expr) => {
         Kind::Number {
-            get: |config| config.$field as i64,
-            set: |config, value| config.$field = value as _,
+            get: |config| config.$($field).+ as i64,
+            set: |config, value| config.$($field).+ = value as _,
             min: $min,
             max: $max,
             memory: false,
@@ -178,36 +145,12 @@ macro_rules! number {
     };
 }
 
-/// A size in bytes, which may be written with a unit.
-macro_rules! memory {
-    ($field:ident, $min:expr) => {
-        Kind::Number {
-            get: |config| config.$field as i64,
-            set: |config, value| config.$field = value as _,
-            min: $min,
-            max: i64::MAX,
-            memory: true,
-        }
-    };
-}
-
-/// A bound of the compact forms.
-macro_rules! compact {
-    (memory $field:ident) => {
-        compact!($field, 0, i64::MAX, true)
-    };
-    ($field:ident, $min:expr, $max:expr) => {
-        compact!($field, $min, $max, false)
-    };
-    ($field:ident, $min:expr, $max:expr, $memory:expr) => {
-        Kind::Number {
-            get: |config| config.compact.$field as i64,
-            set: |config, value| config.compact.$field = value as _,
-            min: $min,
-            max: $max,
-            memory: $memory,
-        }
-    };
+/// The same number as a size in bytes.
+const fn memory(mut number: Kind) -> Kind {
+    if let Kind::Number { memory, .. } = &mut number {
+        *memory = true;
+    }
+    number
 }
 
 /// A span of time that is written in seconds.
@@ -225,23 +168,27 @@ macro_rules! seconds {
 
 macro_rules! text {
     ($field:ident) => {
-        text!($field, |_| Ok(()))
+        text!($field, any_text)
     };
     ($field:ident, $check:expr) => {
-        Kind::Text { get: |config| &config.$field, set: |config, value| config.$field = value, check: $check }
+        Kind::Word {
+            get: |config| config.$field.clone(),
+            set: |config, word| $check(word).map(|()| config.$field = word.to_owned()),
+        }
     };
 }
 
 /// A text for which nothing and an empty value are the same.
 macro_rules! optional {
     ($field:ident) => {
-        optional!($field, |_| Ok(()))
+        optional!($field, any_text)
     };
     ($field:ident, $check:expr) => {
-        Kind::Text {
-            get: |config| config.$field.as_deref().unwrap_or_default(),
-            set: |config, value| config.$field = Some(value).filter(|value| !value.is_empty()),
-            check: $check,
+        Kind::Word {
+            get: |config| config.$field.clone().unwrap_or_default(),
+            set: |config, word| {
+                $check(word).map(|()| config.$field = (!word.is_empty()).then(|| word.to_owned()))
+            },
         }
     };
 }
@@ -253,10 +200,13 @@ static DIRECTIVES: &[Directive] = &[
     directive(
         "acl-pubsub-default",
         Any,
-        Kind::Choice {
-            get: |config| ["resetchannels", "allchannels"][usize::from(config.acl_opens_channels)],
-            set: |config, word| config.acl_opens_channels = word == "allchannels",
-            words: &["allchannels", "resetchannels"],
+        Kind::Word {
+            get: |config| ["resetchannels", "allchannels"][usize::from(config.acl_opens_channels)].to_owned(),
+            set: |config, word| {
+                config.acl_opens_channels =
+                    values::place_among(word, &["allchannels", "resetchannels"])? == 0;
+                Ok(())
+            },
         },
     ),
     directive("aclfile", AtStart, text!(aclfile)),
@@ -268,26 +218,22 @@ static DIRECTIVES: &[Directive] = &[
     directive("aof-use-rdb-preamble", Any, yes_no!(aof_use_rdb_preamble)),
     directive("appenddirname", AtStart, text!(appenddirname, plain_folder_name)),
     directive("appendfilename", AtStart, text!(appendfilename, plain_append_name)),
-    directive(
-        "appendfsync",
-        Any,
-        Kind::Choice {
-            get: |config| config.appendfsync.word(),
-            set: |config, word| config.appendfsync = Fsync::of(word),
-            words: Fsync::WORDS,
-        },
-    ),
+    directive("appendfsync", Any, choice!(appendfsync)),
     directive("appendonly", Any, yes_no!(appendonly)),
-    directive("auto-aof-rewrite-min-size", Any, memory!(auto_aof_rewrite_min_size, 0)),
+    directive("auto-aof-rewrite-min-size", Any, memory(number!(auto_aof_rewrite_min_size, 0, i64::MAX))),
     directive("auto-aof-rewrite-percentage", Any, number!(auto_aof_rewrite_percentage, 0, INT_MAX)),
     directive("bind", Any, Kind::Words { get: |config| config.bind.join(" "), set: set_bind }),
     directive("bind-source-addr", Any, text!(bind_source_addr)),
     directive(
         "client-output-buffer-limit",
         Any,
-        Kind::Words { get: limits::show_output_limits, set: limits::begin_migrationput_limits },
+        Kind::Words { get: limits::show_output_limits, set: limits::set_output_limits },
     ),
-    directive("client-query-buffer-limit", Any, memory!(client_query_buffer_limit, 1 << 20)),
+    directive(
+        "client-query-buffer-limit",
+        Any,
+        memory(number!(client_query_buffer_limit, 1 << 20, i64::MAX)),
+    ),
     directive("cluster-allow-pubsubshard-when-down", Any, yes_no!(cluster_allow_pubsubshard_when_down)),
     directive("cluster-allow-reads-when-down", Any, yes_no!(cluster_allow_reads_when_down)),
     directive("cluster-allow-replica-migration", Any, yes_no!(cluster_allow_replica_migration)),
@@ -298,29 +244,11 @@ static DIRECTIVES: &[Directive] = &[
     directive("cluster-announce-tls-port", Any, number!(cluster_announce_tls_port, 0, 65535)),
     directive("cluster-config-file", AtStart, text!(cluster_config_file)),
     directive("cluster-enabled", AtStart, yes_no!(cluster_enabled)),
-    directive("cluster-link-sendbuf-limit", Any, memory!(cluster_link_sendbuf_limit, 0)),
+    directive("cluster-link-sendbuf-limit", Any, memory(number!(cluster_link_sendbuf_limit, 0, i64::MAX))),
     directive("cluster-migration-barrier", Any, number!(cluster_migration_barrier, 0, INT_MAX)),
-    directive(
-        "cluster-node-timeout",
-        Any,
-        Kind::Number {
-            get: |config| config.cluster_node_timeout.0 as i64,
-            set: |config, value| config.cluster_node_timeout = Millis(value as u64),
-            min: 0,
-            max: i64::MAX,
-            memory: false,
-        },
-    ),
+    directive("cluster-node-timeout", Any, number!(cluster_node_timeout.0, 0, i64::MAX)),
     directive("cluster-port", AtStart, number!(cluster_port, 0, 65535)),
-    directive(
-        "cluster-preferred-endpoint-type",
-        Any,
-        Kind::Choice {
-            get: |config| config.cluster_preferred_endpoint_type.word(),
-            set: |config, word| config.cluster_preferred_endpoint_type = EndpointType::of(word),
-            words: EndpointType::WORDS,
-        },
-    ),
+    directive("cluster-preferred-endpoint-type", Any, choice!(cluster_preferred_endpoint_type)),
     renamed(
         "cluster-slave-no-failover",
         directive("cluster-replica-no-failover", Any, yes_no!(cluster_replica_no_failover)),
@@ -338,29 +266,16 @@ static DIRECTIVES: &[Directive] = &[
     directive("databases", AtStart, number!(databases, 1, INT_MAX)),
     directive("dbfilename", Protected, text!(dbfilename, plain_file_name)),
     directive("dir", Protected, text!(dir)),
-    directive(
-        "enable-debug-command",
-        AtStart,
-        Kind::Choice {
-            get: |config| config.enable_debug_command.word(),
-            set: |config, word| config.enable_debug_command = Access::of(word),
-            words: &["no", "yes", "local"],
-        },
-    ),
-    directive(
-        "enable-protected-configs",
-        AtStart,
-        Kind::Choice {
-            get: |config| config.enable_protected_configs.word(),
-            set: |config, word| config.enable_protected_configs = Access::of(word),
-            words: &["no", "yes", "local"],
-        },
-    ),
+    directive("enable-debug-command", AtStart, choice!(enable_debug_command)),
+    directive("enable-protected-configs", AtStart, choice!(enable_protected_configs)),
     renamed(
         "hash-max-ziplist-entries",
-        directive("hash-max-listpack-entries", Any, compact!(hash_entries, 0, i64::MAX)),
+        directive("hash-max-listpack-entries", Any, number!(compact.hash_entries, 0, i64::MAX)),
     ),
-    renamed("hash-max-ziplist-value", directive("hash-max-listpack-value", Any, compact!(memory hash_value))),
+    renamed(
+        "hash-max-ziplist-value",
+        directive("hash-max-listpack-value", Any, memory(number!(compact.hash_value, 0, i64::MAX))),
+    ),
     directive(
         "hz",
         Any,
@@ -388,43 +303,25 @@ static DIRECTIVES: &[Directive] = &[
     directive("lfu-log-factor", Any, number!(lfu_log_factor, 0, INT_MAX)),
     renamed(
         "list-max-ziplist-size",
-        directive("list-max-listpack-size", Any, compact!(list_node, i32::MIN as i64, INT_MAX)),
+        directive("list-max-listpack-size", Any, number!(compact.list_node, i32::MIN as i64, INT_MAX)),
     ),
     hidden(directive(
         "loading-process-events-interval-bytes",
         Any,
-        Kind::Number {
-            get: |config| config.loading_process_events_interval_bytes as i64,
-            set: |config, value| config.loading_process_events_interval_bytes = value as usize,
-            min: 1024,
-            max: INT_MAX,
-            memory: true,
-        },
+        memory(number!(loading_process_events_interval_bytes, 1024, INT_MAX)),
     )),
     directive("logfile", AtStart, text!(logfile)),
-    directive(
-        "loglevel",
-        Any,
-        Kind::Level { get: |config| config.loglevel, set: |config, value| config.loglevel = value },
-    ),
+    directive("loglevel", Any, choice!(loglevel)),
     directive("masterauth", Any, optional!(masterauth)),
     directive("masteruser", Any, optional!(masteruser)),
     directive("maxclients", Any, number!(maxclients, 1, u32::MAX as i64)),
-    directive("maxmemory", Any, memory!(maxmemory, 0)),
+    directive("maxmemory", Any, memory(number!(maxmemory, 0, i64::MAX))),
     directive(
         "maxmemory-clients",
         Any,
         Kind::Words { get: |config| config.maxmemory_clients.to_string(), set: limits::set_clients_limit },
     ),
-    directive(
-        "maxmemory-policy",
-        Any,
-        Kind::Choice {
-            get: |config| config.maxmemory_policy.word(),
-            set: |config, word| config.maxmemory_policy = Policy::of(word),
-            words: Policy::WORDS,
-        },
-    ),
+    directive("maxmemory-policy", Any, choice!(maxmemory_policy)),
     directive("maxmemory-samples", Any, number!(maxmemory_samples, 1, INT_MAX)),
     renamed("min-slaves-max-lag", directive("min-replicas-max-lag", Any, seconds!(min_replicas_max_lag, 0))),
     renamed(
@@ -436,15 +333,7 @@ static DIRECTIVES: &[Directive] = &[
         Any,
         Kind::Words { get: |config| config.notify_keyspace_events.to_string(), set: set_events },
     ),
-    directive(
-        "oom-score-adj",
-        Any,
-        Kind::Choice {
-            get: |config| config.oom_score_adj.word(),
-            set: |config, word| config.oom_score_adj = OomScoreMode::of(word),
-            words: OomScoreMode::WORDS,
-        },
-    ),
+    directive("oom-score-adj", Any, choice!(oom_score_adj)),
     directive(
         "oom-score-adj-values",
         Any,
@@ -456,17 +345,7 @@ static DIRECTIVES: &[Directive] = &[
     directive("pidfile", AtStart, text!(pidfile)),
     directive("port", Any, number!(port, 0, 65535)),
     directive("protected-mode", Any, yes_no!(protected_mode)),
-    directive(
-        "proto-max-bulk-len",
-        Any,
-        Kind::Number {
-            get: |config| config.proto_max_bulk_len as i64,
-            set: |config, value| config.proto_max_bulk_len = value as usize,
-            min: 1 << 20,
-            max: i64::MAX,
-            memory: true,
-        },
-    ),
+    directive("proto-max-bulk-len", Any, memory(number!(proto_max_bulk_len, 1 << 20, i64::MAX))),
     directive("rdb-del-sync-files", Any, yes_no!(rdb_del_sync_files)),
     hidden(directive("rdb-key-save-delay", Any, number!(rdb_key_save_delay, i32::MIN as i64, INT_MAX))),
     directive(
@@ -494,15 +373,7 @@ static DIRECTIVES: &[Directive] = &[
         },
     ),
     directive("repl-disable-tcp-nodelay", Any, yes_no!(repl_disable_tcp_nodelay)),
-    directive(
-        "repl-diskless-load",
-        Any,
-        Kind::Choice {
-            get: |config| config.repl_diskless_load.word(),
-            set: |config, word| config.repl_diskless_load = DisklessLoad::of(word),
-            words: DisklessLoad::WORDS,
-        },
-    ),
+    directive("repl-diskless-load", Any, choice!(repl_diskless_load)),
     directive("repl-diskless-sync", Any, yes_no!(repl_diskless_sync)),
     directive("repl-diskless-sync-delay", Any, seconds!(repl_diskless_sync_delay, 0)),
     directive("repl-diskless-sync-max-replicas", Any, number!(repl_diskless_sync_max_replicas, 0, INT_MAX)),
@@ -535,7 +406,7 @@ static DIRECTIVES: &[Directive] = &[
     ),
     directive("requirepass", Any, optional!(requirepass)),
     directive("save", Any, Kind::Words { get: show_save, set: set_save }),
-    directive("set-max-intset-entries", Any, compact!(set_intset, 0, i64::MAX)),
+    directive("set-max-intset-entries", Any, number!(compact.set_intset, 0, i64::MAX)),
     directive(
         "shutdown-on-sigint",
         Any,
@@ -556,15 +427,7 @@ static DIRECTIVES: &[Directive] = &[
     directive("slowlog-log-slower-than", Any, number!(slowlog_log_slower_than, -1, i64::MAX)),
     directive("slowlog-max-len", Any, number!(slowlog_max_len, 0, i64::MAX)),
     directive("stop-writes-on-bgsave-error", Any, yes_no!(stop_writes_on_bgsave_error)),
-    directive(
-        "supervised",
-        AtStart,
-        Kind::Choice {
-            get: |config| config.supervised.word(),
-            set: |config, word| config.supervised = Supervised::of(word),
-            words: Supervised::WORDS,
-        },
-    ),
+    directive("supervised", AtStart, choice!(supervised)),
     directive("tcp-backlog", AtStart, number!(tcp_backlog, 0, INT_MAX)),
     directive("tcp-keepalive", Any, seconds!(tcp_keepalive, 0)),
     directive("timeout", Any, seconds!(timeout, 0)),
@@ -576,7 +439,10 @@ static DIRECTIVES: &[Directive] = &[
     ),
     renamed(
         "zset-max-ziplist-entries",
-        directive("zset-max-listpack-entries", Any, compact!(zset_entries, 0, i64::MAX)),
+        directive("zset-max-listpack-entries", Any, number!(compact.zset_entries, 0, i64::MAX)),
     ),
-    renamed("zset-max-ziplist-value", directive("zset-max-listpack-value", Any, compact!(memory zset_value))),
+    renamed(
+        "zset-max-ziplist-value",
+        directive("zset-max-listpack-value", Any, memory(number!(compact.zset_value, 0, i64::MAX))),
+    ),
 ];

@@ -7,7 +7,6 @@ pub(super) const WRONG_NUMBER: &str = "wrong number of arguments";
 const NOT_YES_OR_NO: &str = "argument must be 'yes' or 'no'";
 const NOT_AN_INTEGER: &str = "argument couldn't be parsed into an integer";
 const NOT_A_MEMORY_VALUE: &str = "argument must be a memory value";
-const NOT_A_LEVEL: &str = "argument(s) must be one of the following: debug, verbose, notice, warning";
 
 pub(super) fn yes_or_no(text: &str) -> Result<bool, String> {
     match text {
@@ -60,25 +59,34 @@ pub(super) fn in_range(number: i64, min: i64, max: i64) -> Result<i64, String> {
     }
 }
 
-/// One of `words`, in any mixture of upper and lower case.
-pub(super) fn one_of(text: &str, words: &'static [&'static str]) -> Result<&'static str, String> {
-    let found = words.iter().find(|word| text.eq_ignore_ascii_case(word));
-    found.copied().ok_or_else(|| format!("argument(s) must be one of the following: {}", words.join(", ")))
+/// Which of `words` this is, in any mixture of upper and lower case.
+pub(super) fn place_among(text: &str, words: &[&str]) -> Result<usize, String> {
+    let found = words.iter().position(|word| text.eq_ignore_ascii_case(word));
+    found.ok_or_else(|| format!("argument(s) must be one of the following: {}", words.join(", ")))
 }
 
-pub(super) fn level(text: &str) -> Result<LogLevel, String> {
-    const LEVELS: [LogLevel; 4] = [LogLevel::Debug, LogLevel::Verbose, LogLevel::Notice, LogLevel::Warning];
-    let found = LEVELS.into_iter().find(|level| text.eq_ignore_ascii_case(show_level(*level)));
-    found.ok_or_else(|| NOT_A_LEVEL.into())
-}
+/// A value that is written as one of a few words.
+pub(crate) trait Choice: Copy + PartialEq + 'static {
+    /// The words in the order in which Redis lists them. A value that has two is shown by the first.
+    const WORDS: &'static [(&'static str, Self)];
 
-pub(super) fn show_level(level: LogLevel) -> &'static str {
-    match level {
-        LogLevel::Debug => "debug",
-        LogLevel::Verbose => "verbose",
-        LogLevel::Notice => "notice",
-        LogLevel::Warning => "warning",
+    fn word(self) -> &'static str {
+        Self::WORDS.iter().find(|(_, value)| *value == self).expect("every value has a word").0
     }
+
+    fn read(text: &str) -> Result<Self, String> {
+        let words: Vec<&str> = Self::WORDS.iter().map(|(word, _)| *word).collect();
+        Ok(Self::WORDS[place_among(text, &words)?].1)
+    }
+}
+
+impl Choice for LogLevel {
+    const WORDS: &'static [(&'static str, Self)] = &[
+        ("debug", Self::Debug),
+        ("verbose", Self::Verbose),
+        ("notice", Self::Notice),
+        ("warning", Self::Warning),
+    ];
 }
 
 /// Numbers from 0 to 100, as short as they can be written; a single empty word is none.

@@ -6,6 +6,10 @@ use keyspace::Classes;
 use super::Config;
 use super::values::{self, WRONG_NUMBER};
 
+pub(super) fn any_text(_: &str) -> Result<(), String> {
+    Ok(())
+}
+
 pub(super) fn plain_file_name(name: &str) -> Result<(), String> {
     if name.contains(['/', '\\']) {
         return Err("dbfilename can't be a path, just a filename".into());

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use crate::config::Choice;
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
 use crate::node::learner;
