@@ -45,6 +45,7 @@ mod meters;
 mod node;
 mod quoted;
 pub mod replication;
+mod reply;
 mod sentinel;
 mod table;
 

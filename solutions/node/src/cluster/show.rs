@@ -11,6 +11,7 @@ use super::{Cluster, Context, Flag, Member};
 use crate::config::{Config, EndpointType};
 use crate::layers::sharding::ranges;
 use crate::layers::wire::Encoder;
+use crate::reply::ReplyExt;
 
 /// Messages of the bus as `CLUSTER INFO` calls them.
 const TYPES: [&str; MESSAGE_TYPES] = [
@@ -128,20 +129,20 @@ impl Context<'_> {
     fn show_endpoint(&self, reply: &mut Encoder<'_>, member: &Member) {
         let preferred = self.config.cluster_preferred_endpoint_type;
         reply.array(4);
-        match preferred {
-            EndpointType::Unknown => reply.null(),
-            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
-        }
+        self.show_name(reply, member);
         reply.integer(member.port.into());
         reply.bulk(member.id.as_str().as_bytes());
         let ip = (preferred != EndpointType::Ip).then_some(("ip", &member.ip));
         let name = (preferred != EndpointType::Hostname && !member.hostname.is_empty())
             .then_some(("hostname", &member.hostname));
         let more: Vec<_> = ip.into_iter().chain(name).collect();
-        reply.map(more.len());
-        for (key, value) in more {
-            reply.bulk(key.as_bytes());
-            reply.bulk(value.as_bytes());
+        reply.fields(&more);
+    }
+
+    fn show_name(&self, reply: &mut Encoder<'_>, member: &Member) {
+        match self.config.cluster_preferred_endpoint_type {
+            EndpointType::Unknown => reply.null(),
+            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
         }
     }
 
@@ -179,26 +180,17 @@ impl Context<'_> {
             () => "online",
         };
         reply.map(if member.hostname.is_empty() { 7 } else { 8 });
-        let text = |reply: &mut Encoder<'_>, name: &str, value: &str| {
-            reply.bulk(name.as_bytes());
-            reply.bulk(value.as_bytes());
-        };
-        text(reply, "id", member.id.as_str());
-        reply.bulk(b"port");
-        reply.integer(member.port.into());
-        text(reply, "ip", &member.ip);
+        reply.field("id", member.id.as_str());
+        reply.number_field("port", member.port.into());
+        reply.field("ip", &member.ip);
         reply.bulk(b"endpoint");
-        match self.config.cluster_preferred_endpoint_type {
-            EndpointType::Unknown => reply.null(),
-            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
-        }
+        self.show_name(reply, member);
         if !member.hostname.is_empty() {
-            text(reply, "hostname", &member.hostname);
+            reply.field("hostname", &member.hostname);
         }
-        text(reply, "role", if member.is_master() { "master" } else { "replica" });
-        reply.bulk(b"replication-offset");
-        reply.integer(offset as i64);
-        text(reply, "health", health);
+        reply.field("role", if member.is_master() { "master" } else { "replica" });
+        reply.number_field("replication-offset", offset as i64);
+        reply.field("health", health);
     }
 
     /// `CLUSTER REPLICAS id`: a line for each.

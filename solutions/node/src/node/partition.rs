@@ -33,6 +33,7 @@ use core_types::{Args, Endpoint, Reply, show_bytes};
 use crate::effect::{ConnId, Effect};
 use crate::node::Node;
 use crate::node::conn::Conn;
+use crate::reply::ReplyExt;
 
 /// A peer that is cut off.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,9 +113,7 @@ impl Node {
         let peers: Option<Vec<Peer>> = match (word.as_slice(), args.len()) {
             (b"list", 2) => {
                 let shown: Vec<String> = self.partition.peers.iter().map(Peer::show).collect();
-                let mut reply = conn.encoder();
-                reply.array(shown.len());
-                shown.iter().for_each(|peer| reply.bulk(peer.as_bytes()));
+                conn.encoder().list(&shown);
                 return true;
             }
             (b"heal", 2) => Some(Vec::new()),

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use core_types::{Args, ArgsBuf, Protocol, Reply, Slot};
+use core_types::{Args, Protocol, Reply, Slot};
 use keyspace::{Classes, Event};
 
 use crate::effect::ConnId;
@@ -14,6 +14,7 @@ use crate::layers::sharding::key_slot;
 use crate::layers::wire::Encoder;
 use crate::node::Node;
 use crate::node::conn::{Conn, Replies, size_of_name};
+use crate::reply::ReplyExt;
 use crate::table::help;
 
 /// Which of the three a subscription is.
@@ -339,35 +340,21 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         (b"channels" | b"shardchannels", _) => {
             let space = if sub[0] == b's' { Space::Shard } else { Space::Channel };
             let fits = |name: &[u8]| args.get(2).is_none_or(|pattern| keyspace::matches(pattern, name));
-            let names: Vec<Box<[u8]>> =
-                node.channels(space).map(|(name, _)| name).filter(|name| fits(name)).map(Box::from).collect();
-            let mut reply = conn.encoder();
-            reply.array(names.len());
-            for name in names {
-                reply.bulk(&name);
-            }
+            let names: Vec<&[u8]> =
+                node.channels(space).map(|(name, _)| name).filter(|name| fits(name)).collect();
+            conn.encoder().list(&names);
         }
         (b"numsub" | b"shardnumsub", _) => {
             let space = if sub[0] == b's' { Space::Shard } else { Space::Channel };
-            let counts: Vec<(ArgsBuf, usize)> = args
-                .iter()
-                .skip(2)
-                .map(|name| {
-                    let listening = node.listeners.by_name.get(&(space, Box::from(name)));
-                    (ArgsBuf::from_parts([name]), listening.map_or(0, BTreeSet::len))
-                })
-                .collect();
             let mut reply = conn.encoder();
-            reply.array(counts.len() * 2);
-            for (name, count) in counts {
-                reply.bulk(name.as_args().name());
-                reply.integer(count as i64);
+            reply.array((args.len() - 2) * 2);
+            for name in args.iter().skip(2) {
+                let listening = node.listeners.by_name.get(&(space, Box::from(name)));
+                reply.bulk(name);
+                reply.integer(listening.map_or(0, BTreeSet::len) as i64);
             }
         }
-        (b"numpat", _) => {
-            let count = node.listened(Space::Pattern);
-            conn.encoder().integer(count as i64);
-        }
-        _ => help::answer(&mut conn.encoder(), help::PUBSUB),
+        (b"numpat", _) => conn.encoder().integer(node.listened(Space::Pattern) as i64),
+        _ => help::answer(&mut conn.encoder(), "PUBSUB", help::PUBSUB),
     }
 }

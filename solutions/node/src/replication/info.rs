@@ -5,6 +5,7 @@ use core_types::{Millis, Offset, Reply, Role};
 use super::{Replica, Replication, Upstream};
 use crate::config::Config;
 use crate::layers::one_replica::LinkState;
+use crate::reply::ReplyExt;
 
 impl Replication {
     /// The fields of `INFO replication`.
@@ -65,10 +66,8 @@ impl Replication {
         reply.integer(offset);
         reply.array(online.len());
         for replica in online {
-            reply.array(3);
-            reply.bulk(replica.client.ip().as_bytes());
-            reply.bulk(replica.client.hello.port.to_string().as_bytes());
-            reply.bulk(self.acked(replica).to_string().as_bytes());
+            let (port, acked) = (replica.client.hello.port.to_string(), self.acked(replica).to_string());
+            reply.list(&[replica.client.ip(), &port, &acked]);
         }
     }
 }

@@ -9,6 +9,7 @@ use super::{Key, Sentinel, Settings};
 use crate::layers::failover::votes_needed;
 use crate::layers::watching::Kind;
 use crate::layers::wire::parse_integer;
+use crate::reply::ReplyExt;
 
 const NO_SUCH_MASTER: &str = "ERR No such master with that name";
 
@@ -45,11 +46,7 @@ impl Sentinel {
         } else if is("get-master-addr-by-name") {
             match self.master_address(&text(2)) {
                 None => reply.null_array(),
-                Some(at) => {
-                    reply.array(2);
-                    reply.bulk(at.host.as_bytes());
-                    reply.bulk(at.port.to_string().as_bytes());
-                }
+                Some(at) => reply.list(&[at.host, at.port.to_string()]),
             }
         } else if is("is-master-down-by-addr") {
             self.asked_for_opinion(args, reply);
@@ -264,10 +261,7 @@ impl Sentinel {
                 self.failures.after_promotion = true;
                 self.log(LogLevel::Warning, "Failure simulation: this Sentinel will crash after promoting the selected replica to master".into());
             } else if args.is(index, "help") {
-                reply.array(2);
-                reply.bulk(b"crash-after-election");
-                reply.bulk(b"crash-after-promotion");
-                return;
+                return reply.list(&["crash-after-election", "crash-after-promotion"]);
             } else {
                 return reply.error("ERR Unknown failure simulation specified");
             }
@@ -278,13 +272,9 @@ impl Sentinel {
     /// `SENTINEL DEBUG [name milliseconds …]`: the rhythm, shown or changed.
     fn debug(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
         if args.len() == 2 {
-            let list = self.rhythm();
-            reply.map(list.len());
-            for (name, value) in list {
-                reply.bulk(name.to_ascii_uppercase().as_bytes());
-                reply.bulk(value.0.to_string().as_bytes());
-            }
-            return;
+            return reply.fields(
+                &self.rhythm().map(|(name, value)| (name.to_ascii_uppercase(), value.0.to_string())),
+            );
         }
         for index in (2..args.len()).step_by(2) {
             let name = String::from_utf8_lossy(&args[index]).to_ascii_lowercase();

@@ -4,6 +4,7 @@ use core_types::{Args, Millis, Reply};
 
 use super::{Output, Sentinel};
 use crate::layers::wire::parse_integer;
+use crate::reply::ReplyExt;
 
 impl Sentinel {
     /// Takes the lines of the file: first those that are about the sentinel itself, then its masters, then what
@@ -113,11 +114,7 @@ impl Sentinel {
         let pattern = args[3].to_ascii_lowercase();
         let asked = |name: &str| keyspace::matches(&pattern, name.as_bytes());
         let shown: Vec<_> = self.config().into_iter().filter(|(name, _)| asked(name)).collect();
-        reply.map(shown.len());
-        for (name, value) in shown {
-            reply.bulk(name.as_bytes());
-            reply.bulk(value.as_bytes());
-        }
+        reply.fields(&shown);
     }
 
     /// `SENTINEL CONFIG SET option value …`: all pairs, or none of them.

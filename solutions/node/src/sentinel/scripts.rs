@@ -9,6 +9,7 @@ use core_types::{LogLevel, Millis, Reply};
 
 use super::{Output, Sentinel};
 use crate::effect::ProgramEnd;
+use crate::reply::ReplyExt;
 
 /// How many may wait and run (`SENTINEL_SCRIPT_MAX_QUEUE` in Redis's `sentinel.c`). With more, the oldest that
 /// wait are dropped.
@@ -117,21 +118,12 @@ impl Sentinel {
             };
             reply.map(5);
             reply.bulk(b"argv");
-            reply.array(1 + script.args.len());
-            for word in std::iter::once(&script.path).chain(&script.args) {
-                reply.bulk(word.as_bytes());
-            }
-            let fields = [
-                ("flags", flags.to_string()),
-                // Which number the system gave it is the driver's affair.
-                ("pid", "0".into()),
-                (name, time.0.to_string()),
-                ("retry-num", script.tries.to_string()),
-            ];
-            for (name, value) in fields {
-                reply.bulk(name.as_bytes());
-                reply.bulk(value.as_bytes());
-            }
+            reply.list(&std::iter::once(&script.path).chain(&script.args).collect::<Vec<_>>());
+            reply.field("flags", flags);
+            // Which number the system gave it is the driver's affair.
+            reply.field("pid", "0");
+            reply.field(name, time.0.to_string());
+            reply.field("retry-num", script.tries.to_string());
         }
     }
 }

@@ -6,16 +6,12 @@ use super::instance::Role;
 use super::{Key, Sentinel};
 use crate::layers::failover::{Reconfiguration, Stage};
 use crate::layers::watching::Kind;
+use crate::reply::ReplyExt;
 
 impl Sentinel {
     /// A map of everything that is known of one instance.
     pub(super) fn show(&self, key: Key, reply: &mut dyn Reply) {
-        let fields = self.fields(key);
-        reply.map(fields.len());
-        for (name, value) in fields {
-            reply.bulk(name.as_bytes());
-            reply.bulk(value.as_bytes());
-        }
+        reply.fields(&self.fields(key));
     }
 
     fn fields(&self, key: Key) -> Vec<(&'static str, String)> {

@@ -5,6 +5,7 @@ use keyspace::CommandSpec;
 
 use super::{Names, categories, docs, help};
 use crate::layers::wire::Encoder;
+use crate::reply::ReplyExt;
 
 /// `COMMAND [COUNT | LIST | INFO name … | DOCS name … | GETKEYS command …]`: the table itself.
 pub(crate) fn command(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is_sentinel: bool) {
@@ -24,15 +25,12 @@ pub(crate) fn command(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is
                 }
             }
         }
-        Some(b"count") => {
-            let count = names.known(is_sentinel).count();
-            reply.integer(count as i64);
-        }
+        Some(b"count") => reply.integer(names.known(is_sentinel).count() as i64),
         Some(b"list") => list(reply, args, names, is_sentinel),
         Some(b"docs") => docs::docs(reply, args, names, is_sentinel),
         Some(b"getkeys") => getkeys(reply, args, names, false),
         Some(b"getkeysandflags") => getkeys(reply, args, names, true),
-        Some(_) => help::answer(reply, help::COMMAND),
+        Some(_) => help::answer(reply, "COMMAND", help::COMMAND),
     }
 }
 
@@ -103,9 +101,7 @@ fn getkeys(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, flags: bool) 
         }
         reply.array(2);
         reply.bulk(&called[place]);
-        let words = spec.flags_of_key(called, nth);
-        reply.set(words.len());
-        words.iter().for_each(|word| reply.simple(word));
+        reply.flags(spec.flags_of_key(called, nth));
     }
 }
 
@@ -123,11 +119,7 @@ fn describe(reply: &mut Encoder<'_>, spec: &CommandSpec, subs: &[CommandSpec]) {
     reply.array(10);
     reply.bulk(spec.name.as_bytes());
     reply.integer(i64::from(spec.arity));
-    let flags: Vec<&str> = spec.flags.names().collect();
-    reply.set(flags.len());
-    for flag in flags {
-        reply.simple(flag);
-    }
+    reply.flags(&spec.flags.names().collect::<Vec<_>>());
     reply.integer(i64::from(spec.keys.first));
     reply.integer(i64::from(spec.keys.last));
     reply.integer(i64::from(spec.keys.step));

@@ -8,6 +8,7 @@ use keyspace::CommandSpec;
 use super::facts::{self, Argument};
 use super::{Call, Names};
 use crate::layers::wire::Encoder;
+use crate::reply::ReplyExt;
 
 /// Where the keys of a command are, for clients that route by them. Told for keys at fixed places; where
 /// the call itself says how many there are, `COMMAND GETKEYS` finds them. Those of `MIGRATE` stand at one of two places.
@@ -22,18 +23,15 @@ pub(super) fn key_specs(reply: &mut Encoder<'_>, spec: &CommandSpec) {
     reply.set(if migrates { 2 } else { 1 });
     key_spec(reply, flags, "index", |reply| {
         reply.map(1);
-        reply.bulk(b"index");
-        reply.integer(first);
+        reply.number_field("index", first);
     });
     key_range(reply, i64::from(last), i64::from(spec.keys.step));
     if migrates {
         let flags = [flags, &["incomplete"]].concat();
         key_spec(reply, &flags, "keyword", |reply| {
             reply.map(2);
-            reply.bulk(b"keyword");
-            reply.bulk(b"KEYS");
-            reply.bulk(b"startfrom");
-            reply.integer(-2);
+            reply.field("keyword", "KEYS");
+            reply.number_field("startfrom", -2);
         });
         key_range(reply, -1, 1);
     }
@@ -43,12 +41,10 @@ pub(super) fn key_specs(reply: &mut Encoder<'_>, spec: &CommandSpec) {
 fn key_spec(reply: &mut Encoder<'_>, flags: &[&str], kind: &str, begin: impl FnOnce(&mut Encoder<'_>)) {
     reply.map(3);
     reply.bulk(b"flags");
-    reply.set(flags.len());
-    flags.iter().for_each(|flag| reply.simple(flag));
+    reply.flags(flags);
     reply.bulk(b"begin_search");
     reply.map(2);
-    reply.bulk(b"type");
-    reply.bulk(kind.as_bytes());
+    reply.field("type", kind);
     reply.bulk(b"spec");
     begin(reply);
 }
@@ -57,16 +53,12 @@ fn key_spec(reply: &mut Encoder<'_>, flags: &[&str], kind: &str, begin: impl FnO
 fn key_range(reply: &mut Encoder<'_>, last: i64, step: i64) {
     reply.bulk(b"find_keys");
     reply.map(2);
-    reply.bulk(b"type");
-    reply.bulk(b"range");
+    reply.field("type", "range");
     reply.bulk(b"spec");
     reply.map(3);
-    reply.bulk(b"lastkey");
-    reply.integer(last);
-    reply.bulk(b"keystep");
-    reply.integer(step);
-    reply.bulk(b"limit");
-    reply.integer(0);
+    reply.number_field("lastkey", last);
+    reply.number_field("keystep", step);
+    reply.number_field("limit", 0);
 }
 
 /// `COMMAND DOCS [name …]`. Names that do not exist are left out.
@@ -97,23 +89,20 @@ fn explain(reply: &mut Encoder<'_>, spec: &CommandSpec, subs: &[CommandSpec]) {
     let lists = [!flags.is_empty(), !history.is_empty(), !facts.arguments.is_empty(), !subs.is_empty()];
     let deprecated = if facts.deprecated.is_some() { 2 } else { 0 };
     reply.map(text.len() + deprecated + lists.into_iter().filter(|is_there| *is_there).count());
-    text.into_iter().for_each(|(name, value)| pair(reply, name, value));
+    text.into_iter().for_each(|(name, value)| reply.field(name, value));
     if !flags.is_empty() {
         reply.bulk(b"doc_flags");
-        reply.set(flags.len());
-        flags.iter().for_each(|flag| reply.simple(flag));
+        reply.flags(&flags);
     }
     if let Some((since, instead)) = facts.deprecated {
-        pair(reply, "deprecated_since", since);
-        pair(reply, "replaced_by", instead);
+        reply.field("deprecated_since", since);
+        reply.field("replaced_by", instead);
     }
     if !history.is_empty() {
         reply.bulk(b"history");
         reply.set(history.len());
         for (version, words) in history.values() {
-            reply.array(2);
-            reply.bulk(version.as_bytes());
-            reply.bulk(format!("New: `{}`", words.join("`, `")).as_bytes());
+            reply.list(&[*version, &format!("New: `{}`", words.join("`, `"))]);
         }
     }
     if !facts.arguments.is_empty() {
@@ -139,28 +128,21 @@ fn describe(reply: &mut Encoder<'_>, arguments: &[Argument]) {
         let (has_flags, has_parts) = (!argument.flags.is_empty(), !argument.parts.is_empty());
         let others = [argument.key_spec.is_some(), has_flags, has_parts];
         reply.map(2 + text().count() + others.into_iter().filter(|is_there| *is_there).count());
-        pair(reply, "name", &argument.name);
-        pair(reply, "type", argument.kind);
+        reply.field("name", &argument.name);
+        reply.field("type", argument.kind);
         if let Some(index) = argument.key_spec {
-            reply.bulk(b"key_spec_index");
-            reply.integer(i64::from(index));
+            reply.number_field("key_spec_index", i64::from(index));
         }
-        text().for_each(|(name, value)| pair(reply, name, value));
+        text().for_each(|(name, value)| reply.field(name, value));
         if has_flags {
             reply.bulk(b"flags");
-            reply.set(argument.flags.len());
-            argument.flags.iter().for_each(|flag| reply.simple(flag));
+            reply.flags(&argument.flags);
         }
         if has_parts {
             reply.bulk(b"arguments");
             describe(reply, &argument.parts);
         }
     }
-}
-
-fn pair(reply: &mut Encoder<'_>, name: &str, value: &str) {
-    reply.bulk(name.as_bytes());
-    reply.bulk(value.as_bytes());
 }
 
 /// By the numbers of a version: its text, and what is new in it.

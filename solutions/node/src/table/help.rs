@@ -5,7 +5,6 @@ use core_types::Reply;
 use crate::layers::wire::Encoder;
 
 pub(crate) const CLIENT: &[&str] = &[
-    "CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "GETNAME, SETNAME <name>, ID, INFO",
     "    What is known about this connection.",
     "GETREDIR, TRACKINGINFO",
@@ -22,12 +21,9 @@ pub(crate) const CLIENT: &[&str] = &[
     "    Whether commands of this connection are answered.",
     "UNBLOCK <clientid> [TIMEOUT|ERROR]",
     "    Ends the wait of a connection that is blocked.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const CLUSTER: &[&str] = &[
-    "CLUSTER <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "ADDSLOTS <slot> [<slot> ...], ADDSLOTSRANGE <first> <last> [<first> <last> ...]",
     "    Takes slots that nobody owns.",
     "DELSLOTS <slot> [<slot> ...], DELSLOTSRANGE <first> <last> [<first> <last> ...]",
@@ -50,12 +46,9 @@ pub(crate) const CLUSTER: &[&str] = &[
     "    Forgets the others and all slots; with HARD the own name and all epochs, too.",
     "SET-CONFIG-EPOCH <epoch>, BUMPEPOCH, COUNT-FAILURE-REPORTS <node-id>, SAVECONFIG",
     "    Epochs, reports of failure, and the file, for those who repair a cluster.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const SENTINEL: &[&str] = &[
-    "SENTINEL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "MASTERS, MASTER <master-name>, REPLICAS <master-name>, SENTINELS <master-name>",
     "    What is known of the masters that are watched, and of whom belongs to them.",
     "GET-MASTER-ADDR-BY-NAME <master-name>",
@@ -82,12 +75,9 @@ pub(crate) const SENTINEL: &[&str] = &[
     "    Dies at a chosen moment of the next failover.",
     "MYID, FLUSHCONFIG, PENDING-SCRIPTS",
     "    This sentinel's id; writes its file; the scripts that wait.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const CONFIG: &[&str] = &[
-    "CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "GET <pattern> [<pattern> ...]",
     "    The directives whose names match, and their values.",
     "SET <directive> <value> [<directive> <value> ...]",
@@ -96,12 +86,9 @@ pub(crate) const CONFIG: &[&str] = &[
     "    Brings the configuration file up to date.",
     "RESETSTAT",
     "    Begins to count anew what INFO counts.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const COMMAND: &[&str] = &[
-    "COMMAND <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "(no subcommand), INFO [<command-name> ...]",
     "    Number of arguments, flags and places of keys of commands.",
     "COUNT",
@@ -112,24 +99,18 @@ pub(crate) const COMMAND: &[&str] = &[
     "    What they are for.",
     "GETKEYS <full-command>, GETKEYSANDFLAGS <full-command>",
     "    The keys that a command would use, and how.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const PUBSUB: &[&str] = &[
-    "PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "CHANNELS [<pattern>], SHARDCHANNELS [<pattern>]",
     "    The channels that somebody listens to.",
     "NUMSUB [<channel> ...], SHARDNUMSUB [<channel> ...]",
     "    How many listen to each.",
     "NUMPAT",
     "    How many patterns are listened to.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const SLOWLOG: &[&str] = &[
-    "SLOWLOG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "GET [<count>]",
     "    The latest slow commands (10 unless told, all with -1): id, time, duration in microseconds,",
     "    arguments, address and name of the client.",
@@ -137,12 +118,9 @@ pub(crate) const SLOWLOG: &[&str] = &[
     "    How many are kept.",
     "RESET",
     "    Forgets them.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const LATENCY: &[&str] = &[
-    "LATENCY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "DOCTOR",
     "    What has taken 'latency-monitor-threshold' milliseconds or longer, with advice.",
     "GRAPH <event>",
@@ -155,12 +133,9 @@ pub(crate) const LATENCY: &[&str] = &[
     "    The last sample of each event, and the longest time of all.",
     "RESET [<event> ...]",
     "    Forgets the samples of these events, or of all.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const MEMORY: &[&str] = &[
-    "MEMORY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "DOCTOR",
     "    What looks wrong with the use of memory.",
     "MALLOC-STATS, PURGE",
@@ -169,12 +144,9 @@ pub(crate) const MEMORY: &[&str] = &[
     "    How much memory is used, and for what.",
     "USAGE <key> [SAMPLES <count>]",
     "    About how many bytes <key> and its value take. Nothing is sampled: everything is counted.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const ACL: &[&str] = &[
-    "ACL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "CAT [<category>]",
     "    The categories of commands, or the commands of one.",
     "SETUSER <username> [<rule> ...], DELUSER <username> [<username> ...]",
@@ -187,42 +159,30 @@ pub(crate) const ACL: &[&str] = &[
     "    A new password that nobody can guess, of 256 bits or as many as are asked for.",
     "LOG [<count> | RESET]",
     "    What was refused lately.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const MODULE: &[&str] = &[
-    "MODULE <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "LIST",
     "    The modules: always none.",
     "LOAD <path> [<arg> ...], LOADEX <path> [<option> ...], UNLOAD <name>",
     "    Refused: modules cannot be loaded here.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const SCRIPT: &[&str] = &[
-    "SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "EXISTS <sha1> [<sha1> ...], FLUSH [ASYNC|SYNC], KILL",
     "    Answered as by a server that has no scripts.",
     "LOAD <script>, DEBUG (YES|SYNC|NO)",
     "    Refused: scripts cannot run here.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const FUNCTION: &[&str] = &[
-    "FUNCTION <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "LIST [LIBRARYNAME <pattern>] [WITHCODE], STATS, DUMP, FLUSH [ASYNC|SYNC], DELETE <name>, KILL",
     "    Answered as by a server that has no functions.",
     "LOAD [REPLACE] <code>, RESTORE <payload> [FLUSH|APPEND|REPLACE]",
     "    Refused: functions cannot run here. A payload without any is accepted.",
-    "HELP",
-    "    Prints this help.",
 ];
 
 pub(crate) const DEBUG: &[&str] = &[
-    "DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
     "AOF-FLUSH-SLEEP <microseconds>",
     "    Stops the whole server so long before each write to the append-only file.",
     "CHANGE-REPL-ID",
@@ -257,12 +217,11 @@ pub(crate) const DEBUG: &[&str] = &[
     "    Whether RESTORE takes payloads with a wrong checksum.",
     "SLEEP <seconds>",
     "    Stops the whole server for a while.",
-    "HELP",
-    "    Prints this help.",
 ];
 
-/// Answers with a help text.
-pub(crate) fn answer(reply: &mut Encoder<'_>, lines: &[&str]) {
-    reply.array(lines.len());
-    lines.iter().for_each(|line| reply.simple(line));
+/// Answers `… HELP` with the lines about this family of commands.
+pub(crate) fn answer(reply: &mut Encoder<'_>, family: &str, lines: &[&str]) {
+    reply.array(lines.len() + 3);
+    reply.simple(&format!("{family} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
+    lines.iter().chain(&["HELP", "    Prints this help."]).for_each(|line| reply.simple(line));
 }

@@ -9,6 +9,7 @@ use crate::layers::sharding::key_slot;
 use crate::node::Node;
 use crate::node::commands::wrong_arguments;
 use crate::node::conn::Conn;
+use crate::reply::ReplyExt;
 use crate::table::help;
 
 /// `CLUSTER subcommand …`
@@ -18,29 +19,14 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     let begin = conn.out.len();
     match args[1].to_ascii_lowercase().as_slice() {
-        b"myid" => {
-            let id = known(node).me();
-            conn.encoder().bulk(id.as_str().as_bytes());
-        }
-        b"nodes" => {
-            let text = known(node).describe_all();
-            conn.encoder().verbatim("txt", text.as_bytes());
-        }
+        b"myid" => conn.encoder().bulk(known(node).me().as_str().as_bytes()),
+        b"nodes" => conn.encoder().verbatim("txt", known(node).describe_all().as_bytes()),
         b"slots" => _ = node.in_cluster(|context| context.show_slots(&mut conn.encoder())),
         b"shards" => _ = node.in_cluster(|context| context.show_shards(&mut conn.encoder())),
         b"links" => node.cluster_links(conn),
-        b"info" => {
-            let text = known(node).info();
-            conn.encoder().verbatim("txt", text.as_bytes());
-        }
-        b"keyslot" => {
-            let slot = key_slot(&args[2]);
-            conn.encoder().integer(i64::from(slot.number()));
-        }
-        b"countkeysinslot" => {
-            let count = keys::count(&node.keyspace, args);
-            answer(conn, count);
-        }
+        b"info" => conn.encoder().verbatim("txt", known(node).info().as_bytes()),
+        b"keyslot" => conn.encoder().integer(key_slot(&args[2]).number().into()),
+        b"countkeysinslot" => answer(conn, keys::count(&node.keyspace, args)),
         b"getkeysinslot" => keys::list(&node.keyspace, &mut conn.encoder(), args),
         b"addslots" | b"delslots" | b"addslotsrange" | b"delslotsrange" if !slots::paired(args) => {
             let name = String::from_utf8_lossy(&args[1]).to_ascii_lowercase();
@@ -72,14 +58,9 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         b"replicas" | b"slaves" => match node.in_cluster(|context| context.replicas(args)) {
             Some(Err(text)) => conn.encoder().error(&text),
-            lines => {
-                let lines = lines.and_then(Result::ok).unwrap_or_default();
-                let mut reply = conn.encoder();
-                reply.array(lines.len());
-                lines.iter().for_each(|line| reply.bulk(line.as_bytes()));
-            }
+            lines => conn.encoder().list(&lines.and_then(Result::ok).unwrap_or_default()),
         },
-        b"help" => return help::answer(&mut conn.encoder(), help::CLUSTER),
+        b"help" => return help::answer(&mut conn.encoder(), "CLUSTER", help::CLUSTER),
         _ => return wrong_arguments(conn, &args[1], "CLUSTER"),
     }
     node.answer_when_saved(conn, begin, args);
@@ -95,10 +76,7 @@ fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> R
     let done = node.in_cluster(act).unwrap_or(Ok(()));
     // The client that gives away slots may listen to their channels itself.
     node.drop_own_channels(conn);
-    match done {
-        Ok(()) => conn.encoder().simple("OK"),
-        Err(text) => conn.encoder().error(&text),
-    }
+    conn.encoder().done(done);
 }
 
 /// A number, or why not.

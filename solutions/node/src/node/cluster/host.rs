@@ -14,6 +14,7 @@ use crate::node::Node;
 use crate::node::barrier::{Change, Record};
 use crate::node::conn::{Conn, Kind};
 use crate::node::pubsub::Space;
+use crate::reply::ReplyExt;
 
 /// A node that does not read our answers, and is no member, is cut off when so many bytes of them wait. Redis keeps all of
 /// them.
@@ -336,19 +337,12 @@ impl Node {
             let (waiting, held) = self.bus_waiting(link.id);
             let events = if waiting > 0 { "rw" } else { "r" };
             reply.map(6);
-            for (name, value) in
-                [("direction", direction), ("node", id.as_str()), ("create-time", ""), ("events", events)]
-            {
-                reply.bulk(name.as_bytes());
-                match name {
-                    "create-time" => reply.integer(link.created.0 as i64),
-                    _ => reply.bulk(value.as_bytes()),
-                }
-            }
-            reply.bulk(b"send-buffer-allocated");
-            reply.integer(held as i64);
-            reply.bulk(b"send-buffer-used");
-            reply.integer(waiting as i64);
+            reply.field("direction", direction);
+            reply.field("node", id.as_str());
+            reply.number_field("create-time", link.created.0 as i64);
+            reply.field("events", events);
+            reply.number_field("send-buffer-allocated", held as i64);
+            reply.number_field("send-buffer-used", waiting as i64);
         }
     }
 

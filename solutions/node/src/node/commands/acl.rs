@@ -7,14 +7,13 @@ use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::node::pubsub::Space;
+use crate::reply::ReplyExt;
 use crate::table::{self, CATEGORIES, categories, help};
 
 /// `ACL CAT [category]`
 fn cat(conn: &mut Conn, args: Args<'_>) {
     let Some(wanted) = args.get(2) else {
-        let mut reply = conn.encoder();
-        reply.array(CATEGORIES.len());
-        return CATEGORIES.iter().for_each(|category| reply.bulk(category.as_bytes()));
+        return conn.encoder().list(&CATEGORIES);
     };
     if !CATEGORIES.iter().any(|category| category.as_bytes().eq_ignore_ascii_case(wanted)) {
         let wanted = String::from_utf8_lossy(wanted).into_owned();
@@ -24,9 +23,7 @@ fn cat(conn: &mut Conn, args: Args<'_>) {
         .filter(|spec| categories(spec).iter().any(|name| name.as_bytes().eq_ignore_ascii_case(wanted)))
         .map(|spec| spec.name)
         .collect();
-    let mut reply = conn.encoder();
-    reply.array(names.len());
-    names.iter().for_each(|name| reply.bulk(name.as_bytes()));
+    conn.encoder().list(&names);
 }
 
 /// `ACL subcommand …`
@@ -36,16 +33,13 @@ pub(crate) fn acl(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"deluser" => delete_users(node, conn, args),
         b"getuser" => show_user(&node.acl, conn, args),
         b"whoami" => {
-            let name = node.acl.name_of(conn.user).to_vec();
-            conn.encoder().bulk(&name);
+            let name = node.acl.name_of(conn.user);
+            conn.encoder().bulk(name);
         }
-        b"users" => {
-            let names: Vec<Vec<u8>> = node.acl.all().map(|(name, _)| name.to_vec()).collect();
-            show_all(conn, &names);
-        }
+        b"users" => conn.encoder().list(&node.acl.all().map(|(name, _)| name).collect::<Vec<_>>()),
         b"list" => {
             let lines: Vec<Vec<u8>> = node.acl.all().map(|(name, user)| user.line(name)).collect();
-            show_all(conn, &lines);
+            conn.encoder().list(&lines);
         }
         b"cat" if args.len() > 3 => super::wrong_arguments(conn, &args[1], "ACL"),
         b"cat" => cat(conn, args),
@@ -54,14 +48,8 @@ pub(crate) fn acl(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"log" => show_log(&mut node.acl, node.now, conn, args),
         b"dryrun" => try_out(node, conn, args),
         b"load" | b"save" => node.begin_users_file(conn, args),
-        _ => help::answer(&mut conn.encoder(), help::ACL),
+        _ => help::answer(&mut conn.encoder(), "ACL", help::ACL),
     }
-}
-
-fn show_all(conn: &mut Conn, texts: &[impl AsRef<[u8]>]) {
-    let mut reply = conn.encoder();
-    reply.array(texts.len());
-    texts.iter().for_each(|text| reply.bulk(text.as_ref()));
 }
 
 /// `ACL SETUSER name rule …`: all rules, or none of them.
@@ -127,8 +115,7 @@ fn show_user(acl: &Acl, conn: &mut Conn, args: Args<'_>) {
     reply.set(flags.len());
     flags.iter().for_each(|flag| reply.bulk(flag.as_bytes()));
     reply.bulk(b"passwords");
-    reply.array(user.passwords.len());
-    user.passwords.iter().for_each(|password| reply.bulk(password.as_bytes()));
+    reply.list(&user.passwords);
     let (own, more) = user.selectors.split_first().expect("every user has permissions of its own");
     show_selector(&mut reply, own);
     reply.bulk(b"selectors");
@@ -140,15 +127,9 @@ fn show_user(acl: &Acl, conn: &mut Conn, args: Args<'_>) {
 }
 
 fn show_selector(reply: &mut dyn Reply, selector: &Selector) {
-    let fields = [
-        ("commands", selector.commands_text()),
-        ("keys", selector.keys_text()),
-        ("channels", selector.channels_text()),
-    ];
-    for (name, text) in fields {
-        reply.bulk(name.as_bytes());
-        reply.bulk(&text);
-    }
+    reply.field("commands", selector.commands_text());
+    reply.field("keys", selector.keys_text());
+    reply.field("channels", selector.channels_text());
 }
 
 /// `ACL GENPASS [bits]`
@@ -188,22 +169,14 @@ fn show_log(acl: &mut Acl, now: Millis, conn: &mut Conn, args: Args<'_>) {
     reply.array(entries.len());
     for entry in entries {
         reply.map(7);
-        reply.bulk(b"count");
-        reply.integer(entry.count as i64);
-        let fields = [
-            ("reason", entry.reason.word().as_bytes()),
-            ("context", entry.context.word().as_bytes()),
-            ("object", &entry.object),
-            ("username", &entry.user),
-        ];
-        for (name, value) in fields {
-            reply.bulk(name.as_bytes());
-            reply.bulk(value);
-        }
+        reply.number_field("count", entry.count as i64);
+        reply.field("reason", entry.reason.word());
+        reply.field("context", entry.context.word());
+        reply.field("object", &entry.object);
+        reply.field("username", &entry.user);
         reply.bulk(b"age-seconds");
         reply.double(now.since(entry.at).0 as f64 / 1000.0);
-        reply.bulk(b"client-info");
-        reply.bulk(entry.client.as_bytes());
+        reply.field("client-info", &entry.client);
     }
 }
 

@@ -71,7 +71,7 @@ pub(crate) fn client(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"tracking" if args.is(2, "off") => conn.encoder().simple("OK"),
         // This server does not remember what a client has read, so it cannot tell the client of changes.
         b"tracking" => conn.encoder().error("ERR Client tracking is not supported by this server"),
-        _ => help::answer(&mut conn.encoder(), help::CLIENT),
+        _ => help::answer(&mut conn.encoder(), "CLIENT", help::CLIENT),
     }
 }
 

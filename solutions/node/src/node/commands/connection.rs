@@ -7,15 +7,13 @@ use crate::config::Mode;
 use crate::layers::wire::{parse_hello, parse_integer};
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind, Replies};
+use crate::reply::ReplyExt;
 
 /// `PING [message]`
 pub(crate) fn ping(conn: &mut Conn, args: Args<'_>) {
     // To a subscriber on RESP2 everything looks like a message, so that it knows what it reads.
     if conn.protocol == Protocol::Resp2 && !conn.subscriptions.is_empty() && args.len() <= 2 {
-        let mut reply = conn.encoder();
-        reply.array(2);
-        reply.bulk(b"pong");
-        return reply.bulk(args.get(1).unwrap_or_default());
+        return conn.encoder().list(&[b"pong", args.get(1).unwrap_or_default()]);
     }
     match args.len() {
         1 => conn.encoder().simple("PONG"),
@@ -118,19 +116,13 @@ pub(crate) fn hello(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let is_sentinel = mode == Mode::Sentinel;
     let mut reply = conn.encoder();
     reply.map(if is_sentinel { 6 } else { 7 });
-    reply.bulk(b"server");
-    reply.bulk(b"redis");
-    reply.bulk(b"version");
-    reply.bulk(crate::node::info::REDIS_VERSION.as_bytes());
-    reply.bulk(b"proto");
-    reply.integer(version);
-    reply.bulk(b"id");
-    reply.integer(id);
-    reply.bulk(b"mode");
-    reply.bulk(mode.word().as_bytes());
+    reply.field("server", "redis");
+    reply.field("version", crate::node::info::REDIS_VERSION);
+    reply.number_field("proto", version);
+    reply.number_field("id", id);
+    reply.field("mode", mode.word());
     if !is_sentinel {
-        reply.bulk(b"role");
-        reply.bulk(role.as_bytes());
+        reply.field("role", role);
     }
     reply.bulk(b"modules");
     reply.array(0);

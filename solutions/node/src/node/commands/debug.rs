@@ -10,6 +10,7 @@ use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::node::persistence::wait_for_end;
+use crate::reply::ReplyExt;
 use crate::table::help;
 
 /// `DEBUG subcommand`
@@ -22,7 +23,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         );
     }
     match (args[1].to_ascii_lowercase().as_slice(), args.len()) {
-        (b"help", 2) => help::answer(&mut conn.encoder(), help::DEBUG),
+        (b"help", 2) => help::answer(&mut conn.encoder(), "DEBUG", help::DEBUG),
         (b"sleep", 3) => {
             let seconds: f64 = String::from_utf8_lossy(&args[2]).parse().unwrap_or(0.0);
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);
@@ -85,14 +86,8 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.replication.append(conn.db, args.from(2));
             conn.encoder().simple("OK");
         }
-        (b"drop-cluster-packet-filter", 3) => {
-            let done = node.drop_packets(args);
-            done_or_not(conn, done);
-        }
-        (b"clusterlink", 5) if args.is(2, "kill") => {
-            let done = node.kill_bus_links(args);
-            done_or_not(conn, done);
-        }
+        (b"drop-cluster-packet-filter", 3) => conn.encoder().done(node.drop_packets(args)),
+        (b"clusterlink", 5) if args.is(2, "kill") => conn.encoder().done(node.kill_bus_links(args)),
         (b"config-rewrite-force-all", 2) => rewrite::rewrite_all(node, conn, args),
         (b"pause-cron", 3) => {
             node.pause_cron(&args[2] != b"0");
@@ -111,13 +106,6 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
                 "ERR unknown subcommand or wrong number of arguments for '{sub:.128}'. Try DEBUG HELP."
             ));
         }
-    }
-}
-
-fn done_or_not(conn: &mut Conn, done: Result<(), String>) {
-    match done {
-        Ok(()) => conn.encoder().simple("OK"),
-        Err(text) => conn.encoder().error(&text),
     }
 }
 

@@ -8,21 +8,19 @@ use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::node::slowlog::Slowlog;
 use crate::node::{latency, spikes};
+use crate::reply::ReplyExt;
 use crate::table::help;
 
 /// `SLOWLOG GET [count] | LEN | RESET`
 pub(crate) fn slowlog(slowlog: &mut Slowlog, conn: &mut Conn, args: Args<'_>) {
     match args[1].to_ascii_lowercase().as_slice() {
         b"get" => slowlog_get(slowlog, conn, args),
-        b"len" => {
-            let length = slowlog.entries.len() as i64;
-            conn.encoder().integer(length);
-        }
+        b"len" => conn.encoder().integer(slowlog.entries.len() as i64),
         b"reset" => {
             slowlog.entries.clear();
             conn.encoder().simple("OK");
         }
-        _ => help::answer(&mut conn.encoder(), help::SLOWLOG),
+        _ => help::answer(&mut conn.encoder(), "SLOWLOG", help::SLOWLOG),
     }
 }
 
@@ -45,8 +43,7 @@ fn slowlog_get(slowlog: &Slowlog, conn: &mut Conn, args: Args<'_>) {
         reply.integer(slow.id as i64);
         reply.integer(slow.at.as_secs() as i64);
         reply.integer(slow.micros as i64);
-        reply.array(slow.args.len());
-        slow.args.iter().for_each(|arg| reply.bulk(arg));
+        reply.list(&slow.args);
         reply.bulk(slow.addr.as_bytes());
         reply.bulk(&slow.name);
     }
@@ -61,7 +58,7 @@ pub(crate) fn latency(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"histogram" => latency::histogram(node, conn, args),
         b"doctor" => spikes::doctor(&node.spikes, node.config.latency_monitor_threshold, conn),
         b"graph" => spikes::graph(&node.spikes, node.now, conn, args),
-        _ => help::answer(&mut conn.encoder(), help::LATENCY),
+        _ => help::answer(&mut conn.encoder(), "LATENCY", help::LATENCY),
     }
 }
 
@@ -84,7 +81,7 @@ pub(crate) fn memory(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().verbatim("txt", b"The allocator of this server keeps no statistics\n");
         }
         b"purge" => conn.encoder().simple("OK"),
-        _ => help::answer(&mut conn.encoder(), help::MEMORY),
+        _ => help::answer(&mut conn.encoder(), "MEMORY", help::MEMORY),
     }
 }
 
@@ -105,8 +102,7 @@ fn memory_stats(node: &mut Node, conn: &mut Conn) {
     let mut reply = conn.encoder();
     reply.map(figures.len());
     for (name, value) in figures {
-        reply.bulk(name.as_bytes());
-        reply.integer(value as i64);
+        reply.number_field(name, value as i64);
     }
 }
 

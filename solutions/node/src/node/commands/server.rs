@@ -6,6 +6,7 @@ use crate::config::{self, Config};
 use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::node::stats::Stats;
+use crate::reply::ReplyExt;
 use crate::table::help;
 
 /// `INFO [section …]`
@@ -19,15 +20,7 @@ pub(crate) fn info(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 /// `CONFIG GET | SET | RESETSTAT | REWRITE`
 pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match args[1].to_ascii_lowercase().as_slice() {
-        b"get" => {
-            let found = node.config.get_matching(args.from(2));
-            let mut reply = conn.encoder();
-            reply.map(found.len());
-            for (name, value) in found {
-                reply.bulk(name.as_bytes());
-                reply.bulk(value.as_bytes());
-            }
-        }
+        b"get" => conn.encoder().fields(&node.config.get_matching(args.from(2))),
         b"set" if !args.len().is_multiple_of(2) => {
             super::wrong_arguments(conn, &args[1], "CONFIG");
         }
@@ -39,7 +32,7 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().simple("OK");
         }
         b"rewrite" => super::rewrite::rewrite(node, conn, args),
-        _ => help::answer(&mut conn.encoder(), help::CONFIG),
+        _ => help::answer(&mut conn.encoder(), "CONFIG", help::CONFIG),
     }
 }
 
@@ -112,8 +105,5 @@ impl Node {
 
 /// `TIME`: seconds and microseconds since the Unix epoch.
 pub(crate) fn time(now: Millis, conn: &mut Conn) {
-    let mut reply = conn.encoder();
-    reply.array(2);
-    reply.bulk(now.as_secs().to_string().as_bytes());
-    reply.bulk((now.0 % 1000 * 1000).to_string().as_bytes());
+    conn.encoder().list(&[now.as_secs().to_string(), (now.0 % 1000 * 1000).to_string()]);
 }

@@ -8,6 +8,7 @@ use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
 use crate::replication::{Client, FailoverRequest, Replconf};
+use crate::reply::ReplyExt;
 
 /// `REPLICAOF host port`, `REPLICAOF NO ONE`; `SLAVEOF` is its old name.
 pub(crate) fn replicaof(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
@@ -84,10 +85,7 @@ pub(crate) fn failover(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     } else {
         Err("ERR No failover in progress.".into())
     };
-    match done {
-        Ok(()) => conn.encoder().simple("OK"),
-        Err(text) => conn.encoder().error(&text),
-    }
+    conn.encoder().done(done);
 }
 
 /// `WAIT numreplicas timeout`

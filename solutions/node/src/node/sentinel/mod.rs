@@ -23,6 +23,7 @@ use crate::node::barrier::{Change, Record};
 use crate::node::commands::RewriteFor;
 use crate::node::conn::{Conn, Kind};
 use crate::node::pubsub::Space;
+use crate::reply::ReplyExt;
 use crate::sentinel::{LinkId, Output, Sentinel};
 
 pub use view::{Watched, WatchedReplica};
@@ -258,7 +259,7 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let done = host.machine.command(now, args, &may_run, &mut reply)
         || host.machine.command_about_itself(now, args, &mut reply);
     if !done {
-        return crate::table::help::answer(&mut conn.encoder(), crate::table::help::SENTINEL);
+        return crate::table::help::answer(&mut conn.encoder(), "SENTINEL", crate::table::help::SENTINEL);
     }
     // A vote that was given a moment ago to another sentinel may still be on its way to the disk; a sentinel that asks for it
     // again is not told before it is there either.
@@ -296,8 +297,5 @@ pub(crate) fn role(node: &mut Node, conn: &mut Conn) {
     let mut reply = conn.encoder();
     reply.array(2);
     reply.bulk(b"sentinel");
-    reply.array(names.len());
-    for name in names {
-        reply.bulk(name.as_bytes());
-    }
+    reply.list(&names);
 }
