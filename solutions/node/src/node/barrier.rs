@@ -17,7 +17,6 @@ use std::collections::{BTreeSet, VecDeque};
 
 use bytes::BytesMut;
 use core_types::{Args, Reply};
-use keyspace::{TimeoutReply, Wait};
 
 use crate::effect::ConnId;
 use crate::node::Node;
@@ -162,11 +161,7 @@ impl Node {
         change: Change,
         args: Args<'_>,
     ) {
-        self.blocking.block(
-            conn,
-            Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
-            args,
-        );
+        self.blocking.block_until_done(conn, args);
         self.barrier.answers.push(Answer { conn: conn.id, text, change });
     }
 

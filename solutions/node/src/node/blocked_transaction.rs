@@ -41,7 +41,7 @@ pub(crate) struct BlockedTransaction {
 }
 
 /// What happened while the node stood still.
-enum Event {
+pub(super) enum Event {
     Received(ConnId, Box<[u8]>),
     Connected(ConnId, Box<str>),
     ConnectFailed(ConnId, Box<str>),
@@ -134,32 +134,12 @@ impl Node {
         }
     }
 
-    fn note(&mut self, event: Event) -> bool {
-        let Some(standing) = &mut self.blocked_transaction else { return false };
-        standing.events.push_back(event);
-        true
-    }
-
-    /// The node stands still: what has been read is dealt with later.
+    /// Keeps an event for the end of the transaction that waits.
     #[cold]
-    pub(crate) fn receive_later(&mut self, id: ConnId, data: &[u8]) {
-        self.note(Event::Received(id, data.into()));
-    }
-
-    pub(crate) fn connected_later(&mut self, id: ConnId, addr: &str) -> bool {
-        self.must_wait(id) && self.note(Event::Connected(id, addr.into()))
-    }
-
-    pub(crate) fn connect_failed_later(&mut self, id: ConnId, why: &str) -> bool {
-        self.must_wait(id) && self.note(Event::ConnectFailed(id, why.into()))
-    }
-
-    pub(crate) fn closed_later(&mut self, id: ConnId) -> bool {
-        self.must_wait(id) && self.note(Event::Closed(id))
-    }
-
-    pub(crate) fn terminate_later(&mut self, signal: &str) -> bool {
-        self.note(Event::Terminate(signal.into()))
+    pub(super) fn postpone(&mut self, event: Event) {
+        if let Some(standing) = &mut self.blocked_transaction {
+            standing.events.push_back(event);
+        }
     }
 
     /// When a node that stands still has to look at the clock.

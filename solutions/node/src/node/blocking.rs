@@ -76,6 +76,11 @@ impl Blocking {
         self.clients += 1;
     }
 
+    /// The client waits, without a deadline, for work that its command has begun. [`Node::answer_waiting`] ends that.
+    pub(crate) fn block_until_done(&mut self, conn: &mut Conn, args: Args<'_>) {
+        self.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
+    }
+
     /// The client waits for replicas to acknowledge what it has written.
     pub(crate) fn block_for_acks(&mut self, conn: &mut Conn, wait: offsets::Wait, args: Args<'_>) {
         conn.blocked = Some(Blocked {

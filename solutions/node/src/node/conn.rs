@@ -1,11 +1,11 @@
 use bytes::{Buf, BytesMut};
-use core_types::{Endpoint, Millis, Offset, Protocol};
+use core_types::{Endpoint, Frame, Millis, Offset, Protocol};
 
 use crate::acl::UserId;
 use crate::effect::ConnId;
 use crate::layers::redirection::Says;
 use crate::layers::trees::OverLimit;
-use crate::layers::wire::{CommandDecoder, Encoder};
+use crate::layers::wire::{CommandDecoder, Encoder, FrameDecoder};
 use crate::node::barrier::Holds;
 use crate::node::blocking::Blocked;
 use crate::node::cluster::BusConn;
@@ -37,6 +37,27 @@ pub(crate) enum Kind {
 pub(crate) struct Input {
     pub(crate) decoder: CommandDecoder,
     pub(crate) pending: BytesMut,
+}
+
+/// What another server answers on a connection that we have opened.
+#[derive(Debug, Default)]
+pub(crate) struct Answers {
+    decoder: FrameDecoder,
+    buffer: BytesMut,
+}
+
+impl Answers {
+    /// The answers that these bytes complete, and whether something follows them that is no answer.
+    pub(crate) fn receive(&mut self, data: &[u8]) -> (Vec<Frame>, bool) {
+        self.buffer.extend_from_slice(data);
+        let mut frames = Vec::new();
+        loop {
+            match self.decoder.decode(&mut self.buffer) {
+                Ok(Some(frame)) => frames.push(frame),
+                end => return (frames, end.is_err()),
+            }
+        }
+    }
 }
 
 /// Which commands of a client are answered: `CLIENT REPLY`.
@@ -269,21 +290,14 @@ impl Conns {
         id
     }
 
-    /// Forgets a connection. False if it was not open (or is taken out right now).
+    /// Forgets a connection. `None` if it was not open (or is taken out right now).
     pub(crate) fn remove(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let slot = self.slot_mut(id)?;
         let conn = slot.conn.take()?;
-        self.forget(id);
+        slot.generation = slot.generation.wrapping_add(1);
+        self.free.push(id.slot);
+        self.open -= 1;
         Some(conn)
-    }
-
-    /// The second half of `remove`, for a connection that was taken out.
-    pub(crate) fn forget(&mut self, id: ConnId) {
-        if let Some(slot) = self.slot_mut(id) {
-            slot.generation = slot.generation.wrapping_add(1);
-            self.free.push(id.slot);
-            self.open -= 1;
-        }
     }
 
     pub(crate) fn get(&self, id: ConnId) -> Option<&Conn> {

@@ -2,6 +2,7 @@
 
 use core_types::Millis;
 
+use super::blocked_transaction::Event;
 use crate::effect::{ConnId, Peer};
 use crate::node::Node;
 use crate::node::cluster::Ended;
@@ -37,7 +38,7 @@ impl Node {
     pub fn receive(&mut self, now: Millis, id: ConnId, data: &[u8]) {
         self.now = now;
         if self.must_wait(id) {
-            return self.receive_later(id, data);
+            return self.postpone(Event::Received(id, data.into()));
         }
         self.stats.net_input_bytes += data.len() as u64;
         self.stats.reads += 1;
@@ -105,8 +106,8 @@ impl Node {
     /// `Effect::Connect` succeeded.
     pub fn connected(&mut self, now: Millis, id: ConnId, local_addr: &str) {
         self.now = now;
-        if self.connected_later(id, local_addr) {
-            return;
+        if self.must_wait(id) {
+            return self.postpone(Event::Connected(id, local_addr.into()));
         }
         if let Some(conn) = self.conns.get_mut(id) {
             conn.local_addr = local_addr.to_string();
@@ -125,8 +126,8 @@ impl Node {
     /// `Effect::Connect` failed.
     pub fn connect_failed(&mut self, now: Millis, id: ConnId, why: &str) {
         self.now = now;
-        if self.connect_failed_later(id, why) {
-            return;
+        if self.must_wait(id) {
+            return self.postpone(Event::ConnectFailed(id, why.into()));
         }
         let conn = self.forget_conn(id);
         self.link_lost(id, Some(why));
@@ -144,8 +145,8 @@ impl Node {
     /// `Effect::Close`. Called once for each connection; the id is dead afterwards.
     pub fn closed(&mut self, now: Millis, id: ConnId) {
         self.now = now;
-        if self.closed_later(id) {
-            return;
+        if self.must_wait(id) {
+            return self.postpone(Event::Closed(id));
         }
         let Some(mut conn) = self.forget_conn(id) else { return };
         if !conn.closing {

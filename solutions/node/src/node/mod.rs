@@ -56,7 +56,7 @@ mod watch;
 
 use std::collections::BTreeSet;
 
-use core_types::{LogLevel, Millis, ReplId, Rng, RunId};
+use core_types::{Endpoint, LogLevel, Millis, ReplId, Rng, RunId};
 use keyspace::Keyspace;
 
 use crate::acl::Acl;
@@ -261,13 +261,18 @@ impl Node {
     }
 
     fn ask(&mut self, effect: Effect) {
-        if let Effect::Connect { conn, to } = &effect
-            && let Some(conn) = self.conns.get_mut(*conn)
-        {
-            conn.target = Some(to.clone());
-            conn.connecting = true;
-        }
         self.outbox.push(effect);
+    }
+
+    /// Has the driver open a connection of the node's own. Its output waits until it is established.
+    fn connect(&mut self, to: Endpoint, kind: conn::Kind) -> ConnId {
+        let id = self.conns.open(to.to_string(), String::new(), self.now);
+        if let Some(conn) = self.conns.get_mut(id) {
+            (conn.kind, conn.target) = (kind, Some(to.clone()));
+            (conn.authenticated, conn.connecting) = (true, true);
+        }
+        self.ask(Effect::Connect { conn: id, to });
+        id
     }
 }
 

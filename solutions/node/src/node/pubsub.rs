@@ -59,7 +59,8 @@ pub(crate) type Subscription = (Space, Box<[u8]>);
 pub(crate) type Subscriptions = BTreeSet<Subscription>;
 
 impl Node {
-    fn subscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
+    /// `SUBSCRIBE`, `PSUBSCRIBE` and `SSUBSCRIBE`
+    pub(super) fn subscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
         for name in args.iter().skip(1) {
             let key: Subscription = (space, Box::from(name));
             if conn.subscriptions.insert(key.clone()) {
@@ -71,7 +72,8 @@ impl Node {
         }
     }
 
-    fn unsubscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
+    /// `UNSUBSCRIBE`, `PUNSUBSCRIBE` and `SUNSUBSCRIBE`
+    pub(super) fn unsubscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
         let names: Vec<Box<[u8]>> = if args.len() > 1 {
             args.iter().skip(1).map(Box::from).collect()
         } else {
@@ -273,36 +275,6 @@ pub(crate) fn refused_to_subscriber(conn: &Conn, name: &str) -> Option<String> {
     Some(format!(
         "ERR Can't execute '{name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context"
     ))
-}
-
-/// `SUBSCRIBE channel …`
-pub(crate) fn subscribe(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.subscribe(conn, Space::Channel, args);
-}
-
-/// `PSUBSCRIBE pattern …`
-pub(crate) fn psubscribe(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.subscribe(conn, Space::Pattern, args);
-}
-
-/// `SSUBSCRIBE shardchannel …`
-pub(crate) fn ssubscribe(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.subscribe(conn, Space::Shard, args);
-}
-
-/// `UNSUBSCRIBE [channel …]`
-pub(crate) fn unsubscribe(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.unsubscribe(conn, Space::Channel, args);
-}
-
-/// `PUNSUBSCRIBE [pattern …]`
-pub(crate) fn punsubscribe(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.unsubscribe(conn, Space::Pattern, args);
-}
-
-/// `SUNSUBSCRIBE [shardchannel …]`
-pub(crate) fn sunsubscribe(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.unsubscribe(conn, Space::Shard, args);
 }
 
 /// `PUBLISH channel message`

@@ -5,6 +5,7 @@
 
 use core_types::Millis;
 
+use super::blocked_transaction::Event;
 use crate::effect::ConnId;
 use crate::node::Node;
 
@@ -37,8 +38,8 @@ impl Node {
     /// The driver was told to stop (`signal` is `SIGTERM` or `SIGINT`).
     pub fn terminate(&mut self, now: Millis, signal: &str) {
         self.now = now;
-        if self.terminate_later(signal) {
-            return;
+        if self.has_blocked_transaction() {
+            return self.postpone(Event::Terminate(signal.into()));
         }
         // A second Ctrl-C means: do not wait for replicas or for the last save.
         if signal == "SIGINT" && self.is_leaving() {

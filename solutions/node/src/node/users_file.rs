@@ -2,12 +2,12 @@
 //! `ACL SAVE`.
 
 use core_types::{Args, LogLevel, Reply};
-use keyspace::{TimeoutReply, Wait};
 
 use crate::acl::{DEFAULT, Users, read_users};
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::node::Node;
 use crate::node::conn::Conn;
+use crate::reply::ReplyExt;
 
 /// The file on its way in or out, and who waits for it.
 pub(crate) struct FileJob {
@@ -40,11 +40,7 @@ impl Node {
             }
             self.write_whole(file, &name, text.into());
         }
-        self.blocking.block(
-            conn,
-            Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
-            args,
-        );
+        self.blocking.block_until_done(conn, args);
     }
 
     /// True if the event was about the file of users.
@@ -95,15 +91,7 @@ impl Node {
 
     fn users_file_ended(&mut self, error: Option<&str>) {
         let Some(job) = self.users_file.take() else { return };
-        let Some(mut conn) = self.conns.take(job.client) else { return };
-        if self.unblock(&mut conn).is_some() {
-            match error {
-                None => conn.encoder().simple("OK"),
-                Some(text) => conn.encoder().error(text),
-            }
-        }
-        self.finish(conn);
-        self.blocking.resume(job.client);
+        self.answer_waiting(job.client, |reply| reply.done(error.map_or(Ok(()), Err)));
     }
 }
 

@@ -8,7 +8,7 @@ use keyspace::Keyspace;
 
 use crate::address::ip_of;
 use crate::cluster::{Context, Data, LinkId, Member, Output};
-use crate::effect::{ConnId, Effect, Peer};
+use crate::effect::{ConnId, Peer};
 use crate::layers::one_replica::ReplicaOf;
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
@@ -84,12 +84,9 @@ impl Node {
         match output {
             Output::Log { level, text } => self.log(level, text),
             Output::Connect { link, to } => {
-                let id = self.conns.open(to.to_string(), String::new(), self.now);
-                self.make_bus_conn(id, Some(link));
-                if let Some(conn) = self.conns.get_mut(id) {
-                    conn.authenticated = true;
-                }
-                self.ask(Effect::Connect { conn: id, to });
+                let kind = self.new_bus_conn(Some(link));
+                let id = self.connect(to, kind);
+                self.cluster_host.bus.by_link.insert(link, id);
             }
             Output::Send { link, packet, after } => {
                 let Some(id) = self.cluster_host.bus.by_link.get(&link).copied() else { return };
@@ -126,17 +123,12 @@ impl Node {
         }
     }
 
-    fn make_bus_conn(&mut self, id: ConnId, link: Option<LinkId>) {
+    fn new_bus_conn(&mut self, link: Option<LinkId>) -> Kind {
         // The longest message of `PUBLISH` that another node may send: a channel and a message, each as long as a client
         // may send it.
         let longest = (self.config.proto_max_bulk_len as u64).saturating_mul(2);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind = Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }));
-            self.cluster_host.bus.open += 1;
-        }
-        if let Some(link) = link {
-            self.cluster_host.bus.by_link.insert(link, id);
-        }
+        self.cluster_host.bus.open += 1;
+        Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }))
     }
 
     /// Another node has connected to our bus port.
@@ -147,7 +139,11 @@ impl Node {
         let ready = !self.persistence.is_loading();
         let accept = |context: &mut Context<'_>| context.accept(ip_of(&peer.addr), ip_of(&peer.local_addr));
         let link = if ready { self.in_cluster(accept) } else { None };
-        self.make_bus_conn(id, link);
+        let kind = self.new_bus_conn(link);
+        if let Some(conn) = self.conns.get_mut(id) {
+            conn.kind = kind;
+        }
+        self.cluster_host.bus.by_link.extend(link.map(|link| (link, id)));
         self.log(LogLevel::Verbose, format!("Accepting cluster node connection from {}", peer.addr));
         if link.is_none() {
             self.close(id);

@@ -1,10 +1,9 @@
 //! The keys of a slot: told to an operator, and deleted when the slot has gone.
 
 use core_types::{Args, ArgsBuf, Reply, Slot};
-use keyspace::{Keyspace, rdb::Loader};
+use keyspace::Keyspace;
 
 use crate::cluster::{Refusal, integer_at};
-use crate::layers::sharding::key_slot;
 use crate::layers::wire::Encoder;
 use crate::node::Node;
 
@@ -35,13 +34,6 @@ pub(super) fn list(keyspace: &Keyspace, reply: &mut Encoder<'_>, args: Args<'_>)
 }
 
 impl Node {
-    /// In a cluster, a data set that is being loaded gets an index by slot, as ours has.
-    pub(crate) fn index_slots_of(&self, loader: &mut Loader) {
-        if self.config.cluster_enabled {
-            loader.index_slots(key_slot);
-        }
-    }
-
     /// Deletes the keys of slots that are not ours any more, and tells the replicas. How many keys there were.
     pub(crate) fn delete_keys_in_slot(&mut self, slot: Slot) -> usize {
         let keys: Vec<Box<[u8]>> = self.keyspace.db(0).keys_in_slot(slot).map(Box::from).collect();

@@ -9,7 +9,6 @@ use crate::effect::Effect;
 use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::Conn;
-use crate::node::persistence::wait_for_end;
 use crate::reply::ReplyExt;
 use crate::table::help;
 
@@ -58,7 +57,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().error("ERR DEBUG LOADAOF needs a master: a replica's stream cannot wait");
         }
         (b"loadaof", 2) => {
-            wait_for_end(node, conn, args);
+            node.blocking.block_until_done(conn, args);
             node.begin_loading_aof(conn.id);
         }
         (b"aof-flush-sleep", 3) => {
@@ -88,7 +87,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"drop-cluster-packet-filter", 3) => conn.encoder().done(node.drop_packets(args)),
         (b"clusterlink", 5) if args.is(2, "kill") => conn.encoder().done(node.kill_bus_links(args)),
-        (b"config-rewrite-force-all", 2) => rewrite::rewrite_all(node, conn, args),
+        (b"config-rewrite-force-all", 2) => rewrite::rewrite(node, conn, args, true),
         (b"pause-cron", 3) => {
             node.pause_cron(&args[2] != b"0");
             conn.encoder().simple("OK");
@@ -154,7 +153,7 @@ fn reload(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         return conn.encoder().error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.");
     }
     match node.begin_reload(conn.id, !says("nosave"), says("noflush") || says("merge")) {
-        None => wait_for_end(node, conn, args),
+        None => node.blocking.block_until_done(conn, args),
         Some(Ok(())) => conn.encoder().simple("OK"),
         Some(Err(_)) => conn.encoder().error("ERR Error trying to load the RDB dump"),
     }

@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use core_types::{LogLevel, Reply};
-use keyspace::{TimeoutReply, Wait};
 
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::node::Node;
 use crate::node::conn::Conn;
+use crate::reply::ReplyExt;
 
 /// Who wants the file to be written anew.
 pub(crate) enum RewriteFor {
@@ -42,17 +42,8 @@ enum Way {
     Overwrite,
 }
 
-/// `CONFIG REWRITE`. Its client waits until the file is on the disk.
-pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>) {
-    rewrite_for(node, conn, args, false);
-}
-
-/// `DEBUG CONFIG-REWRITE-FORCE-ALL`: the same with every directive.
-pub(crate) fn rewrite_all(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>) {
-    rewrite_for(node, conn, args, true);
-}
-
-fn rewrite_for(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, everything: bool) {
+/// `CONFIG REWRITE`, and with `everything` `DEBUG CONFIG-REWRITE-FORCE-ALL`. The client waits until the file is on the disk.
+pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, everything: bool) {
     if node.config.file.is_empty() {
         return conn.encoder().error("ERR The server is running without a config file");
     }
@@ -63,11 +54,7 @@ fn rewrite_for(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, eve
     if let Some(rewrite) = &mut node.rewrite {
         rewrite.everything = everything;
     }
-    node.blocking.block(
-        conn,
-        Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
-        args,
-    );
+    node.blocking.block_until_done(conn, args);
 }
 
 impl Node {
@@ -172,15 +159,7 @@ impl Node {
             None => self.log(LogLevel::Notice, "CONFIG REWRITE executed with success."),
             Some(why) => self.log(LogLevel::Warning, format!("CONFIG REWRITE failed: {why}")),
         }
-        let Some(mut conn) = self.conns.take(client) else { return };
-        if self.unblock(&mut conn).is_some() {
-            let mut reply = conn.encoder();
-            match failure {
-                None => reply.simple("OK"),
-                Some(why) => reply.error(&format!("ERR Rewriting config file: {why}")),
-            }
-        }
-        self.finish(conn);
-        self.blocking.resume(client);
+        let outcome = failure.map_or(Ok(()), |why| Err(format!("ERR Rewriting config file: {why}")));
+        self.answer_waiting(client, |reply| reply.done(outcome));
     }
 }

@@ -1,7 +1,6 @@
 //! Commands about files.
 
 use core_types::{Args, Reply};
-use keyspace::{TimeoutReply, Wait};
 
 use super::job::Purpose;
 use super::rdb_file::{FIRST_AOF, NO_SHUTDOWN};
@@ -36,7 +35,7 @@ pub(crate) fn save(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         node.begin_save();
         node.persistence.savers.push(conn.id);
     }
-    wait_for_end(node, conn, args);
+    node.blocking.block_until_done(conn, args);
 }
 
 /// `BGSAVE [SCHEDULE]`
@@ -118,14 +117,6 @@ pub(crate) fn shutdown(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     // While files are loaded there is nothing worth saving, and half a data set must not replace a whole one.
     let save = if node.persistence.is_loading() { Some(false) } else { save };
-    wait_for_end(node, conn, args);
+    node.blocking.block_until_done(conn, args);
     node.begin_shutdown(save, force, at_once, Some(conn.id));
-}
-
-pub(crate) fn wait_for_end(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    node.blocking.block(
-        conn,
-        Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
-        args,
-    );
 }

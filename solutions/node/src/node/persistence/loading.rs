@@ -20,6 +20,7 @@ use super::manifest::Manifest;
 use super::reload::Reload;
 use super::replay::Commands;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
+use crate::layers::sharding::key_slot;
 use crate::node::Node;
 use crate::replication::Saved;
 
@@ -328,7 +329,7 @@ impl Node {
         Stage::Rdb(Box::new(self.loader()))
     }
 
-    pub(super) fn loader(&mut self) -> rdb::Loader {
+    pub(in crate::node) fn loader(&mut self) -> rdb::Loader {
         let options = rdb::Options {
             compact: self.config.compact,
             usage: self.config.usage(),
@@ -337,7 +338,9 @@ impl Node {
         };
         let seed = self.rng.next_u64();
         let mut loader = rdb::Loader::new(self.config.databases, seed, options);
-        self.index_slots_of(&mut loader);
+        if self.config.cluster_enabled {
+            loader.index_slots(key_slot);
+        }
         loader
     }
 

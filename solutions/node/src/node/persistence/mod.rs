@@ -43,7 +43,7 @@ use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::node::Node;
 
 pub(crate) use aof::Aof;
-pub(crate) use commands::{bgrewriteaof, bgsave, lastsave, save, shutdown, wait_for_end};
+pub(crate) use commands::{bgrewriteaof, bgsave, lastsave, save, shutdown};
 pub(crate) use job::Job;
 pub(crate) use loading::Loading;
 

@@ -14,15 +14,7 @@ pub(super) struct Load {
 
 impl Node {
     pub(super) fn begin_master_load(&mut self) {
-        let options = rdb::Options {
-            compact: self.config.compact,
-            usage: self.config.usage(),
-            now: self.now,
-            ..rdb::Options::default()
-        };
-        let mut loader = rdb::Loader::new(self.config.databases, self.rng.next_u64(), options);
-        self.index_slots_of(&mut loader);
-        self.replication_host.load = Some(Load { loader, error: None });
+        self.replication_host.load = Some(Load { loader: self.loader(), error: None });
     }
 
     pub(super) fn load_from_master(&mut self, bytes: &[u8]) {

@@ -10,9 +10,9 @@ mod halt;
 mod load;
 mod newer;
 
-use core_types::{Endpoint, Millis, Role};
+use core_types::{Millis, Role};
 
-use crate::effect::{ConnId, Effect};
+use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::Kind;
 use crate::replication::{Activity, Context, Output};
@@ -74,7 +74,7 @@ impl Node {
             Output::Abort(replica) => self.drop_now(replica),
             Output::BeginSnapshot => self.begin_replica_job(),
             Output::EmptySnapshot(replica) => self.send_empty_snapshot(replica),
-            Output::Connect(to) => self.connect_to_master(to),
+            Output::Connect(to) => self.replication_host.master = Some(self.connect(to, Kind::MasterLink)),
             Output::SendToMaster(bytes) => {
                 if let Some(master) = self.replication_host.master {
                     self.send_raw(master, &bytes);
@@ -111,16 +111,6 @@ impl Node {
             }
             Output::CompletenessChanged => _ = self.in_cluster(|context| context.configure()),
         }
-    }
-
-    fn connect_to_master(&mut self, to: Endpoint) {
-        let id = self.conns.open(to.to_string(), String::new(), self.now);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind = Kind::MasterLink;
-            conn.authenticated = true;
-        }
-        self.replication_host.master = Some(id);
-        self.ask(Effect::Connect { conn: id, to });
     }
 
     /// A connection is established, which may be the one to our master.

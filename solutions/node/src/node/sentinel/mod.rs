@@ -17,11 +17,11 @@ use core_types::{Args, LogLevel, Millis, Reply, RunId, write_command};
 use crate::address::ip_of;
 use crate::config::Config;
 use crate::effect::{ConnId, Effect, ProgramEnd};
-use crate::layers::wire::{Encoder, FrameDecoder};
+use crate::layers::wire::Encoder;
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
 use crate::node::commands::RewriteFor;
-use crate::node::conn::{Conn, Kind};
+use crate::node::conn::{Answers, Conn, Kind};
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
 use crate::sentinel::{LinkId, Output, Sentinel};
@@ -32,8 +32,7 @@ pub use view::{Watched, WatchedReplica};
 #[derive(Debug)]
 pub(crate) struct SentinelConn {
     link: LinkId,
-    decoder: FrameDecoder,
-    buffer: BytesMut,
+    answers: Answers,
 }
 
 /// A sentinel in its node.
@@ -97,32 +96,15 @@ impl Node {
 
     /// Bytes on a connection that the sentinel opened.
     pub(crate) fn receive_for_sentinel(&mut self, mut conn: Box<Conn>, data: &[u8]) {
-        let now = self.now;
-        let mut frames = Vec::new();
-        let mut broken = false;
-        if let Kind::Sentinel(own) = &mut conn.kind {
-            own.buffer.extend_from_slice(data);
-            let link = own.link;
-            loop {
-                match own.decoder.decode(&mut own.buffer) {
-                    Ok(Some(frame)) => frames.push((link, frame)),
-                    Ok(None) => break,
-                    // Whatever speaks there, it is no Redis: hang up, and try again later.
-                    Err(_) => {
-                        broken = true;
-                        break;
-                    }
-                }
-            }
-        }
-        let id = conn.id;
+        let Kind::Sentinel(own) = &mut conn.kind else { return self.conns.put_back(conn) };
+        let (id, link) = (conn.id, own.link);
+        let (frames, broken) = own.answers.receive(data);
         self.conns.put_back(conn);
-        for (link, frame) in frames {
-            if let Some(host) = &mut self.sentinel {
-                host.machine.answered(now, link, frame);
-            }
+        if let Some(host) = &mut self.sentinel {
+            frames.into_iter().for_each(|frame| host.machine.answered(self.now, link, frame));
         }
         if broken {
+            // Whatever speaks there, it is no Redis: hang up, and try again later.
             self.sentinel_link_lost(id, "protocol error");
             self.close(id);
         }
@@ -171,17 +153,8 @@ impl Node {
     fn do_for_sentinel(&mut self, host: &mut SentinelHost, output: Output) {
         match output {
             Output::Connect { link, to } => {
-                let id = self.conns.open(to.to_string(), String::new(), self.now);
-                if let Some(conn) = self.conns.get_mut(id) {
-                    conn.kind = Kind::Sentinel(Box::new(SentinelConn {
-                        link,
-                        decoder: FrameDecoder::new(),
-                        buffer: BytesMut::new(),
-                    }));
-                    conn.authenticated = true;
-                }
-                host.conns.insert(link, id);
-                self.ask(Effect::Connect { conn: id, to });
+                let own = SentinelConn { link, answers: Answers::default() };
+                host.conns.insert(link, self.connect(to, Kind::Sentinel(Box::new(own))));
             }
             Output::Send { link, command } => {
                 if let Some(conn) = host.conns.get(&link) {

@@ -27,7 +27,7 @@ mod socket;
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Args, ArgsBuf, Endpoint, Millis, NodeId, Reply};
-use keyspace::{Classes, Event, TimeoutReply, Wait, rdb};
+use keyspace::{Classes, Event, rdb};
 
 pub(crate) use socket::{Ended, MigrateSocket, Migration};
 
@@ -94,11 +94,7 @@ pub(crate) fn migrate(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if node.propagation.in_unit() {
         node.block_transaction(conn);
     }
-    node.blocking.block(
-        conn,
-        Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null },
-        args,
-    );
+    node.blocking.block_until_done(conn, args);
     node.begin_migration(conn.id, conn.db, Request { keys, ..request });
 }
 

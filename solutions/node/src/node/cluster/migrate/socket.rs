@@ -4,10 +4,9 @@ use bytes::BytesMut;
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, write_command};
 
 use super::Request;
-use crate::effect::{ConnId, Effect};
-use crate::layers::wire::FrameDecoder;
+use crate::effect::ConnId;
 use crate::node::Node;
-use crate::node::conn::{Conn, Kind};
+use crate::node::conn::{Answers, Conn, Kind};
 
 /// How long a connection is kept for the next time, and how many of them (`MIGRATE_SOCKET_CACHE_TTL` and
 /// `MIGRATE_SOCKET_CACHE_ITEMS` in Redis's `cluster.c`).
@@ -15,11 +14,9 @@ const KEPT_FOR: Millis = Millis::from_secs(10);
 const MOST_KEPT: usize = 64;
 
 /// What a connection to another node has heard, and not yet understood.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(crate) struct MigrateSocket {
-    to: Option<Endpoint>,
-    decoder: FrameDecoder,
-    buffer: BytesMut,
+    answers: Answers,
     /// The database that is selected at the other side, if we know.
     db: Option<i64>,
 }
@@ -33,12 +30,6 @@ pub(crate) enum Ended {
     Closed,
     /// It said nothing for too long.
     Silent,
-}
-
-impl std::fmt::Debug for MigrateSocket {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "socket to {:?}", self.to)
-    }
 }
 
 /// One `MIGRATE` on its way.
@@ -148,21 +139,10 @@ impl Node {
                 self.cluster_host.migrations.running.insert(id, migration);
             }
             None => {
-                let id = self.new_socket(migration.to.clone());
+                let id = self.connect(migration.to.clone(), Kind::Migrate(Box::default()));
                 self.cluster_host.migrations.running.insert(id, migration);
             }
         }
-    }
-
-    fn new_socket(&mut self, to: Endpoint) -> ConnId {
-        let id = self.conns.open(to.to_string(), String::new(), self.now);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind =
-                Kind::Migrate(Box::new(MigrateSocket { to: Some(to.clone()), ..MigrateSocket::default() }));
-            conn.authenticated = true;
-        }
-        self.ask(Effect::Connect { conn: id, to });
-        id
     }
 
     fn load_socket(&mut self, id: ConnId, migration: &mut Migration) {
@@ -212,21 +192,8 @@ impl Node {
     /// Bytes from the other side.
     pub(crate) fn receive_for_migrate(&mut self, mut conn: Box<Conn>, data: &[u8]) {
         let (id, now) = (conn.id, self.now);
-        let mut frames = Vec::new();
-        let mut broken = false;
-        if let Kind::Migrate(socket) = &mut conn.kind {
-            socket.buffer.extend_from_slice(data);
-            loop {
-                match socket.decoder.decode(&mut socket.buffer) {
-                    Ok(Some(frame)) => frames.push(frame),
-                    Ok(None) => break,
-                    Err(_) => {
-                        broken = true;
-                        break;
-                    }
-                }
-            }
-        }
+        let Kind::Migrate(socket) = &mut conn.kind else { return self.conns.put_back(conn) };
+        let (frames, mut broken) = socket.answers.receive(data);
         self.socket_progress(id, now);
         let mut over = false;
         if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
@@ -234,7 +201,7 @@ impl Node {
                 migration.heard = true;
                 let had_selects = migration.selects && migration.preludes == 1;
                 let selected = migration.take(frame);
-                if let (true, Kind::Migrate(socket)) = (had_selects, &mut conn.kind) {
+                if had_selects {
                     socket.db = selected.then_some(migration.to_db);
                 }
                 over = migration.is_over();
@@ -293,15 +260,8 @@ impl Node {
     pub(crate) fn close_idle_migrate_sockets(&mut self) {
         let now = self.now;
         let old = |at: Millis| now.since(at) > KEPT_FOR;
-        let due: Vec<ConnId> = self
-            .cluster_host
-            .migrations
-            .idle
-            .values()
-            .flatten()
-            .filter(|(_, at)| old(*at))
-            .map(|(id, _)| *id)
-            .collect();
+        let idle = self.cluster_host.migrations.idle.values().flatten();
+        let due: Vec<ConnId> = idle.filter(|(_, at)| old(*at)).map(|(id, _)| *id).collect();
         for id in due {
             self.migrate_failed(id, Ended::Closed);
             self.close(id);
