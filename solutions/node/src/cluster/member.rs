@@ -1,6 +1,6 @@
 //! One member of the cluster, as this node knows it.
 
-use bus::Bitmap;
+use bus::{Bitmap, node_flag};
 use core_types::{Epoch, Millis, NodeId, Offset, SlotSet};
 
 use super::LinkId;
@@ -134,21 +134,21 @@ impl Member {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u16)]
 pub(crate) enum Flag {
-    Master = 1,
-    Replica = 2,
+    Master = node_flag::MASTER,
+    Replica = node_flag::REPLICA,
     /// `PFAIL`
-    MaybeFail = 4,
-    Fail = 8,
-    Myself = 16,
+    MaybeFail = node_flag::MAYBE_FAIL,
+    Fail = node_flag::FAIL,
+    Myself = node_flag::MYSELF,
     /// We know its address, and not yet its id.
-    Handshake = 32,
-    NoAddress = 64,
+    Handshake = node_flag::HANDSHAKE,
+    NoAddress = node_flag::NO_ADDRESS,
     /// It has to be greeted with `MEET`, so that it takes us in.
-    Meet = 128,
+    Meet = node_flag::MEET,
     /// A master that other masters' spare replicas may move to.
-    MigrateTo = 256,
+    MigrateTo = node_flag::MIGRATE_TO,
     /// A replica that shall not become master by itself.
-    NoFailover = 512,
+    NoFailover = node_flag::NO_FAILOVER,
 }
 
 /// The properties of a member.

@@ -137,10 +137,7 @@ impl Cluster {
                 words => lines.push(words.iter().map(|word| word.to_string()).collect::<Vec<_>>()),
             }
         }
-        let mut read = Vec::new();
-        for words in &lines {
-            read.push(read_member(words, now)?);
-        }
+        let read = lines.iter().map(|words| read_member(words, now)).collect::<Result<Vec<_>, _>>()?;
         let Some(me) = read.iter().find(|line| line.flags.has(Flag::Myself)).map(|line| line.id) else {
             return Err(Corrupt("no line is about ourselves"));
         };

@@ -6,27 +6,11 @@ use std::fmt::Write;
 use core_types::{Args, NodeId, Reply, Slot, SlotRange};
 
 use super::arguments::{Refusal, known_at};
-use super::state::MESSAGE_TYPES;
 use super::{Cluster, Context, Flag, Member};
 use crate::config::{Config, EndpointType};
 use crate::layers::sharding::ranges;
 use crate::layers::wire::Encoder;
 use crate::reply::ReplyExt;
-
-/// Messages of the bus as `CLUSTER INFO` calls them.
-const TYPES: [&str; MESSAGE_TYPES] = [
-    "ping",
-    "pong",
-    "meet",
-    "fail",
-    "publish",
-    "auth-req",
-    "auth-ack",
-    "update",
-    "mfstart",
-    "module",
-    "publishshard",
-];
 
 impl Cluster {
     /// `CLUSTER NODES`
@@ -64,7 +48,7 @@ impl Cluster {
         line("cluster_current_epoch", &self.current_epoch);
         line("cluster_my_epoch", &self.head_of(self.myself()).config_epoch);
         for (word, counts) in [("sent", &self.sent), ("received", &self.received)] {
-            for (name, count) in TYPES.iter().zip(counts).filter(|(_, count)| **count > 0) {
+            for (name, count) in bus::Kind::ALL.iter().zip(counts).filter(|(_, count)| **count > 0) {
                 line(&format!("cluster_stats_messages_{name}_{word}"), count);
             }
             line(&format!("cluster_stats_messages_{word}"), &counts.iter().sum::<u64>());
@@ -86,11 +70,6 @@ impl Cluster {
             }
         }
         found
-    }
-
-    /// A replica that clients may be told of (`isReplicaAvailable`).
-    fn is_usable(member: &Member) -> bool {
-        !member.has_failed() && (member.is_myself() || member.offset.0 > 0)
     }
 }
 
@@ -118,11 +97,13 @@ impl Context<'_> {
         }
     }
 
+    /// A replica that clients may be told of (`isReplicaAvailable`).
     fn is_usable(&self, member: &Member) -> bool {
-        match member.is_myself() {
-            true => self.data.announced_offset.0 > 0 && !member.has_failed(),
-            false => Cluster::is_usable(member),
-        }
+        !member.has_failed() && self.offset_of(member) > 0
+    }
+
+    fn offset_of(&self, member: &Member) -> u64 {
+        if member.is_myself() { self.data.announced_offset.0 } else { member.offset.0 }
     }
 
     /// One node of a stretch: how it is named by preference, its port, its id, and how else it is known.
@@ -173,7 +154,7 @@ impl Context<'_> {
     }
 
     fn show_member(&self, reply: &mut Encoder<'_>, member: &Member) {
-        let offset = if member.is_myself() { self.data.announced_offset.0 } else { member.offset.0 };
+        let offset = self.offset_of(member);
         let health = match () {
             () if member.has_failed() || member.may_have_failed() => "fail",
             () if !member.is_master() && offset == 0 => "loading",

@@ -14,7 +14,7 @@
 use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 
-use bus::Bitmap;
+use bus::{Bitmap, KINDS};
 use core_types::{Epoch, Millis, NodeId, Slot, SlotSet};
 
 use super::bus::Bus;
@@ -49,9 +49,9 @@ pub(crate) struct Cluster {
     /// Members that were removed by `CLUSTER FORGET`, here or elsewhere.
     pub(crate) forgotten: BTreeMap<NodeId, Forgotten>,
     /// Messages of the bus by type, as `CLUSTER INFO` counts them.
-    pub(crate) sent: [u64; MESSAGE_TYPES],
+    pub(crate) sent: [u64; KINDS],
     /// The same for what has arrived.
-    pub(crate) received: [u64; MESSAGE_TYPES],
+    pub(crate) received: [u64; KINDS],
     /// The address that the configuration has told others so far.
     pub(crate) announced_ip: Option<String>,
     /// Times that a link of the bus was cut because too much waited on it.
@@ -81,9 +81,6 @@ pub(crate) struct Forgotten {
     /// The operator has said so to another node, which has told us.
     pub(crate) hearsay: bool,
 }
-
-/// Types of messages on the bus: PING to PUBLISHSHARD.
-pub(crate) const MESSAGE_TYPES: usize = 11;
 
 /// What is to be done when the event is over, once, however often it was asked for.
 #[derive(Clone, Copy, Default, Debug)]
@@ -117,8 +114,8 @@ impl Cluster {
             // Until the first look, as in Redis.
             size: 1,
             forgotten: BTreeMap::new(),
-            sent: [0; MESSAGE_TYPES],
-            received: [0; MESSAGE_TYPES],
+            sent: [0; KINDS],
+            received: [0; KINDS],
             announced_ip: None,
             links_cut: 0,
             election: Election::default(),

@@ -75,11 +75,6 @@ impl<'a> ClusterView<'a> {
         let arriving = self.cluster.importing.keys().map(|slot| (*slot, true));
         arriving.chain(self.cluster.migrating.keys().map(|slot| (*slot, false)))
     }
-
-    /// Are keys of some slot on their way to it, or from it?
-    pub fn is_moving_slots(&self) -> bool {
-        !self.cluster.importing.is_empty() || !self.cluster.migrating.is_empty()
-    }
 }
 
 /// A member of a cluster as one node sees it.

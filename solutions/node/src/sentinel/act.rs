@@ -8,7 +8,6 @@ use crate::layers::failover::{
     Act, Attempt, Candidate, Facts, Failover, Reconfiguration, Situation, Stage, Timing, Vote, choose,
     election_is_over, favourite, leader, may_start, next_to_rewire, rewire_is_over,
 };
-use crate::layers::watching::Kind;
 
 impl Sentinel {
     fn timing(&self, name: &str) -> Timing {
@@ -313,8 +312,7 @@ impl Sentinel {
     /// operator's script is told so.
     pub(super) fn switch_master(&mut self, name: &str, to: Endpoint, role: &str) {
         let master = &self.masters[name];
-        let old_key = master.key;
-        let old = self.instance(old_key).at.clone();
+        let old = self.instance(master.key).at.clone();
         // Back to the old one, in the middle of a failover: clients have been sent to the promoted one.
         let promoted = master.promoted_master().map(|key| self.instance(key).at.clone());
         let from = promoted.filter(|_| self.same(&old, &to)).unwrap_or_else(|| old.clone());
@@ -329,14 +327,7 @@ impl Sentinel {
         for key in self.masters[name].replicas.clone() {
             self.remove_instance(key);
         }
-        self.remove_instance(old_key);
-        let key = self.add_instance(Kind::Master, name, to.clone(), None);
-        let master = self.master_mut(name);
-        master.key = key;
-        master.odown_since = None;
-        master.failover = None;
-        master.promoted = None;
-        master.attempt = Attempt::default();
+        self.renew_master(name, to.clone());
         for at in replicas {
             if let Some(found) = self.add_replica(name, at) {
                 self.event(LogLevel::Notice, "+slave", found, "");

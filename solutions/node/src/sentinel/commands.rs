@@ -7,15 +7,13 @@ use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId};
 
 use super::{Key, Sentinel, Settings};
 use crate::layers::failover::votes_needed;
-use crate::layers::watching::Kind;
 use crate::layers::wire::parse_integer;
 use crate::reply::ReplyExt;
 
 const NO_SUCH_MASTER: &str = "ERR No such master with that name";
 
 impl Sentinel {
-    /// Runs a subcommand that is about masters; `may_run` says whether there is such a program. False if there is no
-    /// subcommand of that name here: see `itself`.
+    /// Runs a subcommand of `SENTINEL`; `may_run` says whether there is such a program. False if there is none of that name.
     pub(crate) fn command(
         &mut self,
         now: Millis,
@@ -24,82 +22,66 @@ impl Sentinel {
         reply: &mut dyn Reply,
     ) -> bool {
         self.now = now;
-        let is = |name: &str| args.is(1, name);
-        let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
-        if is("masters") {
-            let keys: Vec<Key> = self.masters.values().map(|master| master.key).collect();
-            self.show_all(&keys, reply);
-        } else if is("master") {
-            self.with_master(&text(2), reply, |sentinel, name, reply| {
-                sentinel.show(sentinel.masters[name].key, reply);
-            });
-        } else if is("replicas") || is("slaves") {
-            self.with_master(&text(2), reply, |sentinel, name, reply| {
-                let replicas = sentinel.masters[name].replicas.iter().copied();
-                let announced: Vec<Key> = replicas.filter(|key| sentinel.instance(*key).announced).collect();
-                sentinel.show_all(&announced, reply);
-            });
-        } else if is("sentinels") {
-            self.with_master(&text(2), reply, |sentinel, name, reply| {
-                sentinel.show_all(&sentinel.masters[name].sentinels, reply);
-            });
-        } else if is("get-master-addr-by-name") {
-            match self.master_address(&text(2)) {
+        let text = |index: usize| String::from_utf8_lossy(args.get(index).unwrap_or_default()).into_owned();
+        let name = &text(2);
+        match args[1].to_ascii_lowercase().as_slice() {
+            b"masters" => {
+                let keys: Vec<Key> = self.masters.values().map(|master| master.key).collect();
+                self.show_all(&keys, reply);
+            }
+            b"master" | b"replicas" | b"slaves" | b"sentinels" | b"failover" | b"ckquorum" | b"remove"
+                if !self.masters.contains_key(name) =>
+            {
+                reply.error(NO_SUCH_MASTER)
+            }
+            b"master" => self.show(self.masters[name].key, reply),
+            b"replicas" | b"slaves" => {
+                let replicas = self.masters[name].replicas.iter().copied();
+                let announced: Vec<Key> = replicas.filter(|key| self.instance(*key).announced).collect();
+                self.show_all(&announced, reply);
+            }
+            b"sentinels" => self.show_all(&self.masters[name].sentinels, reply),
+            b"failover" => self.fail_over_by_hand(name, reply),
+            b"ckquorum" => self.check_quorum(name, reply),
+            b"remove" => {
+                self.event(LogLevel::Warning, "-monitor", self.masters[name].key, "");
+                self.family(name).into_iter().for_each(|key| self.remove_instance(key));
+                self.masters.remove(name);
+                self.save();
+                reply.simple("OK");
+            }
+            b"get-master-addr-by-name" => match self.master_address(name) {
                 None => reply.null_array(),
                 Some(at) => reply.list(&[at.host, at.port.to_string()]),
+            },
+            b"is-master-down-by-addr" => self.asked_for_opinion(args, reply),
+            b"reset" => {
+                let names = self.masters.keys().filter(|name| keyspace::matches(&args[2], name.as_bytes()));
+                let wanted: Vec<String> = names.cloned().collect();
+                wanted.iter().for_each(|name| self.reset(name));
+                reply.integer(wanted.len() as i64);
             }
-        } else if is("is-master-down-by-addr") {
-            self.asked_for_opinion(args, reply);
-        } else if is("reset") {
-            let pattern = &args[2];
-            let names: Vec<String> = self.masters.keys().cloned().collect();
-            let wanted: Vec<String> =
-                names.into_iter().filter(|name| keyspace::matches(pattern, name.as_bytes())).collect();
-            for name in &wanted {
-                self.reset(name);
-            }
-            reply.integer(wanted.len() as i64);
-        } else if is("failover") {
-            self.with_master(&text(2), reply, Sentinel::fail_over_by_hand);
-        } else if is("ckquorum") {
-            self.with_master(&text(2), reply, |sentinel, name, reply| sentinel.check_quorum(name, reply));
-        } else if is("monitor") {
-            self.asked_to_monitor(args, reply);
-        } else if is("remove") {
-            self.with_master(&text(2), reply, |sentinel, name, reply| {
-                sentinel.event(LogLevel::Warning, "-monitor", sentinel.masters[name].key, "");
-                sentinel.unmonitor(sentinel.now, name);
-                sentinel.save();
+            b"monitor" => self.asked_to_monitor(args, reply),
+            b"set" => self.asked_to_set(args, may_run, reply),
+            b"myid" => reply.bulk(self.id.to_string().as_bytes()),
+            b"info-cache" => self.show_infos(&(2..args.len()).map(text).collect::<Vec<_>>(), reply),
+            b"simulate-failure" => self.simulate(args, reply),
+            b"debug" => self.debug(args, reply),
+            b"flushconfig" => {
+                self.save();
                 reply.simple("OK");
-            });
-        } else if is("set") {
-            self.asked_to_set(args, may_run, reply);
-        } else if is("myid") {
-            reply.bulk(self.id.to_string().as_bytes());
-        } else if is("info-cache") {
-            let names: Vec<String> = (2..args.len()).map(text).collect();
-            self.show_infos(&names, reply);
-        } else if is("simulate-failure") {
-            self.simulate(args, reply);
-        } else if is("debug") {
-            self.debug(args, reply);
-        } else {
-            return false;
+            }
+            b"pending-scripts" => self.show_scripts(reply),
+            b"config" if args.len() == 4 && args.is(2, "get") => self.show_config(args, reply),
+            b"config" if args.len() > 4 && args.len() % 2 == 1 && args.is(2, "set") => {
+                self.set_config(args, reply)
+            }
+            b"config" => {
+                reply.error("ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.")
+            }
+            _ => return false,
         }
         true
-    }
-
-    fn with_master(
-        &mut self,
-        name: &str,
-        reply: &mut dyn Reply,
-        act: impl FnOnce(&mut Sentinel, &str, &mut dyn Reply),
-    ) {
-        if self.masters.contains_key(name) {
-            act(self, name, reply);
-        } else {
-            reply.error(NO_SUCH_MASTER);
-        }
     }
 
     fn show_all(&self, keys: &[Key], reply: &mut dyn Reply) {
@@ -142,16 +124,8 @@ impl Sentinel {
         for key in master.replicas.iter().chain(&master.sentinels).copied().collect::<Vec<_>>() {
             self.remove_instance(key);
         }
-        let old = self.masters[name].key;
-        let at = self.instance(old).at.clone();
-        self.remove_instance(old);
-        let key = self.add_instance(Kind::Master, name, at, None);
-        let master = self.master_mut(name);
-        master.key = key;
-        master.odown_since = None;
-        master.failover = None;
-        master.promoted = None;
-        master.attempt = Default::default();
+        let at = self.instance(self.masters[name].key).at.clone();
+        let key = self.renew_master(name, at);
         self.event(LogLevel::Warning, "+reset-master", key, "");
         self.save();
     }
@@ -278,61 +252,41 @@ impl Sentinel {
         }
         for index in (2..args.len()).step_by(2) {
             let name = String::from_utf8_lossy(&args[index]).to_ascii_lowercase();
-            let known = self.rhythm().iter().any(|(known, _)| *known == name);
-            if !known || index + 1 >= args.len() {
+            let period = self.rhythm().into_iter().find(|(known, _)| *known == name);
+            let Some((_, period)) = period.filter(|_| index + 1 < args.len()) else {
                 let text = String::from_utf8_lossy(&args[index]).into_owned();
                 return reply.error(&format!(
                     "ERR Unknown option or number of arguments for SENTINEL DEBUG '{text}'"
                 ));
-            }
+            };
             let value = parse_integer(&args[index + 1]).and_then(|value| u64::try_from(value).ok());
             let Some(value) = value.filter(|value| *value > 0) else {
                 let text = String::from_utf8_lossy(&args[index + 1]).into_owned();
                 let option = String::from_utf8_lossy(&args[index]).into_owned();
                 return reply.error(&format!("ERR Invalid argument '{text}' for SENTINEL DEBUG '{option}'"));
             };
-            self.set_rhythm(&name, Millis(value));
+            *period = Millis(value);
         }
         reply.simple("OK");
     }
 
     /// In the order in which Redis shows them.
-    fn rhythm(&self) -> [(&'static str, Millis); 13] {
-        let periods = &self.periods;
-        [
-            ("info-period", periods.info),
-            ("ping-period", periods.ping),
-            ("ask-period", periods.ask),
-            ("publish-period", periods.hello),
-            ("default-down-after", self.defaults.down_after),
-            ("default-failover-timeout", self.defaults.failover_timeout),
-            ("tilt-trigger", periods.tilt_trigger),
-            ("tilt-period", periods.tilt),
-            ("slave-reconf-timeout", periods.reconf_timeout),
-            ("min-link-reconnect-period", periods.link_min_age),
-            ("election-timeout", periods.election_timeout),
-            ("script-max-runtime", self.defaults.script_max_runtime),
-            ("script-retry-delay", self.defaults.script_retry_delay),
-        ]
-    }
-
-    fn set_rhythm(&mut self, name: &str, value: Millis) {
+    fn rhythm(&mut self) -> [(&'static str, &mut Millis); 13] {
         let periods = &mut self.periods;
-        let place = match name {
-            "info-period" => &mut periods.info,
-            "ping-period" => &mut periods.ping,
-            "ask-period" => &mut periods.ask,
-            "publish-period" => &mut periods.hello,
-            "default-down-after" => &mut self.defaults.down_after,
-            "default-failover-timeout" => &mut self.defaults.failover_timeout,
-            "tilt-trigger" => &mut periods.tilt_trigger,
-            "tilt-period" => &mut periods.tilt,
-            "slave-reconf-timeout" => &mut periods.reconf_timeout,
-            "min-link-reconnect-period" => &mut periods.link_min_age,
-            "election-timeout" => &mut periods.election_timeout,
-            "script-max-runtime" => &mut self.defaults.script_max_runtime,
-            _ => &mut self.defaults.script_retry_delay,
-        };
-        *place = value;
+        [
+            ("info-period", &mut periods.info),
+            ("ping-period", &mut periods.ping),
+            ("ask-period", &mut periods.ask),
+            ("publish-period", &mut periods.hello),
+            ("default-down-after", &mut self.defaults.down_after),
+            ("default-failover-timeout", &mut self.defaults.failover_timeout),
+            ("tilt-trigger", &mut periods.tilt_trigger),
+            ("tilt-period", &mut periods.tilt),
+            ("slave-reconf-timeout", &mut periods.reconf_timeout),
+            ("min-link-reconnect-period", &mut periods.link_min_age),
+            ("election-timeout", &mut periods.election_timeout),
+            ("script-max-runtime", &mut self.defaults.script_max_runtime),
+            ("script-retry-delay", &mut self.defaults.script_retry_delay),
+        ]
     }
 }

@@ -73,31 +73,6 @@ impl Sentinel {
         self.rng.below(bound)
     }
 
-    /// The subcommands about the sentinel itself. False if it is none of them.
-    pub(crate) fn command_about_itself(
-        &mut self,
-        now: Millis,
-        args: Args<'_>,
-        reply: &mut dyn Reply,
-    ) -> bool {
-        self.now = now;
-        if args.is(1, "flushconfig") {
-            self.save();
-            reply.simple("OK");
-        } else if args.is(1, "pending-scripts") {
-            self.show_scripts(reply);
-        } else if args.is(1, "config") && args.len() == 4 && args.is(2, "get") {
-            self.show_config(args, reply);
-        } else if args.is(1, "config") && args.len() > 4 && args.len() % 2 == 1 && args.is(2, "set") {
-            self.set_config(args, reply);
-        } else if args.is(1, "config") {
-            reply.error("ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.");
-        } else {
-            return false;
-        }
-        true
-    }
-
     fn config(&self) -> [(&'static str, String); 6] {
         let yes = |flag: bool| if flag { "yes" } else { "no" }.to_string();
         [
@@ -110,7 +85,7 @@ impl Sentinel {
         ]
     }
 
-    fn show_config(&self, args: Args<'_>, reply: &mut dyn Reply) {
+    pub(super) fn show_config(&self, args: Args<'_>, reply: &mut dyn Reply) {
         let pattern = args[3].to_ascii_lowercase();
         let asked = |name: &str| keyspace::matches(&pattern, name.as_bytes());
         let shown: Vec<_> = self.config().into_iter().filter(|(name, _)| asked(name)).collect();
@@ -118,7 +93,7 @@ impl Sentinel {
     }
 
     /// `SENTINEL CONFIG SET option value …`: all pairs, or none of them.
-    fn set_config(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
+    pub(super) fn set_config(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
         let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
         let known = self.config().map(|(name, _)| name);
         for at in (3..args.len()).step_by(2) {

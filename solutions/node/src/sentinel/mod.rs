@@ -129,8 +129,6 @@ pub(crate) struct Sentinel {
     pub(crate) masters: BTreeMap<String, Master>,
     pub(crate) instances: BTreeMap<Key, Instance>,
     pub(crate) tilt: Tilt,
-    /// How often it went into TILT since it started.
-    tilts: u64,
     /// What it tells others of its own address, where that is not what its sockets say.
     pub(crate) announce_ip: Option<String>,
     announce_port: Option<u16>,
@@ -174,7 +172,6 @@ impl Sentinel {
             masters: BTreeMap::new(),
             instances: BTreeMap::new(),
             tilt: Tilt::new(now),
-            tilts: 0,
             announce_ip: None,
             announce_port: None,
             port,
@@ -207,10 +204,7 @@ impl Sentinel {
     pub(crate) fn tick(&mut self, now: Millis) {
         self.now = now;
         match self.tilt.tick(now, &self.periods) {
-            TiltStep::Enter => {
-                self.tilts += 1;
-                self.event_plain(LogLevel::Warning, "+tilt", "#tilt mode entered".into());
-            }
+            TiltStep::Enter => self.event_plain(LogLevel::Warning, "+tilt", "#tilt mode entered".into()),
             TiltStep::Leave => self.event_plain(LogLevel::Warning, "-tilt", "#tilt mode exited".into()),
             TiltStep::Same => {}
         }
@@ -323,17 +317,17 @@ impl Sentinel {
         }
     }
 
-    /// Stops watching a master.
-    pub(crate) fn unmonitor(&mut self, now: Millis, name: &str) -> bool {
-        self.now = now;
-        if !self.masters.contains_key(name) {
-            return false;
-        }
-        for key in self.family(name) {
-            self.remove_instance(key);
-        }
-        self.masters.remove(name);
-        true
+    /// Puts a new instance in the place of a master, of which nothing is known but where it is.
+    fn renew_master(&mut self, name: &str, at: Endpoint) -> Key {
+        self.remove_instance(self.masters[name].key);
+        let key = self.add_instance(Kind::Master, name, at, None);
+        let master = self.master_mut(name);
+        master.key = key;
+        master.odown_since = None;
+        master.failover = None;
+        master.promoted = None;
+        master.attempt = Default::default();
+        key
     }
 
     /// What others are told of the place of this master: during a failover, from the promotion on, it is that of the

@@ -82,7 +82,6 @@ impl Sentinel {
     /// What is wrong with it.
     pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), Complaint> {
         self.now = now;
-        let unknown = || "Unrecognized sentinel configuration statement.".to_string();
         let no_master = || "No such master with specified name.".to_string();
         // The bare word says nothing, and does nothing.
         let Some((&name, rest)) = words.split_first() else { return Ok(()) };
@@ -99,33 +98,17 @@ impl Sentinel {
                     failover_timeout: self.defaults.failover_timeout,
                     ..Settings::new(quorum)
                 };
-                self.monitor(now, name, at, settings).map_err(|()| "Duplicate master name.".to_string())
+                self.monitor(now, name, at, settings).map_err(|()| "Duplicate master name.")?;
             }
             ("myid", [id]) => {
                 self.id = RunId::parse(id.as_bytes()).map_err(|_| "Malformed Sentinel id in myid option.")?;
                 self.named = true;
-                Ok(())
             }
-            ("current-epoch", [epoch]) => {
-                self.current_epoch = self.current_epoch.max(read_epoch(epoch));
-                Ok(())
-            }
-            ("announce-ip", [ip]) => {
-                self.announce_ip = Some(ip.to_string()).filter(|ip| !ip.is_empty());
-                Ok(())
-            }
-            ("announce-port", [port]) => {
-                self.announce_port = port.parse().ok().filter(|port| *port != 0);
-                Ok(())
-            }
-            ("sentinel-user", [user]) => {
-                self.peer_user = Some(user.to_string());
-                Ok(())
-            }
-            ("sentinel-pass", [password]) => {
-                self.peer_password = Some(password.to_string());
-                Ok(())
-            }
+            ("current-epoch", [epoch]) => self.current_epoch = self.current_epoch.max(read_epoch(epoch)),
+            ("announce-ip", [ip]) => self.announce_ip = Some(ip.to_string()).filter(|ip| !ip.is_empty()),
+            ("announce-port", [port]) => self.announce_port = port.parse().ok().filter(|port| *port != 0),
+            ("sentinel-user", [user]) => self.peer_user = Some(user.to_string()),
+            ("sentinel-pass", [password]) => self.peer_password = Some(password.to_string()),
             ("resolve-hostnames" | "announce-hostnames" | "deny-scripts-reconfig", [value]) => {
                 let yes = match value.to_ascii_lowercase().as_str() {
                     "yes" => true,
@@ -137,7 +120,6 @@ impl Sentinel {
                     "announce-hostnames" => self.announce_hostnames = yes,
                     _ => self.deny_scripts_reconfig = yes,
                 }
-                Ok(())
             }
             ("config-epoch" | "leader-epoch", [master, epoch]) => {
                 let master = self.masters.get_mut(*master).ok_or_else(no_master)?;
@@ -149,16 +131,14 @@ impl Sentinel {
                 } else {
                     master.ballot.leader_epoch = epoch;
                 }
-                Ok(())
             }
             ("known-slave" | "known-replica", [master, host, port]) => {
                 let at = self.endpoint(host, port)?;
                 self.masters.get(*master).ok_or_else(no_master)?;
-                let found = self.add_replica(master, at);
-                found.map(|_| ()).ok_or("Duplicate hostname and port for replica.".into())
+                self.add_replica(master, at).ok_or("Duplicate hostname and port for replica.")?;
             }
             // The old form, without an id, is of no use.
-            ("known-sentinel", [_, _, _]) => Ok(()),
+            ("known-sentinel", [_, _, _]) => {}
             ("known-sentinel", [master, host, port, id]) => {
                 let at = self.endpoint(host, port)?;
                 let known = &self.masters.get(*master).ok_or_else(no_master)?.sentinels;
@@ -168,14 +148,14 @@ impl Sentinel {
                     return Err("Duplicate runid for sentinel.".into());
                 }
                 self.add_sentinel(master, at, id);
-                Ok(())
             }
             (option, [master, values @ ..]) if is_line(option) && values.len() == values_of(option) => {
                 let settings = &mut self.masters.get_mut(*master).ok_or_else(no_master)?.settings;
-                set_by_line(settings, option, values)
+                set_by_line(settings, option, values)?;
             }
-            _ => Err(unknown()),
+            _ => return Err("Unrecognized sentinel configuration statement.".into()),
         }
+        Ok(())
     }
 
     /// All lines that make this sentinel go on where it is, each with the `sentinel` in front.
@@ -365,11 +345,5 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
 }
 
 fn set<T>(place: &mut T, value: Option<T>) -> bool {
-    match value {
-        Some(value) => {
-            *place = value;
-            true
-        }
-        None => false,
-    }
+    value.map(|value| *place = value).is_some()
 }

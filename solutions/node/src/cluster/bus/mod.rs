@@ -63,7 +63,7 @@ mod send;
 use std::collections::BTreeMap;
 
 use bytes::BytesMut;
-use core_types::{Millis, SlotSet};
+use core_types::Millis;
 
 pub(crate) use self::links::BusLink;
 use super::LinkId;
@@ -77,8 +77,6 @@ pub(crate) struct Bus {
     pub(super) next_tick: Millis,
     /// How many ticks there have been.
     ticks: u64,
-    /// The slots that our packets list, and how they look on the wire: they are sent often and change seldom.
-    advertised: Option<(SlotSet, Box<bus::Bitmap>)>,
     /// Packets are put together here; kept to reuse its memory.
     scratch: BytesMut,
 }

@@ -96,15 +96,13 @@ impl Context<'_> {
         if !self.cluster.bus.links.contains_key(&link) {
             return;
         }
-        let advertised = self.cluster.bus.advertised.take();
-        let slots = self.cluster.head_of(self.cluster.myself()).slots();
-        let advertised = advertised.filter(|(advertised, _)| advertised == slots);
-        let advertised = advertised.unwrap_or_else(|| (slots.clone(), Box::new(to_wire(slots))));
+        let head = self.cluster.head_of(self.cluster.myself()).id;
+        let slots = *self.cluster.member_mut(&head).expect("it was found among the members").bitmap();
         let mut out = std::mem::take(&mut self.cluster.bus.scratch);
-        build(self.cluster, &self.header(&advertised.1), &mut out);
+        build(self.cluster, &self.header(&slots), &mut out);
         // The part that is split off is given back when it was written.
         let packet = out.split();
-        (self.cluster.bus.advertised, self.cluster.bus.scratch) = (Some(advertised), out);
+        self.cluster.bus.scratch = out;
         if !packet.is_empty() {
             self.cluster.sent[kind.index()] += 1;
             let after = self.cluster.promised();

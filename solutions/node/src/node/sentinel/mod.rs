@@ -229,9 +229,7 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let mut answer = BytesMut::new();
     let mut reply = Encoder::new(&mut answer, protocol);
     let may_run = |path: &str| node.gauges.meters.may_run(path);
-    let done = host.machine.command(now, args, &may_run, &mut reply)
-        || host.machine.command_about_itself(now, args, &mut reply);
-    if !done {
+    if !host.machine.command(now, args, &may_run, &mut reply) {
         return crate::table::help::answer(&mut conn.encoder(), "SENTINEL", crate::table::help::SENTINEL);
     }
     // A vote that was given a moment ago to another sentinel may still be on its way to the disk; a sentinel that asks for it
