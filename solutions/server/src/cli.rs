@@ -46,7 +46,7 @@ use std::process::ExitCode;
 use args::{ClientArgs, Invocation};
 use session::Session;
 use settings::Settings;
-use survey::SurveyOptions;
+use survey::{Survey, SurveyOptions};
 
 /// Runs `ha-cli` with these arguments, the program's name left out.
 pub fn main(args: &[OsString]) -> ExitCode {
@@ -74,16 +74,16 @@ fn run_client(mut args: ClientArgs) -> bool {
         return false;
     }
     let settings = Settings::new(&args, settled.db);
-    if args.is_tally() {
+    if args.survey.tally {
         return tally::run(settings, args.sentinel);
     }
     let mut session = Session::new(settings);
     if args.pipe {
         session.into_client().is_some_and(|client| pipe::run(client, args.pipe_timeout))
-    } else if let Some(survey) = args.survey() {
+    } else if args.survey != Survey::default() {
         let on_terminal = std::io::stdout().is_terminal();
         let options = SurveyOptions { pattern: args.pattern, interval: args.interval, on_terminal };
-        session.into_client().is_some_and(|client| survey::run(client, survey, &options))
+        session.into_client().is_some_and(|client| survey::run(client, &args.survey, &options))
     } else if !command.is_empty() {
         session.run_repeatedly(&command)
     } else if std::io::stdin().is_terminal() {
@@ -98,6 +98,11 @@ fn print_line(line: std::fmt::Arguments<'_>) {
     let mut stdout = std::io::stdout().lock();
     // What is being done goes on all the same: a half-moved slot would be worse than an unread line.
     let _ = writeln!(stdout, "{line}");
+}
+
+/// One field of a text like that of `INFO`.
+fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
 }
 
 fn warn_about_password() {

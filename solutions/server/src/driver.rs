@@ -150,7 +150,8 @@ impl Driver {
                     self.node.borrow_mut().file_event(clock::now(), file, answer.event());
                 }
             }
-            Effect::Stall { time } => stand_still(time),
+            // All of the node is in this thread.
+            Effect::Stall { time } => clock::pause(Duration::from_millis(time.0)),
             Effect::Run { id, path, args } => {
                 drop(spawn_local(programs::run(Rc::clone(self), id, path, args)));
             }
@@ -333,12 +334,6 @@ impl Driver {
             give_back.release_unused(used_memory());
         }
     }
-}
-
-/// Nothing else happens in this thread meanwhile, and all of the node is in this thread.
-#[expect(clippy::disallowed_methods, reason = "standing still is what was asked for")]
-fn stand_still(time: Millis) {
-    std::thread::sleep(Duration::from_millis(time.0));
 }
 
 /// Where `to` is. Addresses need no resolver, and no thread for it. Of several addresses the first one of IPv4 is taken:

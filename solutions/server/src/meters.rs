@@ -91,9 +91,8 @@ pub(crate) struct ProcessMeters {
 }
 
 impl ProcessMeters {
-    #[expect(clippy::disallowed_methods, reason = "the edge, where time comes in")]
     pub(crate) fn new() -> ProcessMeters {
-        ProcessMeters { since: Instant::now() }
+        ProcessMeters { since: crate::clock::instant() }
     }
 }
 

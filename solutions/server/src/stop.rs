@@ -69,11 +69,8 @@ fn left_after_a_while(servers: &[Server]) -> Vec<Server> {
         if left.is_empty() || waited >= PATIENCE {
             return left;
         }
-        #[expect(
-            clippy::disallowed_methods,
-            reason = "no system wakes us when a process ends that is not our child"
-        )]
-        std::thread::sleep(PAUSE);
+        // No system wakes us when a process ends that is not our child.
+        crate::clock::pause(PAUSE);
         waited += PAUSE;
     }
 }

@@ -134,7 +134,7 @@ pub(super) struct ClientArgs {
     #[arg(long, value_name = "pattern")]
     pub(super) pattern: Option<String>,
     #[command(flatten)]
-    survey_flags: SurveyFlags,
+    pub(super) survey: Survey,
     /// With --tally: -h and -p are those of a sentinel, which is asked for the master of this name
     #[arg(long, value_name = "name", requires = "tally", conflicts_with = "cluster_mode")]
     pub(super) sentinel: Option<String>,
@@ -147,67 +147,6 @@ pub(super) struct ClientArgs {
     /// The command
     #[arg(trailing_var_arg = true, value_name = "command")]
     pub(super) command: Vec<OsString>,
-}
-
-/// Ways to look at a server, of which one is chosen.
-#[derive(Args, Clone, Debug)]
-#[group(multiple = false)]
-struct SurveyFlags {
-    /// List all keys, or those that match --pattern
-    #[arg(long)]
-    scan: bool,
-    /// Find the biggest key of each type, by its number of elements
-    #[arg(long)]
-    bigkeys: bool,
-    /// Find the biggest key of each type, by the memory it takes
-    #[arg(long)]
-    memkeys: bool,
-    /// The same, looking at so many elements of each key (0: at all)
-    #[arg(long, value_name = "n")]
-    memkeys_samples: Option<u64>,
-    /// Find the keys that are used most, as an LFU policy estimates it
-    #[arg(long)]
-    hotkeys: bool,
-    /// Find the keys that are used most, by counting for so many seconds (MONITOR: the server will feel it)
-    #[arg(long, value_name = "seconds")]
-    hotkeys_for: Option<f64>,
-    /// Show what the server does: keys, memory, clients, requests
-    #[arg(long)]
-    stat: bool,
-    /// Measure how long answers take
-    #[arg(long)]
-    latency: bool,
-    /// The same with a new line every 15 seconds (or -i)
-    #[arg(long)]
-    latency_history: bool,
-    /// Write numbers until Ctrl-C, and account for every one of them (with -c in a cluster)
-    #[arg(long)]
-    tally: bool,
-}
-
-impl ClientArgs {
-    /// The way to look at the server that was asked for.
-    pub(super) fn survey(&self) -> Option<Survey> {
-        match &self.survey_flags {
-            SurveyFlags { scan: true, .. } => Some(Survey::Keys),
-            SurveyFlags { bigkeys: true, .. } => Some(Survey::BigKeys),
-            SurveyFlags { memkeys: true, .. } => Some(Survey::MemKeys { samples: None }),
-            SurveyFlags { memkeys_samples: samples @ Some(_), .. } => {
-                Some(Survey::MemKeys { samples: *samples })
-            }
-            SurveyFlags { hotkeys: true, .. } => Some(Survey::HotKeys),
-            SurveyFlags { hotkeys_for: Some(seconds), .. } => Some(Survey::HotKeysFor(*seconds)),
-            SurveyFlags { stat: true, .. } => Some(Survey::Stat),
-            SurveyFlags { latency: true, .. } => Some(Survey::Latency { history: false }),
-            SurveyFlags { latency_history: true, .. } => Some(Survey::Latency { history: true }),
-            _ => None,
-        }
-    }
-
-    /// Numbers are to be written and accounted for.
-    pub(super) fn is_tally(&self) -> bool {
-        self.survey_flags.tally
-    }
 }
 
 /// `yes` or `no`; the first letter decides.

@@ -2,25 +2,24 @@ use std::io::{self, Read, Write};
 
 use bytes::BytesMut;
 use core_types::{Frame, NotRedis, Protocol, write_command};
+use socket2::Socket;
 use solution_0::{FrameDecoder, FrameError};
-
-use super::stream::Stream;
 
 /// A blocking connection to a server.
 #[derive(Debug)]
 pub(super) struct Client {
-    stream: Stream,
+    stream: Socket,
     decoder: FrameDecoder,
     received: BytesMut,
     unsent: BytesMut,
 }
 
 impl Client {
-    pub(super) fn new(stream: Stream) -> Client {
+    pub(super) fn new(stream: Socket) -> Client {
         Client { stream, decoder: FrameDecoder::new(), received: BytesMut::new(), unsent: BytesMut::new() }
     }
 
-    pub(super) fn stream(&self) -> &Stream {
+    pub(super) fn stream(&self) -> &Socket {
         &self.stream
     }
 
@@ -63,7 +62,8 @@ impl Client {
 
     /// What came makes no sense, since no Redis server has said it.
     fn no_reply(&self, error: &FrameError) -> io::Error {
-        let found = self.stream.port().and_then(|port| NotRedis::of(&self.received, port));
+        let address = self.stream.peer_addr().ok().and_then(|address| address.as_socket());
+        let found = address.and_then(|address| NotRedis::of(&self.received, address.port()));
         let who = found.map_or_else(String::new, |found| format!(": {found}. {}", found.advice()));
         io::Error::new(io::ErrorKind::InvalidData, format!("{error}{who}"))
     }
@@ -82,6 +82,15 @@ impl Client {
     pub(super) fn call<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<Frame> {
         self.send(command)?;
         self.next_reply()
+    }
+
+    /// Sends a command, after an `ASKING` if that is wanted. Only the reply to the command is still to be read.
+    pub(super) fn send_asking<A: AsRef<[u8]>>(&mut self, command: &[A], asking: bool) -> io::Result<()> {
+        if !asking {
+            return self.send(command);
+        }
+        self.queue(&["ASKING"]);
+        self.call(command).map(drop)
     }
 
     /// Proves who we are, if there is a password.

@@ -1,4 +1,4 @@
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use core_types::Endpoint;
 use rustyline::error::ReadlineError;
@@ -12,6 +12,7 @@ use super::help;
 use super::hints::Hints;
 use super::reply_mode::take_repetition;
 use super::session::Session;
+use crate::clock::instant;
 
 /// How long a command may take before its time is worth a line.
 const SLOW: Duration = Duration::from_millis(500);
@@ -119,9 +120,8 @@ fn obey(session: &mut Session, editor: &mut Prompt, line: &str) -> bool {
     true
 }
 
-#[expect(clippy::disallowed_methods, reason = "a person wants to know how long it took")]
 fn run_timed(session: &mut Session, command: &[Vec<u8>], times: u32) {
-    let start = Instant::now();
+    let start = instant();
     for _ in 0..times {
         if !session.run(command) || session.interrupted {
             return;

@@ -2,8 +2,9 @@ use std::net::Shutdown;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use socket2::Socket;
+
 use super::client::Client;
-use super::stream::Stream;
 
 /// Ctrl-C at the prompt's command: it ends the command, not the program.
 ///
@@ -11,7 +12,7 @@ use super::stream::Stream;
 /// used for anything else, so Ctrl-C ends the connection: that wakes who reads from it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Interrupt {
-    waits_on: Arc<Mutex<Option<Stream>>>,
+    waits_on: Arc<Mutex<Option<Socket>>>,
     pressed: Arc<AtomicBool>,
 }
 
@@ -25,7 +26,8 @@ impl Interrupt {
             match stream {
                 Some(stream) => {
                     me.pressed.store(true, Ordering::SeqCst);
-                    stream.shut_down(Shutdown::Both);
+                    // It may be closed already: then there is nothing left to do.
+                    let _ = stream.shutdown(Shutdown::Both);
                 }
                 None => std::process::exit(130),
             }
@@ -44,7 +46,7 @@ impl Interrupt {
         self.pressed.swap(false, Ordering::SeqCst)
     }
 
-    fn set(&self, stream: Option<Stream>) {
+    fn set(&self, stream: Option<Socket>) {
         *self.waits_on.lock().unwrap_or_else(PoisonError::into_inner) = stream;
     }
 }

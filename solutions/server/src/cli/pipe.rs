@@ -12,9 +12,10 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use core_types::{Frame, Rng, RunId, write_command};
+use socket2::Socket;
 
 use super::client::Client;
-use super::stream::Stream;
+use super::stream::is_timeout;
 use crate::reason;
 
 /// What came back.
@@ -33,7 +34,7 @@ pub(super) fn run(mut client: Client, patience: u64) -> bool {
         Err(error) => return failed("Error", &error),
     };
     // One look a second is enough to notice silence.
-    if let Err(error) = writing.set_patience(Some(Duration::from_secs(1))) {
+    if let Err(error) = writing.set_read_timeout(Some(Duration::from_secs(1))) {
         return failed("Error", &error);
     }
     let all_sent = AtomicBool::new(false);
@@ -42,7 +43,7 @@ pub(super) fn run(mut client: Client, patience: u64) -> bool {
             let sent = send(io::stdin().lock(), &mut writing, &word);
             match &sent {
                 Ok(()) => outln!("All data transferred. Waiting for the last reply..."),
-                Err(_) => writing.shut_down(Shutdown::Both),
+                Err(_) => drop(writing.shutdown(Shutdown::Both)),
             }
             all_sent.store(true, Ordering::SeqCst);
             sent
@@ -83,19 +84,9 @@ fn failed(what: &str, error: &io::Error) -> bool {
     false
 }
 
-fn is_timeout(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut)
-}
-
 /// Everything from `input`, and the `ECHO` behind it.
-fn send(mut input: impl Read, stream: &mut Stream, word: &str) -> io::Result<()> {
-    let mut piece = vec![0; 64 * 1024];
-    loop {
-        match input.read(&mut piece)? {
-            0 => break,
-            count => stream.write_all(&piece[..count])?,
-        }
-    }
+fn send(input: impl Read, stream: &mut Socket, word: &str) -> io::Result<()> {
+    io::copy(&mut io::BufReader::with_capacity(64 * 1024, input), stream)?;
     // An empty line is no command; it ends a last line that has no end of its own.
     let mut last = BytesMut::from("\r\n");
     write_command(&mut last, ["ECHO", word].iter().map(|word| word.as_bytes()));

@@ -1,6 +1,5 @@
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Write};
-use std::time::Duration;
 
 use core_types::{Endpoint, Frame, Protocol};
 use node::layers::redirection::{Answer, Next};
@@ -12,7 +11,8 @@ use super::interrupt::Interrupt;
 use super::reply_mode::{ReplyMode, ends_the_server, is_verbatim_text, take_repetition};
 use super::settings::Settings;
 use super::smart::{Smart, redirection};
-use super::stream::Stream;
+use super::stream;
+use crate::clock::{pause, seconds};
 use crate::reason;
 
 /// A conversation with a server that survives its connections; in cluster mode, with several.
@@ -76,8 +76,8 @@ impl Session {
             return true;
         }
         let connected = match &self.settings.socket {
-            Some(path) if *path == self.here.host => Stream::unix(path),
-            _ => Stream::tcp(&self.here.host, self.here.port, None),
+            Some(path) if *path == self.here.host => stream::unix(path),
+            _ => stream::tcp(&self.here.host, self.here.port, None),
         };
         match connected.and_then(|stream| self.introduce(Client::new(stream))) {
             Ok(client) => {
@@ -127,7 +127,7 @@ impl Session {
         let mut done = 0;
         while self.settings.repeat.is_none_or(|times| done < times) {
             if done > 0 {
-                pause(self.settings.interval);
+                pause(seconds(self.settings.interval));
             }
             if !self.run(command) {
                 return false;
@@ -267,13 +267,7 @@ impl Session {
     fn exchange(&mut self, command: &[Vec<u8>], asking: bool) -> io::Result<Outcome> {
         let Some(client) = self.clients.get_mut(&self.here) else { return Ok(Outcome::Shown(false)) };
         let _guard = self.interrupt.guard(client);
-        if asking {
-            client.queue(&["ASKING"]);
-        }
-        client.send(command)?;
-        if asking {
-            client.next_reply()?;
-        }
+        client.send_asking(command, asking)?;
         let mode = ReplyMode::of(command);
         let mut expected =
             if let ReplyMode::Unsubscribe = mode { command.len().saturating_sub(1).max(1) } else { 1 };
@@ -376,11 +370,4 @@ fn print(text: &[u8]) {
     let mut stdout = io::stdout().lock();
     // Nobody reads any more: then nobody misses it.
     let _ = stdout.write_all(text).and_then(|()| stdout.flush());
-}
-
-#[expect(clippy::disallowed_methods, reason = "the user asked for a pause between two runs")]
-fn pause(seconds: f64) {
-    if seconds > 0.0 {
-        std::thread::sleep(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX));
-    }
 }

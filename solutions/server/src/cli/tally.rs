@@ -19,12 +19,13 @@ mod router;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use core_types::{Frame, Slot};
 use node::layers::sharding::key_slot;
 
 use super::settings::Settings;
+use crate::clock::{instant, pause, seconds};
 use ledger::Ledger;
 use router::{Outcome, Router};
 
@@ -39,20 +40,19 @@ const PIECE: usize = 10_000;
 
 /// Writes and accounts. False if something is not as it was told, or if nothing can be said; the user has been told.
 pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
-    let interval = Duration::try_from_secs_f64(settings.interval).unwrap_or(Duration::MAX);
+    let interval = seconds(settings.interval);
     let mut router = Router::new(settings, sentinel);
     let lists: Vec<String> = (0..LISTS).map(list).collect();
     if let Err(why) = are_free(&mut router, &lists) {
-        eprintln!("Error: {why}");
-        return false;
+        return fail_with(&why);
     }
     let stop = until_interrupt();
-    let mut ledger = Ledger::new(lists, clock());
+    let mut ledger = Ledger::new(lists, instant());
     while !stop.load(Ordering::SeqCst) {
         let (list, number) = ledger.next();
         let outcome = router.call(&["RPUSH", &list, &number.to_string()], Some(key_slot(list.as_bytes())));
         let is_done = matches!(outcome, Outcome::Reply(_));
-        if let Some(line) = ledger.enter(outcome, clock()) {
+        if let Some(line) = ledger.enter(outcome, instant()) {
             outln!("{line}");
         }
         pause(if is_done { interval } else { interval.max(REST) });
@@ -140,18 +140,6 @@ fn until_interrupt() -> Arc<AtomicBool> {
         }
     });
     stop
-}
-
-#[expect(clippy::disallowed_methods, reason = "the edge: somebody in front of a terminal measures")]
-fn clock() -> Instant {
-    Instant::now()
-}
-
-#[expect(clippy::disallowed_methods, reason = "the user asked for a pause between two writes")]
-fn pause(wait: Duration) {
-    if !wait.is_zero() {
-        std::thread::sleep(wait);
-    }
 }
 
 #[cfg(test)]

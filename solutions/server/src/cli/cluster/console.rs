@@ -2,7 +2,6 @@
 
 use std::fmt::Display;
 use std::io::{self, BufRead, Write};
-use std::time::Duration;
 
 use colored::Colorize;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -71,12 +70,6 @@ pub(super) fn bar(total: usize) -> ProgressBar {
         ProgressStyle::with_template(style).expect("the template is well-formed").progress_chars("━╸─"),
     );
     bar
-}
-
-/// A moment between two looks at something that others are busy with.
-#[expect(clippy::disallowed_methods, reason = "real servers need real time")]
-pub(super) fn pause(time: Duration) {
-    std::thread::sleep(time);
 }
 
 /// `1 slot`, `2 slots`.

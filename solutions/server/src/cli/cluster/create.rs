@@ -11,6 +11,8 @@ use super::layout::Layout;
 use super::links::{Links, words};
 use super::member::Member;
 use super::view::{View, agree};
+use crate::cli::field;
+use crate::clock::pause;
 
 /// After so many looks without success the user hears what may be wrong; after [`GIVE_UP`] it is over.
 const WARN: u32 = 20;
@@ -80,11 +82,6 @@ pub(super) fn empty_node(links: &mut Links, node: &Endpoint) -> Result<NodeId, F
         .into());
     }
     Ok(own.id)
-}
-
-/// One field of an `INFO`-like text.
-pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
-    text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
 }
 
 fn show(nodes: &[Endpoint], ids: &[NodeId], layout: &Layout, replicas: usize) {
@@ -168,7 +165,7 @@ pub(super) fn replicate(links: &mut Links, replica: &Endpoint, master: NodeId) -
         match links.call(replica, format!("CLUSTER REPLICATE {master}"))? {
             Frame::Error(why) if why.contains("Unknown node") && looks < WARN => {
                 looks += 1;
-                console::pause(LOOK);
+                pause(LOOK);
             }
             Frame::Error(why) => {
                 return Err(format!("Node {replica} does not become a replica: {why}").into());
@@ -197,7 +194,7 @@ fn wait(
                 "The cluster bus has a port of its own, usually the node's port + 10000. Can the nodes reach it?"
             );
         }
-        console::pause(LOOK);
+        pause(LOOK);
     }
     Err(format!("Waited for {what} in vain.").into())
 }

@@ -6,7 +6,7 @@ use core_types::{Endpoint, Frame};
 
 use super::super::args::Login;
 use super::super::client::Client;
-use super::super::stream::Stream;
+use super::super::stream;
 use super::console::Failure;
 use crate::reason;
 
@@ -41,8 +41,8 @@ impl Links {
 
     fn client(&mut self, at: &Endpoint) -> io::Result<&mut Client> {
         if !self.open.contains_key(at) {
-            let stream = Stream::tcp(&at.host, at.port, Some(CONNECT))?;
-            stream.set_patience(Some(self.patience))?;
+            let stream = stream::tcp(&at.host, at.port, Some(CONNECT))?;
+            stream.set_read_timeout(Some(self.patience))?;
             let mut client = Client::new(stream);
             let reply = client.log_in(self.login.user.as_deref(), self.login.password.as_deref())?;
             if let Frame::Error(why) = reply {

@@ -66,9 +66,7 @@ impl Member {
         }
         let (first, last) = word.split_once('-').unwrap_or((word, word));
         let range = SlotRange { first: slot(first)?, last: slot(last)? };
-        for slot in range.slots() {
-            self.slots.insert(slot);
-        }
+        self.slots.extend(range.slots());
         Some(())
     }
 
@@ -93,11 +91,7 @@ pub(super) fn show_ranges(slots: &SlotSet) -> String {
 
 /// Slots as a list for people: `5,7-9`.
 pub(super) fn list(slots: impl IntoIterator<Item = Slot>) -> String {
-    let mut set = SlotSet::new();
-    for slot in slots {
-        set.insert(slot);
-    }
-    ranges(&set).iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+    ranges(&slots.into_iter().collect()).iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]

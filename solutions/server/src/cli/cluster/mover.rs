@@ -18,6 +18,7 @@ use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 use super::console::{self, Failure};
 use super::links::{Links, Words, unreachable_text, words};
 use super::view::View;
+use crate::clock::pause;
 
 /// How many transfers are under way at once. More are hardly faster, and other clients of the source would have
 /// to wait longer while it works through its pile.
@@ -107,7 +108,7 @@ impl Mover<'_> {
             }
             if slow {
                 // It may be busy, or just be starting again.
-                console::pause(Duration::from_millis(500));
+                pause(Duration::from_millis(500));
             }
             running = keep;
         }

@@ -3,9 +3,10 @@ use std::time::Duration;
 
 use core_types::{Endpoint, Frame, NodeId, SlotSet};
 
-use super::console::{self, Failure, pause};
+use super::console::{self, Failure};
 use super::links::{Links, words};
 use super::member::Member;
+use crate::clock::pause;
 
 /// The cluster as its nodes describe themselves.
 pub(super) struct View {
@@ -92,11 +93,7 @@ impl View {
 
     /// The slots that somebody claims.
     pub(super) fn covered(&self) -> SlotSet {
-        let mut covered = SlotSet::new();
-        for slot in self.members.iter().flat_map(|member| member.slots.iter()) {
-            covered.insert(slot);
-        }
-        covered
+        self.members.iter().flat_map(|member| member.slots.iter()).collect()
     }
 
     /// True if every node assigns every slot to the same node.

@@ -1,6 +1,7 @@
 use core_types::{Frame, format_double};
 
 use super::people::quote;
+use super::separated;
 
 /// Values separated by commas, on one line; collections inside are laid flat.
 pub(in crate::cli) fn csv(reply: &Frame) -> Vec<u8> {
@@ -22,16 +23,11 @@ fn write(reply: &Frame, out: &mut Vec<u8>) {
         Frame::BigNumber(digits) => out.extend_from_slice(digits.as_bytes()),
         Frame::Null => out.extend_from_slice(b"NULL"),
         Frame::Boolean(value) => out.extend_from_slice(if *value { b"true" } else { b"false" }),
-        Frame::Array(values) | Frame::Set(values) | Frame::Push(values) => list(values.iter(), out),
-        Frame::Map(pairs) => list(pairs.iter().flat_map(|(key, value)| [key, value]), out),
-    }
-}
-
-fn list<'a>(values: impl Iterator<Item = &'a Frame>, out: &mut Vec<u8>) {
-    for (index, value) in values.enumerate() {
-        if index > 0 {
-            out.push(b',');
+        Frame::Array(values) | Frame::Set(values) | Frame::Push(values) => {
+            separated(values, b",", out, write)
         }
-        write(value, out);
+        Frame::Map(pairs) => separated(pairs, b",", out, |(key, value), out| {
+            separated(&[key, value], b",", out, |part, out| write(part, out))
+        }),
     }
 }

@@ -1,6 +1,7 @@
 use core_types::{Frame, format_double};
 
 use super::people::quote;
+use super::separated;
 
 /// JSON on one line. `ascii`: strings are quoted as for people first, so that any bytes can be told apart;
 /// else bytes beyond ASCII stand as they are.
@@ -25,24 +26,16 @@ fn write(reply: &Frame, ascii: bool, out: &mut Vec<u8>) {
         Frame::Boolean(value) => out.extend_from_slice(if *value { b"true" } else { b"false" }),
         Frame::Array(values) | Frame::Set(values) | Frame::Push(values) => {
             out.push(b'[');
-            for (index, value) in values.iter().enumerate() {
-                if index > 0 {
-                    out.push(b',');
-                }
-                write(value, ascii, out);
-            }
+            separated(values, b",", out, |value, out| write(value, ascii, out));
             out.push(b']');
         }
         Frame::Map(pairs) => {
             out.push(b'{');
-            for (index, (key, value)) in pairs.iter().enumerate() {
-                if index > 0 {
-                    out.push(b',');
-                }
+            separated(pairs, b",", out, |(key, value), out| {
                 name(key, ascii, out);
                 out.push(b':');
                 write(value, ascii, out);
-            }
+            });
             out.push(b'}');
         }
     }

@@ -41,3 +41,13 @@ impl Style {
         text
     }
 }
+
+/// Writes each item, and `between` between two of them.
+fn separated<T>(items: &[T], between: &[u8], out: &mut Vec<u8>, write: impl Fn(&T, &mut Vec<u8>)) {
+    for (index, item) in items.iter().enumerate() {
+        if index > 0 {
+            out.extend_from_slice(between);
+        }
+        write(item, out);
+    }
+}

@@ -1,6 +1,7 @@
 use core_types::{Frame, format_double};
 
 use super::people::line;
+use super::separated;
 
 /// For programs: nothing but the values, with `between` between two of them.
 pub(in crate::cli) fn for_programs(reply: &Frame, between: &[u8]) -> Vec<u8> {
@@ -20,23 +21,13 @@ fn plain(reply: &Frame, between: &[u8], out: &mut Vec<u8>) {
         Frame::Boolean(value) => out.extend_from_slice(if *value { b"(true)" } else { b"(false)" }),
         Frame::BigNumber(digits) => out.extend_from_slice(digits.as_bytes()),
         Frame::Array(values) | Frame::Set(values) | Frame::Push(values) => {
-            for (index, value) in values.iter().enumerate() {
-                if index > 0 {
-                    out.extend_from_slice(between);
-                }
-                plain(value, between, out);
-            }
+            separated(values, between, out, |value, out| plain(value, between, out));
         }
-        Frame::Map(pairs) => {
-            for (index, (key, value)) in pairs.iter().enumerate() {
-                if index > 0 {
-                    out.extend_from_slice(between);
-                }
-                plain(key, between, out);
-                out.push(b' ');
-                plain(value, between, out);
-            }
-        }
+        Frame::Map(pairs) => separated(pairs, between, out, |(key, value), out| {
+            plain(key, between, out);
+            out.push(b' ');
+            plain(value, between, out);
+        }),
     }
 }
 

@@ -5,8 +5,9 @@
 
 use std::time::Duration;
 
-use super::{SurveyOptions, ask, clock, pause, put, seconds};
+use super::{SurveyOptions, ask, put};
 use crate::cli::client::Client;
+use crate::clock::{instant, pause, seconds};
 
 /// Between two questions.
 const GAP: Duration = Duration::from_millis(10);
@@ -51,9 +52,9 @@ impl Answers {
 pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -> Result<(), String> {
     let usual = if history { HISTORY } else { 1.0 };
     let span = seconds(if options.interval > 0.0 { options.interval } else { usual });
-    let (mut begin, mut answers) = (clock(), Answers::NONE);
+    let (mut begin, mut answers) = (instant(), Answers::NONE);
     loop {
-        let asked = clock();
+        let asked = instant();
         ask(client, &["PING"])?;
         answers.add(u64::try_from(asked.elapsed().as_millis()).unwrap_or(u64::MAX));
         // The line is written over until its time is over.
@@ -68,7 +69,7 @@ pub(super) fn run(client: &mut Client, history: bool, options: &SurveyOptions) -
             if !put(&line) || !history {
                 return Ok(());
             }
-            (begin, answers) = (clock(), Answers::NONE);
+            (begin, answers) = (instant(), Answers::NONE);
         }
         pause(GAP);
     }

@@ -20,31 +20,49 @@ mod stat;
 mod walk;
 
 use std::io::Write;
-use std::time::{Duration, Instant};
 
+use clap::Args;
 use core_types::Frame;
 
 use super::client::Client;
+use super::field;
 use super::format::quote;
 use crate::reason;
 
-/// What to look at.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Survey {
-    /// All keys, a line each.
-    Keys,
-    /// The biggest key of each type, by its number of elements.
-    BigKeys,
-    /// The biggest key of each type, by the memory it takes. So many elements of each are looked at; 0 for all.
-    MemKeys { samples: Option<u64> },
-    /// The keys that are used most, by the server's own estimate.
-    HotKeys,
-    /// The same, counted for so many seconds.
-    HotKeysFor(f64),
-    /// What the server does, a line each interval.
-    Stat,
-    /// How long it takes to answer; `history`: a new line each interval.
-    Latency { history: bool },
+/// Ways to look at a server, of which one is chosen.
+#[derive(Args, Clone, Debug, Default, PartialEq)]
+#[group(multiple = false)]
+pub(super) struct Survey {
+    /// List all keys, or those that match --pattern
+    #[arg(long)]
+    scan: bool,
+    /// Find the biggest key of each type, by its number of elements
+    #[arg(long)]
+    bigkeys: bool,
+    /// Find the biggest key of each type, by the memory it takes
+    #[arg(long)]
+    memkeys: bool,
+    /// The same, looking at so many elements of each key (0: at all)
+    #[arg(long, value_name = "n")]
+    memkeys_samples: Option<u64>,
+    /// Find the keys that are used most, as an LFU policy estimates it
+    #[arg(long)]
+    hotkeys: bool,
+    /// Find the keys that are used most, by counting for so many seconds (MONITOR: the server will feel it)
+    #[arg(long, value_name = "seconds")]
+    hotkeys_for: Option<f64>,
+    /// Show what the server does: keys, memory, clients, requests
+    #[arg(long)]
+    stat: bool,
+    /// Measure how long answers take
+    #[arg(long)]
+    latency: bool,
+    /// The same with a new line every 15 seconds (or -i)
+    #[arg(long)]
+    latency_history: bool,
+    /// Write numbers until Ctrl-C, and account for every one of them (with -c in a cluster)
+    #[arg(long)]
+    pub(super) tally: bool,
 }
 
 /// How to look.
@@ -59,23 +77,19 @@ pub(super) struct SurveyOptions {
 }
 
 /// Looks, and prints what there is. False if it did not work; the user has been told.
-pub(super) fn run(mut client: Client, survey: Survey, options: &SurveyOptions) -> bool {
-    let ended = match survey {
-        Survey::Keys => walk::print_keys(&mut client, options),
-        Survey::BigKeys => sizes::run(&mut client, sizes::By::Elements, options),
-        Survey::MemKeys { samples } => sizes::run(&mut client, sizes::By::Memory { samples }, options),
-        Survey::HotKeys => hot::run(&mut client, options),
-        Survey::HotKeysFor(seconds) => monitor::run(client, seconds),
-        Survey::Stat => stat::run(&mut client, options),
-        Survey::Latency { history } => latency::run(&mut client, history, options),
-    };
-    match ended {
-        Ok(()) => true,
-        Err(why) => {
-            eprintln!("Error: {why}");
-            false
+pub(super) fn run(mut client: Client, survey: &Survey, options: &SurveyOptions) -> bool {
+    let ended = match *survey {
+        Survey { scan: true, .. } => walk::print_keys(&mut client, options),
+        Survey { bigkeys: true, .. } => sizes::run(&mut client, sizes::By::Elements, options),
+        Survey { memkeys, memkeys_samples: samples, .. } if memkeys || samples.is_some() => {
+            sizes::run(&mut client, sizes::By::Memory { samples }, options)
         }
-    }
+        Survey { hotkeys: true, .. } => hot::run(&mut client, options),
+        Survey { hotkeys_for: Some(seconds), .. } => monitor::run(client, seconds),
+        Survey { stat: true, .. } => stat::run(&mut client, options),
+        Survey { latency_history, .. } => latency::run(&mut client, latency_history, options),
+    };
+    ended.inspect_err(|why| eprintln!("Error: {why}")).is_ok()
 }
 
 /// One question and its answer. An error reply is an error.
@@ -101,11 +115,6 @@ fn info(client: &mut Client, part: &[&str]) -> Result<String, String> {
     Ok(String::from_utf8_lossy(text).into_owned())
 }
 
-/// A field of `INFO`.
-fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
-    info.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
-}
-
 fn number(info: &str, name: &str) -> u64 {
     field(info, name).and_then(|text| text.trim().parse().ok()).unwrap_or(0)
 }
@@ -115,21 +124,6 @@ fn shown(key: &[u8]) -> String {
     let mut out = Vec::new();
     quote(key, &mut out);
     String::from_utf8_lossy(&out).into_owned()
-}
-
-#[expect(clippy::disallowed_methods, reason = "the edge: somebody in front of a terminal measures")]
-fn clock() -> Instant {
-    Instant::now()
-}
-
-#[expect(clippy::disallowed_methods, reason = "the user asked for lines at intervals")]
-fn pause(wait: Duration) {
-    std::thread::sleep(wait);
-}
-
-/// Seconds from the command line; no number of them is an error.
-fn seconds(seconds: f64) -> Duration {
-    Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
 }
 
 /// Prints without a line break, at once. False if nobody reads any more.

@@ -5,14 +5,15 @@
 //! keys in a fixed place count, and how many such commands there were is told.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::time::Duration;
 
 use core_types::Frame;
 use solution_0::split_inline;
 
-use super::{ask, clock, seconds, shown};
+use super::{ask, shown};
 use crate::cli::client::Client;
+use crate::cli::stream::is_timeout;
+use crate::clock::{instant, seconds};
 use crate::reason;
 
 /// So many keys are listed.
@@ -50,27 +51,23 @@ pub(super) fn run(mut client: Client, span: f64) -> Result<(), String> {
     );
     outln!("# extra work for each command: expect it to answer more slowly.\n");
     ask(&mut client, &["MONITOR"])?;
-    let (begin, mut count) = (clock(), Count::default());
+    let (begin, mut count) = (instant(), Count::default());
     loop {
         let left = span.saturating_sub(begin.elapsed());
         if left.is_zero() {
             break;
         }
         let patience = left.clamp(Duration::from_millis(1), Duration::from_secs(1));
-        client.stream().set_patience(Some(patience)).map_err(|error| reason(&error))?;
+        client.stream().set_read_timeout(Some(patience)).map_err(|error| reason(&error))?;
         match client.next_reply() {
             Ok(Frame::Simple(line)) => count.add(&line, &table),
             Ok(_) => {}
-            Err(error) if is_silence(&error) => {}
+            Err(error) if is_timeout(&error) => {}
             Err(error) => return Err(reason(&error)),
         }
     }
     count.sum_up();
     Ok(())
-}
-
-fn is_silence(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut)
 }
 
 /// Names of commands, and where their keys are.

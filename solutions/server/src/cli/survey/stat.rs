@@ -1,7 +1,8 @@
 //! `--stat`: what the server does, a line each interval.
 
-use super::{SurveyOptions, field, info, number, pause, put, seconds};
+use super::{SurveyOptions, field, info, number, put};
 use crate::cli::client::Client;
+use crate::clock::{pause, seconds};
 
 /// The head comes again after so many lines.
 const LINES: u64 = 20;

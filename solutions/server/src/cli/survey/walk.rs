@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use core_types::Frame;
 
-use super::{SurveyOptions, ask, pause, put, seconds};
+use super::{SurveyOptions, ask, put};
 use crate::cli::client::Client;
+use crate::clock::{pause, seconds};
 
 /// Batches between two pauses.
 const BATCHES: u64 = 100;

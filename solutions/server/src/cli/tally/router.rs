@@ -7,10 +7,11 @@ use std::time::Duration;
 use core_types::{Endpoint, Frame, Slot};
 use node::layers::redirection::{Answer, Cache, Next, Topology, read_error};
 
-use super::{REST, pause};
+use super::REST;
 use crate::cli::client::Client;
 use crate::cli::settings::Settings;
-use crate::cli::stream::Stream;
+use crate::cli::stream;
+use crate::clock::pause;
 use crate::reason;
 
 /// How long to wait for a connection.
@@ -215,16 +216,7 @@ impl Router {
             Ok(client) => client,
             Err(error) => return Outcome::Unsent(format!("{place}: {}", reason(&error))),
         };
-        if asking {
-            client.queue(&["ASKING"]);
-        }
-        let answered = client.send(command).and_then(|()| {
-            if asking {
-                client.next_reply()?;
-            }
-            client.next_reply()
-        });
-        match answered {
+        match client.send_asking(command, asking).and_then(|()| client.next_reply()) {
             Ok(reply) => {
                 self.clients.insert(place.clone(), client);
                 Outcome::Reply(reply)
@@ -235,10 +227,10 @@ impl Router {
 
     fn connect(&self, place: &Endpoint) -> io::Result<Client> {
         let stream = match &self.settings.socket {
-            Some(path) if *path == place.host => Stream::unix(path)?,
-            _ => Stream::tcp(&place.host, place.port, Some(TO_CONNECT))?,
+            Some(path) if *path == place.host => stream::unix(path)?,
+            _ => stream::tcp(&place.host, place.port, Some(TO_CONNECT))?,
         };
-        stream.set_patience(Some(TO_ANSWER))?;
+        stream.set_read_timeout(Some(TO_ANSWER))?;
         let mut client = Client::new(stream);
         match client.log_in(self.settings.user.as_deref(), self.settings.password.as_deref())? {
             Frame::Error(why) => Err(io::Error::other(why)),
