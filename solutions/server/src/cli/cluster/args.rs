@@ -5,6 +5,7 @@ use clap::{Args, Parser, Subcommand};
 use core_types::Endpoint;
 
 use super::super::args::Login;
+use super::{fix, rebalance, reshard};
 
 /// Looks after a cluster: makes it, checks it, moves its slots, changes its nodes, repairs it.
 ///
@@ -47,53 +48,11 @@ pub(super) enum Task {
         entry: Entry,
     },
     /// Close slots that were left open, cover those that nobody has
-    Fix {
-        #[command(flatten)]
-        entry: Entry,
-        /// Fix slots that several nodes claim, too
-        #[arg(long = "cluster-search-multiple-owners")]
-        several_owners: bool,
-        /// Give away the slots of masters that do not answer (their keys are lost)
-        #[arg(long = "cluster-fix-with-unreachable-masters")]
-        without_unreachable: bool,
-        #[command(flatten)]
-        moving: Moving,
-    },
+    Fix(fix::Options),
     /// Move slots to one master
-    Reshard {
-        #[command(flatten)]
-        entry: Entry,
-        /// Ids of the masters that give, separated by commas; or `all`
-        #[arg(long = "cluster-from", value_name = "ids")]
-        from: Option<String>,
-        /// Id of the master that takes
-        #[arg(long = "cluster-to", value_name = "id")]
-        to: Option<String>,
-        /// How many
-        #[arg(long = "cluster-slots", value_name = "count")]
-        slots: Option<usize>,
-        #[command(flatten)]
-        moving: Moving,
-    },
+    Reshard(reshard::Options),
     /// Give each master its part of the slots
-    Rebalance {
-        #[command(flatten)]
-        entry: Entry,
-        /// Weights of nodes: id=weight, or the beginning of an id. All others weigh 1
-        #[arg(long = "cluster-weight", value_name = "id=weight", num_args = 1..)]
-        weight: Vec<String>,
-        /// Let masters without slots take part
-        #[arg(long = "cluster-use-empty-masters")]
-        use_empty: bool,
-        /// Only say what would be done
-        #[arg(long = "cluster-simulate")]
-        simulate: bool,
-        /// Do nothing if no master is further from its part than this many per cent
-        #[arg(long = "cluster-threshold", value_name = "percent", default_value_t = 2.0)]
-        threshold: f32,
-        #[command(flatten)]
-        moving: Moving,
-    },
+    Rebalance(rebalance::Options),
     /// Let an empty node join
     AddNode {
         /// The new node
@@ -166,7 +125,7 @@ impl Entry {
 }
 
 /// How keys are moved.
-#[derive(Args, Clone, Copy, Debug)]
+#[derive(Args, Clone, Copy, Debug, Default)]
 pub(super) struct Moving {
     /// How long one MIGRATE may take
     #[arg(long = "cluster-timeout", value_name = "milliseconds", default_value_t = 60_000)]

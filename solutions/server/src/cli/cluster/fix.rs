@@ -7,35 +7,41 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
+use clap::Args;
 use core_types::{Endpoint, Frame, NodeId, Slot};
 use node::layers::redirection::{Finding, Move, Repair, close, cover};
 
+use super::args::{Entry, Moving};
 use super::check;
 use super::console::{self, Failure};
 use super::links::{Links, unreachable_text, words};
 use super::member::list;
-use super::mover::{MigrateOptions, carry_out, migrate};
+use super::mover::{carry_out, migrate};
 use super::view::View;
 
 /// How far the user allows it to go.
-#[derive(Clone, Copy, Debug)]
+#[derive(Args, Clone, Debug)]
 pub(super) struct Options {
-    pub(super) several_owners: bool,
-    pub(super) without_unreachable: bool,
+    #[command(flatten)]
+    pub(super) entry: Entry,
+    /// Fix slots that several nodes claim, too
+    #[arg(long = "cluster-search-multiple-owners")]
+    several_owners: bool,
+    /// Give away the slots of masters that do not answer (their keys are lost)
+    #[arg(long = "cluster-fix-with-unreachable-masters")]
+    without_unreachable: bool,
+    #[command(flatten)]
+    pub(super) moving: Moving,
 }
 
-pub(super) fn run(
-    links: &mut Links,
-    view: &View,
-    options: Options,
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
+    let view = &View::load(links, &options.entry.endpoint()?)?;
     check::info(links, view);
     let health = check::check(links, view, false);
     if !health.open.is_empty() {
         guard(view, options, "open slots")?;
         for slot in &health.open {
-            fix_open(links, &view.entry, *slot, migration)?;
+            fix_open(links, &view.entry, *slot)?;
         }
     }
     // Closing a slot may have given it to somebody.
@@ -45,10 +51,10 @@ pub(super) fn run(
     if !uncovered.is_empty() {
         guard(view, options, "slots coverage")?;
         console::step("Fixing slots coverage...");
-        fix_coverage(links, view, &uncovered, migration)?;
+        fix_coverage(links, view, &uncovered)?;
     }
     if options.several_owners {
-        fix_several_owners(links, view, migration)?;
+        fix_several_owners(links, view)?;
     }
     let view = View::load(links, &view.entry)?;
     view.wait_for_agreement(links, Duration::from_secs(10));
@@ -62,7 +68,7 @@ pub(super) fn run(
 }
 
 /// Without some of the masters nobody knows what they hold.
-fn guard(view: &View, options: Options, what: &str) -> Result<(), Failure> {
+fn guard(view: &View, options: &Options, what: &str) -> Result<(), Failure> {
     if view.unreachable.is_empty() || options.without_unreachable {
         return Ok(());
     }
@@ -111,12 +117,7 @@ fn inspect(
 }
 
 /// Closes one slot.
-fn fix_open(
-    links: &mut Links,
-    entry: &Endpoint,
-    slot: Slot,
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+fn fix_open(links: &mut Links, entry: &Endpoint, slot: Slot) -> Result<(), Failure> {
     // What has been done for other slots may have changed this one.
     let view = View::load(links, entry)?;
     console::step(format!("Fixing open slot {slot}"));
@@ -142,13 +143,13 @@ fn fix_open(
         return Ok(());
     }
     match close(&findings) {
-        Ok(repairs) => repair_all(links, &view, slot, &repairs, migration),
+        Ok(repairs) => repair_all(links, &view, slot, &repairs),
         // Nobody claims it, and nobody holds keys of it: then it is no open slot but an uncovered one.
         Err(_) => {
             for finding in
                 findings.iter().filter(|finding| finding.importing.is_some() || finding.migrating.is_some())
             {
-                repair(links, &view, slot, &Repair::Stable { at: finding.node }, migration)?;
+                repair(links, &view, slot, &Repair::Stable { at: finding.node })?;
             }
             Ok(())
         }
@@ -156,12 +157,7 @@ fn fix_open(
 }
 
 /// Covers slots, after asking: if their owner is only away for a while, this is the wrong moment.
-fn fix_coverage(
-    links: &mut Links,
-    view: &View,
-    uncovered: &[Slot],
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+fn fix_coverage(links: &mut Links, view: &View, uncovered: &[Slot]) -> Result<(), Failure> {
     let findings = inspect(links, view, uncovered)?;
     let spare = view.masters().min_by_key(|master| master.slots.len()).ok_or("There is no master.")?.id;
     let holders = |slot: &Slot| findings[slot].iter().filter(|finding| finding.keys > 0).count();
@@ -195,47 +191,35 @@ fn fix_coverage(
             return Err("These slots stay uncovered.".into());
         }
         for slot in slots {
-            repair_all(links, view, slot, &cover(&findings[&slot], spare), migration)?;
+            repair_all(links, view, slot, &cover(&findings[&slot], spare))?;
         }
     }
     Ok(())
 }
 
 /// Who holds the most keys of a slot keeps it.
-fn fix_several_owners(links: &mut Links, view: &View, migration: MigrateOptions) -> Result<(), Failure> {
+fn fix_several_owners(links: &mut Links, view: &View) -> Result<(), Failure> {
     let doubled: Vec<Slot> = check::several_owners(view).into_iter().map(|(slot, _)| slot).collect();
     for (slot, findings) in inspect(links, view, &doubled)? {
         console::step(format!("Fixing multiple owners for slot {slot}..."));
         let Some(first) = findings.iter().find(|finding| finding.owns) else { continue };
-        repair_all(links, view, slot, &cover(&findings, first.node), migration)?;
+        repair_all(links, view, slot, &cover(&findings, first.node))?;
         let owner =
             View::load(links, &view.entry)?.members.iter().find(|m| m.slots.contains(slot)).map(|m| m.id);
         for other in view.masters().filter(|other| owner.is_some_and(|owner| owner != other.id)) {
             let owner = owner.expect("it was just looked at");
-            repair(links, view, slot, &Repair::Tell { at: other.id, owner }, migration)?;
+            repair(links, view, slot, &Repair::Tell { at: other.id, owner })?;
         }
     }
     Ok(())
 }
 
-fn repair_all(
-    links: &mut Links,
-    view: &View,
-    slot: Slot,
-    repairs: &[Repair<NodeId>],
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
-    repairs.iter().try_for_each(|step| repair(links, view, slot, step, migration))
+fn repair_all(links: &mut Links, view: &View, slot: Slot, repairs: &[Repair<NodeId>]) -> Result<(), Failure> {
+    repairs.iter().try_for_each(|step| repair(links, view, slot, step))
 }
 
 /// Carries out one step of a repair.
-fn repair(
-    links: &mut Links,
-    view: &View,
-    slot: Slot,
-    step: &Repair<NodeId>,
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+fn repair(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId>) -> Result<(), Failure> {
     match *step {
         Repair::Stable { at } => {
             let at = view.place(at);
@@ -258,12 +242,12 @@ fn repair(
         }
         Repair::Transfer { from, to } => {
             outln!("Moving slot {slot} from {} to {}", view.place(from), view.place(to));
-            carry_out(links, view, &[Move { slot, from, to }], migration)?;
+            carry_out(links, view, &[Move { slot, from, to }])?;
         }
         Repair::MoveKeys { from, to } => {
             let (from, to) = (view.place(from), view.place(to));
             outln!("Moving all the {slot} slot keys from {from} to its owner {to}");
-            move_keys(links, slot, from, to, migration)?;
+            move_keys(links, slot, from, to)?;
         }
         Repair::Tell { at, owner } => {
             links.must(view.place(at), format!("CLUSTER SETSLOT {slot} NODE {owner}"))?;
@@ -273,15 +257,9 @@ fn repair(
 }
 
 /// All keys of a slot, whoever owns it.
-fn move_keys(
-    links: &mut Links,
-    slot: Slot,
-    from: &Endpoint,
-    to: &Endpoint,
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+fn move_keys(links: &mut Links, slot: Slot, from: &Endpoint, to: &Endpoint) -> Result<(), Failure> {
     loop {
-        let keys = match links.must(from, format!("CLUSTER GETKEYSINSLOT {slot} {}", migration.keys))? {
+        let keys = match links.must(from, format!("CLUSTER GETKEYSINSLOT {slot} {}", links.moving.keys))? {
             Frame::Array(keys) => keys,
             _ => Vec::new(),
         };
@@ -289,14 +267,12 @@ fn move_keys(
         if keys.is_empty() {
             return Ok(());
         }
-        let send = |links: &mut Links, replace: bool| {
-            let command = migrate(links, to, &keys, replace, migration.timeout);
-            links.round(vec![(from.clone(), command)]).pop().expect("one reply for one command")
-        };
-        let is_busy = |reply: &_| matches!(reply, Ok(Frame::Error(why)) if why.contains("BUSYKEY"));
-        let mut reply = send(links, migration.replace);
+        let send =
+            |links: &mut Links, replace: bool| links.call_words(from, migrate(links, to, &keys, replace));
+        let is_busy = |reply: &Frame| matches!(reply, Frame::Error(why) if why.contains("BUSYKEY"));
+        let mut reply = send(links, links.moving.replace)?;
         if is_busy(&reply) && equal(links, from, to, &keys) {
-            reply = send(links, true);
+            reply = send(links, true)?;
         }
         match reply {
             reply if is_busy(&reply) => {
@@ -312,9 +288,8 @@ fn move_keys(
                 )
                 .into());
             }
-            Ok(Frame::Error(why)) => return Err(format!("{from} could not move keys to {to}: {why}").into()),
-            Ok(_) => {}
-            Err(error) => return Err(unreachable_text(from, &error).into()),
+            Frame::Error(why) => return Err(format!("{from} could not move keys to {to}: {why}").into()),
+            _ => {}
         }
     }
 }

@@ -7,6 +7,7 @@ use core_types::{Endpoint, Frame};
 use super::super::args::Login;
 use super::super::client::Client;
 use super::super::stream;
+use super::args::Moving;
 use super::console::Failure;
 use crate::reason;
 
@@ -23,26 +24,23 @@ pub(super) fn words(text: impl AsRef<str>) -> Words {
 
 /// A connection to each node that was spoken to.
 pub(super) struct Links {
-    login: Login,
-    /// How long a node may take to answer.
-    patience: Duration,
+    /// How we log in, and so do those who log in in our place (`MIGRATE`).
+    pub(super) login: Login,
+    pub(super) moving: Moving,
     open: BTreeMap<Endpoint, Client>,
 }
 
 impl Links {
-    pub(super) fn new(login: Login, patience: Duration) -> Links {
-        Links { login, patience, open: BTreeMap::new() }
-    }
-
-    /// How we log in, for those who log in in our place (`MIGRATE`).
-    pub(super) fn login(&self) -> &Login {
-        &self.login
+    pub(super) fn new(login: Login, moving: Moving) -> Links {
+        Links { login, moving, open: BTreeMap::new() }
     }
 
     fn client(&mut self, at: &Endpoint) -> io::Result<&mut Client> {
         if !self.open.contains_key(at) {
             let stream = stream::tcp(&at.host, at.port, Some(CONNECT))?;
-            stream.set_read_timeout(Some(self.patience))?;
+            // A node that moves keys answers when it is done.
+            let patience = Duration::from_millis(self.moving.timeout) + Duration::from_secs(5);
+            stream.set_read_timeout(Some(patience))?;
             let mut client = Client::new(stream);
             let reply = client.log_in(self.login.user.as_deref(), self.login.password.as_deref())?;
             if let Frame::Error(why) = reply {
@@ -55,8 +53,12 @@ impl Links {
 
     /// One command and its reply, which may be an error.
     pub(super) fn call(&mut self, at: &Endpoint, command: impl AsRef<str>) -> Result<Frame, Failure> {
-        let [reply] =
-            self.round(vec![(at.clone(), words(command))]).try_into().expect("one reply for one command");
+        self.call_words(at, words(command))
+    }
+
+    /// The same for a command whose words may be any bytes.
+    pub(super) fn call_words(&mut self, at: &Endpoint, command: Words) -> Result<Frame, Failure> {
+        let [reply] = self.round(vec![(at.clone(), command)]).try_into().expect("one reply for one command");
         reply.map_err(|error| unreachable_text(at, &error).into())
     }
 

@@ -81,11 +81,9 @@ fn copy_functions(links: &mut Links, from: &Endpoint, to: &Endpoint) -> Result<(
     }
     console::step(format!("Send FUNCTION RESTORE to {to}"));
     let command = vec![b"FUNCTION".to_vec(), b"RESTORE".to_vec(), payload.to_vec()];
-    match links.round(vec![(to.clone(), command)]).pop() {
-        Some(Ok(Frame::Error(why))) => Err(format!("{to} does not take the functions: {why}").into()),
-        Some(Ok(_)) => Ok(()),
-        Some(Err(error)) => Err(super::links::unreachable_text(to, &error).into()),
-        None => Ok(()),
+    match links.call_words(to, command)? {
+        Frame::Error(why) => Err(format!("{to} does not take the functions: {why}").into()),
+        _ => Ok(()),
     }
 }
 

@@ -34,16 +34,14 @@ mod reshard;
 mod view;
 
 use std::ffi::OsString;
-use std::time::Duration;
 
 use core_types::Endpoint;
 
 pub(super) use args::ClusterArgs;
-use args::{Entry, Moving, Task};
+use args::{Moving, Task};
 use call::Which;
 use console::Failure;
 use links::Links;
-use mover::MigrateOptions;
 use view::View;
 
 /// Runs one of the cluster's commands. False if it did not succeed; the user has been told why.
@@ -62,14 +60,14 @@ pub(super) fn run(mut args: ClusterArgs) -> bool {
 }
 
 fn perform(args: ClusterArgs) -> Result<(), Failure> {
-    // A node that moves keys answers when it is done.
     let moving = match &args.task {
-        Task::Fix { moving, .. } | Task::Reshard { moving, .. } | Task::Rebalance { moving, .. } => {
-            moving.timeout
-        }
-        _ => 10_000,
+        Task::Fix(options) => options.moving,
+        Task::Reshard(options) => options.moving,
+        Task::Rebalance(options) => options.moving,
+        // No keys are moved: only the time for an answer counts.
+        _ => Moving { timeout: 10_000, ..Moving::default() },
     };
-    let links = &mut Links::new(args.login, Duration::from_millis(moving) + Duration::from_secs(5));
+    let links = &mut Links::new(args.login, moving);
     match args.task {
         Task::Create { nodes, replicas } => {
             let nodes: Vec<Endpoint> = nodes.into_iter().map(|node| node.0).collect();
@@ -87,30 +85,9 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
             check::info(links, &view);
             Ok(())
         }
-        Task::Fix { entry, several_owners, without_unreachable, moving } => {
-            let view = View::load(links, &entry.endpoint()?)?;
-            fix::run(
-                links,
-                &view,
-                fix::Options { several_owners, without_unreachable },
-                migrate_options(moving),
-            )
-        }
-        Task::Reshard { entry, from, to, slots, moving } => {
-            let view = View::load(links, &entry.endpoint()?)?;
-            let options = reshard::Options { slots, from, to, yes: args.yes };
-            reshard::run(links, &view, &options, migrate_options(moving))
-        }
-        Task::Rebalance { entry, weight, use_empty, simulate, threshold, moving } => {
-            // The option takes as many words as there are, and the address may stand behind it.
-            let (weight, words): (Vec<String>, Vec<String>) =
-                weight.into_iter().partition(|word| word.contains('='));
-            let entry = Entry { words: [entry.words, words].concat() };
-            let weights = weight.iter().map(|text| read_weight(text)).collect::<Result<_, _>>()?;
-            let view = View::load(links, &entry.endpoint()?)?;
-            let options = rebalance::Options { weights, use_empty, simulate, threshold };
-            rebalance::run(links, &view, &options, migrate_options(moving))
-        }
+        Task::Fix(options) => fix::run(links, &options),
+        Task::Reshard(options) => reshard::run(links, &options, args.yes),
+        Task::Rebalance(options) => rebalance::run(links, options),
         Task::AddNode { new, entry, replica, master } => {
             let view = View::load(links, &entry.0)?;
             membership::add(links, &new.0, &view, replica, master.as_deref())
@@ -130,24 +107,6 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         }
         Task::Import { .. } => Err("`import` is not supported: use redis-cli, or MIGRATE.".into()),
         Task::Backup { .. } => Err("`backup` is not supported: use redis-cli, or SAVE on each node.".into()),
-    }
-}
-
-fn migrate_options(moving: Moving) -> MigrateOptions {
-    MigrateOptions {
-        timeout: Duration::from_millis(moving.timeout),
-        keys: moving.keys as usize,
-        replace: moving.replace,
-    }
-}
-
-/// `id=weight`
-fn read_weight(text: &str) -> Result<(String, f32), Failure> {
-    let wrong = || format!("A weight is id=number, and the number is not below zero: {text}");
-    let (id, weight) = text.split_once('=').ok_or_else(wrong)?;
-    match weight.parse::<f32>() {
-        Ok(weight) if weight >= 0.0 && weight.is_finite() => Ok((id.to_owned(), weight)),
-        _ => Err(wrong().into()),
     }
 }
 

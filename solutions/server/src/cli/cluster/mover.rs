@@ -27,17 +27,6 @@ const TOGETHER: usize = 16;
 /// So many times in a row a node may fail to answer.
 const ATTEMPTS: u32 = 5;
 
-/// How keys are moved.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct MigrateOptions {
-    /// How long a `MIGRATE` may take.
-    pub(super) timeout: Duration,
-    /// How many keys go into one `MIGRATE`.
-    pub(super) keys: usize,
-    /// Overwrite keys of the same name at the target from the start.
-    pub(super) replace: bool,
-}
-
 /// What has been moved.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Moved {
@@ -55,14 +44,9 @@ struct Running {
 }
 
 /// Carries a plan out. It ends at the first slot that cannot be moved, after those that are under way.
-pub(super) fn carry_out(
-    links: &mut Links,
-    view: &View,
-    plan: &[Move<NodeId>],
-    migration: MigrateOptions,
-) -> Result<Moved, Failure> {
+pub(super) fn carry_out(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
     let bar = console::bar(plan.len());
-    let result = Mover { links, view, migration, bar: &bar, moved: Moved::default() }.run(plan);
+    let result = Mover { links, view, bar: &bar, moved: Moved::default() }.run(plan);
     bar.finish_and_clear();
     result
 }
@@ -70,7 +54,6 @@ pub(super) fn carry_out(
 struct Mover<'a> {
     links: &'a mut Links,
     view: &'a View,
-    migration: MigrateOptions,
     bar: &'a ProgressBar,
     moved: Moved,
 }
@@ -160,7 +143,7 @@ impl Mover<'_> {
         self.moved.keys += one.transfer.moved - before;
         one.failures = if progress == Progress::Again { one.failures + 1 } else { 0 };
         if let Stage::Send { replace, .. } = &mut one.transfer.stage {
-            *replace |= self.migration.replace;
+            *replace |= self.links.moving.replace;
         }
         progress
     }
@@ -169,9 +152,9 @@ impl Mover<'_> {
         match order {
             Order::Importing { from, .. } => words(format!("CLUSTER SETSLOT {slot} IMPORTING {from}")),
             Order::Migrating { to, .. } => words(format!("CLUSTER SETSLOT {slot} MIGRATING {to}")),
-            Order::List { .. } => words(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.migration.keys)),
+            Order::List { .. } => words(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.links.moving.keys)),
             Order::Send { to, keys, replace, .. } => {
-                migrate(self.links, self.view.place(*to), keys, *replace, self.migration.timeout)
+                migrate(self.links, self.view.place(*to), keys, *replace)
             }
             Order::Node { owner, .. } => words(format!("CLUSTER SETSLOT {slot} NODE {owner}")),
         }
@@ -215,20 +198,14 @@ fn bytes(key: Frame) -> Option<Bytes> {
 }
 
 /// `MIGRATE` of some keys, with the login that we use ourselves: the target asks for it, too.
-pub(super) fn migrate(
-    links: &Links,
-    to: &Endpoint,
-    keys: &[Bytes],
-    replace: bool,
-    timeout: Duration,
-) -> Words {
+pub(super) fn migrate(links: &Links, to: &Endpoint, keys: &[Bytes], replace: bool) -> Words {
     let text = |text: &str| text.as_bytes().to_vec();
     let mut command = vec![text("MIGRATE"), text(&to.host), text(&to.port.to_string()), text(""), text("0")];
-    command.push(text(&timeout.as_millis().to_string()));
+    command.push(text(&links.moving.timeout.to_string()));
     if replace {
         command.push(text("REPLACE"));
     }
-    let login = links.login();
+    let login = &links.login;
     match (&login.user, &login.password) {
         (Some(user), Some(password)) => command.extend(["AUTH2", user, password].map(text)),
         (None, Some(password)) => command.extend(["AUTH", password].map(text)),

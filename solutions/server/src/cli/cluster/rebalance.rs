@@ -1,35 +1,45 @@
 //! `rebalance`: each master gets its part of the slots, according to its weight.
 
+use clap::Args;
 use core_types::NodeId;
 use node::layers::redirection::{Share, moves, rebalance};
 
+use super::args::{Entry, Moving};
 use super::console::{self, Failure};
 use super::links::Links;
-use super::mover::MigrateOptions;
 use super::reshard::{execute, healthy, master};
 use super::view::View;
 
 /// What the user wants.
-#[derive(Clone, Debug)]
+#[derive(Args, Clone, Debug)]
 pub(super) struct Options {
-    /// Nodes, by the beginnings of their ids, with their weights. All others weigh 1.
-    pub(super) weights: Vec<(String, f32)>,
-    /// Masters without slots get some, too.
-    pub(super) use_empty: bool,
-    /// Only say what would be done.
-    pub(super) simulate: bool,
-    /// How far, in per cent, a node may be from its part before anything is done.
-    pub(super) threshold: f32,
+    #[command(flatten)]
+    pub(super) entry: Entry,
+    /// Weights of nodes: id=weight, or the beginning of an id. All others weigh 1
+    #[arg(long = "cluster-weight", value_name = "id=weight", num_args = 1..)]
+    weight: Vec<String>,
+    /// Let masters without slots take part
+    #[arg(long = "cluster-use-empty-masters")]
+    use_empty: bool,
+    /// Only say what would be done
+    #[arg(long = "cluster-simulate")]
+    simulate: bool,
+    /// Do nothing if no master is further from its part than this many per cent
+    #[arg(long = "cluster-threshold", value_name = "percent", default_value_t = 2.0)]
+    threshold: f32,
+    #[command(flatten)]
+    pub(super) moving: Moving,
 }
 
-pub(super) fn run(
-    links: &mut Links,
-    view: &View,
-    options: &Options,
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+pub(super) fn run(links: &mut Links, options: Options) -> Result<(), Failure> {
+    // The option takes as many words as there are, and the address may stand behind it.
+    let (weight, words): (Vec<String>, Vec<String>) =
+        options.weight.into_iter().partition(|word| word.contains('='));
+    let entry = Entry { words: [options.entry.words, words].concat() };
+    let given = weight.iter().map(|text| read_weight(text)).collect::<Result<Vec<_>, _>>()?;
+    let view = &View::load(links, &entry.endpoint()?)?;
     let mut weights = Vec::new();
-    for (id, weight) in &options.weights {
+    for (id, weight) in &given {
         weights.push((master(view, id)?.id, *weight));
     }
     let weight = |id: NodeId| weights.iter().rev().find(|(own, _)| *own == id).map(|(_, weight)| *weight);
@@ -68,5 +78,15 @@ pub(super) fn run(
         outln!("Nothing has been moved (--cluster-simulate).");
         return Ok(());
     }
-    execute(links, view, &moves(&shares, &portions), migration)
+    execute(links, view, &moves(&shares, &portions))
+}
+
+/// `id=weight`
+fn read_weight(text: &str) -> Result<(String, f32), Failure> {
+    let wrong = || format!("A weight is id=number, and the number is not below zero: {text}");
+    let (id, weight) = text.split_once('=').ok_or_else(wrong)?;
+    match weight.parse::<f32>() {
+        Ok(weight) if weight >= 0.0 && weight.is_finite() => Ok((id.to_owned(), weight)),
+        _ => Err(wrong().into()),
+    }
 }

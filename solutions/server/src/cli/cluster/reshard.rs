@@ -2,34 +2,41 @@
 
 use std::time::Duration;
 
+use clap::Args;
 use core_types::{NodeId, Slot};
 use node::layers::redirection::{Move, Share, reshard};
 
+use super::args::{Entry, Moving};
 use super::check;
 use super::console::{self, Failure};
 use super::links::Links;
 use super::member::{Member, list};
-use super::mover::{MigrateOptions, carry_out};
+use super::mover::carry_out;
 use super::view::View;
 
 /// What the user has said on the command line; the rest is asked for.
-#[derive(Clone, Debug, Default)]
+#[derive(Args, Clone, Debug)]
 pub(super) struct Options {
-    pub(super) slots: Option<usize>,
-    pub(super) from: Option<String>,
-    pub(super) to: Option<String>,
-    pub(super) yes: bool,
+    #[command(flatten)]
+    pub(super) entry: Entry,
+    /// Ids of the masters that give, separated by commas; or `all`
+    #[arg(long = "cluster-from", value_name = "ids")]
+    from: Option<String>,
+    /// Id of the master that takes
+    #[arg(long = "cluster-to", value_name = "id")]
+    to: Option<String>,
+    /// How many
+    #[arg(long = "cluster-slots", value_name = "count")]
+    slots: Option<usize>,
+    #[command(flatten)]
+    pub(super) moving: Moving,
 }
 
 /// How long nodes may take to agree before and after slots are moved.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-pub(super) fn run(
-    links: &mut Links,
-    view: &View,
-    options: &Options,
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
+pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(), Failure> {
+    let view = &View::load(links, &options.entry.endpoint()?)?;
     healthy(links, view, false, "resharding")?;
     let count = number_of_slots(options)?;
     let target = target(view, options)?;
@@ -51,10 +58,10 @@ pub(super) fn run(
     if plan.is_empty() {
         return Err("The source nodes have no slot to give.".into());
     }
-    if !console::confirm(options.yes, "Do you want to proceed with the proposed reshard plan?") {
+    if !console::confirm(yes, "Do you want to proceed with the proposed reshard plan?") {
         return Err("Nothing has been moved.".into());
     }
-    execute(links, view, &plan, migration)
+    execute(links, view, &plan)
 }
 
 /// A cluster in which something is open is not to be changed further.
@@ -69,13 +76,8 @@ pub(super) fn healthy(links: &mut Links, view: &View, quiet: bool, before: &str)
 }
 
 /// Moves, reports, and waits until everybody knows.
-pub(super) fn execute(
-    links: &mut Links,
-    view: &View,
-    plan: &[Move<NodeId>],
-    migration: MigrateOptions,
-) -> Result<(), Failure> {
-    let moved = carry_out(links, view, plan, migration)?;
+pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<(), Failure> {
+    let moved = carry_out(links, view, plan)?;
     console::ok(format!(
         "{} and {} moved.",
         console::count(moved.slots, "slot"),
