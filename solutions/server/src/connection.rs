@@ -1,6 +1,6 @@
 //! One connection: a task that shovels bytes between its socket and the node.
 
-use std::future::{Future, poll_fn};
+use std::future::Future;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use core_types::{Endpoint, Millis};
 use node::ConnId;
-use tokio::io::ReadBuf;
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::Sleep;
 
-use crate::driver::{ConnState, Driver, resolve};
+use crate::driver::{Driver, resolve};
 use crate::socket::{Reader, Socket};
+use crate::tasks::ConnState;
 use crate::{clock, reason};
 
 /// How long the peer of a connection that we close may take to read the rest of what we said.
@@ -50,8 +50,7 @@ enum Output {
 
 impl Connection {
     pub(crate) fn new(driver: Rc<Driver>, stream: Socket, id: ConnId, state: Rc<ConnState>) -> Connection {
-        let (socket, writer) = stream.into_split();
-        state.socket.replace(Some(writer));
+        let socket = state.attach(stream);
         Connection { driver, socket, id, state, now: None, is_held: false, patience: None }
     }
 
@@ -100,17 +99,10 @@ impl Connection {
     fn read(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<bool>> {
         let driver = &self.driver;
         let mut scratch = driver.scratch.borrow_mut();
-        let mut buffer = ReadBuf::new(&mut scratch);
-        // Unlike `try_read`, this knows that a buffer that was not filled means an empty socket, and
-        // saves the system call that would only say so.
-        ready!(self.socket.poll_read(cx, &mut buffer))?;
-        let data = buffer.filled();
-        if data.is_empty() {
-            return Poll::Ready(Err(io::ErrorKind::UnexpectedEof.into()));
-        }
+        let length = ready!(self.socket.poll_read(cx, &mut scratch))?;
         let now = *self.now.insert(clock::now());
-        driver.node.borrow_mut().receive(now, self.id, data);
-        let full = data.len() == scratch.len();
+        driver.node.borrow_mut().receive(now, self.id, &scratch[..length]);
+        let full = length == scratch.len();
         driver.check_partition(self.id, &self.state);
         driver.settle();
         Poll::Ready(Ok(full))
@@ -192,18 +184,7 @@ async fn connect(from: &str, to: SocketAddr) -> io::Result<TcpStream> {
 /// Carries out `Effect::Connect`, and then serves the connection.
 pub(crate) async fn open(driver: Rc<Driver>, id: ConnId, state: Rc<ConnState>, to: Endpoint) {
     let from = driver.node.borrow().config().bind_source_addr.clone();
-    let mut connecting = Box::pin(async { connect(&from, resolve(&to).await?).await });
-    // `None`: the node gave up waiting.
-    let outcome = poll_fn(|cx| {
-        state.waker.register(cx.waker());
-        match (state.closing.get(), state.cut.get()) {
-            (true, _) => Poll::Ready(None),
-            // To a peer that is cut off nothing is opened; healing wakes us.
-            (false, true) => Poll::Pending,
-            (false, false) => connecting.as_mut().poll(cx).map(Some),
-        }
-    });
-    match outcome.await {
+    match state.connect(async { connect(&from, resolve(&to).await?).await }).await {
         None => driver.forget(id),
         Some(Err(error)) => {
             driver.event(|node, now| node.connect_failed(now, id, &reason(&error)));

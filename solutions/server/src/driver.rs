@@ -20,8 +20,8 @@ use crate::listeners::{Listeners, PortKind};
 use crate::log::Log;
 use crate::meters::used_memory;
 use crate::programs::{self, Programs};
-use crate::socket::{Socket, Writer};
-use crate::tasks::{Connections, TaskWaker, Timer, Writers, scratch};
+use crate::socket::Socket;
+use crate::tasks::{ConnState, Connections, Timer, Writers, scratch};
 use crate::{clock, reason};
 
 pub(crate) struct Driver {
@@ -32,7 +32,7 @@ pub(crate) struct Driver {
     pub(crate) disk: Disk,
     pub(crate) programs: Programs,
     pub(crate) listeners: Rc<Listeners>,
-    connections: Connections<ConnId, ConnState>,
+    connections: Connections<ConnId>,
     /// Connections that are over for the node, and that the peer, who is cut off, must not hear of yet.
     held: RefCell<Vec<Rc<ConnState>>>,
     /// Somebody is cut off.
@@ -45,33 +45,6 @@ pub(crate) struct Driver {
     flush: Notify,
     exit: Cell<Option<i32>>,
     pub(crate) exited: Notify,
-}
-
-/// What the driver keeps for one connection, and its task looks at.
-#[derive(Default)]
-pub(crate) struct ConnState {
-    /// The node wants it closed.
-    pub(crate) closing: Cell<bool>,
-    /// The socket took less than there was: the connection's own task writes the rest.
-    pub(crate) blocked: Cell<bool>,
-    /// The node takes no more input until output has left: the task must be told when it has.
-    pub(crate) paused: Cell<bool>,
-    /// Its peer is cut off, in a test: the socket is left alone, and new ones are not opened.
-    pub(crate) cut: Cell<bool>,
-    /// Where to write. `None` while we are still connecting.
-    pub(crate) socket: RefCell<Option<Writer>>,
-    /// Its task.
-    pub(crate) waker: TaskWaker,
-}
-
-impl ConnState {
-    /// Afterwards its task sees what has piled up.
-    fn cut_or_heal(&self, cut: bool) {
-        if self.cut.replace(cut) && !cut {
-            self.blocked.set(true);
-            self.waker.wake();
-        }
-    }
 }
 
 impl Driver {
@@ -139,12 +112,7 @@ impl Driver {
                 state.cut.set(self.node.borrow().is_cut(conn));
                 spawn_local(open(Rc::clone(self), conn, state, to));
             }
-            Effect::Close { conn } => {
-                if let Some(state) = self.connections.get(conn) {
-                    state.closing.set(true);
-                    state.waker.wake();
-                }
-            }
+            Effect::Close { conn } => self.connections.close(conn),
             Effect::File(effect) => {
                 if let Some((file, answer)) = self.disk.ask(effect) {
                     self.node.borrow_mut().file_event(clock::now(), file, answer.event());
@@ -247,41 +215,17 @@ impl Driver {
                 self.event(|node, now| node.end_turn(now));
             }
             let now = clock::now();
-            let write = |id| {
-                if let Some(state) = self.connections.get(id) {
-                    self.write(now, id, &state);
-                }
-            };
-            self.writers.serve(write).await;
+            self.writers.serve(&self.connections, |id, state| self.write(now, id, state)).await;
         }
     }
 
-    /// Writes for one connection what its socket takes at once. The rest is for its own task, which can
-    /// wait for the socket.
     fn write(self: &Rc<Self>, now: Millis, id: ConnId, state: &ConnState) {
-        if state.blocked.get() || state.closing.get() || state.cut.get() {
-            return;
-        }
-        let socket = state.socket.borrow();
-        let Some(socket) = &*socket else { return };
         let mut node = self.node.borrow_mut();
-        let pending = node.pending(id);
-        let length = pending.len();
-        if length == 0 {
-            return;
-        }
-        // An error is found again, and handled, by the task.
-        let written = socket.try_write(pending).unwrap_or_default();
+        let Some(written) = state.write_at_once(node.pending(id)) else { return };
         if written > 0 {
             node.sent(now, id, written);
         }
         drop(node);
-        if written < length {
-            state.blocked.set(true);
-        }
-        if written < length || state.paused.take() {
-            state.waker.wake();
-        }
         self.settle();
     }
 

@@ -14,7 +14,7 @@ use std::rc::Rc;
 use clap::Parser;
 use core_types::LogLevel;
 use proxy::Proxy;
-use proxy::config::Config;
+use proxy::config::{Config, Pool};
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::log::Log;
@@ -35,34 +35,29 @@ struct Options {
 /// Runs `ha-proxy` with the arguments of this process.
 pub fn main() -> ExitCode {
     allocator::no_huge_pages();
-    let options = Options::parse();
-    let path = options.config.display();
-    let config = match std::fs::read_to_string(&options.config) {
-        Ok(text) => Config::parse(&text).map_err(|error| format!("{path}: {error}")),
-        Err(error) => Err(format!("cannot read {path}: {}", reason(&error))),
-    };
-    let config = match config {
-        Ok(config) if options.test_conf => {
-            println!("{path}: the file is right, pools: {}", config.pools.len());
-            return ExitCode::SUCCESS;
-        }
-        Ok(config) => config,
+    match run(&Options::parse()) {
+        Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
             eprintln!("ha-proxy: {why}");
-            return ExitCode::FAILURE;
+            ExitCode::FAILURE
         }
-    };
+    }
+}
+
+fn run(options: &Options) -> Result<(), String> {
+    let path = options.config.display();
+    let text = std::fs::read_to_string(&options.config);
+    let text = text.map_err(|error| format!("cannot read {path}: {}", reason(&error)))?;
+    let config = Config::parse(&text).map_err(|error| format!("{path}: {error}"))?;
+    if options.test_conf {
+        println!("{path}: the file is right, pools: {}", config.pools.len());
+        return Ok(());
+    }
     let log = Log::default();
     let mut listeners = Vec::new();
-    for pool in &config.pools {
-        match TcpListener::bind((pool.listen.host.as_str(), pool.listen.port)) {
-            Ok(listener) => listeners.push(listener),
-            Err(error) => {
-                let why = reason(&error);
-                eprintln!("ha-proxy: pool {}: cannot listen on {}: {why}", pool.name, pool.listen);
-                return ExitCode::FAILURE;
-            }
-        }
+    for Pool { name, listen, .. } in &config.pools {
+        let failed = |error| format!("pool {name}: cannot listen on {listen}: {}", reason(&error));
+        listeners.push(TcpListener::bind((listen.host.as_str(), listen.port)).map_err(failed)?);
     }
     unwritten::end_process_on_panic(|| {});
     for pool in &config.pools {
@@ -74,29 +69,19 @@ pub fn main() -> ExitCode {
             log.line('P', LogLevel::Notice, &text);
         }
     }
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            eprintln!("ha-proxy: cannot start: {error}");
-            return ExitCode::FAILURE;
-        }
-    };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("cannot start: {error}"))?;
     LocalSet::new().block_on(&runtime, serve(config, listeners, log))
 }
 
 /// Serves until a signal comes.
-async fn serve(config: Config, listeners: Vec<TcpListener>, log: Log) -> ExitCode {
+async fn serve(config: Config, listeners: Vec<TcpListener>, log: Log) -> Result<(), String> {
     let driver = Driver::new(Proxy::new(&config, clock::now()), log);
     for (pool, listener) in listeners.into_iter().enumerate() {
         let listener =
             listener.set_nonblocking(true).and_then(|()| tokio::net::TcpListener::from_std(listener));
-        match listener {
-            Ok(listener) => drop(spawn_local(Rc::clone(&driver).accept_all(listener, pool))),
-            Err(error) => {
-                eprintln!("ha-proxy: cannot listen: {error}");
-                return ExitCode::FAILURE;
-            }
-        }
+        let listener = listener.map_err(|error| format!("cannot listen: {error}"))?;
+        spawn_local(Rc::clone(&driver).accept_all(listener, pool));
     }
     spawn_local(Rc::clone(&driver).write_all());
     spawn_local(Rc::clone(&driver).keep_time());
@@ -109,5 +94,5 @@ async fn serve(config: Config, listeners: Vec<TcpListener>, log: Log) -> ExitCod
     } else {
         signals.next().await;
     }
-    ExitCode::SUCCESS
+    Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpStream, tcp};
@@ -38,16 +38,20 @@ pub(crate) enum Reader {
 }
 
 impl Reader {
-    pub(crate) fn poll_read(
-        &mut self,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        match self {
-            Reader::Tcp(reader) => Pin::new(reader).poll_read(cx, buffer),
+    /// Reads once, and says how many bytes have come. The peer's end is an error.
+    pub(crate) fn poll_read(&mut self, cx: &mut Context<'_>, into: &mut [u8]) -> Poll<io::Result<usize>> {
+        let mut buffer = ReadBuf::new(into);
+        // Unlike `try_read`, this knows that a buffer that was not filled means an empty socket, and
+        // saves the system call that would only say so.
+        ready!(match self {
+            Reader::Tcp(reader) => Pin::new(reader).poll_read(cx, &mut buffer),
             #[cfg(unix)]
-            Reader::Unix(reader) => Pin::new(reader).poll_read(cx, buffer),
-        }
+            Reader::Unix(reader) => Pin::new(reader).poll_read(cx, &mut buffer),
+        })?;
+        Poll::Ready(match buffer.filled().len() {
+            0 => Err(io::ErrorKind::UnexpectedEof.into()),
+            length => Ok(length),
+        })
     }
 }
 

@@ -3,8 +3,10 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::pin::pin;
 use std::rc::Rc;
-use std::task::Waker;
+use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use core_types::Millis;
@@ -13,6 +15,7 @@ use proxy::LinkId;
 use tokio::sync::Notify;
 
 use crate::clock;
+use crate::socket::{Reader, Socket, Writer};
 
 /// Size of the read buffer that all connections share, in bytes: as much as one read takes from a socket.
 const SCRATCH: usize = 64 * 1024;
@@ -39,34 +42,106 @@ impl Id for LinkId {
     }
 }
 
+/// What a driver keeps for one connection, and its task looks at.
+#[derive(Default)]
+pub(crate) struct ConnState {
+    /// The machine wants it closed.
+    pub(crate) closing: Cell<bool>,
+    /// The socket took less than there was: the connection's own task writes the rest.
+    pub(crate) blocked: Cell<bool>,
+    /// The machine takes no more input until output has left: the task must be told when it has.
+    pub(crate) paused: Cell<bool>,
+    /// Its peer is cut off, in a test: the socket is left alone, and new ones are not opened.
+    pub(crate) cut: Cell<bool>,
+    /// Where to write. `None` while we are still connecting.
+    pub(crate) socket: RefCell<Option<Writer>>,
+    /// Its task.
+    pub(crate) waker: TaskWaker,
+}
+
+impl ConnState {
+    /// The connection is established. Returns the half of its socket that its task reads.
+    pub(crate) fn attach(&self, socket: Socket) -> Reader {
+        let (reader, writer) = socket.into_split();
+        self.socket.replace(Some(writer));
+        reader
+    }
+
+    /// Waits until a connection is made, or has failed. `None`: the machine gave up waiting.
+    pub(crate) async fn connect<T>(&self, connecting: impl Future<Output = T>) -> Option<T> {
+        let mut connecting = pin!(connecting);
+        let outcome = poll_fn(|cx| {
+            self.waker.register(cx.waker());
+            match (self.closing.get(), self.cut.get()) {
+                (true, _) => Poll::Ready(None),
+                // To a peer that is cut off nothing is opened; healing wakes us.
+                (false, true) => Poll::Pending,
+                (false, false) => connecting.as_mut().poll(cx).map(Some),
+            }
+        });
+        outcome.await
+    }
+
+    /// Writes what the socket takes at once, and says how much that was. The rest is for the connection's own task, which
+    /// can wait for the socket. `None`: there was nothing to try.
+    pub(crate) fn write_at_once(&self, pending: &[u8]) -> Option<usize> {
+        if pending.is_empty() || self.blocked.get() || self.closing.get() || self.cut.get() {
+            return None;
+        }
+        // An error is found again, and handled, by the task.
+        let written = self.socket.borrow().as_ref()?.try_write(pending).unwrap_or_default();
+        self.blocked.set(written < pending.len());
+        if self.blocked.get() || self.paused.take() {
+            self.waker.wake();
+        }
+        Some(written)
+    }
+
+    /// Afterwards its task sees what has piled up.
+    pub(crate) fn cut_or_heal(&self, cut: bool) {
+        if self.cut.replace(cut) && !cut {
+            self.blocked.set(true);
+            self.waker.wake();
+        }
+    }
+}
+
 /// A connection and its state.
-type Slot<N, L> = Option<(N, Rc<L>)>;
+type Slot<N> = Option<(N, Rc<ConnState>)>;
 
 /// What a driver keeps for each connection, by ID.
-pub(crate) struct Connections<N, L>(RefCell<Vec<Slot<N, L>>>);
+pub(crate) struct Connections<N>(RefCell<Vec<Slot<N>>>);
 
-impl<N, L> Default for Connections<N, L> {
-    fn default() -> Connections<N, L> {
+impl<N> Default for Connections<N> {
+    fn default() -> Connections<N> {
         Connections(RefCell::default())
     }
 }
 
-impl<N: Id, L: Default> Connections<N, L> {
-    pub(crate) fn add(&self, id: N) -> Rc<L> {
+impl<N: Id> Connections<N> {
+    pub(crate) fn add(&self, id: N) -> Rc<ConnState> {
         let mut connections = self.0.borrow_mut();
         if connections.len() <= id.slot() {
             connections.resize_with(id.slot() + 1, || None);
         }
-        let state = Rc::<L>::default();
+        let state = Rc::<ConnState>::default();
         connections[id.slot()] = Some((id, Rc::clone(&state)));
         state
     }
 
     /// `None`: it is over, and its slot may belong to a successor already.
-    pub(crate) fn get(&self, id: N) -> Option<Rc<L>> {
+    pub(crate) fn get(&self, id: N) -> Option<Rc<ConnState>> {
         match self.0.borrow().get(id.slot()) {
             Some(Some((known, state))) if *known == id => Some(Rc::clone(state)),
             _ => None,
+        }
+    }
+
+    /// Has its task close it.
+    pub(crate) fn close(&self, id: N) {
+        if let Some(state) = self.get(id) {
+            state.closing.set(true);
+            state.waker.wake();
         }
     }
 
@@ -79,7 +154,7 @@ impl<N: Id, L: Default> Connections<N, L> {
     }
 
     /// Does something with every one. It must not add or remove any.
-    pub(crate) fn each(&self, mut act: impl FnMut(N, &L)) {
+    pub(crate) fn each(&self, mut act: impl FnMut(N, &ConnState)) {
         self.0.borrow().iter().flatten().for_each(|(id, state)| act(*id, state));
     }
 }
@@ -120,7 +195,7 @@ impl<N> Default for Writers<N> {
     }
 }
 
-impl<N> Writers<N> {
+impl<N: Id> Writers<N> {
     pub(crate) fn push(&self, id: N) {
         let mut list = self.list.borrow_mut();
         if list.is_empty() {
@@ -140,11 +215,13 @@ impl<N> Writers<N> {
 
     /// Does something for each that stands in the list now. What comes meanwhile has its turn after the connections that
     /// can be read by then.
-    pub(crate) async fn serve(&self, mut write: impl FnMut(N)) {
+    pub(crate) async fn serve(&self, connections: &Connections<N>, write: impl Fn(N, &ConnState)) {
         let count = self.list.borrow().len();
         for _ in 0..count {
             let Some(id) = self.list.borrow_mut().pop_front() else { break };
-            write(id);
+            if let Some(state) = connections.get(id) {
+                write(id, &state);
+            }
         }
         if !self.list.borrow().is_empty() {
             self.work.notify_one();

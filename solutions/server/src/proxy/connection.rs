@@ -1,6 +1,6 @@
 //! One connection, of a client or to a server: a task that shovels bytes between its socket and the proxy.
 
-use std::future::{Future, poll_fn};
+use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -8,17 +8,17 @@ use std::task::{Context, Poll, ready};
 
 use core_types::Endpoint;
 use proxy::LinkId;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::net::tcp::OwnedReadHalf;
 
-use super::driver::{ConnState, Driver, prepare};
+use super::driver::{Driver, prepare};
 use crate::driver::resolve;
+use crate::socket::{Reader, Socket};
+use crate::tasks::ConnState;
 use crate::{clock, reason};
 
 pub(super) struct Connection {
     driver: Rc<Driver>,
-    socket: OwnedReadHalf,
+    socket: Reader,
     link: LinkId,
     state: Rc<ConnState>,
 }
@@ -30,8 +30,7 @@ impl Connection {
         link: LinkId,
         state: Rc<ConnState>,
     ) -> Connection {
-        let (socket, writer) = stream.into_split();
-        state.socket.replace(Some(writer));
+        let socket = state.attach(Socket::Tcp(stream));
         Connection { driver, socket, link, state }
     }
 
@@ -65,14 +64,9 @@ impl Connection {
     fn read(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<bool>> {
         let driver = &self.driver;
         let mut scratch = driver.scratch.borrow_mut();
-        let mut buffer = ReadBuf::new(&mut scratch);
-        ready!(Pin::new(&mut self.socket).poll_read(cx, &mut buffer))?;
-        let data = buffer.filled();
-        if data.is_empty() {
-            return Poll::Ready(Err(io::ErrorKind::UnexpectedEof.into()));
-        }
-        driver.proxy.borrow_mut().receive(clock::now(), self.link, data);
-        let full = data.len() == scratch.len();
+        let length = ready!(self.socket.poll_read(cx, &mut scratch))?;
+        driver.proxy.borrow_mut().receive(clock::now(), self.link, &scratch[..length]);
+        let full = length == scratch.len();
         driver.settle();
         Poll::Ready(Ok(full))
     }
@@ -88,7 +82,7 @@ impl Connection {
             if pending.is_empty() {
                 return Poll::Ready(Ok(()));
             }
-            let written = ready!(Pin::new(&mut *socket).poll_write(cx, pending))?;
+            let written = ready!(socket.poll_write(cx, pending))?;
             proxy.sent(clock::now(), self.link, written);
             drop(proxy);
             self.driver.settle();
@@ -110,13 +104,7 @@ impl Future for Connection {
 
 /// Carries out `Effect::Connect`, and then serves the connection.
 pub(super) async fn open(driver: Rc<Driver>, link: LinkId, state: Rc<ConnState>, to: Endpoint) {
-    let mut connecting = Box::pin(async { TcpStream::connect(resolve(&to).await?).await });
-    // `None`: the proxy gave up waiting.
-    let outcome = poll_fn(|cx| {
-        state.waker.register(cx.waker());
-        if state.closing.get() { Poll::Ready(None) } else { connecting.as_mut().poll(cx).map(Some) }
-    });
-    match outcome.await {
+    match state.connect(async { TcpStream::connect(resolve(&to).await?).await }).await {
         None => driver.forget(link),
         Some(Err(error)) => {
             driver.event(|proxy, now| proxy.connect_failed(now, link, &reason(&error)));

@@ -1,40 +1,26 @@
 //! What all connections share: the proxy, the read buffer, and the carrying out of what the proxy asks.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
 use core_types::{LogLevel, Millis};
 use proxy::{Effect, LinkId, Proxy};
-use tokio::net::tcp::OwnedWriteHalf;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::spawn_local;
 
 use super::connection::{Connection, open};
 use crate::log::Log;
-use crate::tasks::{Connections, TaskWaker, Timer, Writers, scratch};
+use crate::tasks::{ConnState, Connections, Timer, Writers, scratch};
 use crate::{clock, reason};
 
 pub(crate) struct Driver {
     pub(super) proxy: RefCell<Proxy>,
     pub(super) scratch: RefCell<Box<[u8]>>,
     log: Log,
-    connections: Connections<LinkId, ConnState>,
+    connections: Connections<LinkId>,
     writers: Writers<LinkId>,
     timer: Timer,
-}
-
-/// What the driver keeps for one connection, and its task looks at.
-#[derive(Default)]
-pub(super) struct ConnState {
-    /// The proxy wants it closed.
-    pub(super) closing: Cell<bool>,
-    /// The socket took less than there was: the connection's own task writes the rest.
-    pub(super) blocked: Cell<bool>,
-    /// Where to write. `None` while we are still connecting.
-    pub(super) socket: RefCell<Option<OwnedWriteHalf>>,
-    /// Its task.
-    pub(super) waker: TaskWaker,
 }
 
 impl Driver {
@@ -65,12 +51,7 @@ impl Driver {
                     let state = self.connections.add(link);
                     spawn_local(open(Rc::clone(self), link, state, to));
                 }
-                Some(Effect::Close { link }) => {
-                    if let Some(state) = self.connections.get(link) {
-                        state.closing.set(true);
-                        state.waker.wake();
-                    }
-                }
+                Some(Effect::Close { link }) => self.connections.close(link),
                 Some(Effect::Log { level, text }) => self.log.line('P', level, &text),
                 None => break,
             }
@@ -117,38 +98,17 @@ impl Driver {
     pub(super) async fn write_all(self: Rc<Self>) {
         loop {
             self.writers.wait().await;
-            let write = |link| {
-                if let Some(state) = self.connections.get(link) {
-                    self.write(link, &state);
-                }
-            };
-            self.writers.serve(write).await;
+            self.writers.serve(&self.connections, |link, state| self.write(link, state)).await;
         }
     }
 
-    /// Writes what the socket takes at once. The rest is for the connection's own task.
     fn write(self: &Rc<Self>, link: LinkId, state: &ConnState) {
-        if state.blocked.get() || state.closing.get() {
-            return;
-        }
-        let socket = state.socket.borrow();
-        let Some(socket) = &*socket else { return };
         let mut proxy = self.proxy.borrow_mut();
-        let pending = proxy.pending(link);
-        let length = pending.len();
-        if length == 0 {
-            return;
-        }
-        // An error is found again, and handled, by the task.
-        let written = socket.try_write(pending).unwrap_or_default();
+        let Some(written) = state.write_at_once(proxy.pending(link)) else { return };
         if written > 0 {
             proxy.sent(clock::now(), link, written);
         }
         drop(proxy);
-        if written < length {
-            state.blocked.set(true);
-            state.waker.wake();
-        }
         self.settle();
     }
 
