@@ -5,7 +5,7 @@ use core_types::{Endpoint, LogLevel, Millis};
 
 /// Names one connection. Never reused in the life of a node, so that a late event of a closed
 /// connection cannot reach its successor.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct ConnId {
     pub(crate) slot: u32,
     pub(crate) generation: u32,

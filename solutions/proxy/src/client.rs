@@ -15,6 +15,7 @@ const UNDER_WAY: usize = 4096;
 /// A client that has so many bytes to read is not served until it has read some.
 const UNREAD: usize = 1024 * 1024;
 
+#[derive(Default)]
 pub(crate) struct Client {
     pub(crate) pool: usize,
     /// Its number, for `CLIENT ID`.
@@ -60,21 +61,7 @@ struct Divided {
 
 impl Client {
     pub(crate) fn new(pool: usize, id: i64, authenticated: bool) -> Client {
-        Client {
-            pool,
-            id,
-            name: Vec::new(),
-            protocol: Protocol::Resp2,
-            decoder: CommandDecoder::new(),
-            input: BytesMut::new(),
-            out: BytesMut::new(),
-            queued: false,
-            authenticated,
-            leaving: false,
-            paused: false,
-            waiting: VecDeque::new(),
-            first: 0,
-        }
+        Client { pool, id, authenticated, ..Client::default() }
     }
 
     /// May more of what it sends be read?

@@ -11,6 +11,7 @@ use crate::reply::Scanner;
 /// A server that owes so many bytes of commands is fed no more: the clients that want it wait.
 const UNSENT: usize = 16 * 1024 * 1024;
 
+#[derive(Default)]
 pub(crate) struct Server {
     pub(crate) pool: usize,
     /// Its index in the pool.
@@ -47,18 +48,7 @@ pub(crate) enum Requester {
 
 impl Server {
     pub(crate) fn new(pool: usize, place: usize, protocol: Protocol) -> Server {
-        Server {
-            pool,
-            place,
-            protocol,
-            link: None,
-            connected: false,
-            out: BytesMut::new(),
-            queued: false,
-            input: BytesMut::new(),
-            scanner: Scanner::default(),
-            tickets: VecDeque::new(),
-        }
+        Server { pool, place, protocol, ..Server::default() }
     }
 
     /// May more be asked of it?

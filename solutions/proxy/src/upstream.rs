@@ -55,21 +55,13 @@ impl Proxy {
     pub(crate) fn replies(&mut self, index: usize, bytes: &[u8]) {
         let mut input = std::mem::take(&mut self.servers[index].input);
         let outcome = if input.is_empty() {
-            let outcome = self.take_replies(index, bytes);
-            if let Ok(used) = outcome {
-                input.extend_from_slice(&bytes[used..]);
-            }
-            outcome
+            self.take_replies(index, bytes).map(|used| input.extend_from_slice(&bytes[used..]))
         } else {
             input.extend_from_slice(bytes);
-            let outcome = self.take_replies(index, &input);
-            if let Ok(used) = outcome {
-                input.advance(used);
-            }
-            outcome
+            self.take_replies(index, &input).map(|used| input.advance(used))
         };
         match outcome {
-            Ok(_) => self.servers[index].input = input,
+            Ok(()) => self.servers[index].input = input,
             Err(why) => self.server_failed(index, why),
         }
     }

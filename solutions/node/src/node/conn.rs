@@ -75,7 +75,7 @@ pub(crate) enum Replies {
 }
 
 /// One connection.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Conn {
     pub(crate) id: ConnId,
     /// What `CLIENT ID` shows: grows by one with each connection.
@@ -163,49 +163,6 @@ impl Conn {
         addr.map_or(true, |addr| addr.ip().to_canonical().is_loopback())
     }
 
-    pub(crate) fn new(id: ConnId, client_id: u64, addr: String, local_addr: String, now: Millis) -> Conn {
-        Conn {
-            id,
-            client_id,
-            kind: Kind::Client,
-            addr,
-            local_addr,
-            target: None,
-            heard: false,
-            name: Vec::new(),
-            db: 0,
-            protocol: Protocol::Resp2,
-            authenticated: false,
-            user: UserId::default(),
-            since: now,
-            last_input: now,
-            last_command: "NULL",
-            input: Input::default(),
-            out: BytesMut::new(),
-            sent: 0,
-            holds: Holds::default(),
-            connecting: false,
-            queued: false,
-            closing: false,
-            throttled: false,
-            transaction: None,
-            watched: Vec::new(),
-            watch_broken: false,
-            blocked: None,
-            postponed: false,
-            is_monitor: false,
-            no_evict: false,
-            replies: Replies::On,
-            reply_begins: usize::MAX,
-            over_limit: OverLimit::default(),
-            spoken_at: Offset(0),
-            subscriptions: Subscriptions::new(),
-            names: 0,
-            hello: Hello::default(),
-            says: Says::default(),
-        }
-    }
-
     /// About how many bytes are there for it alone: its buffers, what it has queued, watches and listens to. An argument
     /// counts from the moment at which its length is known: who announces too much need not send it first.
     pub(crate) fn memory(&self) -> usize {
@@ -285,7 +242,17 @@ impl Conns {
         let entry = &mut self.slots[slot as usize];
         let id = ConnId { slot, generation: entry.generation };
         self.next_client_id += 1;
-        entry.conn = Some(Box::new(Conn::new(id, self.next_client_id, addr, local_addr, now)));
+        entry.conn = Some(Box::new(Conn {
+            id,
+            client_id: self.next_client_id,
+            addr,
+            local_addr,
+            since: now,
+            last_input: now,
+            last_command: "NULL",
+            reply_begins: usize::MAX,
+            ..Conn::default()
+        }));
         self.open += 1;
         id
     }

@@ -49,25 +49,20 @@ impl Node {
             self.first_heard(&conn, data);
         }
         if !conn.closing {
-            if matches!(conn.kind, Kind::Sentinel(_)) {
-                self.receive_for_sentinel(conn, data);
-                return;
-            }
-            if matches!(conn.kind, Kind::Bus(_)) {
-                self.receive_for_bus(conn, data);
-                return;
-            }
-            if matches!(conn.kind, Kind::Migrate(_)) {
-                self.receive_for_migrate(conn, data);
-                self.end_event();
-                return;
-            }
-            if matches!(conn.kind, Kind::MasterLink) {
-                self.stats.repl_input_bytes += data.len() as u64;
-                self.conns.put_back(conn);
-                self.receive_from_master(data);
-                self.end_event();
-                return;
+            match conn.kind {
+                Kind::Client | Kind::Replica => {}
+                Kind::Sentinel(_) => return self.receive_for_sentinel(conn, data),
+                Kind::Bus(_) => return self.receive_for_bus(conn, data),
+                Kind::Migrate(_) => {
+                    self.receive_for_migrate(conn, data);
+                    return self.end_event();
+                }
+                Kind::MasterLink => {
+                    self.stats.repl_input_bytes += data.len() as u64;
+                    self.conns.put_back(conn);
+                    self.receive_from_master(data);
+                    return self.end_event();
+                }
             }
             let mut input = std::mem::take(&mut conn.input);
             if conn.waits() || self.persistence.is_exiting() {

@@ -6,6 +6,7 @@ use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId, show_byt
 use super::{Sentinel, Settings};
 use crate::layers::watching::Kind;
 use crate::quoted::quoted;
+use crate::reply::ReplyExt;
 
 /// What a line of the file can complain about; Redis's words.
 type Complaint = String;
@@ -24,56 +25,57 @@ impl Sentinel {
         may_run: &dyn Fn(&str) -> bool,
         reply: &mut dyn Reply,
     ) {
-        let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
-        let name = text(2);
+        let name = String::from_utf8_lossy(&args[2]).into_owned();
         if !self.masters.contains_key(&name) {
             return reply.error("ERR No such master with that name");
         }
+        let outcome = self.set_options(&name, args, may_run);
+        self.save();
+        reply.done(outcome);
+    }
+
+    fn set_options(
+        &mut self,
+        name: &str,
+        args: Args<'_>,
+        may_run: &dyn Fn(&str) -> bool,
+    ) -> Result<(), String> {
+        let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
         let mut index = 3;
         while index < args.len() {
             let option = text(index).to_ascii_lowercase();
             let count = values_of(&option);
             if !is_option(&option) || index + count >= args.len() {
-                self.save();
                 let option = text(index);
-                return reply.error(&format!(
-                    "ERR Unknown option or number of arguments for SENTINEL SET '{option}'"
-                ));
+                return Err(format!("ERR Unknown option or number of arguments for SENTINEL SET '{option}'"));
             }
             if self.deny_scripts_reconfig && option.ends_with("-script") {
-                self.save();
-                return reply.error(
-                    "ERR Reconfiguration of scripts path is denied for security reasons. Check the \
-                     deny-scripts-reconfig configuration directive in your Sentinel configuration",
-                );
+                return Err("ERR Reconfiguration of scripts path is denied for security reasons. Check the \
+                     deny-scripts-reconfig configuration directive in your Sentinel configuration"
+                    .into());
             }
             let values: Vec<String> = (1..=count).map(|more| text(index + more)).collect();
             if option.ends_with("-script") && !values[0].is_empty() && !may_run(&values[0]) {
-                self.save();
                 let which =
                     if option == "notification-script" { "Notification" } else { "Client reconfiguration" };
-                return reply.error(&format!("ERR {which} script seems non existing or non executable"));
+                return Err(format!("ERR {which} script seems non existing or non executable"));
             }
-            let settings = &mut self.master_mut(&name).settings;
-            if let Err(wrong) = set_option(settings, &option, &values) {
-                self.save();
-                let option = text(index);
-                return reply.error(&format!("ERR Invalid argument '{wrong}' for SENTINEL SET '{option}'"));
-            }
-            let key = self.masters[&name].key;
+            set_option(&mut self.master_mut(name).settings, &option, &values).map_err(|wrong| {
+                format!("ERR Invalid argument '{wrong}' for SENTINEL SET '{}'", text(index))
+            })?;
+            let key = self.masters[name].key;
             let shown = if option == "auth-pass" { "******".into() } else { values.join(" ") };
             self.event(LogLevel::Warning, "+set", key, &format!(" {option} {shown}"));
             if option.starts_with("auth-") {
                 // They log in anew.
                 self.close_links(key);
-                for replica in self.masters[&name].replicas.clone() {
+                for replica in self.masters[name].replicas.clone() {
                     self.close_links(replica);
                 }
             }
             index += 1 + count;
         }
-        self.save();
-        reply.simple("OK");
+        Ok(())
     }
 
     /// A line `sentinel …` of the file, without that first word.

@@ -97,10 +97,6 @@ pub(super) struct Closing {
 }
 
 impl Aof {
-    pub(super) fn is_on(&self) -> bool {
-        self.on
-    }
-
     /// Commands are written to it.
     pub(crate) fn is_recording(&self) -> bool {
         self.file.is_some()
@@ -223,8 +219,7 @@ impl Node {
     /// The append-only file was switched on, and its first base is not complete yet.
     pub(super) fn writes_first_aof(&self) -> bool {
         let Aof { manifest, starting, .. } = &self.persistence.aof;
-        let is_written =
-            self.persistence.job.as_ref().is_some_and(|job| job.purpose() == Some(Purpose::Base));
+        let is_written = self.persistence.writes(Purpose::Base);
         let is_first = manifest.base.is_none() && manifest.increments.is_empty();
         self.config.appendonly && (is_first || (*starting && is_written))
     }
@@ -387,7 +382,7 @@ impl Node {
         self.release_what_is_safe();
     }
 
-    fn start_aof(&mut self) {
+    pub(super) fn start_aof(&mut self) {
         self.persistence.aof.on = true;
         self.persistence.aof.starting = true;
         self.persistence.aof.last_sync = self.now;
@@ -396,7 +391,7 @@ impl Node {
                 "AOF was enabled during a transaction. An AOF background was scheduled to start when possible.",
             );
         }
-        if self.persistence.job.as_ref().is_some_and(|job| job.purpose() == Some(Purpose::Base)) {
+        if self.persistence.writes(Purpose::Base) {
             // What was written since it began is in no file.
             self.warn(
                 "AOF was enabled but there is already an AOF rewriting in background. Stopping background AOF and starting \
@@ -409,7 +404,7 @@ impl Node {
 
     pub(super) fn stop_aof(&mut self) {
         self.close_aof();
-        if self.persistence.job.as_ref().is_some_and(|job| job.purpose() == Some(Purpose::Base)) {
+        if self.persistence.writes(Purpose::Base) {
             self.notice(format!("Killing running AOF rewrite child: {}", self.process.id));
             self.abandon_job();
         }
@@ -421,13 +416,6 @@ impl Node {
         aof.on = false;
         aof.starting = false;
         aof.rewrite_scheduled = false;
-    }
-
-    /// After a shutdown that failed.
-    pub(super) fn reopen_aof(&mut self) {
-        if !self.persistence.aof.on {
-            self.start_aof();
-        }
     }
 
     /// The data set is another one: what is in the file has nothing to do with it.

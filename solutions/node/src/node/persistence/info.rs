@@ -40,7 +40,7 @@ impl Node {
         add("rdb_saves", state.saves.to_string());
         add("rdb_last_load_keys_expired", state.last_load.1.to_string());
         add("rdb_last_load_keys_loaded", state.last_load.0.to_string());
-        add("aof_enabled", flag(aof.is_on()));
+        add("aof_enabled", flag(aof.on));
         add("aof_rewrite_in_progress", flag(rewriting));
         add("aof_rewrite_scheduled", flag(aof.rewrite_scheduled));
         add("aof_current_rewrite_time_sec", seconds(since.filter(|_| rewriting)));
@@ -49,14 +49,14 @@ impl Node {
         add("aof_last_bgrewrite_status", status(aof.failures > 0));
         add("aof_rewrites_consecutive_failures", aof.failures.to_string());
         add("aof_last_write_status", status(aof.trouble.is_some()));
-        if aof.is_on() {
+        if aof.on {
             add("aof_current_size", aof.size().to_string());
             add("aof_base_size", aof.size_at_rewrite.to_string());
             add("aof_pending_rewrite", flag(aof.rewrite_scheduled));
             add("aof_buffer_length", aof.buffer.len().to_string());
         }
         if let Some(loading) = &state.loading {
-            add("loading_start_time", loading.begun().as_secs().to_string());
+            add("loading_start_time", loading.begun.as_secs().to_string());
             add("loading_loaded_bytes", loading.bytes.to_string());
         }
         list

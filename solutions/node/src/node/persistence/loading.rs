@@ -25,7 +25,7 @@ use crate::node::Node;
 use crate::replication::Saved;
 
 pub(crate) struct Loading {
-    begun: Millis,
+    pub(super) begun: Millis,
     file: FileId,
     pub(super) name: String,
     pub(super) stage: Stage,
@@ -108,10 +108,6 @@ impl Loading {
     /// The files of an earlier run are read, and ours are being opened.
     pub(super) fn is_opening(&self) -> bool {
         matches!(self.stage, Stage::Named)
-    }
-
-    pub(super) fn begun(&self) -> Millis {
-        self.begun
     }
 }
 
@@ -437,7 +433,7 @@ impl Node {
     fn loaded(&mut self, mut loading: Box<Loading>) {
         self.persistence.dirty_at_save = self.persistence.changes;
         if let Some(client) = loading.client {
-            if !self.persistence.aof.is_on() {
+            if !self.persistence.aof.on {
                 self.persistence.aof.manifest = loading.manifest;
             }
             self.warn("Append Only File loaded by DEBUG LOADAOF");

@@ -114,7 +114,12 @@ impl Persistence {
 
     /// A file of the data set is being read or written.
     pub(crate) fn is_at_work(&self) -> bool {
-        self.is_loading() || self.is_exiting() || self.job.is_some() || self.aof.is_on()
+        self.is_loading() || self.is_exiting() || self.job.is_some() || self.aof.on
+    }
+
+    /// The snapshot in progress is for this file.
+    fn writes(&self, purpose: job::Purpose) -> bool {
+        self.job.as_ref().is_some_and(|job| job.purpose() == Some(purpose))
     }
 
     pub(crate) fn new_file(&mut self) -> FileId {

@@ -130,7 +130,7 @@ impl Node {
             aof.put_back(closing.pieces);
             aof.select_again();
             aof.rewrite_scheduled = true;
-            if self.persistence.job.as_ref().is_some_and(|job| job.purpose() == Some(Purpose::Base)) {
+            if self.persistence.writes(Purpose::Base) {
                 self.abandon_job();
             }
         }

@@ -73,7 +73,7 @@ impl Node {
             return;
         }
         let again = !self.config.save.is_empty();
-        let saving = self.persistence.job.as_ref().is_some_and(|job| job.purpose() == Some(Purpose::Save));
+        let saving = self.persistence.writes(Purpose::Save);
         // In Redis a client's SAVE is over before another client's FLUSHALL: then its file stays, or has been replaced.
         if saving && (again || self.persistence.savers.is_empty()) {
             let savers = std::mem::take(&mut self.persistence.savers);
@@ -145,7 +145,7 @@ impl Node {
             self.abandon_job();
             self.persistence.exiting = exiting;
         }
-        if self.persistence.aof.is_on() {
+        if self.persistence.aof.on {
             self.notice("Calling fsync() on the AOF file.");
             self.close_aof();
         }
@@ -180,8 +180,8 @@ impl Node {
         let Some(exit) = self.persistence.exiting.take() else { return };
         if saved.is_err() && !exit.force {
             self.warn("Error trying to save the DB, can't exit.");
-            if self.config.appendonly {
-                self.reopen_aof();
+            if self.config.appendonly && !self.persistence.aof.on {
+                self.start_aof();
             }
             return self.refuse_exit(exit.clients);
         }

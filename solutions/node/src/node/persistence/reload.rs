@@ -14,6 +14,7 @@ use keyspace::rdb;
 use super::loading::Loading;
 use crate::effect::{ConnId, FileEvent, FileId};
 use crate::node::Node;
+use crate::reply::ReplyExt;
 
 /// What a reload waits for.
 pub(super) struct Reload {
@@ -61,22 +62,19 @@ impl Node {
 
     /// The file that is to be loaded is written, or will not be.
     pub(super) fn reload_saved(&mut self, event: &FileEvent<'_>) {
+        let Some(reload) = self.persistence.loading.as_mut().and_then(|loading| loading.reload.as_mut())
+        else {
+            return;
+        };
         match event {
             FileEvent::Committed => {
+                reload.saving = None;
                 self.persistence.last_save = self.now;
                 self.persistence.dirty_at_save = self.persistence.changes;
-                if let Some(reload) =
-                    self.persistence.loading.as_mut().and_then(|loading| loading.reload.as_mut())
-                {
-                    reload.saving = None;
-                }
             }
             FileEvent::Failed(why) => {
+                (reload.saving, reload.broken) = (None, Some("ERR".into()));
                 self.warn(format!("Write error saving DB on disk: {why}"));
-                let reload = self.persistence.loading.as_mut().and_then(|loading| loading.reload.as_mut());
-                if let Some(reload) = reload {
-                    (reload.saving, reload.broken) = (None, Some("ERR".into()));
-                }
             }
             _ => {}
         }
@@ -106,10 +104,7 @@ impl Node {
             self.persistence.loading = Some(loading);
             return;
         }
-        self.answer_waiting(reload.client, |reply| match &reload.broken {
-            None => reply.simple("OK"),
-            Some(text) => reply.error(text),
-        });
+        self.answer_waiting(reload.client, |reply| reply.done(reload.broken.map_or(Ok(()), Err)));
     }
 
     fn take_reloaded(

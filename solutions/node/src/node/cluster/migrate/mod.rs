@@ -65,17 +65,23 @@ impl Migrations {
     pub(crate) fn cached(&self) -> usize {
         self.idle.values().map(Vec::len).sum()
     }
+
+    /// Are keys on their way? What is deleted for them belongs before the offset that a replica hears that asks for our
+    /// place.
+    pub(super) fn is_any_under_way(&self) -> bool {
+        !self.under_way.is_empty()
+    }
 }
 
 /// What `MIGRATE` was asked for.
-struct Request {
+pub(super) struct Request {
     to: Endpoint,
     db: i64,
     timeout: Millis,
     copy: bool,
     replace: bool,
-    /// User, if not the default one, and password.
-    auth: Option<(Option<Vec<u8>>, Vec<u8>)>,
+    /// The `AUTH` that is sent first.
+    auth: Option<ArgsBuf>,
     keys: Vec<Box<[u8]>>,
 }
 
@@ -110,13 +116,13 @@ fn parse(args: Args<'_>) -> Result<Request, String> {
             replace = true;
         } else if args.is(place, "auth") {
             let password = args.get(place + 1).ok_or(SYNTAX)?;
-            auth = Some((None, password.to_vec()));
+            auth = Some(ArgsBuf::from_parts([b"AUTH", password]));
             place += 1;
         } else if args.is(place, "auth2") {
             if more < 2 {
                 return Err(SYNTAX.into());
             }
-            auth = Some((Some(args[place + 1].to_vec()), args[place + 2].to_vec()));
+            auth = Some(ArgsBuf::from_parts([b"AUTH", &args[place + 1], &args[place + 2]]));
             place += 2;
         } else if args.is(place, "keys") {
             if !args[3].is_empty() {
@@ -145,14 +151,6 @@ fn parse(args: Args<'_>) -> Result<Request, String> {
         auth,
         keys: keys.unwrap_or_else(|| vec![Box::from(&args[3])]),
     })
-}
-
-impl Migrations {
-    /// Are keys on their way? What is deleted for them belongs before the offset that a replica hears that asks for our
-    /// place.
-    pub(super) fn is_any_under_way(&self) -> bool {
-        !self.under_way.is_empty()
-    }
 }
 
 impl Node {
@@ -245,10 +243,10 @@ impl Node {
             // A delete is a write, and writes are suspended.
             return self.cluster_host.migrations.arrived.push(migration);
         }
-        for key in &migration.keys {
+        for key in &migration.request.keys {
             self.cluster_host.migrations.under_way.remove(&(migration.db, key.clone()));
         }
-        if !migration.copy && (migration.on_replica || !self.replication.is_replica()) {
+        if !migration.request.copy && (migration.on_replica || !self.replication.is_replica()) {
             self.delete_arrived(migration.db, &migration.arrived);
         }
         if self.cluster_host.migrations.under_way.is_empty()

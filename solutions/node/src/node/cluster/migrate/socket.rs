@@ -37,8 +37,7 @@ pub(crate) struct Migration {
     pub(super) client: ConnId,
     /// The database here.
     pub(super) db: usize,
-    pub(super) keys: Vec<Box<[u8]>>,
-    pub(super) copy: bool,
+    pub(super) request: Request,
     /// This node was a replica, of its own will one that writes, when it began.
     pub(super) on_replica: bool,
     /// What the other side has taken.
@@ -47,10 +46,6 @@ pub(crate) struct Migration {
     pub(super) failure: Option<String>,
     /// Without a sign of progress it ends here.
     pub(super) deadline: Millis,
-    to: Endpoint,
-    to_db: i64,
-    timeout: Millis,
-    auth: Option<ArgsBuf>,
     commands: Vec<ArgsBuf>,
     /// Answers before the first key's that are still to come.
     preludes: usize,
@@ -68,23 +63,14 @@ pub(crate) struct Migration {
 
 impl Migration {
     pub(super) fn new(client: ConnId, db: usize, request: Request, commands: Vec<ArgsBuf>) -> Migration {
-        let auth = request.auth.map(|(user, password)| match user {
-            Some(user) => ArgsBuf::from_parts([&b"AUTH"[..], &user, &password]),
-            None => ArgsBuf::from_parts([&b"AUTH"[..], &password]),
-        });
         Migration {
             client,
             db,
-            keys: request.keys,
-            copy: request.copy,
+            request,
             on_replica: false,
             arrived: Vec::new(),
             failure: None,
             deadline: Millis::ZERO,
-            to: request.to,
-            to_db: request.db,
-            timeout: request.timeout,
-            auth,
             commands,
             preludes: 0,
             selects: false,
@@ -112,7 +98,7 @@ impl Migration {
             selected = !(error.is_some() && self.selects && self.preludes == 0);
         } else {
             if error.is_none() && self.failure.is_none() || error.is_none() && self.answered > 0 {
-                self.arrived.extend(self.keys.get(self.answered).cloned());
+                self.arrived.extend(self.request.keys.get(self.answered).cloned());
             }
             self.answered += 1;
         }
@@ -127,10 +113,10 @@ impl Node {
     /// Sends the keys of a migration: by a connection that is kept, or a new one.
     pub(super) fn send_migration(&mut self, mut migration: Migration, may_reuse: bool) {
         let kept = match may_reuse {
-            true => self.cluster_host.migrations.idle.get_mut(&migration.to).and_then(Vec::pop),
+            true => self.cluster_host.migrations.idle.get_mut(&migration.request.to).and_then(Vec::pop),
             false => None,
         };
-        migration.deadline = self.now + migration.timeout;
+        migration.deadline = self.now + migration.request.timeout;
         migration.second_hand = kept.is_some();
         match kept {
             Some((id, _)) => {
@@ -139,7 +125,7 @@ impl Node {
                 self.cluster_host.migrations.running.insert(id, migration);
             }
             None => {
-                let id = self.connect(migration.to.clone(), Kind::Migrate(Box::default()));
+                let id = self.connect(migration.request.to.clone(), Kind::Migrate(Box::default()));
                 self.cluster_host.migrations.running.insert(id, migration);
             }
         }
@@ -148,16 +134,16 @@ impl Node {
     fn load_socket(&mut self, id: ConnId, migration: &mut Migration) {
         let Some(Kind::Migrate(socket)) = self.conns.get(id).map(|conn| &conn.kind) else { return };
         let mut bytes = BytesMut::new();
-        if let Some(auth) = &migration.auth {
+        if let Some(auth) = &migration.request.auth {
             write_command(&mut bytes, auth.as_args().iter());
         }
         // Another user may have another database by default; it costs little to say it again.
-        migration.selects = socket.db != Some(migration.to_db);
+        migration.selects = socket.db != Some(migration.request.db);
         if migration.selects {
-            let select = ArgsBuf::from_parts(["SELECT".to_string(), migration.to_db.to_string()]);
+            let select = ArgsBuf::from_parts(["SELECT".to_string(), migration.request.db.to_string()]);
             write_command(&mut bytes, select.as_args().iter());
         }
-        migration.preludes = usize::from(migration.auth.is_some()) + usize::from(migration.selects);
+        migration.preludes = usize::from(migration.request.auth.is_some()) + usize::from(migration.selects);
         for command in &migration.commands {
             write_command(&mut bytes, command.as_args().iter());
         }
@@ -167,7 +153,7 @@ impl Node {
     pub(crate) fn migrate_connected(&mut self, id: ConnId) {
         let Some(mut migration) = self.cluster_host.migrations.running.remove(&id) else { return };
         migration.connected = true;
-        migration.deadline = self.now + migration.timeout;
+        migration.deadline = self.now + migration.request.timeout;
         self.load_socket(id, &mut migration);
         self.cluster_host.migrations.running.insert(id, migration);
     }
@@ -175,7 +161,7 @@ impl Node {
     /// Something moved: the other side is alive.
     fn socket_progress(&mut self, id: ConnId, now: Millis) {
         if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
-            migration.deadline = now + migration.timeout;
+            migration.deadline = now + migration.request.timeout;
         }
     }
 
@@ -202,7 +188,7 @@ impl Node {
                 let had_selects = migration.selects && migration.preludes == 1;
                 let selected = migration.take(frame);
                 if had_selects {
-                    socket.db = selected.then_some(migration.to_db);
+                    socket.db = selected.then_some(migration.request.db);
                 }
                 over = migration.is_over();
                 if over {
@@ -215,7 +201,7 @@ impl Node {
         }
         self.conns.put_back(conn);
         if over && let Some(migration) = self.cluster_host.migrations.running.remove(&id) {
-            self.keep_socket(id, migration.to.clone());
+            self.keep_socket(id, migration.request.to.clone());
             self.finish_migration(migration);
         }
         if broken {
