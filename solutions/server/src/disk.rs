@@ -20,7 +20,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 
 use node::{FileEffect, FileEvent, FileId};
 
@@ -70,30 +70,14 @@ pub(crate) struct Answers {
     receiver: tokio::sync::mpsc::Receiver<(FileId, Answer)>,
 }
 
-/// As `FileEvent`, and owns its bytes.
-pub(crate) enum Answer {
+/// A [`FileEvent`] that can go from thread to thread.
+enum Answer {
     Piece(Vec<u8>),
-    End,
-    Missing,
-    Written(usize),
-    Synced,
-    Committed,
-    Failed(String),
+    Event(Event),
 }
 
-impl Answer {
-    pub(crate) fn event(&self) -> FileEvent<'_> {
-        match self {
-            Answer::Piece(bytes) => FileEvent::Piece(bytes),
-            Answer::End => FileEvent::End,
-            Answer::Missing => FileEvent::Missing,
-            Answer::Written(count) => FileEvent::Written(*count),
-            Answer::Synced => FileEvent::Synced,
-            Answer::Committed => FileEvent::Committed,
-            Answer::Failed(why) => FileEvent::Failed(why.clone()),
-        }
-    }
-}
+/// Any event but a piece of a file.
+type Event = FileEvent<'static>;
 
 impl Disk {
     /// Starts the thread.
@@ -107,7 +91,7 @@ impl Disk {
     }
 
     /// Carries out an effect that is done at once, and says what became of it. Any other goes to the end of the queue.
-    pub(crate) fn ask(&self, effect: FileEffect) -> Option<(FileId, Answer)> {
+    pub(crate) fn ask(&self, effect: FileEffect) -> Option<(FileId, Event)> {
         match effect {
             FileEffect::Record { file, bytes } if !self.is_queued(file) => {
                 let open = self.shared.open(file)?;
@@ -171,17 +155,12 @@ fn must_precede(effect: &FileEffect) -> Option<FileId> {
 }
 
 impl Shared {
-    fn files(&self) -> std::sync::MutexGuard<'_, BTreeMap<FileId, Arc<Open>>> {
-        // A panic ends the process; see `unwritten`.
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn open(&self, file: FileId) -> Option<Arc<Open>> {
-        self.files().get(&file).cloned()
+        lock(&self.open).get(&file).cloned()
     }
 
     /// Adds all of it, or nothing.
-    fn append(&self, open: &Open, bytes: &[u8], sync: bool) -> io::Result<Answer> {
+    fn append(&self, open: &Open, bytes: &[u8], sync: bool) -> io::Result<Event> {
         let mut written = 0;
         let mut outcome = Ok(());
         while written < bytes.len() && outcome.is_ok() {
@@ -199,24 +178,20 @@ impl Shared {
             let length = open.file.metadata()?.len().saturating_sub(written as u64);
             self.shorten(&open.file, &open.name, length);
         }
-        outcome.map(|()| Answer::Written(bytes.len()))
+        outcome.map(|()| FileEvent::Written(bytes.len()))
     }
 
     /// Cuts a file off, now or before it is opened again.
     fn shorten(&self, file: &File, name: &str, length: u64) {
         if file.set_len(length).and_then(|()| file.sync_data()).is_err() {
-            self.too_long().insert(name.to_owned(), length);
+            lock(&self.too_long).insert(name.to_owned(), length);
         }
     }
 
-    fn too_long(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, u64>> {
-        self.too_long.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The file is closed, and deaf from then on.
-    fn fail(&self, file: FileId, error: &io::Error) -> Answer {
-        if let Some(open) = self.files().remove(&file) {
-            let mut failed = self.failed();
+    fn fail(&self, file: FileId, error: &io::Error) -> Event {
+        if let Some(open) = lock(&self.open).remove(&file) {
+            let mut failed = lock(&self.failed);
             failed.insert(file, open.name.clone());
             // Many are never given up, since there is nothing to delete.
             if failed.len() > FAILED {
@@ -226,28 +201,32 @@ impl Shared {
         failed(error)
     }
 
-    fn failed(&self) -> std::sync::MutexGuard<'_, BTreeMap<FileId, String>> {
-        self.failed.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes the name of a file that is given up, and closes it if it is open.
     fn give_up(&self, file: FileId) -> Option<String> {
-        let open = self.files().remove(&file).map(|open| open.name.clone());
-        open.or_else(|| self.failed().remove(&file))
+        let open = lock(&self.open).remove(&file).map(|open| open.name.clone());
+        open.or_else(|| lock(&self.failed).remove(&file))
     }
 }
 
-fn failed(error: &io::Error) -> Answer {
-    Answer::Failed(reason(error))
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    // A panic ends the process; see `unwritten`.
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn failed(error: &io::Error) -> Event {
+    FileEvent::Failed(reason(error))
 }
 
 impl Answers {
     /// Tells the node what became of what it asked for, for ever.
     pub(crate) async fn deliver(mut self, driver: Rc<Driver>) {
         while let Some((file, answer)) = self.receiver.recv().await {
-            driver.event(|node, now| node.file_event(now, file, answer.event()));
-            if matches!(answer, Answer::Piece(_)) {
-                tokio::task::yield_now().await;
+            match answer {
+                Answer::Event(event) => driver.event(|node, now| node.file_event(now, file, event)),
+                Answer::Piece(bytes) => {
+                    driver.event(|node, now| node.file_event(now, file, FileEvent::Piece(&bytes)));
+                    tokio::task::yield_now().await;
+                }
             }
         }
     }
@@ -293,18 +272,18 @@ impl Worker {
                 self.with(file, |open| self.shared.append(open, &bytes, false));
             }
             FileEffect::Sync { file } => {
-                self.with(file, |open| open.file.sync_data().map(|()| Answer::Synced));
+                self.with(file, |open| open.file.sync_data().map(|()| FileEvent::Synced));
             }
             FileEffect::Overwrite { file, name, bytes } => {
                 self.answer(file, overwrite(&name, &bytes).unwrap_or_else(|error| failed(&error)));
             }
             FileEffect::SyncNamed { file, name } => {
                 let synced = File::open(name).and_then(|file| file.sync_data());
-                self.answer(file, synced.map_or_else(|error| failed(&error), |()| Answer::Synced));
+                self.answer(file, synced.map_or_else(|error| failed(&error), |()| FileEvent::Synced));
             }
             FileEffect::Commit { file, to } => {
-                self.with(file, |open| commit(open, to.as_deref()).map(|()| Answer::Committed));
-                self.shared.files().remove(&file);
+                self.with(file, |open| commit(open, to.as_deref()).map(|()| FileEvent::Committed));
+                lock(&self.shared.open).remove(&file);
             }
             FileEffect::Discard { file } => {
                 if let Some(name) = self.shared.give_up(file) {
@@ -313,55 +292,55 @@ impl Worker {
             }
             FileEffect::Truncate { name, length } => match File::options().write(true).open(&name) {
                 Ok(file) => self.shared.shorten(&file, &name, length),
-                Err(_) => drop(self.shared.too_long().insert(name, length)),
+                Err(_) => drop(lock(&self.shared.too_long).insert(name, length)),
             },
             FileEffect::Remove { name } => drop(fs::remove_file(name)),
         }
     }
 
-    fn answer(&self, file: FileId, answer: Answer) {
-        let _ = self.answers.blocking_send((file, answer));
+    fn answer(&self, file: FileId, event: Event) {
+        let _ = self.answers.blocking_send((file, Answer::Event(event)));
     }
 
     fn open(&self, file: FileId, name: String, options: &OpenOptions) {
         let folder = Path::new(&name).parent().filter(|folder| !folder.as_os_str().is_empty());
         let opened = folder.map_or(Ok(()), fs::create_dir_all).and_then(|()| options.open(&name));
-        let too_long = self.shared.too_long().remove(&name);
+        let too_long = lock(&self.shared.too_long).remove(&name);
         let opened = opened.and_then(|file| match too_long {
             Some(length) if file.metadata()?.len() > length => file.set_len(length).map(|()| file),
             _ => Ok(file),
         });
         match opened {
             Ok(opened) => {
-                self.shared.files().insert(file, Arc::new(Open { file: opened, name }));
+                lock(&self.shared.open).insert(file, Arc::new(Open { file: opened, name }));
             }
             Err(error) => {
-                self.shared.too_long().extend(too_long.map(|length| (name, length)));
+                lock(&self.shared.too_long).extend(too_long.map(|length| (name, length)));
                 self.answer(file, failed(&error));
             }
         }
     }
 
     /// Does something with a file that is open. If it fails, the file is closed, and deaf from then on.
-    fn with(&self, file: FileId, act: impl FnOnce(&Open) -> io::Result<Answer>) {
+    fn with(&self, file: FileId, act: impl FnOnce(&Open) -> io::Result<Event>) {
         let Some(open) = self.shared.open(file) else { return };
         let answer = act(&open).unwrap_or_else(|error| self.shared.fail(file, &error));
         self.answer(file, answer);
     }
 
-    fn read(&self, file: FileId, name: &str) -> Answer {
+    fn read(&self, file: FileId, name: &str) -> Event {
         let mut opened = match File::open(name) {
             Ok(opened) => opened,
-            Err(error) if error.kind() == ErrorKind::NotFound => return Answer::Missing,
+            Err(error) if error.kind() == ErrorKind::NotFound => return FileEvent::Missing,
             Err(error) => return failed(&error),
         };
         loop {
             let mut piece = vec![0; PIECE];
             match opened.read(&mut piece) {
-                Ok(0) => return Answer::End,
+                Ok(0) => return FileEvent::End,
                 Ok(count) => {
                     piece.truncate(count);
-                    self.answer(file, Answer::Piece(piece));
+                    let _ = self.answers.blocking_send((file, Answer::Piece(piece)));
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return failed(&error),
@@ -371,10 +350,10 @@ impl Worker {
 }
 
 /// As much as fits a block of the disk is there whole or not at all, whatever happens meanwhile.
-fn overwrite(name: &str, bytes: &[u8]) -> io::Result<Answer> {
+fn overwrite(name: &str, bytes: &[u8]) -> io::Result<Event> {
     let mut file = File::options().write(true).create(true).truncate(false).open(name)?;
     file.write_all(bytes)?;
-    Ok(Answer::Written(bytes.len()))
+    Ok(FileEvent::Written(bytes.len()))
 }
 
 fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {

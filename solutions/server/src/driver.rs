@@ -114,8 +114,8 @@ impl Driver {
             }
             Effect::Close { conn } => self.connections.close(conn),
             Effect::File(effect) => {
-                if let Some((file, answer)) = self.disk.ask(effect) {
-                    self.node.borrow_mut().file_event(clock::now(), file, answer.event());
+                if let Some((file, event)) = self.disk.ask(effect) {
+                    self.node.borrow_mut().file_event(clock::now(), file, event);
                 }
             }
             // All of the node is in this thread.

@@ -1,4 +1,3 @@
-use std::fmt;
 use std::str::FromStr;
 
 /// `redis://[[user:]password@]host[:port][/db]`. What is missing in it is left to the other options.
@@ -11,40 +10,24 @@ pub(super) struct Uri {
     pub(super) db: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum UriError {
-    Scheme,
-    Tls,
-    Port,
-    Database,
-    Escape,
-}
-
-impl fmt::Display for UriError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            UriError::Scheme => "a URI starts with redis://",
-            UriError::Tls => "TLS is not supported",
-            UriError::Port => "the port is no number up to 65535",
-            UriError::Database => "the database is no number",
-            UriError::Escape => "a % is followed by two hexadecimal digits, and the text is UTF-8",
-        })
-    }
-}
-
-impl std::error::Error for UriError {}
+// What can be wrong with it, as the user is told.
+const SCHEME: &str = "a URI starts with redis://";
+const TLS: &str = "TLS is not supported";
+const PORT: &str = "the port is no number up to 65535";
+const DATABASE: &str = "the database is no number";
+const ESCAPE: &str = "a % is followed by two hexadecimal digits, and the text is UTF-8";
 
 impl FromStr for Uri {
-    type Err = UriError;
+    type Err = &'static str;
 
-    fn from_str(text: &str) -> Result<Uri, UriError> {
+    fn from_str(text: &str) -> Result<Uri, &'static str> {
         if text.starts_with("rediss://") {
-            return Err(UriError::Tls);
+            return Err(TLS);
         }
-        let rest = text.strip_prefix("redis://").ok_or(UriError::Scheme)?;
+        let rest = text.strip_prefix("redis://").ok_or(SCHEME)?;
         let (rest, db) = match rest.split_once('/') {
             Some((rest, "")) => (rest, None),
-            Some((rest, db)) => (rest, Some(db.parse().map_err(|_| UriError::Database)?)),
+            Some((rest, db)) => (rest, Some(db.parse().map_err(|_| DATABASE)?)),
             None => (rest, None),
         };
         // A password may hold an @ of its own.
@@ -64,20 +47,20 @@ impl FromStr for Uri {
 }
 
 /// An address of version 6 stands in brackets, since it is full of colons.
-fn split_port(address: &str) -> Result<(&str, Option<u16>), UriError> {
+fn split_port(address: &str) -> Result<(&str, Option<u16>), &'static str> {
     let (host, port) = match address.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
         Some((host, "")) => (host, None),
-        Some((host, port)) => (host, Some(port.strip_prefix(':').ok_or(UriError::Port)?)),
+        Some((host, port)) => (host, Some(port.strip_prefix(':').ok_or(PORT)?)),
         None => match address.rsplit_once(':') {
             Some((host, port)) => (host, Some(port)),
             None => (address, None),
         },
     };
-    let port = port.map(|port| port.parse().map_err(|_| UriError::Port)).transpose()?;
+    let port = port.map(|port| port.parse().map_err(|_| PORT)).transpose()?;
     Ok((host, port))
 }
 
-fn unescape(text: &str) -> Result<String, UriError> {
+fn unescape(text: &str) -> Result<String, &'static str> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {
@@ -86,10 +69,10 @@ fn unescape(text: &str) -> Result<String, UriError> {
             continue;
         }
         let mut digit = || rest.next().and_then(|digit| char::from(digit).to_digit(16));
-        let (Some(high), Some(low)) = (digit(), digit()) else { return Err(UriError::Escape) };
+        let (Some(high), Some(low)) = (digit(), digit()) else { return Err(ESCAPE) };
         bytes.push((high * 16 + low) as u8);
     }
-    String::from_utf8(bytes).map_err(|_| UriError::Escape)
+    String::from_utf8(bytes).map_err(|_| ESCAPE)
 }
 
 #[cfg(test)]
@@ -112,13 +95,13 @@ mod tests {
     #[test]
     fn nonsense_is_named() {
         let cases = [
-            ("http://h", UriError::Scheme),
-            ("rediss://h", UriError::Tls),
-            ("redis://h:99999", UriError::Port),
-            ("redis://[::1]x", UriError::Port),
-            ("redis://h/x", UriError::Database),
-            ("redis://%4@h", UriError::Escape),
-            ("redis://%ff@h", UriError::Escape),
+            ("http://h", SCHEME),
+            ("rediss://h", TLS),
+            ("redis://h:99999", PORT),
+            ("redis://[::1]x", PORT),
+            ("redis://h/x", DATABASE),
+            ("redis://%4@h", ESCAPE),
+            ("redis://%ff@h", ESCAPE),
         ];
         for (text, error) in cases {
             assert_eq!(text.parse::<Uri>(), Err(error), "{text}");
