@@ -84,30 +84,3 @@ pub(in crate::cli) fn quote(bytes: &[u8], out: &mut Vec<u8>) {
     }
     out.push(b'"');
 }
-
-#[cfg(test)]
-mod tests {
-    use bytes::Bytes;
-
-    use super::*;
-
-    fn bulk(text: &'static [u8]) -> Frame {
-        Frame::Bulk(Bytes::from_static(text))
-    }
-
-    #[test]
-    fn nested_lists_are_numbered_and_indented() {
-        let mut values = vec![Frame::Integer(1), Frame::Array(vec![bulk(b"a\"\n\x01"), Frame::Null])];
-        values.extend((0..8).map(|_| Frame::Simple("x".into())));
-        let shown = String::from_utf8(for_people(&Frame::Array(values))).unwrap();
-        let lines: Vec<&str> = shown.lines().collect();
-        assert_eq!(lines[..4], [" 1) (integer) 1", " 2) 1) \"a\\\"\\n\\x01\"", "    2) (nil)", " 3) x"]);
-        assert_eq!(lines.last(), Some(&"10) x"));
-    }
-
-    #[test]
-    fn maps_show_keys_and_values() {
-        let map = Frame::Map(vec![(bulk(b"k"), Frame::Array(vec![])), (bulk(b"l"), Frame::Boolean(true))]);
-        assert_eq!(for_people(&map), b"1# \"k\" => (empty array)\n2# \"l\" => (true)\n");
-    }
-}

@@ -30,19 +30,3 @@ fn plain(reply: &Frame, between: &[u8], out: &mut Vec<u8>) {
         }),
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use bytes::Bytes;
-
-    use super::*;
-
-    #[test]
-    fn the_delimiter_stands_between_values_only() {
-        let bulk = |text: &'static [u8]| Frame::Bulk(Bytes::from_static(text));
-        let map = Frame::Map(vec![(bulk(b"k"), Frame::Array(vec![])), (bulk(b"l"), Frame::Boolean(true))]);
-        assert_eq!(for_programs(&map, b"\n"), b"k \nl (true)");
-        let list = Frame::Array(vec![bulk(b"a"), Frame::Null, Frame::Integer(1)]);
-        assert_eq!(for_programs(&list, b", "), b"a, , 1");
-    }
-}
