@@ -32,7 +32,7 @@ impl Sentinel {
             b"master" | b"replicas" | b"slaves" | b"sentinels" | b"failover" | b"ckquorum" | b"remove"
                 if !self.masters.contains_key(name) =>
             {
-                reply.error(NO_SUCH_MASTER)
+                reply.error(NO_SUCH_MASTER);
             }
             b"master" => self.show(self.masters[name].key, reply),
             b"replicas" | b"slaves" => {
@@ -74,10 +74,10 @@ impl Sentinel {
             b"pending-scripts" => self.show_scripts(reply),
             b"config" if args.len() == 4 && args.is(2, "get") => self.show_config(args, reply),
             b"config" if args.len() > 4 && args.len() % 2 == 1 && args.is(2, "set") => {
-                self.set_config(args, reply)
+                self.set_config(args, reply);
             }
             b"config" => {
-                reply.error("ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.")
+                reply.error("ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.");
             }
             _ => return false,
         }

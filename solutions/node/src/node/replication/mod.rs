@@ -34,7 +34,7 @@ impl Node {
         self.in_replication_during(self.activity(), event)
     }
 
-    /// The same for one of many events, between which the activity does not change.
+    /// The same with an activity that was looked up before: once is enough for all commands of a batch.
     #[inline]
     fn in_replication_during<T>(
         &mut self,

@@ -24,10 +24,12 @@ fn write(reply: &Frame, out: &mut Vec<u8>) {
         Frame::Null => out.extend_from_slice(b"NULL"),
         Frame::Boolean(value) => out.extend_from_slice(if *value { b"true" } else { b"false" }),
         Frame::Array(values) | Frame::Set(values) | Frame::Push(values) => {
-            separated(values, b",", out, write)
+            separated(values, b",", out, write);
         }
         Frame::Map(pairs) => separated(pairs, b",", out, |(key, value), out| {
-            separated(&[key, value], b",", out, |part, out| write(part, out))
+            write(key, out);
+            out.push(b',');
+            write(value, out);
         }),
     }
 }
