@@ -6,26 +6,11 @@ use std::fmt::Write;
 use core_types::{Args, NodeId, Reply, Slot, SlotRange};
 
 use super::arguments::{Refusal, known_at};
-use super::state::MESSAGE_TYPES;
 use super::{Cluster, Context, Flag, Member};
 use crate::config::{Config, EndpointType};
 use crate::layers::sharding::ranges;
 use crate::layers::wire::Encoder;
-
-/// Messages of the bus as `CLUSTER INFO` calls them.
-const TYPES: [&str; MESSAGE_TYPES] = [
-    "ping",
-    "pong",
-    "meet",
-    "fail",
-    "publish",
-    "auth-req",
-    "auth-ack",
-    "update",
-    "mfstart",
-    "module",
-    "publishshard",
-];
+use crate::reply::ReplyExt;
 
 impl Cluster {
     /// `CLUSTER NODES`
@@ -63,7 +48,7 @@ impl Cluster {
         line("cluster_current_epoch", &self.current_epoch);
         line("cluster_my_epoch", &self.head_of(self.myself()).config_epoch);
         for (word, counts) in [("sent", &self.sent), ("received", &self.received)] {
-            for (name, count) in TYPES.iter().zip(counts).filter(|(_, count)| **count > 0) {
+            for (name, count) in bus::Kind::ALL.iter().zip(counts).filter(|(_, count)| **count > 0) {
                 line(&format!("cluster_stats_messages_{name}_{word}"), count);
             }
             line(&format!("cluster_stats_messages_{word}"), &counts.iter().sum::<u64>());
@@ -85,11 +70,6 @@ impl Cluster {
             }
         }
         found
-    }
-
-    /// A replica that clients may be told of (`isReplicaAvailable`).
-    fn is_usable(member: &Member) -> bool {
-        !member.has_failed() && (member.is_myself() || member.offset.0 > 0)
     }
 }
 
@@ -117,31 +97,33 @@ impl Context<'_> {
         }
     }
 
+    /// A replica that clients may be told of (`isReplicaAvailable`).
     fn is_usable(&self, member: &Member) -> bool {
-        match member.is_myself() {
-            true => self.data.announced_offset.0 > 0 && !member.has_failed(),
-            false => Cluster::is_usable(member),
-        }
+        !member.has_failed() && self.offset_of(member) > 0
+    }
+
+    fn offset_of(&self, member: &Member) -> u64 {
+        if member.is_myself() { self.data.announced_offset.0 } else { member.offset.0 }
     }
 
     /// One node of a stretch: how it is named by preference, its port, its id, and how else it is known.
     fn show_endpoint(&self, reply: &mut Encoder<'_>, member: &Member) {
         let preferred = self.config.cluster_preferred_endpoint_type;
         reply.array(4);
-        match preferred {
-            EndpointType::Unknown => reply.null(),
-            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
-        }
+        self.show_name(reply, member);
         reply.integer(member.port.into());
         reply.bulk(member.id.as_str().as_bytes());
         let ip = (preferred != EndpointType::Ip).then_some(("ip", &member.ip));
         let name = (preferred != EndpointType::Hostname && !member.hostname.is_empty())
             .then_some(("hostname", &member.hostname));
         let more: Vec<_> = ip.into_iter().chain(name).collect();
-        reply.map(more.len());
-        for (key, value) in more {
-            reply.bulk(key.as_bytes());
-            reply.bulk(value.as_bytes());
+        reply.fields(&more);
+    }
+
+    fn show_name(&self, reply: &mut Encoder<'_>, member: &Member) {
+        match self.config.cluster_preferred_endpoint_type {
+            EndpointType::Unknown => reply.null(),
+            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
         }
     }
 
@@ -172,33 +154,24 @@ impl Context<'_> {
     }
 
     fn show_member(&self, reply: &mut Encoder<'_>, member: &Member) {
-        let offset = if member.is_myself() { self.data.announced_offset.0 } else { member.offset.0 };
+        let offset = self.offset_of(member);
         let health = match () {
             () if member.has_failed() || member.may_have_failed() => "fail",
             () if !member.is_master() && offset == 0 => "loading",
             () => "online",
         };
         reply.map(if member.hostname.is_empty() { 7 } else { 8 });
-        let text = |reply: &mut Encoder<'_>, name: &str, value: &str| {
-            reply.bulk(name.as_bytes());
-            reply.bulk(value.as_bytes());
-        };
-        text(reply, "id", member.id.as_str());
-        reply.bulk(b"port");
-        reply.integer(member.port.into());
-        text(reply, "ip", &member.ip);
+        reply.field("id", member.id.as_str());
+        reply.number_field("port", member.port.into());
+        reply.field("ip", &member.ip);
         reply.bulk(b"endpoint");
-        match self.config.cluster_preferred_endpoint_type {
-            EndpointType::Unknown => reply.null(),
-            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
-        }
+        self.show_name(reply, member);
         if !member.hostname.is_empty() {
-            text(reply, "hostname", &member.hostname);
+            reply.field("hostname", &member.hostname);
         }
-        text(reply, "role", if member.is_master() { "master" } else { "replica" });
-        reply.bulk(b"replication-offset");
-        reply.integer(offset as i64);
-        text(reply, "health", health);
+        reply.field("role", if member.is_master() { "master" } else { "replica" });
+        reply.number_field("replication-offset", offset as i64);
+        reply.field("health", health);
     }
 
     /// `CLUSTER REPLICAS id`: a line for each.

@@ -1,11 +1,11 @@
 use bytes::{Buf, BytesMut};
-use core_types::{Endpoint, Millis, Offset, Protocol};
+use core_types::{Endpoint, Frame, Millis, Offset, Protocol};
 
 use crate::acl::UserId;
 use crate::effect::ConnId;
 use crate::layers::redirection::Says;
 use crate::layers::trees::OverLimit;
-use crate::layers::wire::{CommandDecoder, Encoder};
+use crate::layers::wire::{CommandDecoder, Encoder, FrameDecoder};
 use crate::node::barrier::Holds;
 use crate::node::blocking::Blocked;
 use crate::node::cluster::BusConn;
@@ -39,6 +39,27 @@ pub(crate) struct Input {
     pub(crate) pending: BytesMut,
 }
 
+/// What another server answers on a connection that we have opened.
+#[derive(Debug, Default)]
+pub(crate) struct Answers {
+    decoder: FrameDecoder,
+    buffer: BytesMut,
+}
+
+impl Answers {
+    /// The answers that these bytes complete, and whether something follows them that is no answer.
+    pub(crate) fn receive(&mut self, data: &[u8]) -> (Vec<Frame>, bool) {
+        self.buffer.extend_from_slice(data);
+        let mut frames = Vec::new();
+        loop {
+            match self.decoder.decode(&mut self.buffer) {
+                Ok(Some(frame)) => frames.push(frame),
+                end => return (frames, end.is_err()),
+            }
+        }
+    }
+}
+
 /// Which commands of a client are answered: `CLIENT REPLY`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Replies {
@@ -54,7 +75,7 @@ pub(crate) enum Replies {
 }
 
 /// One connection.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Conn {
     pub(crate) id: ConnId,
     /// What `CLIENT ID` shows: grows by one with each connection.
@@ -142,49 +163,6 @@ impl Conn {
         addr.map_or(true, |addr| addr.ip().to_canonical().is_loopback())
     }
 
-    pub(crate) fn new(id: ConnId, client_id: u64, addr: String, local_addr: String, now: Millis) -> Conn {
-        Conn {
-            id,
-            client_id,
-            kind: Kind::Client,
-            addr,
-            local_addr,
-            target: None,
-            heard: false,
-            name: Vec::new(),
-            db: 0,
-            protocol: Protocol::Resp2,
-            authenticated: false,
-            user: UserId::default(),
-            since: now,
-            last_input: now,
-            last_command: "NULL",
-            input: Input::default(),
-            out: BytesMut::new(),
-            sent: 0,
-            holds: Holds::default(),
-            connecting: false,
-            queued: false,
-            closing: false,
-            throttled: false,
-            transaction: None,
-            watched: Vec::new(),
-            watch_broken: false,
-            blocked: None,
-            postponed: false,
-            is_monitor: false,
-            no_evict: false,
-            replies: Replies::On,
-            reply_begins: usize::MAX,
-            over_limit: OverLimit::default(),
-            spoken_at: Offset(0),
-            subscriptions: Subscriptions::new(),
-            names: 0,
-            hello: Hello::default(),
-            says: Says::default(),
-        }
-    }
-
     /// About how many bytes are there for it alone: its buffers, what it has queued, watches and listens to. An argument
     /// counts from the moment at which its length is known: who announces too much need not send it first.
     pub(crate) fn memory(&self) -> usize {
@@ -264,26 +242,29 @@ impl Conns {
         let entry = &mut self.slots[slot as usize];
         let id = ConnId { slot, generation: entry.generation };
         self.next_client_id += 1;
-        entry.conn = Some(Box::new(Conn::new(id, self.next_client_id, addr, local_addr, now)));
+        entry.conn = Some(Box::new(Conn {
+            id,
+            client_id: self.next_client_id,
+            addr,
+            local_addr,
+            since: now,
+            last_input: now,
+            last_command: "NULL",
+            reply_begins: usize::MAX,
+            ..Conn::default()
+        }));
         self.open += 1;
         id
     }
 
-    /// Forgets a connection. False if it was not open (or is taken out right now).
+    /// Forgets a connection. `None` if it was not open (or is taken out right now).
     pub(crate) fn remove(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let slot = self.slot_mut(id)?;
         let conn = slot.conn.take()?;
-        self.forget(id);
+        slot.generation = slot.generation.wrapping_add(1);
+        self.free.push(id.slot);
+        self.open -= 1;
         Some(conn)
-    }
-
-    /// The second half of `remove`, for a connection that was taken out.
-    pub(crate) fn forget(&mut self, id: ConnId) {
-        if let Some(slot) = self.slot_mut(id) {
-            slot.generation = slot.generation.wrapping_add(1);
-            self.free.push(id.slot);
-            self.open -= 1;
-        }
     }
 
     pub(crate) fn get(&self, id: ConnId) -> Option<&Conn> {

@@ -6,6 +6,7 @@ use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId, show_byt
 use super::{Sentinel, Settings};
 use crate::layers::watching::Kind;
 use crate::quoted::quoted;
+use crate::reply::ReplyExt;
 
 /// What a line of the file can complain about; Redis's words.
 type Complaint = String;
@@ -24,56 +25,57 @@ impl Sentinel {
         may_run: &dyn Fn(&str) -> bool,
         reply: &mut dyn Reply,
     ) {
-        let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
-        let name = text(2);
+        let name = String::from_utf8_lossy(&args[2]).into_owned();
         if !self.masters.contains_key(&name) {
             return reply.error("ERR No such master with that name");
         }
+        let outcome = self.set_options(&name, args, may_run);
+        self.save();
+        reply.done(outcome);
+    }
+
+    fn set_options(
+        &mut self,
+        name: &str,
+        args: Args<'_>,
+        may_run: &dyn Fn(&str) -> bool,
+    ) -> Result<(), String> {
+        let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
         let mut index = 3;
         while index < args.len() {
             let option = text(index).to_ascii_lowercase();
             let count = values_of(&option);
             if !is_option(&option) || index + count >= args.len() {
-                self.save();
                 let option = text(index);
-                return reply.error(&format!(
-                    "ERR Unknown option or number of arguments for SENTINEL SET '{option}'"
-                ));
+                return Err(format!("ERR Unknown option or number of arguments for SENTINEL SET '{option}'"));
             }
             if self.deny_scripts_reconfig && option.ends_with("-script") {
-                self.save();
-                return reply.error(
-                    "ERR Reconfiguration of scripts path is denied for security reasons. Check the \
-                     deny-scripts-reconfig configuration directive in your Sentinel configuration",
-                );
+                return Err("ERR Reconfiguration of scripts path is denied for security reasons. Check the \
+                     deny-scripts-reconfig configuration directive in your Sentinel configuration"
+                    .into());
             }
             let values: Vec<String> = (1..=count).map(|more| text(index + more)).collect();
             if option.ends_with("-script") && !values[0].is_empty() && !may_run(&values[0]) {
-                self.save();
                 let which =
                     if option == "notification-script" { "Notification" } else { "Client reconfiguration" };
-                return reply.error(&format!("ERR {which} script seems non existing or non executable"));
+                return Err(format!("ERR {which} script seems non existing or non executable"));
             }
-            let settings = &mut self.master_mut(&name).settings;
-            if let Err(wrong) = set_option(settings, &option, &values) {
-                self.save();
-                let option = text(index);
-                return reply.error(&format!("ERR Invalid argument '{wrong}' for SENTINEL SET '{option}'"));
-            }
-            let key = self.masters[&name].key;
+            set_option(&mut self.master_mut(name).settings, &option, &values).map_err(|wrong| {
+                format!("ERR Invalid argument '{wrong}' for SENTINEL SET '{}'", text(index))
+            })?;
+            let key = self.masters[name].key;
             let shown = if option == "auth-pass" { "******".into() } else { values.join(" ") };
             self.event(LogLevel::Warning, "+set", key, &format!(" {option} {shown}"));
             if option.starts_with("auth-") {
                 // They log in anew.
                 self.close_links(key);
-                for replica in self.masters[&name].replicas.clone() {
+                for replica in self.masters[name].replicas.clone() {
                     self.close_links(replica);
                 }
             }
             index += 1 + count;
         }
-        self.save();
-        reply.simple("OK");
+        Ok(())
     }
 
     /// A line `sentinel …` of the file, without that first word.
@@ -82,7 +84,6 @@ impl Sentinel {
     /// What is wrong with it.
     pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), Complaint> {
         self.now = now;
-        let unknown = || "Unrecognized sentinel configuration statement.".to_string();
         let no_master = || "No such master with specified name.".to_string();
         // The bare word says nothing, and does nothing.
         let Some((&name, rest)) = words.split_first() else { return Ok(()) };
@@ -99,33 +100,17 @@ impl Sentinel {
                     failover_timeout: self.defaults.failover_timeout,
                     ..Settings::new(quorum)
                 };
-                self.monitor(now, name, at, settings).map_err(|()| "Duplicate master name.".to_string())
+                self.monitor(now, name, at, settings).map_err(|()| "Duplicate master name.")?;
             }
             ("myid", [id]) => {
                 self.id = RunId::parse(id.as_bytes()).map_err(|_| "Malformed Sentinel id in myid option.")?;
                 self.named = true;
-                Ok(())
             }
-            ("current-epoch", [epoch]) => {
-                self.current_epoch = self.current_epoch.max(read_epoch(epoch));
-                Ok(())
-            }
-            ("announce-ip", [ip]) => {
-                self.announce_ip = Some(ip.to_string()).filter(|ip| !ip.is_empty());
-                Ok(())
-            }
-            ("announce-port", [port]) => {
-                self.announce_port = port.parse().ok().filter(|port| *port != 0);
-                Ok(())
-            }
-            ("sentinel-user", [user]) => {
-                self.peer_user = Some(user.to_string());
-                Ok(())
-            }
-            ("sentinel-pass", [password]) => {
-                self.peer_password = Some(password.to_string());
-                Ok(())
-            }
+            ("current-epoch", [epoch]) => self.current_epoch = self.current_epoch.max(read_epoch(epoch)),
+            ("announce-ip", [ip]) => self.announce_ip = Some(ip.to_string()).filter(|ip| !ip.is_empty()),
+            ("announce-port", [port]) => self.announce_port = port.parse().ok().filter(|port| *port != 0),
+            ("sentinel-user", [user]) => self.peer_user = Some(user.to_string()),
+            ("sentinel-pass", [password]) => self.peer_password = Some(password.to_string()),
             ("resolve-hostnames" | "announce-hostnames" | "deny-scripts-reconfig", [value]) => {
                 let yes = match value.to_ascii_lowercase().as_str() {
                     "yes" => true,
@@ -137,7 +122,6 @@ impl Sentinel {
                     "announce-hostnames" => self.announce_hostnames = yes,
                     _ => self.deny_scripts_reconfig = yes,
                 }
-                Ok(())
             }
             ("config-epoch" | "leader-epoch", [master, epoch]) => {
                 let master = self.masters.get_mut(*master).ok_or_else(no_master)?;
@@ -149,16 +133,14 @@ impl Sentinel {
                 } else {
                     master.ballot.leader_epoch = epoch;
                 }
-                Ok(())
             }
             ("known-slave" | "known-replica", [master, host, port]) => {
                 let at = self.endpoint(host, port)?;
                 self.masters.get(*master).ok_or_else(no_master)?;
-                let found = self.add_replica(master, at);
-                found.map(|_| ()).ok_or("Duplicate hostname and port for replica.".into())
+                self.add_replica(master, at).ok_or("Duplicate hostname and port for replica.")?;
             }
             // The old form, without an id, is of no use.
-            ("known-sentinel", [_, _, _]) => Ok(()),
+            ("known-sentinel", [_, _, _]) => {}
             ("known-sentinel", [master, host, port, id]) => {
                 let at = self.endpoint(host, port)?;
                 let known = &self.masters.get(*master).ok_or_else(no_master)?.sentinels;
@@ -168,14 +150,14 @@ impl Sentinel {
                     return Err("Duplicate runid for sentinel.".into());
                 }
                 self.add_sentinel(master, at, id);
-                Ok(())
             }
             (option, [master, values @ ..]) if is_line(option) && values.len() == values_of(option) => {
                 let settings = &mut self.masters.get_mut(*master).ok_or_else(no_master)?.settings;
-                set_by_line(settings, option, values)
+                set_by_line(settings, option, values)?;
             }
-            _ => Err(unknown()),
+            _ => return Err("Unrecognized sentinel configuration statement.".into()),
         }
+        Ok(())
     }
 
     /// All lines that make this sentinel go on where it is, each with the `sentinel` in front.
@@ -365,11 +347,5 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
 }
 
 fn set<T>(place: &mut T, value: Option<T>) -> bool {
-    match value {
-        Some(value) => {
-            *place = value;
-            true
-        }
-        None => false,
-    }
+    value.map(|value| *place = value).is_some()
 }

@@ -8,12 +8,13 @@ use keyspace::Keyspace;
 
 use crate::address::ip_of;
 use crate::cluster::{Context, Data, LinkId, Member, Output};
-use crate::effect::{ConnId, Effect, Peer};
+use crate::effect::{ConnId, Peer};
 use crate::layers::one_replica::ReplicaOf;
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
 use crate::node::conn::{Conn, Kind};
 use crate::node::pubsub::Space;
+use crate::reply::ReplyExt;
 
 /// A node that does not read our answers, and is no member, is cut off when so many bytes of them wait. Redis keeps all of
 /// them.
@@ -83,12 +84,9 @@ impl Node {
         match output {
             Output::Log { level, text } => self.log(level, text),
             Output::Connect { link, to } => {
-                let id = self.conns.open(to.to_string(), String::new(), self.now);
-                self.make_bus_conn(id, Some(link));
-                if let Some(conn) = self.conns.get_mut(id) {
-                    conn.authenticated = true;
-                }
-                self.ask(Effect::Connect { conn: id, to });
+                let kind = self.new_bus_conn(Some(link));
+                let id = self.connect(to, kind);
+                self.cluster_host.bus.by_link.insert(link, id);
             }
             Output::Send { link, packet, after } => {
                 let Some(id) = self.cluster_host.bus.by_link.get(&link).copied() else { return };
@@ -125,17 +123,12 @@ impl Node {
         }
     }
 
-    fn make_bus_conn(&mut self, id: ConnId, link: Option<LinkId>) {
+    fn new_bus_conn(&mut self, link: Option<LinkId>) -> Kind {
         // The longest message of `PUBLISH` that another node may send: a channel and a message, each as long as a client
         // may send it.
         let longest = (self.config.proto_max_bulk_len as u64).saturating_mul(2);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind = Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }));
-            self.cluster_host.bus.open += 1;
-        }
-        if let Some(link) = link {
-            self.cluster_host.bus.by_link.insert(link, id);
-        }
+        self.cluster_host.bus.open += 1;
+        Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }))
     }
 
     /// Another node has connected to our bus port.
@@ -146,7 +139,11 @@ impl Node {
         let ready = !self.persistence.is_loading();
         let accept = |context: &mut Context<'_>| context.accept(ip_of(&peer.addr), ip_of(&peer.local_addr));
         let link = if ready { self.in_cluster(accept) } else { None };
-        self.make_bus_conn(id, link);
+        let kind = self.new_bus_conn(link);
+        if let Some(conn) = self.conns.get_mut(id) {
+            conn.kind = kind;
+        }
+        self.cluster_host.bus.by_link.extend(link.map(|link| (link, id)));
         self.log(LogLevel::Verbose, format!("Accepting cluster node connection from {}", peer.addr));
         if link.is_none() {
             self.close(id);
@@ -336,19 +333,12 @@ impl Node {
             let (waiting, held) = self.bus_waiting(link.id);
             let events = if waiting > 0 { "rw" } else { "r" };
             reply.map(6);
-            for (name, value) in
-                [("direction", direction), ("node", id.as_str()), ("create-time", ""), ("events", events)]
-            {
-                reply.bulk(name.as_bytes());
-                match name {
-                    "create-time" => reply.integer(link.created.0 as i64),
-                    _ => reply.bulk(value.as_bytes()),
-                }
-            }
-            reply.bulk(b"send-buffer-allocated");
-            reply.integer(held as i64);
-            reply.bulk(b"send-buffer-used");
-            reply.integer(waiting as i64);
+            reply.field("direction", direction);
+            reply.field("node", id.as_str());
+            reply.number_field("create-time", link.created.0 as i64);
+            reply.field("events", events);
+            reply.number_field("send-buffer-allocated", held as i64);
+            reply.number_field("send-buffer-used", waiting as i64);
         }
     }
 

@@ -9,7 +9,7 @@ use crate::effect::Effect;
 use crate::layers::wire::parse_integer;
 use crate::node::Node;
 use crate::node::conn::Conn;
-use crate::node::persistence::wait_for_end;
+use crate::reply::ReplyExt;
 use crate::table::help;
 
 /// `DEBUG subcommand`
@@ -22,7 +22,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         );
     }
     match (args[1].to_ascii_lowercase().as_slice(), args.len()) {
-        (b"help", 2) => help::answer(&mut conn.encoder(), help::DEBUG),
+        (b"help", 2) => help::answer(&mut conn.encoder(), "DEBUG", help::DEBUG),
         (b"sleep", 3) => {
             let seconds: f64 = String::from_utf8_lossy(&args[2]).parse().unwrap_or(0.0);
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);
@@ -57,7 +57,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             conn.encoder().error("ERR DEBUG LOADAOF needs a master: a replica's stream cannot wait");
         }
         (b"loadaof", 2) => {
-            wait_for_end(node, conn, args);
+            node.blocking.block_until_done(conn, args);
             node.begin_loading_aof(conn.id);
         }
         (b"aof-flush-sleep", 3) => {
@@ -85,15 +85,9 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.replication.append(conn.db, args.from(2));
             conn.encoder().simple("OK");
         }
-        (b"drop-cluster-packet-filter", 3) => {
-            let done = node.drop_packets(args);
-            done_or_not(conn, done);
-        }
-        (b"clusterlink", 5) if args.is(2, "kill") => {
-            let done = node.kill_bus_links(args);
-            done_or_not(conn, done);
-        }
-        (b"config-rewrite-force-all", 2) => rewrite::rewrite_all(node, conn, args),
+        (b"drop-cluster-packet-filter", 3) => conn.encoder().done(node.drop_packets(args)),
+        (b"clusterlink", 5) if args.is(2, "kill") => conn.encoder().done(node.kill_bus_links(args)),
+        (b"config-rewrite-force-all", 2) => rewrite::rewrite(node, conn, args, true),
         (b"pause-cron", 3) => {
             node.pause_cron(&args[2] != b"0");
             conn.encoder().simple("OK");
@@ -111,13 +105,6 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
                 "ERR unknown subcommand or wrong number of arguments for '{sub:.128}'. Try DEBUG HELP."
             ));
         }
-    }
-}
-
-fn done_or_not(conn: &mut Conn, done: Result<(), String>) {
-    match done {
-        Ok(()) => conn.encoder().simple("OK"),
-        Err(text) => conn.encoder().error(&text),
     }
 }
 
@@ -166,7 +153,7 @@ fn reload(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         return conn.encoder().error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.");
     }
     match node.begin_reload(conn.id, !says("nosave"), says("noflush") || says("merge")) {
-        None => wait_for_end(node, conn, args),
+        None => node.blocking.block_until_done(conn, args),
         Some(Ok(())) => conn.encoder().simple("OK"),
         Some(Err(_)) => conn.encoder().error("ERR Error trying to load the RDB dump"),
     }

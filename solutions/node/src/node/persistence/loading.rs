@@ -20,11 +20,12 @@ use super::manifest::Manifest;
 use super::reload::Reload;
 use super::replay::Commands;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
+use crate::layers::sharding::key_slot;
 use crate::node::Node;
 use crate::replication::Saved;
 
 pub(crate) struct Loading {
-    begun: Millis,
+    pub(super) begun: Millis,
     file: FileId,
     pub(super) name: String,
     pub(super) stage: Stage,
@@ -107,10 +108,6 @@ impl Loading {
     /// The files of an earlier run are read, and ours are being opened.
     pub(super) fn is_opening(&self) -> bool {
         matches!(self.stage, Stage::Named)
-    }
-
-    pub(super) fn begun(&self) -> Millis {
-        self.begun
     }
 }
 
@@ -328,7 +325,7 @@ impl Node {
         Stage::Rdb(Box::new(self.loader()))
     }
 
-    pub(super) fn loader(&mut self) -> rdb::Loader {
+    pub(in crate::node) fn loader(&mut self) -> rdb::Loader {
         let options = rdb::Options {
             compact: self.config.compact,
             usage: self.config.usage(),
@@ -337,7 +334,9 @@ impl Node {
         };
         let seed = self.rng.next_u64();
         let mut loader = rdb::Loader::new(self.config.databases, seed, options);
-        self.index_slots_of(&mut loader);
+        if self.config.cluster_enabled {
+            loader.index_slots(key_slot);
+        }
         loader
     }
 
@@ -434,7 +433,7 @@ impl Node {
     fn loaded(&mut self, mut loading: Box<Loading>) {
         self.persistence.dirty_at_save = self.persistence.changes;
         if let Some(client) = loading.client {
-            if !self.persistence.aof.is_on() {
+            if !self.persistence.aof.on {
                 self.persistence.aof.manifest = loading.manifest;
             }
             self.warn("Append Only File loaded by DEBUG LOADAOF");

@@ -10,9 +10,9 @@ mod halt;
 mod load;
 mod newer;
 
-use core_types::{Endpoint, Millis, Role};
+use core_types::{Millis, Role};
 
-use crate::effect::{ConnId, Effect};
+use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::Kind;
 use crate::replication::{Activity, Context, Output};
@@ -31,7 +31,18 @@ pub(super) struct ReplicationHost {
 impl Node {
     /// Lets replication deal with an event, and does what it asks for.
     pub(super) fn in_replication<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
-        let result = event(&mut self.replication_context());
+        self.in_replication_during(self.activity(), event)
+    }
+
+    /// The same with an activity that was looked up before: once is enough for all commands of a batch.
+    #[inline]
+    fn in_replication_during<T>(
+        &mut self,
+        activity: Activity,
+        event: impl FnOnce(&mut Context<'_>) -> T,
+    ) -> T {
+        let Node { replication, config, rng, .. } = self;
+        let result = event(&mut Context { replication, now: self.now, config, rng, activity });
         // Most commands of our master's stream ask for nothing.
         if self.replication.has_outputs() {
             self.serve_replication();
@@ -40,15 +51,13 @@ impl Node {
     }
 
     #[inline]
-    fn replication_context(&mut self) -> Context<'_> {
-        let activity = Activity {
+    fn activity(&self) -> Activity {
+        Activity {
             is_saving: self.persistence.job.is_some(),
             in_transaction: self.propagation.in_unit(),
             is_paused: self.is_paused(),
             is_handing_over: self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing()),
-        };
-        let Node { replication, config, rng, .. } = self;
-        Context { replication, now: self.now, config, rng, activity }
+        }
     }
 
     fn serve_replication(&mut self) {
@@ -65,7 +74,7 @@ impl Node {
             Output::Abort(replica) => self.drop_now(replica),
             Output::BeginSnapshot => self.begin_replica_job(),
             Output::EmptySnapshot(replica) => self.send_empty_snapshot(replica),
-            Output::Connect(to) => self.connect_to_master(to),
+            Output::Connect(to) => self.replication_host.master = Some(self.connect(to, Kind::MasterLink)),
             Output::SendToMaster(bytes) => {
                 if let Some(master) = self.replication_host.master {
                     self.send_raw(master, &bytes);
@@ -102,16 +111,6 @@ impl Node {
             }
             Output::CompletenessChanged => _ = self.in_cluster(|context| context.configure()),
         }
-    }
-
-    fn connect_to_master(&mut self, to: Endpoint) {
-        let id = self.conns.open(to.to_string(), String::new(), self.now);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind = Kind::MasterLink;
-            conn.authenticated = true;
-        }
-        self.replication_host.master = Some(id);
-        self.ask(Effect::Connect { conn: id, to });
     }
 
     /// A connection is established, which may be the one to our master.

@@ -4,10 +4,9 @@ use bytes::BytesMut;
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, write_command};
 
 use super::Request;
-use crate::effect::{ConnId, Effect};
-use crate::layers::wire::FrameDecoder;
+use crate::effect::ConnId;
 use crate::node::Node;
-use crate::node::conn::{Conn, Kind};
+use crate::node::conn::{Answers, Conn, Kind};
 
 /// How long a connection is kept for the next time, and how many of them (`MIGRATE_SOCKET_CACHE_TTL` and
 /// `MIGRATE_SOCKET_CACHE_ITEMS` in Redis's `cluster.c`).
@@ -15,11 +14,9 @@ const KEPT_FOR: Millis = Millis::from_secs(10);
 const MOST_KEPT: usize = 64;
 
 /// What a connection to another node has heard, and not yet understood.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(crate) struct MigrateSocket {
-    to: Option<Endpoint>,
-    decoder: FrameDecoder,
-    buffer: BytesMut,
+    answers: Answers,
     /// The database that is selected at the other side, if we know.
     db: Option<i64>,
 }
@@ -35,19 +32,12 @@ pub(crate) enum Ended {
     Silent,
 }
 
-impl std::fmt::Debug for MigrateSocket {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "socket to {:?}", self.to)
-    }
-}
-
 /// One `MIGRATE` on its way.
 pub(crate) struct Migration {
     pub(super) client: ConnId,
     /// The database here.
     pub(super) db: usize,
-    pub(super) keys: Vec<Box<[u8]>>,
-    pub(super) copy: bool,
+    pub(super) request: Request,
     /// This node was a replica, of its own will one that writes, when it began.
     pub(super) on_replica: bool,
     /// What the other side has taken.
@@ -56,10 +46,6 @@ pub(crate) struct Migration {
     pub(super) failure: Option<String>,
     /// Without a sign of progress it ends here.
     pub(super) deadline: Millis,
-    to: Endpoint,
-    to_db: i64,
-    timeout: Millis,
-    auth: Option<ArgsBuf>,
     commands: Vec<ArgsBuf>,
     /// Answers before the first key's that are still to come.
     preludes: usize,
@@ -77,23 +63,14 @@ pub(crate) struct Migration {
 
 impl Migration {
     pub(super) fn new(client: ConnId, db: usize, request: Request, commands: Vec<ArgsBuf>) -> Migration {
-        let auth = request.auth.map(|(user, password)| match user {
-            Some(user) => ArgsBuf::from_parts([&b"AUTH"[..], &user, &password]),
-            None => ArgsBuf::from_parts([&b"AUTH"[..], &password]),
-        });
         Migration {
             client,
             db,
-            keys: request.keys,
-            copy: request.copy,
+            request,
             on_replica: false,
             arrived: Vec::new(),
             failure: None,
             deadline: Millis::ZERO,
-            to: request.to,
-            to_db: request.db,
-            timeout: request.timeout,
-            auth,
             commands,
             preludes: 0,
             selects: false,
@@ -121,7 +98,7 @@ impl Migration {
             selected = !(error.is_some() && self.selects && self.preludes == 0);
         } else {
             if error.is_none() && self.failure.is_none() || error.is_none() && self.answered > 0 {
-                self.arrived.extend(self.keys.get(self.answered).cloned());
+                self.arrived.extend(self.request.keys.get(self.answered).cloned());
             }
             self.answered += 1;
         }
@@ -136,10 +113,10 @@ impl Node {
     /// Sends the keys of a migration: by a connection that is kept, or a new one.
     pub(super) fn send_migration(&mut self, mut migration: Migration, may_reuse: bool) {
         let kept = match may_reuse {
-            true => self.cluster_host.migrations.idle.get_mut(&migration.to).and_then(Vec::pop),
+            true => self.cluster_host.migrations.idle.get_mut(&migration.request.to).and_then(Vec::pop),
             false => None,
         };
-        migration.deadline = self.now + migration.timeout;
+        migration.deadline = self.now + migration.request.timeout;
         migration.second_hand = kept.is_some();
         match kept {
             Some((id, _)) => {
@@ -148,36 +125,25 @@ impl Node {
                 self.cluster_host.migrations.running.insert(id, migration);
             }
             None => {
-                let id = self.new_socket(migration.to.clone());
+                let id = self.connect(migration.request.to.clone(), Kind::Migrate(Box::default()));
                 self.cluster_host.migrations.running.insert(id, migration);
             }
         }
     }
 
-    fn new_socket(&mut self, to: Endpoint) -> ConnId {
-        let id = self.conns.open(to.to_string(), String::new(), self.now);
-        if let Some(conn) = self.conns.get_mut(id) {
-            conn.kind =
-                Kind::Migrate(Box::new(MigrateSocket { to: Some(to.clone()), ..MigrateSocket::default() }));
-            conn.authenticated = true;
-        }
-        self.ask(Effect::Connect { conn: id, to });
-        id
-    }
-
     fn load_socket(&mut self, id: ConnId, migration: &mut Migration) {
         let Some(Kind::Migrate(socket)) = self.conns.get(id).map(|conn| &conn.kind) else { return };
         let mut bytes = BytesMut::new();
-        if let Some(auth) = &migration.auth {
+        if let Some(auth) = &migration.request.auth {
             write_command(&mut bytes, auth.as_args().iter());
         }
         // Another user may have another database by default; it costs little to say it again.
-        migration.selects = socket.db != Some(migration.to_db);
+        migration.selects = socket.db != Some(migration.request.db);
         if migration.selects {
-            let select = ArgsBuf::from_parts(["SELECT".to_string(), migration.to_db.to_string()]);
+            let select = ArgsBuf::from_parts(["SELECT".to_string(), migration.request.db.to_string()]);
             write_command(&mut bytes, select.as_args().iter());
         }
-        migration.preludes = usize::from(migration.auth.is_some()) + usize::from(migration.selects);
+        migration.preludes = usize::from(migration.request.auth.is_some()) + usize::from(migration.selects);
         for command in &migration.commands {
             write_command(&mut bytes, command.as_args().iter());
         }
@@ -187,7 +153,7 @@ impl Node {
     pub(crate) fn migrate_connected(&mut self, id: ConnId) {
         let Some(mut migration) = self.cluster_host.migrations.running.remove(&id) else { return };
         migration.connected = true;
-        migration.deadline = self.now + migration.timeout;
+        migration.deadline = self.now + migration.request.timeout;
         self.load_socket(id, &mut migration);
         self.cluster_host.migrations.running.insert(id, migration);
     }
@@ -195,7 +161,7 @@ impl Node {
     /// Something moved: the other side is alive.
     fn socket_progress(&mut self, id: ConnId, now: Millis) {
         if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
-            migration.deadline = now + migration.timeout;
+            migration.deadline = now + migration.request.timeout;
         }
     }
 
@@ -212,21 +178,8 @@ impl Node {
     /// Bytes from the other side.
     pub(crate) fn receive_for_migrate(&mut self, mut conn: Box<Conn>, data: &[u8]) {
         let (id, now) = (conn.id, self.now);
-        let mut frames = Vec::new();
-        let mut broken = false;
-        if let Kind::Migrate(socket) = &mut conn.kind {
-            socket.buffer.extend_from_slice(data);
-            loop {
-                match socket.decoder.decode(&mut socket.buffer) {
-                    Ok(Some(frame)) => frames.push(frame),
-                    Ok(None) => break,
-                    Err(_) => {
-                        broken = true;
-                        break;
-                    }
-                }
-            }
-        }
+        let Kind::Migrate(socket) = &mut conn.kind else { return self.conns.put_back(conn) };
+        let (frames, mut broken) = socket.answers.receive(data);
         self.socket_progress(id, now);
         let mut over = false;
         if let Some(migration) = self.cluster_host.migrations.running.get_mut(&id) {
@@ -234,8 +187,8 @@ impl Node {
                 migration.heard = true;
                 let had_selects = migration.selects && migration.preludes == 1;
                 let selected = migration.take(frame);
-                if let (true, Kind::Migrate(socket)) = (had_selects, &mut conn.kind) {
-                    socket.db = selected.then_some(migration.to_db);
+                if had_selects {
+                    socket.db = selected.then_some(migration.request.db);
                 }
                 over = migration.is_over();
                 if over {
@@ -248,7 +201,7 @@ impl Node {
         }
         self.conns.put_back(conn);
         if over && let Some(migration) = self.cluster_host.migrations.running.remove(&id) {
-            self.keep_socket(id, migration.to.clone());
+            self.keep_socket(id, migration.request.to.clone());
             self.finish_migration(migration);
         }
         if broken {
@@ -293,15 +246,8 @@ impl Node {
     pub(crate) fn close_idle_migrate_sockets(&mut self) {
         let now = self.now;
         let old = |at: Millis| now.since(at) > KEPT_FOR;
-        let due: Vec<ConnId> = self
-            .cluster_host
-            .migrations
-            .idle
-            .values()
-            .flatten()
-            .filter(|(_, at)| old(*at))
-            .map(|(id, _)| *id)
-            .collect();
+        let idle = self.cluster_host.migrations.idle.values().flatten();
+        let due: Vec<ConnId> = idle.filter(|(_, at)| old(*at)).map(|(id, _)| *id).collect();
         for id in due {
             self.migrate_failed(id, Ended::Closed);
             self.close(id);
