@@ -1,0 +1,216 @@
+//! Packets that the other members send.
+
+use std::ops::Range;
+
+use bus::{Bitmap, Extension, Gossip, Header, Kind, encode, message_flag, node_flag};
+use bytes::BytesMut;
+use core_types::{Epoch, NodeId, Offset, Rng};
+
+/// The name of the others by number.
+pub(crate) fn id(number: u64) -> NodeId {
+    NodeId::random(&mut Rng::new(1000 + number))
+}
+
+/// Slots as they travel, without the help of what is tested.
+pub(crate) fn bits(slots: Range<usize>) -> Bitmap {
+    let mut bits = [0; 2048];
+    slots.for_each(|slot| bits[slot / 8] |= 1 << (slot % 8));
+    bits
+}
+
+/// A packet that somebody sends us. Ports are 7000 and 17001 unless it says otherwise.
+#[derive(Clone)]
+pub(crate) struct Word {
+    kind: Kind,
+    sender: NodeId,
+    slots: Bitmap,
+    epoch: Epoch,
+    /// The sender's current epoch, if it is not `epoch`.
+    current: Option<Epoch>,
+    master: Option<NodeId>,
+    ports: (u16, u16),
+    gossiped: Option<(NodeId, String, u16)>,
+    name: Option<String>,
+    /// Somebody that it was made to forget, and for how many more seconds.
+    forgotten: Option<(NodeId, u64)>,
+    offset: Offset,
+    /// Of the message itself: paused, with force.
+    flags: u8,
+    body: Option<What>,
+}
+
+#[derive(Clone)]
+enum What {
+    Fail(NodeId),
+    Update(NodeId, Box<Bitmap>, Epoch),
+    Message(String, String),
+    Nothing,
+}
+
+fn word(kind: Kind, sender: NodeId) -> Word {
+    let (slots, epoch) = ([0; 2048], Epoch(0));
+    Word {
+        kind,
+        sender,
+        slots,
+        epoch,
+        current: None,
+        master: None,
+        ports: (7000, 17001),
+        gossiped: None,
+        name: None,
+        forgotten: None,
+        offset: Offset(0),
+        flags: 0,
+        body: None,
+    }
+}
+
+pub(crate) fn ping(sender: NodeId) -> Word {
+    word(Kind::Ping, sender)
+}
+
+pub(crate) fn pong(sender: NodeId) -> Word {
+    word(Kind::Pong, sender)
+}
+
+pub(crate) fn meet(sender: NodeId) -> Word {
+    word(Kind::Meet, sender)
+}
+
+pub(crate) fn failure(sender: NodeId, about: NodeId) -> Word {
+    Word { body: Some(What::Fail(about)), ..word(Kind::Fail, sender) }
+}
+
+pub(crate) fn update(sender: NodeId, about: NodeId, slots: Range<usize>, epoch: u64) -> Word {
+    Word {
+        body: Some(What::Update(about, Box::new(bits(slots)), Epoch(epoch))),
+        ..word(Kind::Update, sender)
+    }
+}
+
+pub(crate) fn message(sender: NodeId, channel: &str, message: &str) -> Word {
+    Word { body: Some(What::Message(channel.into(), message.into())), ..word(Kind::Publish, sender) }
+}
+
+/// A replica asks for a vote in this epoch.
+pub(crate) fn request(sender: NodeId, epoch: u64) -> Word {
+    Word { body: Some(What::Nothing), ..word(Kind::AuthRequest, sender) }.in_epoch(epoch)
+}
+
+pub(crate) fn vote(sender: NodeId, epoch: u64) -> Word {
+    Word { body: Some(What::Nothing), ..word(Kind::AuthAck, sender) }.in_epoch(epoch)
+}
+
+/// A replica asks its master to pause.
+pub(crate) fn pause(sender: NodeId) -> Word {
+    Word { body: Some(What::Nothing), ..word(Kind::FailoverStart, sender) }
+}
+
+pub(crate) fn shard_message(sender: NodeId, channel: &str, message: &str) -> Word {
+    Word { kind: Kind::PublishShard, ..self::message(sender, channel, message) }
+}
+
+impl Word {
+    pub(crate) fn in_epoch(mut self, current: u64) -> Word {
+        self.current = Some(Epoch(current));
+        self
+    }
+
+    pub(crate) fn forced(mut self) -> Word {
+        self.flags |= message_flag::FORCE_ACK;
+        self
+    }
+
+    pub(crate) fn paused_at(mut self, offset: u64) -> Word {
+        (self.flags, self.offset) = (self.flags | message_flag::PAUSED, Offset(offset));
+        self
+    }
+
+    pub(crate) fn with_offset(mut self, offset: u64) -> Word {
+        self.offset = Offset(offset);
+        self
+    }
+
+    pub(crate) fn at(mut self, port: u16, bus_port: u16) -> Word {
+        self.ports = (port, bus_port);
+        self
+    }
+
+    pub(crate) fn owning(mut self, slots: Range<usize>, epoch: u64) -> Word {
+        (self.slots, self.epoch) = (bits(slots), Epoch(epoch));
+        self
+    }
+
+    pub(crate) fn following(mut self, master: NodeId) -> Word {
+        self.master = Some(master);
+        self
+    }
+
+    pub(crate) fn named(mut self, name: &str) -> Word {
+        self.name = Some(name.into());
+        self
+    }
+
+    pub(crate) fn forgetting(mut self, whom: NodeId, seconds: u64) -> Word {
+        self.forgotten = Some((whom, seconds));
+        self
+    }
+
+    pub(crate) fn telling(self, of: NodeId, ip: &str) -> Word {
+        self.telling_flags(of, ip, node_flag::MASTER)
+    }
+
+    pub(crate) fn telling_flags(mut self, of: NodeId, ip: &str, flags: u16) -> Word {
+        self.gossiped = Some((of, ip.into(), flags));
+        self
+    }
+
+    pub(crate) fn bytes(&self) -> BytesMut {
+        let flags = if self.master.is_some() { node_flag::REPLICA } else { node_flag::MASTER };
+        let header = Header {
+            sender: self.sender,
+            current_epoch: self.current.unwrap_or(self.epoch),
+            config_epoch: self.epoch,
+            offset: self.offset,
+            slots: &self.slots,
+            master: self.master,
+            ip: "",
+            port: self.ports.0,
+            plain_port: 0,
+            bus_port: self.ports.1,
+            flags,
+            down: false,
+            message_flags: self.flags,
+        };
+        let mut out = BytesMut::new();
+        match &self.body {
+            Some(What::Fail(about)) => encode::fail(&mut out, &header, *about),
+            Some(What::Update(about, slots, epoch)) => {
+                encode::update(&mut out, &header, *epoch, *about, slots);
+            }
+            Some(What::Message(channel, message)) => {
+                let (channel, message) = (channel.as_bytes(), message.as_bytes());
+                assert!(encode::publish(&mut out, self.kind, &header, channel, message));
+            }
+            Some(What::Nothing) => encode::plain(&mut out, self.kind, &header),
+            None => {
+                let gossiped = self.gossiped.iter().map(|(id, ip, flags)| Gossip {
+                    id: *id,
+                    ping_sent: 0,
+                    pong_received: 0,
+                    ip,
+                    port: 7100,
+                    bus_port: 17100,
+                    flags: *flags,
+                    plain_port: 0,
+                });
+                let name = self.name.as_deref().map(Extension::Hostname);
+                let forgotten = self.forgotten.map(|(id, left)| Extension::ForgottenNode(id, left));
+                let more: Vec<Extension<'_>> = name.into_iter().chain(forgotten).collect();
+                encode::beat(&mut out, self.kind, &header, gossiped, &more);
+            }
+        }
+        out
+    }
+}

@@ -1,0 +1,96 @@
+//! The node as its clients see it, without sockets.
+
+use node::Peer;
+
+use crate::harness::Process;
+
+#[test]
+fn commands_cut_anywhere_are_answered_once_and_in_order() {
+    let script = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\nPING\r\n";
+    for cut in 0..script.len() {
+        let mut process = Process::with("");
+        let conn = process.client();
+        let answer = [&script[..cut], &script[cut..]].map(|piece| {
+            process.node.receive(process.now, conn, piece);
+            process.take(conn)
+        });
+        assert_eq!(answer.concat(), "+OK\r\n$5\r\nhello\r\n+PONG\r\n", "cut at {cut}");
+    }
+}
+
+#[test]
+fn nonsense_is_answered_and_the_connection_closed() {
+    let mut process = Process::with("");
+    let conn = process.client();
+    process.tell(conn, "*1\r\n+PING\r\nPING");
+    assert_eq!(process.take(conn), "-ERR Protocol error: expected '$', got '+'\r\n");
+    assert_eq!(process.send(conn, "PING"), "", "a closing connection executes nothing");
+    assert!(process.closed(conn));
+}
+
+#[test]
+fn unknown_commands_and_wrong_counts_get_redis_s_words() {
+    let mut process = Process::with("");
+    let conn = process.client();
+    assert_eq!(
+        process.send(conn, "NOSUCH a b"),
+        "-ERR unknown command 'NOSUCH', with args beginning with: 'a' 'b' \r\n"
+    );
+    assert_eq!(process.send(conn, "GET"), "-ERR wrong number of arguments for 'get' command\r\n");
+    assert_eq!(process.send(conn, "CLIENT NOSUCH"), "-ERR unknown subcommand 'NOSUCH'. Try CLIENT HELP.\r\n");
+}
+
+#[test]
+fn without_the_password_nothing_but_auth_is_served() {
+    let mut process = Process::with("requirepass secret");
+    let conn = process.client();
+    assert_eq!(process.send(conn, "GET k"), "-NOAUTH Authentication required.\r\n");
+    assert!(process.send(conn, "AUTH wrong").starts_with("-WRONGPASS"));
+    assert_eq!(process.send(conn, "AUTH secret"), "+OK\r\n");
+    assert_eq!(process.send(conn, "GET k"), "$-1\r\n");
+}
+
+#[test]
+fn one_client_too_many_is_told_so_and_closed() {
+    let mut process = Process::with("maxclients 1");
+    process.client();
+    let second = process.client();
+    assert_eq!(process.take(second), "-ERR max number of clients reached\r\n");
+    assert!(process.closed(second));
+}
+
+#[test]
+fn protected_mode_lets_in_only_this_machine() {
+    let mut process = Process::with("");
+    let peer = Peer { addr: "192.0.2.7:40000".into(), local_addr: "192.0.2.1:6379".into(), loopback: false };
+    let stranger = process.node.accept(process.now, peer);
+    assert!(process.take(stranger).starts_with("-DENIED Redis is running in protected mode"));
+    assert!(process.closed(stranger));
+}
+
+#[test]
+fn a_client_that_never_reads_is_not_served_for_ever() {
+    let mut process = Process::with("");
+    let conn = process.client();
+    let value = "x".repeat(1 << 20);
+    process.send(conn, &format!("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${}\r\n{value}", value.len()));
+    process.tell(conn, &["GET k"; 100].join("\r\n"));
+    let waiting = process.node.pending(conn).len();
+    assert!(waiting < 18 << 20, "{waiting} bytes wait for a client that reads none");
+    assert!(!process.node.accepts_input(conn));
+
+    // Once it reads, it gets every answer.
+    let reads = std::iter::repeat_with(|| process.take(conn).len());
+    let total: usize = reads.take_while(|bytes| *bytes > 0).sum();
+    assert_eq!(total, 100 * (value.len() + "$1048576\r\n\r\n".len()));
+}
+
+#[test]
+fn hello_changes_the_protocol_of_this_connection_only() {
+    let mut process = Process::with("");
+    let (first, second) = (process.client(), process.client());
+    assert!(process.send(first, "HELLO 3").starts_with("%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n"));
+    assert_eq!(process.send(first, "GET k"), "_\r\n");
+    assert_eq!(process.send(second, "GET k"), "$-1\r\n");
+    assert_eq!(process.send(first, "HELLO 4"), "-NOPROTO unsupported protocol version\r\n");
+}

@@ -1,0 +1,241 @@
+//! Several nodes of a cluster, without sockets: a replica takes its master's place, by election and by hand, and nothing
+//! is lost that need not be.
+
+use super::{THIRDS, cluster, id};
+use crate::harness::Network;
+
+/// What one node says of another: flags, master, and so on.
+fn line_of(net: &mut Network, by: u16, of: u16) -> String {
+    let text = net.run(by, "CLUSTER NODES");
+    let line = text.lines().find(|line| line.contains(&format!(":{of}@"))).expect("a member");
+    line.split_once(' ').expect("a line").1.to_string()
+}
+
+/// Lets time pass until this holds; at most a minute.
+fn pass_until(net: &mut Network, what: &str, mut holds: impl FnMut(&mut Network) -> bool) {
+    for _ in 0..600 {
+        if holds(net) {
+            return;
+        }
+        net.pass(100);
+    }
+    panic!("a minute has passed in vain for: {what}");
+}
+
+fn is_master(net: &mut Network, port: u16) -> bool {
+    net.run(port, "ROLE").contains("master")
+}
+
+// bar is in slot 5061, of the first master.
+
+#[test]
+fn the_replica_of_a_dead_master_takes_over_and_the_dead_one_comes_back_as_its_replica() {
+    let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
+    assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+    net.pass(1_000);
+    net.kill(7000);
+    pass_until(&mut net, "the replica to be a master", |net| is_master(net, 7003));
+    net.pass(500);
+    assert_eq!(net.run(7003, "GET bar"), "$1\r\n1\r\n");
+    assert_eq!(net.run(7001, "SET bar 2"), "-MOVED 5061 127.0.0.1:7003\r\n");
+    let epochs = [7001, 7002, 7004, 7005].map(|by| line_of(&mut net, by, 7003));
+    let epoch = |line: &str| line.split(' ').nth(5).map(str::to_owned);
+    assert!(epochs.iter().all(|line| epoch(line) == epoch(&epochs[0])), "{epochs:?}");
+    for wanted in [
+        "7003: Start of election delayed for ",
+        "7003: Starting a failover election for epoch ",
+        "7001: Failover auth granted to ",
+        "7003: Failover election won: I'm the new master.",
+        "7003: configEpoch set to ",
+    ] {
+        assert!(net.log.iter().any(|line| line.starts_with(wanted)), "{wanted}");
+    }
+    net.start_in_cluster(7000);
+    let winner = id(&mut net, 7003);
+    pass_until(&mut net, "a replica", |net| line_of(net, 7001, 7000).contains(&format!("slave {winner}")));
+    net.pass(3_000);
+    assert!(net.run(7000, "ROLE").contains("connected") && net.equal(7000, 7003));
+}
+
+#[test]
+fn of_two_replicas_the_one_with_more_data_wins() {
+    for behind in [7003, 7004] {
+        let ahead = 7003 + 7004 - behind;
+        let mut net = cluster(THIRDS, &[7000, 7000, 7001, 7002]);
+        net.hold(7000, behind);
+        assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+        net.kill(7000);
+        pass_until(&mut net, "a new master", |net| is_master(net, ahead) || is_master(net, behind));
+        assert!(is_master(&mut net, ahead), "{ahead} has more");
+        assert_eq!(net.run(ahead, "GET bar"), "$1\r\n1\r\n");
+        net.pass(3_000);
+        let winner = id(&mut net, ahead);
+        assert!(line_of(&mut net, 7001, behind).contains(&format!("slave {winner}")));
+        assert!(net.equal(ahead, behind), "its sibling follows it");
+    }
+}
+
+#[test]
+fn a_failover_by_hand_loses_nothing() {
+    let mut net = cluster(THIRDS, &[7000]);
+    // The replica is behind when the operator asks for it.
+    net.hold(7000, 7003);
+    let mut clients = Vec::new();
+    let mut acknowledged = 0;
+    for number in 0..200 {
+        if number == 100 {
+            assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n");
+        }
+        let conn = net.send(7000, &format!("SET {{bar}}{number} x"));
+        match net.take(7000, conn).as_str() {
+            "+OK\r\n" => acknowledged += 1,
+            "" => clients.push(conn),
+            other => panic!("{other}"),
+        }
+    }
+    assert_eq!((acknowledged, clients.len()), (100, 100), "from the pause on, writes wait");
+    assert!(!is_master(&mut net, 7003));
+    net.release(7000, 7003);
+    pass_until(&mut net, "the replica to be a master", |net| is_master(net, 7003));
+    net.pass(300);
+    for conn in clients {
+        assert_eq!(net.take(7000, conn), "-MOVED 5061 127.0.0.1:7003\r\n");
+    }
+    assert_eq!(net.run(7003, "DBSIZE"), ":100\r\n");
+    // The old master goes on where it was.
+    net.pass(3_000);
+    assert!(net.equal(7000, 7003));
+    assert_eq!(net.node(7003).sync_counts().0, 0, "no full synchronisation");
+    assert_eq!(net.node(7003).sync_counts().1, 1);
+}
+
+#[test]
+fn a_failover_by_hand_that_comes_to_nothing_lets_clients_write_again() {
+    let mut net = cluster(THIRDS, &[7000]);
+    net.hold(7000, 7003);
+    assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n");
+    let conn = net.send(7000, "SET bar 1");
+    assert_eq!(net.take(7000, conn), "");
+    // The replica hears nothing of its master, and gives up; so does the master.
+    net.pass(6_000);
+    assert_eq!(net.take(7000, conn), "+OK\r\n");
+    for port in [7000, 7003] {
+        assert!(net.log.contains(&format!("{port}: Manual failover timed out.")), "{port}");
+    }
+    assert!(is_master(&mut net, 7000) && !is_master(&mut net, 7003));
+}
+
+#[test]
+fn while_a_master_hands_over_its_stream_stands_still() {
+    let mut net = cluster(THIRDS, &[7000]);
+    assert_eq!(net.run(7000, "SET bar 1 PX 200"), "+OK\r\n");
+    net.hold(7000, 7003);
+    assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n");
+    let before = net.node(7000).replication_offset();
+    // Neither a ping of the stream, nor the end of a key, by time or because somebody looks at it.
+    net.pass(1_000);
+    assert_eq!(net.run(7000, "GET bar"), "$-1\r\n");
+    net.pass(3_000);
+    assert_eq!(net.node(7000).replication_offset(), before);
+    net.release(7000, 7003);
+    pass_until(&mut net, "the replica to be a master", |net| is_master(net, 7003));
+    assert_eq!(net.run(7003, "GET bar"), "$-1\r\n");
+}
+
+#[test]
+fn a_replica_to_spare_moves_to_a_master_that_has_lost_its_own() {
+    for (barrier, allowed, moves) in [(1, true, true), (2, true, false), (1, false, false)] {
+        let mut net = cluster(THIRDS, &[7000, 7000, 7001, 7002]);
+        for port in 7000..7007 {
+            net.run(port, &format!("CONFIG SET cluster-migration-barrier {barrier}"));
+            let allowed = if allowed { "yes" } else { "no" };
+            net.run(port, &format!("CONFIG SET cluster-allow-replica-migration {allowed}"));
+        }
+        let (rich, poor) = (id(&mut net, 7000), id(&mut net, 7001));
+        // Of the replicas that could go, the one with the smaller name does.
+        let [one, other] = [7003, 7004].map(|port| (id(&mut net, port), port));
+        let (goes, stays) = (one.clone().min(other.clone()).1, one.max(other).1);
+        net.kill(7005);
+        net.pass(3_000);
+        assert!(line_of(&mut net, 7000, goes).contains(&format!("slave {rich}")), "it may come back");
+        net.pass(6_000);
+        let target = if moves { &poor } else { &rich };
+        assert!(line_of(&mut net, 7000, goes).contains(&format!("slave {target}")), "{barrier} {allowed}");
+        assert!(line_of(&mut net, 7000, stays).contains(&format!("slave {rich}")), "one is enough");
+        net.pass(3_000);
+        assert!(net.run(goes, "ROLE").contains("connected"));
+    }
+}
+
+/// What is deleted for a key that has left belongs before the offset at which a master pauses: otherwise the key would be
+/// on both sides, though nobody has failed.
+#[test]
+fn a_replica_that_wants_the_place_waits_for_the_keys_under_way() {
+    let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
+    assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+    let [from, to] = [7000, 7001].map(|port| id(&mut net, port));
+    assert_eq!(net.run(7001, &format!("CLUSTER SETSLOT 5061 IMPORTING {from}")), "+OK\r\n");
+    assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 5061 MIGRATING {to}")), "+OK\r\n");
+    net.pass(500);
+    net.hold(7001, 7000);
+    let mover = net.send(7000, "MIGRATE 127.0.0.1 7001 bar 0 5000");
+    assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n");
+    net.pass(300);
+    let asked =
+        |net: &Network| net.log.iter().any(|line| line.starts_with("7000: Manual failover requested"));
+    assert!(!asked(&net), "it waits");
+    // Others have to wait for that, so that it comes to an end.
+    let next = net.send(7000, "MIGRATE 127.0.0.1 7001 baz 0 5000\r\nPING");
+    assert_eq!(net.take(7000, next), "");
+    net.release(7001, 7000);
+    assert_eq!(net.take(7000, mover), "+OK\r\n");
+    assert!(asked(&net));
+    pass_until(&mut net, "the replica to be a master", |net| is_master(net, 7003));
+    net.pass(500);
+    assert_eq!(net.run(7003, "EXISTS bar"), ":0\r\n");
+    assert_eq!(net.run(7001, "DBSIZE"), ":1\r\n");
+}
+
+#[test]
+fn who_has_just_come_back_can_be_told_to_take_over_at_once() {
+    let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
+    assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+    net.pass(500);
+    net.kill(7003);
+    net.start_in_cluster(7003);
+    assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n", "though it has talked to nobody yet");
+    pass_until(&mut net, "it to be a master", |net| line_of(net, 7003, 7003).contains("myself,master"));
+    assert_eq!(net.run(7003, "GET bar"), "$1\r\n1\r\n");
+}
+
+#[test]
+fn a_replica_that_restarts_goes_on_where_it_was_and_keeps_keys_until_its_master_deletes_them() {
+    let mut net = cluster(THIRDS, &[7000]);
+    net.run(7000, "SET bar 1 PX 2000");
+    let before = net.node(7000).sync_counts();
+    net.run(7003, "SAVE");
+    net.pass(500);
+    net.kill(7003);
+    // The master still has the key when its time is up: nobody asks for it.
+    net.run(7000, "DEBUG SET-ACTIVE-EXPIRE 0");
+    net.pass(3_000);
+    net.start_in_cluster(7003);
+    net.pass(2_000);
+    assert_eq!(net.node(7003).keyspace().len(0), 1);
+    let (full, partial, _) = net.node(7000).sync_counts();
+    assert_eq!((full, partial), (before.0, before.1 + 1), "{:#?}", net.log);
+}
+
+#[test]
+fn a_replica_that_lacks_something_does_not_stand_for_election() {
+    let mut net = cluster(THIRDS, &[7000, 7000]);
+    net.run(7000, "DEBUG REPLICATE PFADD visitors ann");
+    net.pass(1_000);
+    assert_eq!(net.run(7003, "ROLE").matches("connect\r").count(), 1);
+    for by in [7001, 7003] {
+        assert!(line_of(&mut net, by, 7003).contains("nofailover"));
+    }
+    net.kill(7000);
+    net.pass(30_000);
+    assert!(!is_master(&mut net, 7003) && !is_master(&mut net, 7004), "{:#?}", net.log);
+}

@@ -1,0 +1,207 @@
+//! Nodes of a cluster, without sockets: what they keep, where they send clients, what becomes of those who wait.
+
+mod failover;
+mod migrate;
+
+use node::config::Config;
+
+use crate::harness::{Disk, Network, Process};
+
+const ALL: &[&str] = &["0 16383"];
+const HALVES: &[&str] = &["0 8191", "8192 16383"];
+const THIRDS: &[&str] = &["0 5460", "5461 10922", "10923 16383"];
+
+/// Masters with these ranges of slots, from port 7000 on, and after them a replica of each master in `replicas_of`. All know
+/// each other, and serve.
+fn cluster(shares: &[&str], replicas_of: &[u16]) -> Network {
+    let mut net = Network::default();
+    let ports = 7000..7000 + (shares.len() + replicas_of.len()) as u16;
+    ports.clone().for_each(|port| net.start_in_cluster(port));
+    for (port, slots) in ports.clone().zip(shares) {
+        assert_eq!(net.run(port, &format!("CLUSTER ADDSLOTSRANGE {slots}")), "+OK\r\n");
+        assert_eq!(net.run(port, &format!("CLUSTER SET-CONFIG-EPOCH {}", port - 6999)), "+OK\r\n");
+    }
+    for port in ports.clone().skip(1) {
+        assert_eq!(net.run(7000, &format!("CLUSTER MEET 127.0.0.1 {port}")), "+OK\r\n");
+    }
+    net.pass(6_000);
+    for (port, master) in ports.clone().skip(shares.len()).zip(replicas_of) {
+        let master = id(&mut net, *master);
+        assert_eq!(net.run(port, &format!("CLUSTER REPLICATE {master}")), "+OK\r\n");
+    }
+    net.pass(5_000);
+    let size = format!("cluster_size:{}", shares.len());
+    for port in ports {
+        let info = net.run(port, "CLUSTER INFO");
+        assert!(info.contains("cluster_state:ok") && info.contains(&size), "{port}: {info}");
+    }
+    net
+}
+
+fn id(net: &mut Network, port: u16) -> String {
+    net.run(port, "CLUSTER MYID").lines().nth(1).expect("an id").to_string()
+}
+
+// foo is in slot 12182, bar in 5061.
+
+#[test]
+fn a_restart_keeps_the_name_the_epochs_and_the_slots() {
+    let mut net = cluster(HALVES, &[]);
+    let (me, other) = (id(&mut net, 7000), id(&mut net, 7001));
+    assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 5061 MIGRATING {other}")), "+OK\r\n");
+    assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 9000 IMPORTING {other}")), "+OK\r\n");
+    let before = net.run(7000, "CLUSTER NODES");
+    net.kill(7000);
+    net.start_in_cluster(7000);
+    assert_eq!(id(&mut net, 7000), me);
+    let after = net.run(7000, "CLUSTER NODES");
+    let own = |text: &str| {
+        let line = text.lines().find(|line| line.contains("myself")).expect("our own line").to_string();
+        line.split(' ').filter(|word| word.len() != 13 && *word != "0").collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(own(&before), own(&after));
+    assert!(own(&after).contains(&format!("[5061->-{other}] [9000-<-{other}]")), "{after}");
+    let saved = net.process(7000).disk.text("nodes.conf");
+    assert!(saved.contains("vars currentEpoch 2 lastVoteEpoch 0"), "{saved}");
+    net.pass(6_000);
+    assert!(net.run(7000, "CLUSTER INFO").contains("cluster_state:ok"));
+}
+
+#[test]
+fn a_torn_or_foreign_nodes_file_ends_the_process() {
+    let config = Config { cluster_enabled: true, ..Config::default() };
+    let start = |file: &str| Process::start(config.clone(), Disk::with(&[("nodes.conf", file.as_bytes())]));
+    for bad in ["hello\n", "vars currentEpoch 1 lastVoteEpoch 0\n", "\"\n"] {
+        let Process { exit, log, .. } = start(bad);
+        assert_eq!(exit, Some(1), "{bad:?}");
+        assert!(log.iter().any(|line| line.contains("corrupted cluster config file")), "{log:?}");
+    }
+    let Process { exit, disk, .. } = start("");
+    assert!(
+        exit.is_none() && disk.text("nodes.conf").contains("myself,master"),
+        "an empty file is a new node"
+    );
+}
+
+#[test]
+fn commands_are_served_where_their_slot_is() {
+    let mut net = cluster(HALVES, &[]);
+    assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+    assert_eq!(net.run(7000, "SET foo 1"), "-MOVED 12182 127.0.0.1:7001\r\n");
+    assert_eq!(net.run(7001, "SET foo 1"), "+OK\r\n");
+    assert_eq!(net.run(7000, "MGET foo bar"), "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
+    assert_eq!(net.run(7000, "SPUBLISH foo x"), "-MOVED 12182 127.0.0.1:7001\r\n");
+    assert_eq!(net.run(7000, "PING"), "+PONG\r\n");
+    assert_eq!(
+        net.run(7000, "MULTI\r\nGET bar\r\nGET foo\r\nEXEC\r\nGET bar"),
+        "+OK\r\n+QUEUED\r\n-MOVED 12182 127.0.0.1:7001\r\n\
+         -EXECABORT Transaction discarded because of previous errors.\r\n$1\r\n1\r\n"
+    );
+}
+
+#[test]
+fn a_slot_on_the_move_is_served_on_both_sides() {
+    let mut net = cluster(HALVES, &[]);
+    let (source, target) = (id(&mut net, 7000), id(&mut net, 7001));
+    net.run(7000, "SET {bar}1 a");
+    assert_eq!(net.run(7001, &format!("CLUSTER SETSLOT 5061 IMPORTING {source}")), "+OK\r\n");
+    assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 5061 MIGRATING {target}")), "+OK\r\n");
+    assert_eq!(net.run(7000, "GET {bar}1"), "$1\r\na\r\n");
+    assert_eq!(net.run(7000, "GET {bar}2"), "-ASK 5061 127.0.0.1:7001\r\n");
+    let torn = "-TRYAGAIN Multiple keys request during rehashing of slot\r\n";
+    assert_eq!(net.run(7000, "MGET {bar}1 {bar}2"), torn);
+    assert_eq!(net.run(7001, "SET {bar}2 b"), "-MOVED 5061 127.0.0.1:7000\r\n");
+    assert_eq!(
+        net.run(7001, "ASKING\r\nSET {bar}2 b\r\nGET {bar}2"),
+        "+OK\r\n+OK\r\n-MOVED 5061 127.0.0.1:7000\r\n"
+    );
+    assert_eq!(net.run(7000, "CLUSTER SETSLOT 5061 NODE x"), "-ERR Unknown node x\r\n");
+    assert_eq!(
+        net.run(7000, &format!("CLUSTER SETSLOT 5061 NODE {target}")),
+        "-ERR Can't assign hashslot 5061 to a different node while I still hold keys for this hash slot.\r\n"
+    );
+    assert_eq!(net.run(7000, "MIGRATE 127.0.0.1 7001 {bar}1 0 1000"), "+OK\r\n");
+    assert_eq!(net.run(7000, "CLUSTER COUNTKEYSINSLOT 5061"), ":0\r\n");
+    assert_eq!(net.run(7001, "CLUSTER COUNTKEYSINSLOT 5061"), ":2\r\n");
+    assert_eq!(net.run(7001, &format!("CLUSTER SETSLOT 5061 NODE {target}")), "+OK\r\n");
+    assert_eq!(net.run(7001, "CLUSTER BUMPEPOCH"), "+STILL 2\r\n");
+    assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 5061 NODE {target}")), "+OK\r\n");
+    assert_eq!(net.run(7000, "GET {bar}1"), "-MOVED 5061 127.0.0.1:7001\r\n");
+    assert_eq!(net.run(7001, "MGET {bar}1 {bar}2"), "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+}
+
+#[test]
+fn who_waits_for_a_key_is_sent_after_it() {
+    let mut net = cluster(HALVES, &[]);
+    let (source, target) = (id(&mut net, 7000), id(&mut net, 7001));
+    let waiting = net.send(7000, "BLPOP bar 0");
+    assert_eq!(net.take(7000, waiting), "");
+    net.run(7001, &format!("CLUSTER SETSLOT 5061 IMPORTING {source}"));
+    net.run(7000, &format!("CLUSTER SETSLOT 5061 MIGRATING {target}"));
+    net.run(7001, &format!("CLUSTER SETSLOT 5061 NODE {target}"));
+    net.run(7000, &format!("CLUSTER SETSLOT 5061 NODE {target}"));
+    net.pass(100);
+    assert_eq!(net.take(7000, waiting), "-MOVED 5061 127.0.0.1:7001\r\n");
+}
+
+#[test]
+fn who_listens_to_a_shard_channel_hears_that_it_went() {
+    let mut net = cluster(ALL, &[]);
+    let listener = net.send(7000, "SSUBSCRIBE bar");
+    assert_eq!(net.take(7000, listener), "*3\r\n$10\r\nssubscribe\r\n$3\r\nbar\r\n:1\r\n");
+    assert_eq!(net.run(7000, "CLUSTER DELSLOTS 5061"), "+OK\r\n");
+    assert_eq!(net.take(7000, listener), "*3\r\n$12\r\nsunsubscribe\r\n$3\r\nbar\r\n:0\r\n");
+}
+
+#[test]
+fn a_master_takes_the_slots_of_the_keys_that_it_has_loaded() {
+    let mut net = cluster(ALL, &[]);
+    net.run(7000, "SET foo 1");
+    net.run(7000, "BGSAVE");
+    net.pass(1_000);
+    net.kill(7000);
+    net.disks.get_mut(&7000).unwrap().files.remove("nodes.conf");
+    net.start_in_cluster(7000);
+    assert!(
+        net.log.iter().any(|line| line.contains("I have keys for unassigned slot 12182")),
+        "{:?}",
+        net.log
+    );
+    assert_eq!(net.run(7000, "CLUSTER COUNTKEYSINSLOT 12182"), ":1\r\n");
+    let saved = net.process(7000).disk.text("nodes.conf");
+    assert!(saved.contains("connected 12182\n"), "{saved}");
+}
+
+#[test]
+fn a_replica_reads_for_those_who_ask_it_to() {
+    let mut net = cluster(ALL, &[]);
+    net.run(7000, "SET bar 1");
+    let master = id(&mut net, 7000);
+    net.start_in_cluster(7002);
+    assert_eq!(net.run(7002, "CLUSTER MEET 127.0.0.1 7000"), "+OK\r\n");
+    net.pass(3_000);
+    assert_eq!(net.run(7002, &format!("CLUSTER REPLICATE {master}")), "+OK\r\n");
+    net.pass(4_000);
+    assert_eq!(net.run(7002, "GET bar"), "-MOVED 5061 127.0.0.1:7000\r\n");
+    let conn = net.send(7002, "READONLY\r\nGET bar\r\nSET bar 2\r\nREADWRITE\r\nGET bar");
+    let moved = "-MOVED 5061 127.0.0.1:7000\r\n";
+    assert_eq!(net.take(7002, conn), format!("+OK\r\n$1\r\n1\r\n{moved}+OK\r\n{moved}"));
+    // Its copy has the index of slots, too.
+    assert_eq!(net.run(7002, "CLUSTER COUNTKEYSINSLOT 5061"), ":1\r\n");
+    // A copy that has nothing of the stream yet is not told to clients.
+    assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+    net.pass(3_000);
+    let slots = net.run(7000, "CLUSTER SLOTS");
+    assert!(slots.contains(":7000\r\n") && slots.contains(":7002\r\n"), "{slots}");
+    assert_eq!(net.run(7002, "CLUSTER RESET"), "+OK\r\n");
+    assert_eq!(net.run(7002, "DBSIZE"), ":0\r\n");
+    assert!(net.run(7002, "ROLE").contains("master"));
+}
+
+#[test]
+fn without_a_cluster_its_commands_say_so() {
+    let mut process = Process::with("");
+    for command in ["CLUSTER NODES", "ASKING", "READONLY", "READWRITE"] {
+        assert_eq!(process.run(command), "-ERR This instance has cluster support disabled\r\n", "{command}");
+    }
+}

@@ -1,0 +1,243 @@
+//! Nodes joined by nothing but a loop: what one sends, the other receives at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use core_types::{Endpoint, Millis};
+use node::config::{Access, Config};
+use node::{ConnId, Effect, Node, Peer};
+
+use super::{Disk, Process, START};
+
+/// One end of a connection: the port of its node, and its name there.
+type End = (u16, ConnId);
+
+/// Nodes by port. The port of a node's cluster bus is 10,000 higher.
+#[derive(Default)]
+pub(crate) struct Network {
+    processes: BTreeMap<u16, Process>,
+    /// What killed nodes have left.
+    pub(crate) disks: BTreeMap<u16, Disk>,
+    /// Both directions of every connection.
+    wires: BTreeMap<End, End>,
+    /// Ports between which no connection can be made, and none lives.
+    cut: BTreeSet<(u16, u16)>,
+    /// From one port to another: so many bytes more, and then that is cut.
+    budget: BTreeMap<(u16, u16), usize>,
+    /// From one port to another nothing is carried for now.
+    held: BTreeSet<(u16, u16)>,
+    elapsed: Millis,
+    /// The logs of all nodes, with the port in front of each line.
+    pub(crate) log: Vec<String>,
+}
+
+impl Network {
+    /// Starts a node, with the files that an earlier one of this port has left.
+    pub(crate) fn start(&mut self, port: u16, change: impl FnOnce(&mut Config)) {
+        let mut config = Config {
+            port,
+            repl_diskless_sync_delay: Millis::ZERO,
+            cluster_node_timeout: Millis(1_000),
+            enable_debug_command: Access::Yes,
+            ..Config::default()
+        };
+        change(&mut config);
+        let disk = self.disks.remove(&port).unwrap_or_default();
+        self.processes.insert(port, Process::new(config, disk, u64::from(port), self.now()));
+        self.settle();
+    }
+
+    pub(crate) fn start_in_cluster(&mut self, port: u16) {
+        self.start(port, |config| config.cluster_enabled = true);
+    }
+
+    /// The node is gone, and all that was not in its files.
+    pub(crate) fn kill(&mut self, port: u16) {
+        self.disks.insert(port, self.processes[&port].disk.after_kill());
+        self.disconnect(|from, _| from.0 == port);
+        self.processes.remove(&port);
+    }
+
+    pub(crate) fn process(&mut self, port: u16) -> &mut Process {
+        self.processes.get_mut(&port).expect("started")
+    }
+
+    pub(crate) fn node(&mut self, port: u16) -> &mut Node {
+        &mut self.process(port).node
+    }
+
+    pub(crate) fn now(&self) -> Millis {
+        START + self.elapsed
+    }
+
+    /// A new client sends commands, and does not wait for the replies.
+    pub(crate) fn send(&mut self, port: u16, commands: &str) -> ConnId {
+        let client = self.process(port).client();
+        self.tell(port, client, commands);
+        client
+    }
+
+    /// A client sends more commands.
+    pub(crate) fn tell(&mut self, port: u16, client: ConnId, commands: &str) {
+        self.process(port).tell(client, commands);
+        self.settle();
+    }
+
+    /// Reads what waits for a client.
+    pub(crate) fn take(&mut self, port: u16, client: ConnId) -> String {
+        self.process(port).take(client)
+    }
+
+    /// Commands on a connection of their own, and their replies.
+    pub(crate) fn run(&mut self, port: u16, commands: &str) -> String {
+        let client = self.send(port, commands);
+        let reply = self.take(port, client);
+        self.hang_up(port, client);
+        self.settle();
+        reply
+    }
+
+    pub(crate) fn hang_up(&mut self, port: u16, conn: ConnId) {
+        let now = self.now();
+        self.node(port).closed(now, conn);
+    }
+
+    /// What `INFO` says in this field; nothing if there is none.
+    pub(crate) fn info(&mut self, port: u16, field: &str) -> String {
+        let text = self.run(port, "INFO everything");
+        let value = text.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'));
+        value.unwrap_or_default().to_string()
+    }
+
+    /// Whether two nodes have the same data.
+    pub(crate) fn equal(&self, a: u16, b: u16) -> bool {
+        self.processes[&a].node.keyspace() == self.processes[&b].node.keyspace()
+    }
+
+    pub(crate) fn pass(&mut self, millis: u64) {
+        for _ in 0..millis / 100 {
+            self.elapsed += Millis(100);
+            let now = self.now();
+            for process in self.processes.values_mut() {
+                process.now = now;
+                process.node.tick(now);
+            }
+            self.settle();
+        }
+    }
+
+    /// Breaks the connections between two nodes, until they are joined again.
+    pub(crate) fn cut(&mut self, a: u16, b: u16) {
+        self.cut.insert((a.min(b), a.max(b)));
+        self.disconnect(|from, to| (from.0, to.0) == (a, b));
+        self.settle();
+    }
+
+    /// The same, when so many more bytes have gone from one to the other.
+    pub(crate) fn cut_after(&mut self, from: u16, to: u16, bytes: usize) {
+        self.budget.insert((from, to), bytes);
+    }
+
+    /// Lets them connect again.
+    pub(crate) fn join(&mut self, a: u16, b: u16) {
+        self.cut.remove(&(a.min(b), a.max(b)));
+    }
+
+    /// Carries nothing from one to the other.
+    pub(crate) fn hold(&mut self, from: u16, to: u16) {
+        self.held.insert((from, to));
+    }
+
+    /// Carries it again, and what was held back.
+    pub(crate) fn release(&mut self, from: u16, to: u16) {
+        self.held.remove(&(from, to));
+        for (at, peer) in self.wires.clone() {
+            if (at.0, peer.0) == (from, to) {
+                self.carry(from, at.1);
+            }
+        }
+        self.settle();
+    }
+
+    /// Carries out effects and carries bytes until no node has anything left to do.
+    fn settle(&mut self) {
+        let ports: Vec<u16> = self.processes.keys().copied().collect();
+        while ports.iter().filter(|port| self.serve(**port)).count() > 0 {}
+    }
+
+    /// Does what one node asks for. False if that is nothing.
+    fn serve(&mut self, port: u16) -> bool {
+        let mut is_busy = false;
+        loop {
+            match self.process(port).poll() {
+                Some(Effect::Connect { conn, to }) => self.connect(port, conn, to.port),
+                Some(Effect::Close { conn }) => {
+                    self.carry(port, conn);
+                    self.hang_up(port, conn);
+                    self.disconnect(|from, _| from == (port, conn));
+                }
+                Some(_) => {}
+                None if self.process(port).queue.is_empty() => break,
+                None => self.process(port).carry_out(0),
+            }
+            is_busy = true;
+        }
+        let lines = std::mem::take(&mut self.process(port).log);
+        self.log.extend(lines.iter().map(|line| format!("{port}: {line}")));
+        while let Some(conn) = self.node(port).wants_write() {
+            is_busy |= self.carry(port, conn);
+        }
+        self.node(port).check_invariants().expect("an invariant of the node");
+        is_busy
+    }
+
+    fn connect(&mut self, from: u16, conn: ConnId, port: u16) {
+        let (now, to) = (self.now(), port % 10_000);
+        if !self.processes.contains_key(&to) || self.cut.contains(&(from.min(to), from.max(to))) {
+            return self.node(from).connect_failed(now, conn, "Connection refused");
+        }
+        let addr = format!("127.0.0.1:{}", 40_000 + from);
+        let peer = Peer { addr, local_addr: "127.0.0.1:1".into(), loopback: true };
+        let accept = if port == to { Node::accept } else { Node::accept_bus };
+        let theirs = accept(self.node(to), now, peer);
+        self.wires.extend([((from, conn), (to, theirs)), ((to, theirs), (from, conn))]);
+        self.node(from).connected(now, conn, "127.0.0.1:1");
+    }
+
+    /// Closes both ends of each connection for which `breaks` holds in one direction.
+    fn disconnect(&mut self, breaks: impl Fn(End, End) -> bool) {
+        for (from, to) in self.wires.clone() {
+            if breaks(from, to) || breaks(to, from) {
+                self.wires.remove(&from);
+                self.hang_up(from.0, from.1);
+            }
+        }
+    }
+
+    /// Carries what waits on a connection to its other end. False if that is nothing.
+    fn carry(&mut self, port: u16, conn: ConnId) -> bool {
+        let now = self.now();
+        let Some(&(to, theirs)) = self.wires.get(&(port, conn)) else { return false };
+        if self.held.contains(&(port, to)) {
+            return false;
+        }
+        let mut bytes = self.node(port).pending(conn).to_vec();
+        if let Some(left) = self.budget.get_mut(&(port, to)) {
+            bytes.truncate(*left);
+            *left -= bytes.len();
+        }
+        self.node(port).sent(now, conn, bytes.len());
+        // In pieces, since a network does not keep messages whole.
+        for piece in bytes.chunks(7) {
+            self.node(to).receive(now, theirs, piece);
+        }
+        if self.budget.get(&(port, to)) == Some(&0) {
+            self.budget.remove(&(port, to));
+            self.cut(port, to);
+        }
+        !bytes.is_empty()
+    }
+}
+
+pub(crate) fn follow(master: u16) -> impl FnOnce(&mut Config) {
+    move |config| config.replicaof = Some(Endpoint::new("127.0.0.1", master))
+}

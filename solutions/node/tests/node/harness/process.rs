@@ -1,0 +1,210 @@
+//! One node on a disk, with clients.
+
+use std::collections::BTreeSet;
+
+use core_types::{Endpoint, Millis};
+use node::config::Config;
+use node::{ConnId, Effect, FileEffect, Node, Peer};
+
+use super::Disk;
+
+pub(crate) const START: Millis = Millis(1_000_000);
+
+pub(crate) struct Process {
+    pub(crate) node: Node,
+    pub(crate) now: Millis,
+    pub(crate) disk: Disk,
+    /// What the disk still has to do.
+    pub(crate) queue: Vec<FileEffect>,
+    /// The connections that the node has asked for, in order.
+    pub(crate) opened: Vec<(ConnId, Endpoint)>,
+    pub(crate) log: Vec<String>,
+    pub(crate) exit: Option<i32>,
+    closed: BTreeSet<ConnId>,
+    is_disk_stopped: bool,
+    /// While connections take their time: those that are being made.
+    calls: Option<Vec<ConnId>>,
+}
+
+impl Process {
+    /// A node with these lines of configuration and an empty disk.
+    pub(crate) fn with(lines: &str) -> Process {
+        Process::start(Config::from_text(lines).expect("a sound configuration"), Disk::default())
+    }
+
+    pub(crate) fn start(config: Config, disk: Disk) -> Process {
+        Process::start_at(config, disk, START)
+    }
+
+    pub(crate) fn start_at(config: Config, disk: Disk, now: Millis) -> Process {
+        // A node that finds files draws other IDs than the one that has written them.
+        let seed = disk.files.len() as u64;
+        let mut process = Process::new(config, disk, seed, now);
+        process.work();
+        process
+    }
+
+    /// The node has not read its files yet.
+    pub(crate) fn new(config: Config, disk: Disk, seed: u64, now: Millis) -> Process {
+        Process {
+            node: Node::with_files(config, seed, now),
+            now,
+            disk,
+            queue: Vec::new(),
+            opened: Vec::new(),
+            log: Vec::new(),
+            exit: None,
+            closed: BTreeSet::new(),
+            is_disk_stopped: false,
+            calls: None,
+        }
+    }
+
+    /// The next effect that needs a network. Effects on files join the queue.
+    pub(super) fn poll(&mut self) -> Option<Effect> {
+        loop {
+            match self.node.poll_effect()? {
+                Effect::File(effect) => self.queue.push(effect),
+                Effect::Log { text, .. } => self.log.push(text),
+                Effect::Exit { code } => self.exit = Some(code),
+                effect => return Some(effect),
+            }
+        }
+    }
+
+    /// Takes the node's effects. Each connection that it asks for is made, and the test plays the other end.
+    fn collect(&mut self) {
+        while let Some(effect) = self.poll() {
+            match effect {
+                Effect::Connect { conn, to } => {
+                    self.opened.push((conn, to));
+                    match &mut self.calls {
+                        Some(calls) => calls.push(conn),
+                        None => self.node.connected(self.now, conn, "10.0.0.1:40000"),
+                    }
+                }
+                Effect::Close { conn } => {
+                    self.closed.insert(conn);
+                    self.node.closed(self.now, conn);
+                }
+                _ => {}
+            }
+        }
+        while self.node.wants_write().is_some() {}
+    }
+
+    pub(super) fn carry_out(&mut self, place: usize) {
+        let effect = self.queue.remove(place);
+        self.disk.carry_out(effect, |file, event| self.node.file_event(self.now, file, event));
+        self.node.check_invariants().expect("an invariant of the node");
+    }
+
+    /// The disk does what is at this place of the queue, even if it is stopped.
+    pub(crate) fn disk_does(&mut self, place: usize) {
+        self.collect();
+        self.carry_out(place);
+        self.collect();
+    }
+
+    /// The disk does one thing. False if it has nothing to do, or is stopped.
+    pub(crate) fn step(&mut self) -> bool {
+        self.collect();
+        let works = !self.is_disk_stopped && !self.queue.is_empty();
+        if works {
+            self.disk_does(0);
+        }
+        works
+    }
+
+    /// The disk and the node do all that is due now.
+    pub(crate) fn work(&mut self) {
+        loop {
+            while self.step() {}
+            if self.node.next_deadline().is_none_or(|deadline| deadline > self.now) {
+                return self.node.check_invariants().expect("an invariant of the node");
+            }
+            self.node.tick(self.now);
+        }
+    }
+
+    /// Lets time pass, in ticks of 100 ms.
+    pub(crate) fn pass(&mut self, millis: u64) {
+        let end = self.now + Millis(millis);
+        while self.now < end {
+            self.now = end.min(self.now + Millis(100));
+            self.node.tick(self.now);
+            self.node.flush_files(self.now);
+            self.work();
+        }
+    }
+
+    pub(crate) fn stop_disk(&mut self) {
+        self.is_disk_stopped = true;
+    }
+
+    pub(crate) fn resume_disk(&mut self) {
+        self.is_disk_stopped = false;
+        self.work();
+    }
+
+    /// From now on, connections take their time.
+    pub(crate) fn hold_calls(&mut self) {
+        self.calls = Some(Vec::new());
+    }
+
+    /// All of them are made now.
+    pub(crate) fn take_calls(&mut self) {
+        for conn in self.calls.take().unwrap_or_default() {
+            self.node.connected(self.now, conn, "10.0.0.1:40000");
+        }
+        self.work();
+    }
+
+    /// Whether the node has closed this connection.
+    pub(crate) fn closed(&mut self, conn: ConnId) -> bool {
+        self.collect();
+        self.closed.contains(&conn)
+    }
+
+    pub(crate) fn client(&mut self) -> ConnId {
+        let peer = Peer { addr: "127.0.0.1:50000".into(), local_addr: "127.0.0.1:1".into(), loopback: true };
+        self.node.accept(self.now, peer)
+    }
+
+    /// Sends commands, and leaves their replies unread.
+    pub(crate) fn tell(&mut self, client: ConnId, commands: &str) {
+        self.node.receive(self.now, client, format!("{commands}\r\n").as_bytes());
+    }
+
+    /// Reads what waits for a client.
+    pub(crate) fn take(&mut self, client: ConnId) -> String {
+        let pending = self.node.pending(client);
+        let (text, length) = (String::from_utf8_lossy(pending).into_owned(), pending.len());
+        self.node.sent(self.now, client, length);
+        text
+    }
+
+    /// Sends commands, and reads the replies that come before the disk has done anything.
+    pub(crate) fn send(&mut self, client: ConnId, commands: &str) -> String {
+        self.tell(client, commands);
+        // Read first: a connection that the node closes loses its output.
+        let reply = self.take(client);
+        self.collect();
+        reply + &self.take(client)
+    }
+
+    /// Sends commands, lets the disk work, and reads the replies.
+    pub(crate) fn say(&mut self, client: ConnId, commands: &str) -> String {
+        let early = self.send(client, commands);
+        self.work();
+        early + &self.take(client)
+    }
+
+    /// The same, on a connection of its own.
+    pub(crate) fn run(&mut self, commands: &str) -> String {
+        let client = self.client();
+        let reply = self.say(client, commands);
+        self.node.closed(self.now, client);
+        reply
+    }
+}

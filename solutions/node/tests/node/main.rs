@@ -1,0 +1,16 @@
+//! The node as its driver sees it: bytes, time and files go in, effects come out. [`harness`] is that driver.
+
+mod bus;
+mod clients;
+mod cluster;
+mod directions;
+mod harness;
+mod persistence;
+mod replication;
+mod resync;
+mod sentinel;
+mod sessions;
+mod stored;
+mod upkeep;
+mod users;
+mod web_server;

@@ -1,0 +1,186 @@
+//! Files that others have left: older versions of Redis, servers with more types and commands, crashes.
+
+use core_types::Millis;
+use keyspace::rdb::crc64;
+use node::config::Config;
+
+use super::{MANIFEST, append_only, plain};
+use crate::harness::{Disk, Process, START};
+
+const BASE: &str = "appendonlydir/appendonly.aof.1.base.rdb";
+const INCREMENT: &str = "appendonlydir/appendonly.aof.1.incr.aof";
+
+fn command(words: &[&str]) -> String {
+    let words = words.iter().map(|word| format!("${}\r\n{word}\r\n", word.len()));
+    format!("*{}\r\n{}", words.len(), words.collect::<String>())
+}
+
+/// An RDB file of this version with `body` between its first bytes and its end.
+fn rdb(version: u32, body: &[u8]) -> Vec<u8> {
+    let mut file = [format!("REDIS{version:04}").as_bytes(), body, &[255]].concat();
+    if version >= 5 {
+        file.extend_from_slice(&crc64(&file).to_le_bytes());
+    }
+    file
+}
+
+/// The one line with which a start has ended.
+fn last_words(process: &Process) -> &str {
+    assert_eq!(process.exit, Some(1), "{:#?}", process.log);
+    process.log.last().expect("a reason")
+}
+
+#[test]
+fn the_one_file_of_redis_6_becomes_the_base() {
+    let commands = command(&["SELECT", "0"]) + &command(&["SET", "a", "1"]);
+    let mixed = [&rdb(9, b"\xfe\x00\x00\x01b\x012")[..], commands.as_bytes()].concat();
+    for (file, keys) in [(commands.as_bytes(), ":1\r\n"), (&mixed, ":2\r\n")] {
+        let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", file)]));
+        assert_eq!(process.run("DBSIZE"), keys, "{:#?}", process.log);
+        assert_eq!(process.run("SET c 3"), "+OK\r\n");
+        assert!(!process.disk.files.contains_key("appendonly.aof"), "it has moved");
+        assert_eq!(process.disk.files["appendonlydir/appendonly.aof"], file);
+        let names = "file appendonly.aof seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n";
+        assert_eq!(process.disk.text(MANIFEST), names);
+        let mut again = Process::start(append_only(), process.disk.after_crash());
+        assert_eq!(again.node.keyspace(), process.node.keyspace());
+        again.run("BGREWRITEAOF");
+        assert_eq!(again.disk.files.len(), 3, "{:?}", again.disk.files.keys());
+    }
+}
+
+#[test]
+fn its_move_is_finished_after_a_crash_in_the_middle() {
+    let file = command(&["SET", "a", "1"]);
+    let whole = Disk::with(&[("appendonly.aof", file.as_bytes())]);
+    for moment in 0.. {
+        let mut process = Process::new(append_only(), whole.clone(), 1, START);
+        let left = (0..moment).find(|_| !process.step());
+        let mut again = Process::start(append_only(), process.disk.after_crash());
+        assert_eq!(again.run("GET a"), "$1\r\n1\r\n", "after {moment} steps: {:#?}", again.log);
+        if left.is_some() {
+            assert!(moment > 6, "{moment}");
+            break;
+        }
+    }
+}
+
+#[test]
+fn the_tail_of_an_old_file_is_cut_off_where_it_is() {
+    let preamble = rdb(9, b"\xfe\x00\x00\x01b\x012");
+    let file = [&preamble[..], command(&["SET", "a", "1"]).as_bytes(), b"*3\r\n$3\r\nSE"].concat();
+    let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", &file)]));
+    assert_eq!(process.run("DBSIZE"), ":2\r\n", "{:#?}", process.log);
+    let kept = &process.disk.files["appendonlydir/appendonly.aof"];
+    assert_eq!(kept.len(), file.len() - 10);
+}
+
+#[test]
+fn what_does_not_exist_here_is_named_with_its_place() {
+    let before = command(&["SET", "a", "1"]);
+    let cut = command(&["MULTI"]) + &command(&["XADD", "s", "*", "f", "v"]);
+    let stream = [&b"\x0f\x00\x0a\x00"[..], &[0; 8]].concat();
+    let restore = {
+        let mut payload = stream[..4].to_vec();
+        payload.extend_from_slice(&crc64(&payload).to_le_bytes());
+        let mut text = b"*4\r\n$7\r\nRESTORE\r\n$1\r\ns\r\n$1\r\n0\r\n$12\r\n".to_vec();
+        text.extend_from_slice(&payload);
+        text.extend_from_slice(b"\r\n");
+        text
+    };
+    for (tail, named) in [
+        (command(&["PFADD", "h", "x"]).into_bytes(), "Unknown command 'PFADD' reading the append only file"),
+        (cut.into_bytes(), "Unknown command 'XADD' reading the append only file"),
+        (restore, "Unknown type 'stream' in a command 'RESTORE' reading the append only file"),
+    ] {
+        let file = [before.as_bytes(), &tail].concat();
+        let names = b"file appendonly.aof.1.incr.aof seq 1 type i\n";
+        let process = Process::start(append_only(), Disk::with(&[(MANIFEST, names), (INCREMENT, &file)]));
+        let text = last_words(&process);
+        assert!(text.starts_with(named), "{text}");
+        assert!(
+            text.contains("appendonly.aof.1.incr.aof, at byte ") && text.contains("BGREWRITEAOF"),
+            "{text}"
+        );
+        assert_eq!(process.disk.files[INCREMENT], file, "nothing was touched");
+    }
+    let file = rdb(10, b"\xfe\x02\x0f\x03log\x00");
+    let process = Process::start(plain(), Disk::with(&[("dump.rdb", &file)]));
+    let text = last_words(&process);
+    assert!(text.contains("dump.rdb: key \"log\" in database 2 is a stream"), "{text}");
+    // What newer servers write, behind a key that could be loaded and in front of another.
+    for (version, value, named) in [
+        (12, &b"\x18\x03odd"[..], "key \"odd\" in database 0 is a hash with fields that expire"),
+        (14, b"\x1b\x03odd", "key \"odd\" in database 0 is a stream"),
+        (14, b"\x1c\x03odd", "key \"odd\" in database 0 is a sparse array"),
+    ] {
+        let file = rdb(version, &[b"\xfe\x00\x00\x01k\x01v", value, b"\x00\x01l\x01v"].concat());
+        let process = Process::start(plain(), Disk::with(&[("dump.rdb", &file)]));
+        assert!(last_words(&process).contains(&format!("dump.rdb: {named}")), "{:#?}", process.log);
+        let names =
+            b"file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n";
+        let parts = [(MANIFEST, &names[..]), (BASE, &file), (INCREMENT, before.as_bytes())];
+        let process = Process::start(append_only(), Disk::with(&parts));
+        assert!(last_words(&process).contains(&format!("base.rdb: {named}")), "{:#?}", process.log);
+        assert_eq!(process.disk.files[BASE], file, "nothing was touched");
+    }
+    // Redis says in a field that slots were being imported, and Valkey with an opcode.
+    let halves = rdb(14, b"\xfa\x10cluster-asm-task\x04task\xfe\x00\x00\x01k\x01v");
+    let process = Process::start(plain(), Disk::with(&[("dump.rdb", &halves)]));
+    assert!(last_words(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
+    let process = Process::start(plain(), Disk::with(&[("dump.rdb", b"VALKEY080\xf3")]));
+    assert!(last_words(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
+}
+
+#[test]
+fn commands_that_failed_and_scripts_that_were_loaded_are_passed_over() {
+    let file = command(&["SET", "a", "x"])
+        + &command(&["INCR", "a"])
+        + &command(&["SCRIPT", "LOAD", "return 1"])
+        + &command(&["SET", "b", "1"]);
+    let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", file.as_bytes())]));
+    assert_eq!(process.run("MGET a b"), "*2\r\n$1\r\nx\r\n$1\r\n1\r\n", "{:#?}", process.log);
+}
+
+#[test]
+fn snapshots_of_every_version_are_read_and_what_follows_their_end_is_not() {
+    for version in 1..=15 {
+        let mut file = rdb(version, b"\xfe\x00\x00\x01k\x01v");
+        file.extend_from_slice(&[0; 512]);
+        let mut process = Process::start(plain(), Disk::with(&[("dump.rdb", &file)]));
+        assert_eq!(process.run("GET k"), "$1\r\nv\r\n", "version {version}: {:#?}", process.log);
+        assert_eq!(process.run("OBJECT IDLETIME k"), ":0\r\n");
+        let process = Process::start(plain(), Disk::with(&[("dump.rdb", &file[..12])]));
+        assert!(last_words(&process).contains("unexpected end"), "{:#?}", process.log);
+    }
+}
+
+#[test]
+fn the_use_of_keys_survives_a_restart() {
+    for (policy, ask, reply) in [("allkeys-lru", "IDLETIME", ":70\r\n"), ("allkeys-lfu", "FREQ", ":6\r\n")] {
+        let text = format!("maxmemory-policy {policy}\nlfu-decay-time 0\nlfu-log-factor 0");
+        let config = Config::from_text(&text).expect("a good configuration");
+        let mut process = Process::start(config.clone(), Disk::default());
+        process.run("SET k v");
+        process.run("GET k");
+        process.pass(50_000);
+        process.run("SAVE");
+        let mut again = Process::start_at(config, process.disk.after_crash(), START + Millis(70_000));
+        again.pass(20_000);
+        assert_eq!(again.run(&format!("OBJECT {ask} k")), reply, "{policy}");
+    }
+}
+
+#[test]
+fn long_strings_of_our_own_files_are_read_whatever_the_limit_is_now() {
+    let long = Config { proto_max_bulk_len: 4 << 20, ..append_only() };
+    let mut process = Process::start(long.clone(), Disk::default());
+    process.run(&format!("SET k {}", "x".repeat(3000)));
+    process.run("SETRANGE k 3000000 y");
+    let short = Config { proto_max_bulk_len: 1 << 20, ..append_only() };
+    let mut again = Process::start(short, process.disk.after_crash());
+    assert_eq!(again.run("STRLEN k"), ":3000001\r\n", "{:#?}", again.log);
+    let refused = "-ERR string exceeds maximum allowed size (proto-max-bulk-len)\r\n";
+    assert_eq!(again.run("APPEND k y"), refused);
+    assert_eq!(again.run("SETRANGE l 2000000 y"), refused);
+}

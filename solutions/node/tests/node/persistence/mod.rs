@@ -1,0 +1,330 @@
+//! Files: what a node writes, and what it makes of what it finds.
+
+mod expiries;
+mod foreign;
+mod refusals;
+mod rewrites;
+
+use core_types::Millis;
+use node::config::{Config, Fsync};
+use node::{ConnId, FileEffect};
+
+use crate::harness::{Disk, Operation, Process, START};
+
+const MANIFEST: &str = "appendonlydir/appendonly.aof.manifest";
+
+fn plain() -> Config {
+    Config::default()
+}
+
+fn append_only() -> Config {
+    Config { appendonly: true, appendfsync: Fsync::Always, ..Config::default() }
+}
+
+#[test]
+fn what_was_saved_is_there_after_a_restart() {
+    let mut process = Process::with("");
+    process.run("MSET a 1 b 2");
+    process.run("RPUSH list x y");
+    process.run("SET gone 1 PX 500");
+    assert_eq!(process.run("SAVE"), "+OK\r\n");
+    let again = Process::start(plain(), process.disk.after_crash());
+    assert_eq!(again.node.keyspace(), process.node.keyspace());
+    let mut late = Process::new(plain(), process.disk.after_crash(), 1, START);
+    late.now += Millis(1000);
+    late.node.tick(late.now);
+    late.work();
+    assert_eq!(late.run("DBSIZE"), ":3\r\n", "a master leaves out what has expired");
+}
+
+#[test]
+fn a_save_holds_the_moment_at_which_it_began() {
+    let mut process = Process::with("");
+    let client = process.client();
+    for number in 0..5_000 {
+        process.send(client, &format!("SET key:{number} {}", "x".repeat(50)));
+    }
+    assert_eq!(process.send(client, "BGSAVE"), "+Background saving started\r\n");
+    assert_eq!(process.send(client, "BGSAVE"), "-ERR Background save already in progress\r\n");
+    process.send(client, "SET key:1 changed");
+    process.send(client, "FLUSHDB");
+    assert!(process.send(client, "INFO persistence").contains("rdb_bgsave_in_progress:1"));
+    process.work();
+    assert!(process.send(client, "INFO persistence").contains("rdb_changes_since_last_save:5002"));
+    let mut again = Process::start(plain(), process.disk.after_crash());
+    assert_eq!(again.run("DBSIZE"), ":5000\r\n");
+    assert_eq!(again.run("STRLEN key:1"), ":50\r\n");
+}
+
+#[test]
+fn clients_are_told_that_files_are_loading() {
+    let mut process = Process::with("");
+    process.run("SET a 1");
+    process.run("SAVE");
+    let mut again = Process::new(plain(), process.disk.after_crash(), 1, START);
+    let client = again.client();
+    assert_eq!(again.send(client, "GET a"), "-LOADING Redis is loading the dataset in memory\r\n");
+    assert!(again.send(client, "INFO persistence").contains("loading:1"));
+    again.work();
+    assert_eq!(again.send(client, "GET a"), "$1\r\n1\r\n");
+}
+
+#[test]
+fn save_points_and_a_full_disk() {
+    let mut process = Process::start(Config { save: vec![(60, 2)], ..plain() }, Disk::default());
+    process.run("MSET a 1 b 2");
+    process.pass(30_000);
+    assert!(!process.disk.files.contains_key("dump.rdb"));
+    process.disk.refuses = Some((Operation::Create, ""));
+    process.pass(31_000);
+    assert!(process.run("SET c 1").starts_with("-MISCONF Redis is configured to save RDB snapshots"));
+    assert!(process.run("GET a").starts_with("$1"));
+    process.disk.refuses = None;
+    process.pass(6_000);
+    assert!(process.disk.files.contains_key("dump.rdb"), "{:#?}", process.log);
+    assert_eq!(process.run("SET c 1"), "+OK\r\n");
+}
+
+#[test]
+fn shutting_down_saves_if_there_are_save_points() {
+    for (save, command, saved) in [
+        (vec![(60, 2)], "SHUTDOWN", true),
+        (vec![(60, 2)], "SHUTDOWN NOSAVE", false),
+        (Vec::new(), "SHUTDOWN", false),
+        (Vec::new(), "SHUTDOWN SAVE", true),
+    ] {
+        let mut process = Process::start(Config { save, ..plain() }, Disk::default());
+        process.run("SET a 1");
+        assert_eq!(process.run(command), "");
+        assert_eq!(process.exit, Some(0));
+        assert_eq!(process.disk.after_crash().files.contains_key("dump.rdb"), saved, "{command}");
+    }
+    let mut process = Process::with("");
+    process.disk.refuses = Some((Operation::Create, ""));
+    assert_eq!(process.run("SHUTDOWN SAVE"), "-ERR Errors trying to SHUTDOWN. Check logs.\r\n");
+    assert_eq!(process.exit, None);
+}
+
+#[test]
+fn who_insists_on_the_end_gets_it_without_the_last_save() {
+    let config = Config { save: vec![(60, 2)], rdb_key_save_delay: 100_000, ..plain() };
+    let mut process = Process::start(config, Disk::default());
+    (0..20).for_each(|key| drop(process.run(&format!("SET key:{key} 1"))));
+    process.node.terminate(process.now, "SIGINT");
+    process.pass(500);
+    assert_eq!((process.exit, process.disk.files.len()), (None, 1), "a file that is not complete");
+    process.node.terminate(process.now, "SIGINT");
+    process.work();
+    assert_eq!((process.exit, process.disk.files.len()), (Some(1), 0));
+}
+
+#[test]
+fn a_reply_waits_until_its_write_is_on_the_disk() {
+    let mut process = Process::start(append_only(), Disk::default());
+    let (writer, reader) = (process.client(), process.client());
+    assert_eq!(process.send(reader, "GET a"), "$-1\r\n");
+    assert_eq!(process.send(writer, "SET a 1"), "", "not on the disk yet");
+    assert!(process.node.holds_back(writer));
+    assert_eq!(process.send(reader, "GET a"), "", "it saw what may still be lost");
+    process.work();
+    assert_eq!(process.take(writer), "+OK\r\n");
+    assert_eq!(process.take(reader), "$1\r\n1\r\n");
+    let mut again = Process::start(append_only(), process.disk.after_crash());
+    assert_eq!(again.run("GET a"), "$1\r\n1\r\n");
+}
+
+#[test]
+fn one_sync_serves_all_who_came_during_the_one_before() {
+    let mut process = Process::start(append_only(), Disk::default());
+    let clients: Vec<ConnId> = (0..10).map(|_| process.client()).collect();
+    for (number, client) in clients.iter().enumerate() {
+        process.send(*client, &format!("SET key:{number} 1"));
+    }
+    process.disk.history.clear();
+    process.work();
+    let appends = process.disk.history.iter().filter(|effect| matches!(effect, FileEffect::Append { .. }));
+    assert_eq!(appends.count(), 2);
+    for client in clients {
+        assert_eq!(process.take(client), "+OK\r\n");
+    }
+}
+
+#[test]
+fn the_parts_have_the_names_and_the_content_that_redis_expects() {
+    let mut process = Process::start(append_only(), Disk::default());
+    process.run("SET a 1");
+    assert_eq!(
+        process.disk.text(MANIFEST),
+        "file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n"
+    );
+    assert_eq!(
+        process.disk.text("appendonlydir/appendonly.aof.1.incr.aof"),
+        "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n"
+    );
+    assert_eq!(process.run("BGREWRITEAOF"), "+Background append only file rewriting started\r\n");
+    assert_eq!(
+        process.disk.text(MANIFEST),
+        "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.2.incr.aof seq 2 type i\n"
+    );
+    assert_eq!(process.disk.files.len(), 3, "{:?}", process.disk.files.keys());
+}
+
+/// The power fails.
+#[test]
+fn a_crash_at_any_moment_loses_nothing_acknowledged() {
+    end_at_any_moment(Fsync::Always, Disk::after_crash);
+}
+
+/// The process is killed, and the machine goes on.
+#[test]
+fn a_kill_at_any_moment_loses_nothing_acknowledged_whatever_the_policy() {
+    for policy in [Fsync::Always, Fsync::EverySec, Fsync::No] {
+        end_at_any_moment(policy, Disk::after_kill);
+    }
+}
+
+/// Writes and rewrites, with an end after each single thing the disk does: whatever had been acknowledged by then is
+/// there afterwards.
+fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
+    let mut crashes = 0;
+    for moment in 0.. {
+        let config = Config { appendfsync: policy, ..append_only() };
+        let mut process = Process::start(config, Disk::default());
+        let client = process.client();
+        let mut acknowledged = 0;
+        let mut replies = String::new();
+        let mut left = moment;
+        for number in 1..=12 {
+            process.tell(client, &format!("SET key {number}\r\nINCR sum"));
+            if number % 4 == 0 {
+                process.tell(client, "BGREWRITEAOF");
+            }
+            while left > 0 && process.step() {
+                left -= 1;
+            }
+            replies += &process.take(client);
+            acknowledged = replies.matches("+OK").count();
+        }
+        crashes += 1;
+        let mut again = Process::start(append_only(), end(&process.disk));
+        assert_eq!(again.exit, None, "after {moment} steps: {:#?}", again.log);
+        let found = again.run("GET key");
+        let number = found.lines().nth(1).map_or(0, |text| text.parse::<usize>().expect("a number"));
+        assert!(number >= acknowledged, "after {moment} steps: {number} of {acknowledged}");
+        assert_eq!(again.run("SET key 99"), "+OK\r\n");
+        if left > 0 {
+            break;
+        }
+    }
+    assert!(crashes > 20, "{crashes}");
+}
+
+#[test]
+fn a_torn_tail_is_cut_off_and_a_torn_middle_refused() {
+    let mut process = Process::start(append_only(), Disk::default());
+    process.run("SET a 1");
+    let name = "appendonlydir/appendonly.aof.1.incr.aof";
+    let whole = process.disk.text(name).len();
+    for tail in
+        ["*3\r\n$3\r\nSET\r\n$1\r\nb", "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n2\r\n", "*"]
+    {
+        let mut disk = process.disk.after_crash();
+        disk.files.get_mut(name).unwrap().extend_from_slice(tail.as_bytes());
+        let strict = Process::start(Config { aof_load_truncated: false, ..append_only() }, disk.clone());
+        assert_eq!(strict.exit, Some(1));
+        let mut again = Process::start(append_only(), disk);
+        assert!(again.log.iter().any(|line| line.starts_with("!!! Warning: short read")), "{:#?}", again.log);
+        assert_eq!(again.disk.text(name).len(), whole);
+        assert_eq!(again.run("DBSIZE"), ":1\r\n");
+        again.run("SET c 1");
+        assert_eq!(Process::start(append_only(), again.disk.after_crash()).run("DBSIZE"), ":2\r\n");
+    }
+    for broken in ["hello\r\n", "*1\r\n$3\r\nSET\r\n", "*0\r\n", "*1\r\n$x\r\n", "\0\0\0\0"] {
+        let mut disk = process.disk.after_crash();
+        let bytes = disk.files.get_mut(name).unwrap();
+        bytes.splice(23..23, broken.bytes());
+        let again = Process::start(append_only(), disk);
+        assert_eq!(again.exit, Some(1), "{broken}");
+        assert!(again.log.last().unwrap().starts_with("Bad file format reading the append only file"));
+    }
+}
+
+#[test]
+fn it_can_be_switched_on_and_off_while_the_node_runs() {
+    let mut process = Process::start(Config { appendfsync: Fsync::Always, ..plain() }, Disk::default());
+    process.run("SET before 1");
+    assert_eq!(process.run("CONFIG SET appendonly yes"), "+OK\r\n");
+    process.run("SET after 1");
+    assert_eq!(Process::start(append_only(), process.disk.after_crash()).run("DBSIZE"), ":2\r\n");
+    process.run("CONFIG SET appendonly no");
+    process.run("SET never 1");
+    process.run("CONFIG SET appendonly yes");
+    assert_eq!(Process::start(append_only(), process.disk.after_crash()).run("DBSIZE"), ":3\r\n");
+    assert_eq!(process.disk.files.len(), 3, "{:?}", process.disk.files.keys());
+}
+
+#[test]
+fn transactions_and_databases_are_found_again() {
+    let mut process = Process::start(append_only(), Disk::default());
+    let client = process.client();
+    for command in [
+        "MULTI",
+        "SET a 1",
+        "SELECT 3",
+        "SADD s x y z",
+        "SPOP s",
+        "EXEC",
+        "SET b 1 EX 100",
+        "INCRBYFLOAT f 0.1",
+    ] {
+        process.say(client, command);
+    }
+    let again = Process::start(append_only(), process.disk.after_crash());
+    assert_eq!(again.node.keyspace(), process.node.keyspace());
+}
+
+#[test]
+fn offset_and_history_are_taken_over() {
+    let mut process = Process::with("");
+    // A replica has asked, so there is a backlog, and a place in a history to tell.
+    process.run("PSYNC ? -1");
+    process.run("SELECT 3");
+    process.run("SET a 1");
+    process.run("SAVE");
+    let (id, offset) = (process.node.replication_id(), process.node.replication_offset());
+    let master = core_types::Endpoint::new("127.0.0.1", 1);
+    let replica = Process::start(Config { replicaof: Some(master), ..plain() }, process.disk.after_crash());
+    assert_eq!((replica.node.replication_id(), replica.node.replication_offset()), (id, offset));
+    let mut again = Process::start(plain(), process.disk.after_crash());
+    assert_ne!(again.node.replication_id(), id);
+    let info = again.run("INFO replication");
+    assert!(offset.0 > 0 && info.contains(&format!("master_replid2:{id}")), "{info}");
+    assert!(info.contains(&format!("second_repl_offset:{}", offset.0 + 1)), "{info}");
+    assert!(info.contains(&format!("master_repl_offset:{offset}")), "{info}");
+}
+
+#[test]
+fn a_node_that_nobody_could_follow_saves_no_place_in_a_history() {
+    let mut process = Process::with("");
+    process.run("SET a 1");
+    process.run("SAVE");
+    let id = process.node.replication_id();
+    let mut again = Process::start(plain(), process.disk.after_crash());
+    assert!(!again.run("INFO replication").contains(&id.to_string()));
+}
+
+#[test]
+fn keys_that_expired_meanwhile_are_deletes_in_a_restarted_masters_backlog() {
+    let mut process = Process::with("");
+    process.run("PSYNC ? -1");
+    process.run("SET gone 1 PX 5");
+    process.run("SET stays 1");
+    process.run("SAVE");
+    let offset = process.node.replication_offset();
+    process.now += Millis(1000);
+    let now = process.now;
+    let again = Process::start_at(plain(), process.disk.after_crash(), now);
+    assert_eq!(again.node.keyspace().len(0), 1);
+    // SELECT 0 and DEL gone.
+    assert_eq!(again.node.log_window(), Some((offset, offset.plus(23 + 23))));
+}

@@ -1,0 +1,128 @@
+//! The parts of the append-only file: in which form, how long they are kept, and what a restart makes of them.
+
+use core_types::Millis;
+use node::config::Config;
+
+use super::{MANIFEST, append_only, plain};
+use crate::harness::{Disk, Operation, Process, START};
+
+#[test]
+fn a_key_that_got_more_time_after_the_base_was_written_is_there() {
+    let mut process = Process::start(append_only(), Disk::default());
+    for key in ["kept", "longer", "counter", "gone"] {
+        process.run(&format!("SET {key} 1 PX 2500"));
+    }
+    process.run("BGREWRITEAOF");
+    process.run("PERSIST kept");
+    process.run("PEXPIRE longer 60000");
+    process.run("INCR counter");
+    process.run("PEXPIRE counter 50000");
+    let mut again = Process::start_at(append_only(), process.disk.after_kill(), START + Millis(3000));
+    assert_eq!(again.run("MGET kept longer counter gone"), "*4\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n2\r\n$-1\r\n");
+    assert_eq!(again.run("PTTL kept"), ":-1\r\n");
+    assert_eq!(again.run("PTTL counter"), ":47000\r\n");
+}
+
+#[test]
+fn while_files_are_read_no_key_expires() {
+    let mut process = Process::start(append_only(), Disk::default());
+    process.run("SET kept 1 PX 2500");
+    process.run("BGREWRITEAOF");
+    process.run("PERSIST kept");
+    let mut again = Process::new(append_only(), process.disk.after_kill(), 1, START);
+    again.now += Millis(3000);
+    while again.node.is_loading() {
+        again.node.tick(again.now);
+        assert!(again.step(), "{:#?}", again.log);
+        again.now += Millis(100);
+    }
+    assert_eq!(again.run("GET kept"), "$1\r\n1\r\n");
+}
+
+#[test]
+fn the_base_may_be_commands_with_the_time_in_front() {
+    let config = Config { aof_use_rdb_preamble: false, aof_timestamp_enabled: true, ..append_only() };
+    let mut process = Process::start(config.clone(), Disk::default());
+    for command in ["RPUSH l a b", "HSET h f v", "ZADD z 1.5 m", "SADD s x", "SELECT 1", "SET k v PX 100000"]
+    {
+        process.run(command);
+    }
+    process.run("BGREWRITEAOF");
+    let names = "file appendonly.aof.2.base.aof seq 2 type b\nfile appendonly.aof.2.incr.aof seq 2 type i\n";
+    assert_eq!(process.disk.text(MANIFEST), names);
+    let base = process.disk.text("appendonlydir/appendonly.aof.2.base.aof");
+    assert!(base.starts_with("#TS:1000\r\n*2\r\n$6\r\nSELECT\r\n"), "{base}");
+    process.run("SET after 1");
+    let increment = process.disk.text("appendonlydir/appendonly.aof.2.incr.aof");
+    assert!(increment.starts_with("*2\r\n$6\r\nSELECT\r\n"), "the second was told before: {increment}");
+    let again = Process::start(append_only(), process.disk.after_crash());
+    assert_eq!(again.node.keyspace(), process.node.keyspace());
+}
+
+#[test]
+fn replaced_parts_are_kept_as_long_as_nobody_may_delete_them() {
+    let config = Config { aof_disable_auto_gc: true, ..append_only() };
+    let mut process = Process::start(config, Disk::default());
+    process.run("BGREWRITEAOF");
+    process.run("BGREWRITEAOF");
+    let names = "file appendonly.aof.3.base.rdb seq 3 type b\n\
+                 file appendonly.aof.2.incr.aof seq 2 type h\n\
+                 file appendonly.aof.2.base.rdb seq 2 type h\n\
+                 file appendonly.aof.1.incr.aof seq 1 type h\n\
+                 file appendonly.aof.1.base.rdb seq 1 type h\n\
+                 file appendonly.aof.3.incr.aof seq 3 type i\n";
+    assert_eq!(process.disk.text(MANIFEST), names);
+    let again = Process::start(append_only(), process.disk.after_crash());
+    assert_eq!(again.disk.files.len(), 3, "a start cleans up: {:?}", again.disk.files.keys());
+    process.run("CONFIG SET aof-disable-auto-gc no");
+    assert_eq!(process.disk.files.len(), 3, "{:?}", process.disk.files.keys());
+}
+
+#[test]
+fn rewrites_that_fail_again_and_again_wait_longer_and_longer() {
+    let config = Config { auto_aof_rewrite_min_size: 1, auto_aof_rewrite_percentage: 1, ..append_only() };
+    let mut process = Process::start(config, Disk::default());
+    process.disk.refuses = Some((Operation::Create, "temp-rewriteaof"));
+    process.run(&format!("SET k {}", "x".repeat(1000)));
+    let mut tried = Vec::new();
+    for _ in 0..4 {
+        process.pass(60_000);
+        tried.push(process.log.iter().filter(|line| line.contains("rewriting started")).count());
+    }
+    assert_eq!(tried, [3, 4, 4, 5], "after each minute: {:#?}", process.log);
+    process.disk.refuses = None;
+    process.run("BGREWRITEAOF");
+    assert!(process.run("INFO persistence").contains("aof_rewrites_consecutive_failures:0"));
+}
+
+#[test]
+fn debug_loadaof_replaces_the_data_by_what_is_in_the_file() {
+    let text = "appendonly yes\nappendfsync always\nenable-debug-command yes";
+    let config = Config::from_text(text).expect("a good configuration");
+    let mut process = Process::start(config, Disk::default());
+    process.run("SET a 1");
+    process.run("BGREWRITEAOF");
+    process.run("SELECT 3");
+    process.run("SET b 1 PX 100000");
+    process.run("DEBUG POPULATE 5");
+    assert_eq!(process.run("DEBUG LOADAOF"), "+OK\r\n", "{:#?}", process.log);
+    assert_eq!(process.run("DBSIZE"), ":2\r\n", "what was never written is gone");
+    assert_eq!(process.run("SET c 1"), "+OK\r\n");
+    let again = Process::start(append_only(), process.disk.after_crash());
+    assert_eq!(again.node.keyspace(), process.node.keyspace());
+}
+
+#[test]
+fn what_flushall_has_deleted_does_not_come_back_after_a_restart() {
+    let config = Config { save: vec![(3600, 1)], ..plain() };
+    let mut process = Process::start(config.clone(), Disk::default());
+    process.run("SET a 1");
+    process.run("SAVE");
+    let client = process.client();
+    assert_eq!(process.send(client, "BGSAVE"), "+Background saving started\r\n");
+    assert_eq!(process.send(client, "FLUSHALL"), "+OK\r\n");
+    assert!(process.send(client, "INFO persistence").contains("rdb_bgsave_in_progress:0"));
+    process.pass(200);
+    assert_eq!(process.run("SET b 1"), "+OK\r\n", "a save that was given up is no failure");
+    assert_eq!(Process::start(config, process.disk.after_kill()).run("DBSIZE"), ":0\r\n");
+}

@@ -1,0 +1,236 @@
+//! Two nodes joined by nothing but this test's loop: what one has to say, the other hears at once.
+
+use core_types::Millis;
+
+use crate::harness::{Network, follow};
+
+/// A master on 7000 and its replica on 7001.
+pub(crate) fn in_step() -> Network {
+    let mut net = Network::default();
+    net.start(7000, |_| {});
+    net.start(7001, follow(7000));
+    net.pass(300);
+    net
+}
+
+#[test]
+fn a_replica_gets_what_was_there_and_what_comes() {
+    for diskless in [false, true] {
+        let mut net = Network::default();
+        net.start(7000, |config| config.repl_diskless_sync = diskless);
+        net.run(7000, "SET before 1");
+        net.start(7001, follow(7000));
+        net.pass(300);
+        net.run(7000, "SET after 2");
+        net.run(7000, "INCR counter");
+        assert_eq!(net.run(7001, "GET before"), "$1\r\n1\r\n", "{:#?}", net.log);
+        assert_eq!(net.run(7001, "GET after"), "$1\r\n2\r\n");
+        assert_eq!(net.node(7000).replication_offset(), net.node(7001).replication_offset());
+        assert_eq!(net.node(7000).replication_id(), net.node(7001).replication_id());
+        assert!(net.equal(7000, 7001));
+        net.pass(2_000);
+        assert!(net.run(7000, "INFO replication").contains("slave0:ip=127.0.0.1,port=7001,state=online"));
+    }
+}
+
+#[test]
+fn databases_are_told_apart_and_expiry_travels_as_a_point_in_time() {
+    let mut net = in_step();
+    net.send(7000, "SELECT 3\r\nSET k v EX 1\r\nSELECT 0\r\nSET k w");
+    assert!(net.equal(7000, 7001));
+    net.pass(1_500);
+    assert!(net.equal(7000, 7001), "the master's DEL has reached the replica");
+    assert_eq!(net.node(7001).keyspace().len(3), 0);
+}
+
+#[test]
+fn a_replica_refuses_writes_and_keeps_its_data_when_promoted() {
+    let mut net = Network::default();
+    net.start(7000, |_| {});
+    net.run(7000, "SET k v");
+    net.start(7001, follow(7000));
+    net.pass(300);
+    assert_eq!(net.run(7001, "SET k w"), "-READONLY You can't write against a read only replica.\r\n");
+    assert_eq!(net.run(7001, "REPLICAOF NO ONE"), "+OK\r\n");
+    assert_eq!(net.run(7001, "SET more x"), "+OK\r\n");
+    assert_eq!(net.run(7001, "GET k"), "$1\r\nv\r\n");
+    assert!(net.run(7001, "ROLE").starts_with("*3\r\n$6\r\nmaster\r\n"));
+}
+
+#[test]
+fn a_chain_passes_the_masters_bytes_on_unchanged() {
+    let mut net = in_step();
+    let conn = net.send(7000, "SELECT 5\r\nSET five 5");
+    net.start(7002, follow(7001));
+    net.pass(300);
+    // No SELECT goes with this one: the leaf must know from the snapshot that the stream is in database 5.
+    net.tell(7000, conn, "SET more 6");
+    assert!(net.equal(7000, 7002), "{:#?}", net.log);
+    assert_eq!(net.node(7002).keyspace().len(5), 2);
+    assert_eq!(net.node(7000).replication_offset(), net.node(7002).replication_offset());
+}
+
+#[test]
+fn a_wrong_password_is_tried_again_until_it_is_right() {
+    let mut net = Network::default();
+    net.start(7000, |config| config.requirepass = Some("secret".into()));
+    net.start(7001, |config| {
+        follow(7000)(config);
+        config.masterauth = Some("guess".into());
+    });
+    net.pass(3_000);
+    assert!(net.log.iter().any(|line| line.contains("Unable to AUTH to MASTER")), "{:#?}", net.log);
+    net.run(7001, "CONFIG SET masterauth secret");
+    net.pass(3_000);
+    assert!(net.run(7001, "INFO replication").contains("master_link_status:up"));
+}
+
+/// A master with 20 keys that takes its time for a snapshot: 10 ms a key.
+fn slow_master() -> Network {
+    let mut net = Network::default();
+    net.start(7000, |_| {});
+    for key in 0..20 {
+        net.run(7000, &format!("SET {key} v"));
+    }
+    net.run(7000, "CONFIG SET rdb-key-save-delay 10000 repl-diskless-sync-delay 0");
+    net
+}
+
+fn loading(net: &mut Network) -> [String; 2] {
+    ["loading", "async_loading"].map(|field| net.info(7001, field))
+}
+
+#[test]
+fn a_replica_tells_that_it_reads_a_snapshot_and_serves_what_it_has() {
+    for how in ["disabled", "swapdb"] {
+        let mut net = slow_master();
+        net.start(7001, |_| {});
+        net.run(7001, "SET mine v");
+        net.run(7001, &format!("CONFIG SET repl-diskless-load {how}"));
+        net.run(7001, "REPLICAOF 127.0.0.1 7000");
+        net.pass(500);
+        assert_eq!(loading(&mut net), ["1", "0"], "{how}: {:#?}", net.log);
+        assert_eq!(net.run(7001, "GET mine"), "$1\r\nv\r\n");
+        net.cut(7000, 7001);
+        assert_eq!(loading(&mut net), ["0", "0"]);
+        assert_eq!(net.run(7001, "GET mine"), "$1\r\nv\r\n", "a torn transfer costs nothing");
+        net.join(7000, 7001);
+        net.pass(10_000);
+        assert_eq!(loading(&mut net), ["0", "0"]);
+        assert!(net.equal(7000, 7001));
+    }
+}
+
+#[test]
+fn a_replica_that_reads_newer_data_of_its_own_history_stays_what_it_is_until_they_are_there() {
+    let mut net = slow_master();
+    net.start(7001, follow(7000));
+    net.pass(10_000);
+    net.run(7001, "CONFIG SET repl-diskless-load swapdb");
+    net.cut(7000, 7001);
+    net.run(7000, "CONFIG SET repl-backlog-size 16384");
+    for _ in 0..5 {
+        net.run(7000, &format!("SET long {}", "x".repeat(16_384)));
+    }
+    net.join(7000, 7001);
+    net.pass(1_200);
+    assert_eq!(loading(&mut net), ["0", "1"], "{:#?}", net.log);
+    assert_eq!(net.run(7001, "GET 1"), "$1\r\nv\r\n");
+    for refused in ["REPLICAOF NO ONE", "CONFIG SET appendonly no", "BGSAVE"] {
+        let reply = net.run(7001, refused);
+        assert_eq!(reply, "-LOADING Redis is loading the dataset in memory\r\n", "{refused}");
+    }
+    net.pass(10_000);
+    assert!(net.equal(7000, 7001));
+    assert_eq!(net.run(7001, "REPLICAOF NO ONE"), "+OK\r\n");
+}
+
+#[test]
+fn a_slow_snapshot_does_not_end_early_when_its_keys_are_overwritten() {
+    let mut net = slow_master();
+    net.run(7000, "CONFIG SET rdb-key-save-delay 1000000");
+    net.start(7001, follow(7000));
+    net.pass(300);
+    for key in 0..20 {
+        net.run(7000, &format!("SET {key} w"));
+    }
+    net.pass(19_000);
+    assert_eq!(net.info(7000, "rdb_bgsave_in_progress"), "1", "{:#?}", net.log);
+    net.pass(3_000);
+    assert_eq!(net.info(7000, "rdb_bgsave_in_progress"), "0");
+    assert!(net.equal(7000, 7001));
+}
+
+#[test]
+fn a_replica_that_hangs_in_a_snapshot_takes_no_other_with_it() {
+    let mut net = Network::default();
+    net.start(7000, |config| {
+        config.repl_diskless_sync_max_replicas = 2;
+        config.repl_diskless_sync_delay = Millis::from_secs(60);
+        config.repl_timeout = Millis::from_secs(5);
+    });
+    // Each of them is more than may wait for one connection.
+    net.run(7000, "DEBUG POPULATE 2 key 1100000");
+    net.start(7001, follow(7000));
+    net.hold(7000, 7001);
+    net.start(7002, follow(7000));
+    net.pass(20_000);
+    let dropped: Vec<&String> =
+        net.log.iter().filter(|line| line.contains("Disconnecting timedout")).collect();
+    assert_eq!(
+        dropped,
+        ["7000: Disconnecting timedout replica (full sync): 127.0.0.1:7001"],
+        "{:#?}",
+        net.log
+    );
+    assert!(net.equal(7000, 7002));
+}
+
+#[test]
+fn a_master_whose_stream_is_empty_owes_nothing_when_it_ends() {
+    let mut net = slow_master();
+    net.start(7001, follow(7000));
+    net.pass(100);
+    net.run(7000, "SHUTDOWN NOSAVE");
+    let exit = net.process(7000).exit;
+    assert_eq!(exit, Some(0), "{:#?}", net.log);
+}
+
+#[test]
+fn a_replica_that_asks_for_something_is_sent_away_with_a_word_in_the_log() {
+    let mut net = Network::default();
+    net.start(7000, |_| {});
+    net.send(7000, "PSYNC ? -1\r\nGET k");
+    let error = "ERR Replica can't interact with the keyspace";
+    let wanted = [
+        "7000: Replica generated a reply to command 'get', disconnecting it: ".to_string(),
+        format!(
+            "7000: == CRITICAL == This master is sending an error to its replica: '{error}' after processing the command 'get'"
+        ),
+    ];
+    for wanted in wanted {
+        assert!(net.log.iter().any(|line| line.starts_with(&wanted)), "{wanted}: {:#?}", net.log);
+    }
+}
+
+#[test]
+fn renamed_commands_reach_a_replica_under_either_name() {
+    let mut net = Network::default();
+    let names = "rename-command SET write\nrename-command DEL \"\"\nrename-command FLUSHALL wipe";
+    let commands = node::config::Config::from_text(names).expect("three lines").commands;
+    net.start(7000, |config| config.commands = commands.clone());
+    net.start(7001, |config| {
+        follow(7000)(config);
+        config.commands = commands.clone();
+    });
+    net.pass(300);
+    assert_eq!(net.run(7000, "WRITE typed 1"), "+OK\r\n");
+    // The master itself writes `SET … PXAT` and, when the time has come, `DEL`.
+    assert_eq!(net.run(7000, "WRITE rewritten 1 PX 500"), "+OK\r\n");
+    assert!(net.run(7001, "GET rewritten").ends_with("1\r\n"), "{:#?}", net.log);
+    net.pass(1_000);
+    assert_eq!(net.run(7001, "DBSIZE"), ":1\r\n");
+    assert_eq!(net.run(7000, "wipe"), "+OK\r\n");
+    assert_eq!(net.run(7001, "DBSIZE"), ":0\r\n");
+    assert!(net.run(7001, "DEL typed").starts_with("-ERR unknown command"));
+}

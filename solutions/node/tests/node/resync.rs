@@ -1,0 +1,290 @@
+//! Partial resynchronisation, promotion, `WAIT`, the write gate, `FAILOVER` and shutting down, with two or
+//! three nodes joined by nothing but a loop.
+
+use crate::harness::{Network, follow};
+use crate::replication::in_step;
+
+/// A master on 7000 and a replica on 7001, in step, with a write or two behind them.
+fn two() -> Network {
+    let mut net = in_step();
+    net.run(7000, "SET k v");
+    net
+}
+
+#[test]
+fn a_broken_link_is_continued_and_costs_only_what_was_missed() {
+    let mut net = two();
+    net.cut(7001, 7000);
+    net.run(7000, "INCR n");
+    net.join(7001, 7000);
+    net.pass(2_000);
+    assert_eq!(net.node(7000).sync_counts(), (1, 1, 0), "{:#?}", net.log);
+    assert!(net.equal(7000, 7001));
+    assert_eq!(net.node(7000).replication_offset(), net.node(7001).replication_offset());
+}
+
+#[test]
+fn what_is_missed_beyond_the_backlog_costs_everything() {
+    let mut net = two();
+    net.run(7000, "CONFIG SET repl-backlog-size 16384");
+    net.cut(7001, 7000);
+    for _ in 0..5 {
+        net.run(7000, &format!("SET big {}", "x".repeat(10_000)));
+    }
+    let (start, end) = net.node(7000).log_window().expect("a backlog");
+    assert!(end.since(start) < 3 * 16384, "{start} to {end}");
+    net.join(7001, 7000);
+    net.pass(2_000);
+    assert_eq!(net.node(7000).sync_counts(), (2, 0, 1), "{:#?}", net.log);
+    assert!(net.equal(7000, 7001));
+}
+
+#[test]
+fn a_promoted_replica_continues_its_sibling_and_its_old_master() {
+    let mut net = two();
+    net.start(7002, follow(7000));
+    net.pass(300);
+    net.run(7000, "SET before 1");
+    net.run(7001, "REPLICAOF NO ONE");
+    net.run(7001, "SET after 2");
+    net.run(7002, "REPLICAOF 127.0.0.1 7001");
+    net.run(7000, "REPLICAOF 127.0.0.1 7001");
+    net.pass(2_000);
+    assert_eq!(net.node(7001).sync_counts(), (0, 2, 0), "{:#?}", net.log);
+    for port in [7000, 7002] {
+        assert!(net.equal(7001, port));
+        assert_eq!(net.node(port).replication_id(), net.node(7001).replication_id());
+    }
+}
+
+#[test]
+fn a_middle_node_that_learns_a_new_name_makes_its_leaf_learn_it() {
+    let mut net = two();
+    net.start(7002, follow(7001));
+    net.start(7003, follow(7000));
+    net.pass(500);
+    net.run(7000, "SET more 1");
+    // The sibling is promoted, and the middle node with its leaf goes on under it.
+    net.run(7003, "REPLICAOF NO ONE");
+    net.run(7001, "REPLICAOF 127.0.0.1 7003");
+    net.pass(2_000);
+    net.run(7003, "SET under new");
+    assert_eq!(net.node(7003).sync_counts(), (0, 1, 0), "{:#?}", net.log);
+    assert_eq!(net.node(7001).sync_counts(), (1, 1, 0), "{:#?}", net.log);
+    assert!(net.equal(7003, 7002));
+    assert_eq!(net.node(7002).replication_id(), net.node(7003).replication_id());
+}
+
+#[test]
+fn a_transaction_that_was_cut_is_asked_for_again_as_a_whole() {
+    let mut net = two();
+    let before = net.node(7001).replication_offset();
+    // The bytes of the transaction up to the middle of it reach the replica, and then the link breaks.
+    net.cut_after(7000, 7001, 60);
+    net.send(7000, "MULTI\r\nSET a 1\r\nSET b 2\r\nEXEC");
+    assert_eq!(net.node(7001).replication_offset(), before);
+    net.join(7001, 7000);
+    net.pass(2_000);
+    assert_eq!(net.node(7000).sync_counts(), (1, 1, 0), "{:#?}", net.log);
+    assert!(net.equal(7000, 7001));
+}
+
+#[test]
+fn wait_is_answered_when_enough_have_it_or_its_time_is_up() {
+    let mut net = two();
+    let conn = net.send(7000, "SET a 1\r\nWAIT 1 1000");
+    assert_eq!(net.take(7000, conn), "+OK\r\n:1\r\n");
+    net.tell(7000, conn, "SET a 2\r\nWAIT 2 500\r\nPING");
+    assert_eq!(net.take(7000, conn), "+OK\r\n");
+    net.pass(600);
+    assert_eq!(net.take(7000, conn), ":1\r\n+PONG\r\n");
+    // In a transaction nobody waits. (The question for the WAIT before counts in the offset, and is not
+    // acknowledged before the next beat.)
+    net.pass(1_100);
+    net.tell(7000, conn, "MULTI\r\nSET a 3\r\nWAIT 1 0\r\nEXEC");
+    assert_eq!(net.take(7000, conn), "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:1\r\n");
+    assert!(net.run(7001, "WAIT 1 0").starts_with("-ERR WAIT cannot be used with replica instances."));
+}
+
+#[test]
+fn the_gate_closes_when_replicas_fall_silent() {
+    let mut net = two();
+    net.run(7000, "CONFIG SET min-slaves-to-write 1 min-replicas-max-lag 2");
+    assert_eq!(net.info(7000, "min_slaves_good_slaves"), "1");
+    assert_eq!(net.run(7000, "SET k w"), "+OK\r\n");
+    net.cut(7001, 7000);
+    assert_eq!(net.run(7000, "SET k x"), "-NOREPLICAS Not enough good replicas to write.\r\n");
+    assert_eq!(net.run(7000, "GET k"), "$1\r\nw\r\n");
+}
+
+#[test]
+fn a_failover_hands_over_and_loses_nothing() {
+    let mut net = two();
+    let conn = net.process(7000).client();
+    net.process(7000).tell(conn, "SET last word\r\nFAILOVER\r\nSET too late");
+    assert_eq!(net.node(7000).failover_state(), "waiting-for-sync");
+    net.pass(3_000);
+    assert_eq!(net.node(7000).failover_state(), "no-failover", "{:#?}", net.log);
+    assert!(net.take(7000, conn).ends_with("-READONLY You can't write against a read only replica.\r\n"));
+    assert_eq!(net.run(7001, "GET last"), "$4\r\nword\r\n");
+    assert_eq!(net.run(7001, "SET k w"), "+OK\r\n");
+    assert!(net.equal(7000, 7001));
+    assert_eq!(net.node(7001).sync_counts(), (0, 1, 0), "{:#?}", net.log);
+}
+
+#[test]
+fn a_shutdown_waits_for_the_replicas_and_can_be_called_off() {
+    let mut net = two();
+    net.hold(7000, 7001);
+    net.run(7000, "SET k w");
+    let conn = net.send(7000, "SHUTDOWN NOSAVE");
+    net.pass(3_000);
+    assert!(!net.info(7000, "shutdown_in_milliseconds").is_empty());
+    assert_eq!(net.run(7000, "SHUTDOWN ABORT"), "+OK\r\n");
+    assert_eq!(net.take(7000, conn), "-ERR Errors trying to SHUTDOWN. Check logs.\r\n");
+    net.tell(7000, conn, "SHUTDOWN NOSAVE");
+    net.release(7000, 7001);
+    net.pass(2_000);
+    let exit = net.process(7000).exit;
+    assert_eq!(exit, Some(0), "{:#?}", net.log);
+    assert_eq!(net.run(7001, "GET k"), "$1\r\nw\r\n");
+}
+
+/// The lines that say so.
+fn ends(net: &Network) -> Vec<&String> {
+    net.log.iter().filter(|line| line.contains("cannot apply")).collect()
+}
+
+#[test]
+fn what_a_replica_does_not_have_ends_its_link_until_it_is_told_to_copy_anew() {
+    let mut net = two();
+    let stands_at = net.node(7001).replication_offset();
+    net.run(7000, "DEBUG REPLICATE PFADD visitors ann");
+    net.run(7000, "SET k w");
+    net.pass(5_000);
+    assert_eq!(ends(&net).len(), 1, "{:#?}", net.log);
+    assert!(ends(&net)[0].contains("'PFADD'") && ends(&net)[0].contains("REPLICAOF 127.0.0.1 7000"));
+    assert_eq!(net.node(7001).replication_offset(), stands_at);
+    assert_eq!(net.run(7001, "GET k"), "$1\r\nv\r\n");
+    assert_eq!(net.info(7001, "master_link_status"), "down");
+    assert_eq!(net.info(7001, "slave_priority"), "0");
+    assert_eq!(net.info(7000, "connected_slaves"), "0");
+    assert_eq!(net.run(7000, "WAIT 1 1"), "", "nobody has it");
+
+    assert_eq!(net.run(7001, "REPLICAOF 127.0.0.1 7000"), "+OK\r\n");
+    net.pass(300);
+    assert_eq!(net.node(7000).sync_counts(), (2, 0, 0), "{:#?}", net.log);
+    assert_eq!(net.info(7001, "slave_priority"), "100");
+    assert!(net.equal(7000, 7001));
+}
+
+#[test]
+fn a_transaction_with_an_unknown_command_is_not_applied_at_all() {
+    let mut net = two();
+    net.start(7002, follow(7001));
+    net.pass(300);
+    let stands_at = net.node(7001).replication_offset();
+    for command in ["MULTI", "SET k half", "XADD log * a 1", "EXEC"] {
+        net.run(7000, &format!("DEBUG REPLICATE {command}"));
+    }
+    net.pass(2_000);
+    assert_eq!(ends(&net).len(), 1, "{:#?}", net.log);
+    for port in [7001, 7002] {
+        assert_eq!(net.run(port, "GET k"), "$1\r\nv\r\n");
+        assert_eq!(net.node(port).replication_offset(), stands_at);
+    }
+}
+
+#[test]
+fn a_value_of_a_type_that_does_not_exist_here_ends_the_link() {
+    let mut net = two();
+    let stands_at = net.node(7001).replication_offset();
+    // As `DUMP` gives it: the type, what belongs to it, the version, and the checksum of all that.
+    let mut value = vec![15, 0, 10, 0];
+    value.extend(keyspace::rdb::crc64(&value).to_le_bytes());
+    let value: String = value.iter().map(|byte| format!("\\x{byte:02x}")).collect();
+    net.run(7000, &format!("DEBUG REPLICATE RESTORE log 0 \"{value}\""));
+    assert_eq!(ends(&net).len(), 1, "{:#?}", net.log);
+    assert!(ends(&net)[0].contains("its value is a stream"), "{:#?}", net.log);
+    assert_eq!(net.node(7001).replication_offset(), stands_at);
+}
+
+/// Redis 8 moves slots with all their keys at once, and sends libraries of functions before: data follow, libraries do not exist.
+#[test]
+fn commands_that_only_newer_masters_send_are_followed() {
+    let mut net = two();
+    for name in ["{06S}a", "{06S}b", "c"] {
+        net.run(7000, &format!("SET {name} 1"));
+    }
+    let before = net.run(7001, "DBSIZE");
+    assert_eq!(net.run(7001, "EXISTS {06S}a {06S}b c"), ":3\r\n");
+    net.run(7000, "DEBUG REPLICATE TRIMSLOTS RANGES 2 0 10 16383 16383");
+    assert_eq!(net.run(7001, "EXISTS {06S}a {06S}b c"), ":1\r\n", "of {before}");
+    net.run(7000, "DEBUG REPLICATE FUNCTION LOAD code");
+    net.run(7000, "SET after 1");
+    assert_eq!(net.run(7001, "GET after"), "$1\r\n1\r\n", "{:#?}", net.log);
+    assert_eq!(net.info(7001, "master_link_status"), "up");
+    // Not in these words: then it is nothing that we know.
+    net.run(7000, "DEBUG REPLICATE TRIMSLOTS RANGES 2 0 10");
+    assert!(ends(&net)[0].contains("the command 'TRIMSLOTS'"), "{:#?}", net.log);
+}
+
+#[test]
+fn a_write_to_a_database_that_a_replica_does_not_have_ends_its_link() {
+    let mut net = Network::default();
+    net.start(7000, |config| config.databases = 20);
+    net.start(7001, follow(7000));
+    net.pass(300);
+    net.send(7000, "SELECT 17\r\nSET k v");
+    net.pass(300);
+    assert!(ends(&net)[0].contains("a write to database 17 ('databases' is 16 here)"), "{:#?}", net.log);
+    // The snapshot has it as well.
+    net.run(7001, "REPLICAOF 127.0.0.1 7000");
+    net.pass(5_000);
+    assert_eq!(ends(&net).len(), 2, "{:#?}", net.log);
+    assert!(ends(&net)[1].contains("the snapshot (database 17"), "{:#?}", net.log);
+    assert_eq!(net.info(7001, "master_link_status"), "down");
+}
+
+#[test]
+fn an_error_of_a_known_command_is_passed_over_and_counted() {
+    let mut net = two();
+    net.run(7000, "DEBUG REPLICATE LPUSH k x");
+    net.run(7000, "SET k w");
+    assert_eq!(net.run(7001, "GET k"), "$1\r\nw\r\n");
+    assert_eq!(net.info(7001, "master_link_status"), "up");
+    let wanted = "== CRITICAL == This replica is sending an error to its master: 'WRONGTYPE ";
+    assert!(net.log.iter().any(|line| line.contains(wanted)), "{:#?}", net.log);
+    let counted = net.info(7001, "cmdstat_lpush");
+    assert!(counted.starts_with("calls=1,") && counted.ends_with("failed_calls=1"), "{counted}");
+    assert!(net.info(7001, "cmdstat_set").starts_with("calls=2,"));
+}
+
+#[test]
+fn replicas_stay_connected_when_their_master_follows_another() {
+    let mut net = two();
+    net.start(7002, follow(7001));
+    net.start(7003, follow(7000));
+    net.pass(300);
+    net.run(7001, "REPLICAOF 127.0.0.1 7003");
+    net.pass(300);
+    assert_eq!(net.node(7001).sync_counts(), (1, 0, 0), "{:#?}", net.log);
+    net.run(7000, "SET k w");
+    assert_eq!(net.run(7002, "GET k"), "$1\r\nw\r\n");
+}
+
+#[test]
+fn while_a_replica_is_paused_its_masters_writes_wait() {
+    let mut net = two();
+    let stands_at = net.node(7001).replication_offset();
+    net.run(7001, "CLIENT PAUSE 100000 WRITE");
+    net.run(7000, "SET k w");
+    net.run(7000, "SET k x");
+    assert_eq!(net.run(7001, "GET k"), "$1\r\nv\r\n");
+    assert_eq!(net.node(7001).replication_offset(), stands_at);
+    let read = net.info(7001, "slave_read_repl_offset");
+    assert_eq!(read, net.info(7000, "master_repl_offset"));
+    net.run(7001, "CLIENT UNPAUSE");
+    assert_eq!(net.run(7001, "GET k"), "$1\r\nx\r\n");
+    assert_eq!(net.node(7001).replication_offset(), net.node(7000).replication_offset());
+}

@@ -1,0 +1,163 @@
+//! A sentinel in its node: what must be on the disk before it is told, and what it must never touch.
+
+use std::collections::BTreeSet;
+
+use core_types::ArgsBuf;
+use node::config::Config;
+use node::{ConnId, FileEffect};
+
+use crate::harness::{Disk, Operation, Process};
+
+const MONITOR: &str = "sentinel monitor watched 127.0.0.1 7000 2\n";
+
+const FIRST: &str = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
+const SECOND: &str = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
+
+fn sentinel(file: &str) -> Process {
+    let config = Config::for_server(&["sentinel.conf", "--sentinel"], &mut |_| Ok(file.into()));
+    Process::start(config.expect("a sound file"), Disk::default())
+}
+
+/// Returns what the sentinel answers before its disk has done anything.
+fn ask_for_vote(process: &mut Process, client: ConnId, epoch: u64, candidate: &str) -> String {
+    process.send(client, &format!("SENTINEL is-master-down-by-addr 127.0.0.1 7000 {epoch} {candidate}"))
+}
+
+fn name_in(effect: &FileEffect) -> Option<&str> {
+    match effect {
+        FileEffect::Read { name, .. }
+        | FileEffect::Create { name, .. }
+        | FileEffect::Open { name, .. }
+        | FileEffect::Overwrite { name, .. }
+        | FileEffect::SyncNamed { name, .. }
+        | FileEffect::Truncate { name, .. }
+        | FileEffect::Remove { name } => Some(name),
+        FileEffect::Commit { to, .. } => to.as_deref(),
+        FileEffect::Append { .. }
+        | FileEffect::Record { .. }
+        | FileEffect::Sync { .. }
+        | FileEffect::Discard { .. } => None,
+    }
+}
+
+/// A file with every directive there is. A node with data would save all the time, evict, join a cluster and follow another.
+fn file_of_a_busy_node() -> String {
+    const BUSY: [(&str, &str); 11] = [
+        ("appendonly", "yes"),
+        ("appendfsync", "always"),
+        ("auto-aof-rewrite-min-size", "1"),
+        ("auto-aof-rewrite-percentage", "1"),
+        ("cluster-enabled", "yes"),
+        ("maxmemory", "1"),
+        ("maxmemory-policy", "allkeys-random"),
+        ("replicaof", "127.0.0.1 7001"),
+        ("save", "1 0"),
+        ("shutdown-on-sigint", "save force"),
+        ("shutdown-on-sigterm", "save"),
+    ];
+    let all = Config::default().get_matching(ArgsBuf::from_parts(["*"]).as_args());
+    let usual = all.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let usual = usual.filter(|(name, value)| !value.is_empty() && BUSY.iter().all(|(busy, _)| busy != name));
+    usual.chain(BUSY).map(|(name, value)| format!("{name} \"{value}\"\n")).collect()
+}
+
+/// All commands and subcommands of a node with data, as words.
+fn commands_of_a_node() -> Vec<String> {
+    let reply = Process::with("").run("COMMAND LIST");
+    let names = reply.split("\r\n").filter(|line| !line.is_empty() && !line.starts_with(['*', '$']));
+    names.map(|name| name.replace('|', " ")).collect()
+}
+
+#[test]
+fn a_sentinel_touches_no_file_but_its_own_and_follows_nobody_whatever_happens_to_it() {
+    let file = file_of_a_busy_node() + MONITOR;
+    let commands = commands_of_a_node();
+    assert!(commands.len() > 200 && commands.contains(&"debug".into()), "{commands:?}");
+    for end in ["SHUTDOWN", "SHUTDOWN SAVE", "SHUTDOWN SAVE FORCE NOW", "SIGTERM", "SIGINT"] {
+        let mut process = sentinel(&file);
+        for command in commands.iter().filter(|command| *command != "shutdown") {
+            for arguments in ["", " a", " a 1", " a 1 2"] {
+                process.run(&format!("{command}{arguments}"));
+            }
+        }
+        process.pass(60_000);
+        assert_eq!(process.exit, None, "it is at work");
+        match end.strip_prefix("SIG") {
+            Some(_) => process.node.terminate(process.now, end),
+            None => drop(process.run(end)),
+        }
+        process.pass(20_000);
+        assert_eq!(process.exit, Some(0), "{end}");
+        // The file itself, and the one beside it that takes its place.
+        let files: BTreeSet<&str> = process.disk.history.iter().filter_map(name_in).collect();
+        assert_eq!(files.len(), 2, "{end}: {files:?}");
+        assert!(files.iter().all(|name| name.contains("sentinel.conf")), "{end}: {files:?}");
+        let ports: BTreeSet<u16> = process.opened.iter().map(|(_, to)| to.port).collect();
+        assert_eq!(ports, [7000].into(), "{end}");
+    }
+}
+
+/// A node with data does not start from a file with lines of a sentinel.
+#[test]
+fn a_sentinel_that_is_given_the_file_of_a_node_leaves_it_as_it_is() {
+    let mut process = sentinel(&file_of_a_busy_node());
+    process.pass(60_000);
+    process.run("SHUTDOWN");
+    assert_eq!((process.exit, process.disk.history), (Some(0), Vec::new()));
+}
+
+#[test]
+fn a_vote_is_told_when_it_is_on_the_disk_and_not_before() {
+    let mut process = sentinel(MONITOR);
+    let (one, other) = (process.client(), process.client());
+    assert_eq!(ask_for_vote(&mut process, one, 1, FIRST), "");
+    // The vote is given. It is told to nobody as long as a crash could take it back.
+    assert_eq!(ask_for_vote(&mut process, other, 1, SECOND), "");
+    assert_eq!(process.take(one), "");
+    process.work();
+    assert!(process.take(one).contains(FIRST));
+    assert!(process.take(other).contains(FIRST), "the vote was given already");
+}
+
+#[test]
+fn a_vote_that_comes_while_the_file_is_written_waits_for_the_next_write() {
+    let mut process = sentinel(MONITOR);
+    let (one, other) = (process.client(), process.client());
+    ask_for_vote(&mut process, one, 1, FIRST);
+    assert_eq!(ask_for_vote(&mut process, other, 2, SECOND), "");
+    // The first write knows nothing of the second vote.
+    while process.take(one).is_empty() {
+        assert!(process.step());
+    }
+    assert_eq!(process.take(other), "", "its vote is not in the file yet");
+    process.work();
+    assert!(process.take(other).contains(SECOND));
+}
+
+#[test]
+fn a_vote_that_cannot_be_saved_is_not_told_and_not_when_it_is_asked_for_again() {
+    let mut process = sentinel(MONITOR);
+    let (one, other) = (process.client(), process.client());
+    process.disk.refuses = Some((Operation::Commit, ""));
+    ask_for_vote(&mut process, one, 1, FIRST);
+    process.work();
+    assert!(process.take(one).starts_with("-ERR Failed to save config file."));
+    process.disk.refuses = None;
+    assert_eq!(ask_for_vote(&mut process, other, 1, FIRST), "", "it is in memory, and nowhere else");
+    process.work();
+    assert!(process.take(other).contains(FIRST));
+}
+
+/// As with a file that is mounted into a container by itself, or a folder that belongs to somebody else.
+#[test]
+fn a_vote_is_written_over_the_old_text_if_the_folder_takes_no_new_file() {
+    let mut process = sentinel(MONITOR);
+    process.disk.refuses = Some((Operation::Create, ""));
+    let client = process.client();
+    assert_eq!(ask_for_vote(&mut process, client, 1, FIRST), "");
+    while !process.disk.after_crash().text("sentinel.conf").contains("sentinel leader-epoch watched 1\n") {
+        assert_eq!(process.take(client), "", "it is not on the disk yet");
+        assert!(process.step());
+    }
+    assert!(process.take(client).contains(FIRST));
+}

@@ -1,0 +1,288 @@
+//! Transactions, waiting and messages, as clients see them.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use node::{Host, OomScore};
+
+use crate::harness::Process;
+
+#[test]
+fn a_transaction_runs_as_one_or_not_at_all() {
+    let mut process = Process::with("");
+    let conn = process.client();
+    assert_eq!(process.send(conn, "EXEC"), "-ERR EXEC without MULTI\r\n");
+    process.send(conn, "MULTI");
+    assert_eq!(process.send(conn, "SET k 1"), "+QUEUED\r\n");
+    assert_eq!(process.send(conn, "INCR k"), "+QUEUED\r\n");
+    assert_eq!(process.send(conn, "EXEC"), "*2\r\n+OK\r\n:2\r\n");
+    process.send(conn, "MULTI");
+    assert!(process.send(conn, "NOSUCH").starts_with("-ERR unknown command"));
+    assert_eq!(
+        process.send(conn, "EXEC"),
+        "-EXECABORT Transaction discarded because of previous errors.\r\n"
+    );
+}
+
+#[test]
+fn a_watched_key_that_is_written_calls_the_transaction_off() {
+    let mut process = Process::with("");
+    let (one, other) = (process.client(), process.client());
+    process.send(one, "WATCH k");
+    process.send(one, "MULTI");
+    process.send(one, "SET k mine");
+    process.send(other, "SET k theirs");
+    assert_eq!(process.send(one, "EXEC"), "*-1\r\n");
+    assert_eq!(process.send(one, "GET k"), "$6\r\ntheirs\r\n");
+    // A key that merely ran out has changed as well.
+    process.send(other, "SET k short PX 100");
+    process.send(one, "WATCH k");
+    process.pass(200);
+    process.send(one, "MULTI");
+    assert_eq!(process.send(one, "EXEC"), "*-1\r\n");
+}
+
+#[test]
+fn clients_that_wait_are_served_in_the_order_in_which_they_came() {
+    let mut process = Process::with("");
+    let (first, second, giver) = (process.client(), process.client(), process.client());
+    assert_eq!(process.send(first, "BLPOP list 0"), "");
+    assert_eq!(process.send(second, "BLPOP list 0"), "");
+    assert_eq!(process.send(giver, "RPUSH list a"), ":1\r\n");
+    assert_eq!(process.take(first), "*2\r\n$4\r\nlist\r\n$1\r\na\r\n");
+    assert_eq!(process.take(second), "");
+    process.send(giver, "RPUSH list b");
+    assert_eq!(process.take(second), "*2\r\n$4\r\nlist\r\n$1\r\nb\r\n");
+}
+
+#[test]
+fn a_wait_ends_at_its_deadline_and_what_was_sent_meanwhile_goes_on() {
+    let mut process = Process::with("");
+    let conn = process.client();
+    assert_eq!(process.send(conn, "BLPOP list 0.5\r\nPING"), "");
+    process.pass(400);
+    assert_eq!(process.take(conn), "");
+    process.pass(200);
+    assert_eq!(process.take(conn), "*-1\r\n+PONG\r\n");
+}
+
+#[test]
+fn messages_reach_channels_and_patterns() {
+    let mut process = Process::with("");
+    let (listener, publisher) = (process.client(), process.client());
+    assert_eq!(process.send(listener, "SUBSCRIBE news"), "*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n");
+    assert_eq!(process.send(listener, "PSUBSCRIBE n*"), "*3\r\n$10\r\npsubscribe\r\n$2\r\nn*\r\n:2\r\n");
+    assert_eq!(process.send(publisher, "PUBLISH news hi"), ":2\r\n");
+    assert_eq!(
+        process.take(listener),
+        "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$2\r\nhi\r\n*4\r\n$8\r\npmessage\r\n$2\r\nn*\r\n$4\r\nnews\r\n$2\r\nhi\r\n"
+    );
+    assert!(process.send(listener, "GET k").starts_with("-ERR Can't execute 'get'"));
+    assert_eq!(process.send(publisher, "PUBSUB NUMPAT"), ":1\r\n");
+    process.node.closed(process.now, listener);
+    assert_eq!(process.send(publisher, "PUBLISH news hi"), ":0\r\n");
+}
+
+#[test]
+fn a_watched_key_has_changed_only_if_it_has() {
+    let mut process = Process::with("");
+    let (one, other) = (process.client(), process.client());
+    process.send(other, "SADD from a b");
+    process.send(other, "SADD to a");
+    process.send(other, "SET stale v PX 50");
+    process.pass(60);
+    for (watched, write, runs) in [
+        ("to", "SMOVE from to a", true),
+        ("to", "SMOVE from to b", false),
+        // Nothing was there, and nothing is.
+        ("none", "FLUSHALL", true),
+        ("none", "SWAPDB 0 1", true),
+        ("stale", "EXISTS stale", true),
+    ] {
+        process.send(one, &format!("WATCH {watched}"));
+        process.send(other, write);
+        process.send(one, "MULTI");
+        let answer = if runs { "*0\r\n" } else { "*-1\r\n" };
+        assert_eq!(process.send(one, "EXEC"), answer, "{write} while {watched} is watched");
+    }
+    // The same for a write of one's own.
+    process.send(one, "WATCH none");
+    process.send(one, "FLUSHALL");
+    process.send(one, "MULTI");
+    assert_eq!(process.send(one, "EXEC"), "*0\r\n");
+    process.send(one, "WATCH none");
+    process.send(one, "SET none v");
+    process.send(one, "MULTI");
+    assert_eq!(process.send(one, "EXEC"), "*-1\r\n");
+}
+
+#[test]
+fn a_transaction_runs_whole_even_if_a_command_of_it_changes_the_role() {
+    let mut process = Process::with("");
+    let conn = process.client();
+    for line in ["MULTI", "REPLICAOF 127.0.0.1 1", "SET k v"] {
+        process.send(conn, line);
+    }
+    assert_eq!(process.send(conn, "EXEC"), "*2\r\n+OK\r\n+OK\r\n");
+    assert!(process.send(conn, "SET k w").starts_with("-READONLY"));
+    // What was queued while it was allowed is refused as a whole if it is not any more.
+    process.send(conn, "REPLICAOF NO ONE");
+    process.send(conn, "MULTI");
+    process.send(conn, "INCR counter");
+    let other = process.client();
+    process.send(other, "CONFIG SET min-replicas-to-write 1");
+    assert!(
+        process.send(conn, "EXEC").starts_with("-EXECABORT Transaction discarded because of: NOREPLICAS")
+    );
+}
+
+#[test]
+fn events_of_keys_reach_listeners_that_want_no_replies() {
+    let mut process = Process::with("notify-keyspace-events KEA");
+    let (listener, other) = (process.client(), process.client());
+    assert_eq!(process.send(listener, "CLIENT REPLY OFF"), "");
+    assert_eq!(
+        process.send(listener, "SUBSCRIBE __keyspace@0__:k"),
+        "*3\r\n$9\r\nsubscribe\r\n$16\r\n__keyspace@0__:k\r\n:1\r\n"
+    );
+    process.send(other, "SET k v PX 50");
+    let event = |name: &str| {
+        format!("*3\r\n$7\r\nmessage\r\n$16\r\n__keyspace@0__:k\r\n${}\r\n{name}\r\n", name.len())
+    };
+    assert_eq!(process.take(listener), event("set") + &event("expire"));
+    process.pass(1_000);
+    assert_eq!(process.take(listener), event("expired"));
+    assert_eq!(process.send(listener, "PING"), "");
+}
+
+#[test]
+fn a_replica_expires_what_its_own_clients_have_written() {
+    let mut process = Process::with("replicaof 127.0.0.1 1\nreplica-read-only no");
+    let conn = process.client();
+    process.send(conn, "SET k v PX 50");
+    assert_eq!(process.send(conn, "DBSIZE"), ":1\r\n");
+    process.pass(1_000);
+    assert_eq!(process.send(conn, "DBSIZE"), ":0\r\n");
+}
+
+#[test]
+fn what_a_client_queues_watches_and_listens_to_counts_as_its_memory() {
+    for (first, command) in [
+        ("MULTI", "SET key 0123456789012345678901234567890123456789"),
+        ("PING", "WATCH NUMBER"),
+        ("PING", "SUBSCRIBE NUMBER"),
+        ("PING", "PSUBSCRIBE NUMBER"),
+        ("PING", "SSUBSCRIBE NUMBER"),
+    ] {
+        let mut process = Process::with("maxmemory-clients 200000");
+        let conn = process.client();
+        process.send(conn, first);
+        let say = |number: u32| process.send(conn, &command.replace("NUMBER", &number.to_string()));
+        let heard = (0..10_000).map(say).take_while(|reply| !reply.is_empty()).count();
+        assert!((500..5_000).contains(&heard), "{command}: closed after {heard}");
+    }
+    // What is over counts no more, but for the room that the buffer for replies keeps.
+    let mut process = Process::with("");
+    let conn = process.client();
+    let name = "x".repeat(5_000);
+    for line in [
+        "WATCH NAME",
+        "MULTI",
+        "SET NAME 1",
+        "EXEC",
+        "WATCH NAME",
+        "UNWATCH",
+        "SUBSCRIBE NAME",
+        "UNSUBSCRIBE",
+    ] {
+        process.send(conn, &line.replace("NAME", &name));
+    }
+    let list = process.send(conn, "CLIENT LIST");
+    let memory = list.split("tot-mem=").nth(1).and_then(|rest| rest.split(' ').next()).unwrap();
+    assert!(memory.parse::<usize>().unwrap() < 3 * name.len(), "{list}");
+}
+
+#[test]
+fn the_system_hears_how_dear_a_master_and_a_replica_are() {
+    struct Recorder(Rc<RefCell<Vec<Option<OomScore>>>>);
+    impl Host for Recorder {
+        fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {
+            self.0.borrow_mut().push(wanted);
+            if wanted == Some(OomScore::Absolute(-900)) { Err("not permitted".into()) } else { Ok(()) }
+        }
+    }
+    let asked = Rc::default();
+    let mut process = Process::with("");
+    process.node.set_host(Box::new(Recorder(Rc::clone(&asked))));
+    let conn = process.client();
+    let take = || std::mem::take(&mut *asked.borrow_mut());
+    process.send(conn, "CONFIG SET oom-score-adj-values '-900 200 800'");
+    assert_eq!(take(), []);
+    let refused = process.send(conn, "CONFIG SET oom-score-adj absolute");
+    assert!(refused.ends_with("Failed to set current oom_score_adj. Check server logs.\r\n"), "{refused}");
+    assert!(process.send(conn, "CONFIG GET oom-score-adj").ends_with("no\r\n"));
+    take();
+    process.send(conn, "CONFIG SET oom-score-adj relative");
+    process.send(conn, "REPLICAOF 127.0.0.1 1");
+    process.pass(100);
+    process.send(conn, "CONFIG SET oom-score-adj no");
+    assert_eq!(take(), [Some(OomScore::Relative(-900)), Some(OomScore::Relative(200)), None]);
+}
+
+#[test]
+fn a_payload_that_does_not_hold_together_is_named_in_the_log() {
+    let mut process = Process::with("enable-debug-command yes");
+    let conn = process.client();
+    let payload = r#""\r\x01x\n\x00\x00\x00\x00\x00\x00\x00\x00\x00""#;
+    let restore = format!("RESTORE key 0 {payload}");
+    assert_eq!(process.send(conn, &restore), "-ERR DUMP payload version or checksum are wrong\r\n");
+    process.send(conn, "DEBUG SET-SKIP-CHECKSUM-VALIDATION 1");
+    assert_eq!(process.send(conn, &restore), "-ERR Bad data format\r\n");
+    assert!(process.log.iter().any(|line| line.contains("Hash ziplist integrity check failed")));
+}
+
+#[test]
+fn what_takes_long_is_kept_for_latency() {
+    let mut process = Process::with("latency-monitor-threshold 100\nenable-debug-command yes");
+    let conn = process.client();
+    assert_eq!(process.send(conn, "LATENCY LATEST"), "*0\r\n");
+    for seconds in ["0.05", "0.3", "0.2"] {
+        process.send(conn, &format!("DEBUG SLEEP {seconds}"));
+        process.pass(1_000);
+    }
+    // 1,000 s at the start, and what has passed since.
+    assert_eq!(
+        process.send(conn, "LATENCY HISTORY command"),
+        "*2\r\n*2\r\n:1001\r\n:300\r\n*2\r\n:1002\r\n:200\r\n"
+    );
+    assert_eq!(
+        process.send(conn, "LATENCY LATEST"),
+        "*1\r\n*4\r\n$7\r\ncommand\r\n:1002\r\n:200\r\n:300\r\n"
+    );
+    assert!(
+        process
+            .send(conn, "LATENCY GRAPH command")
+            .contains("200 ms ########################################\n")
+    );
+    assert!(
+        process
+            .send(conn, "LATENCY DOCTOR")
+            .contains("command: 2 times, 250 ms on average, 300 ms at worst.")
+    );
+    assert_eq!(process.send(conn, "LATENCY RESET expire-cycle"), ":0\r\n");
+    assert_eq!(process.send(conn, "LATENCY RESET"), ":1\r\n");
+    assert_eq!(process.send(conn, "LATENCY HISTORY command"), "*0\r\n");
+}
+
+#[test]
+fn clients_whose_buffers_take_too_much_together_are_closed_the_largest_first() {
+    let mut process = Process::with("maxmemory-clients 1mb");
+    let (writer, small, large) = (process.client(), process.client(), process.client());
+    process.send(writer, "SETRANGE k 299999 x");
+    process.tell(small, "GET k");
+    (0..2).for_each(|_| process.tell(large, "GET k"));
+    assert!(!process.node.pending(large).is_empty());
+    (0..3).for_each(|_| process.tell(large, "GET k"));
+    assert!(process.node.pending(large).is_empty() && !process.node.pending(small).is_empty());
+    assert!(process.send(writer, "INFO stats").contains("evicted_clients:1"));
+}

@@ -1,0 +1,106 @@
+//! What a node of every release has stored opens whole: the fixtures in `tests/releases/COMMIT/stored` are its own files.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use node::config::Config;
+
+use crate::harness::{Disk, Process};
+
+/// The folders of all releases.
+fn stored() -> Vec<PathBuf> {
+    let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/releases");
+    let folders =
+        fs::read_dir(releases).expect("releases").map(|entry| entry.expect("an entry").path().join("stored"));
+    let found: Vec<PathBuf> = folders.filter(|folder| folder.is_dir()).collect();
+    assert!(!found.is_empty());
+    found
+}
+
+fn text(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// A node with this line of configuration. It starts with these files, which lie in its folder by these names.
+fn started(folder: &Path, names: &[String], line: &str) -> Process {
+    let mut disk = Disk::default();
+    for name in names {
+        disk.files.insert(name.clone(), fs::read(folder.join(name)).expect("a file"));
+    }
+    let config = Config::from_text(&format!("port 7000\nenable-debug-command yes\n{line}"));
+    let mut process = Process::start(config.expect("a sound configuration"), disk);
+    process.pass(1_000);
+    assert_eq!(process.exit, None, "{:?}", process.log);
+    process
+}
+
+fn digest(process: &mut Process) -> String {
+    process.run("DEBUG DIGEST").trim_start_matches('+').trim().to_string()
+}
+
+#[test]
+fn a_snapshot_of_every_release_has_all_its_data() {
+    for folder in stored() {
+        let mut process = started(&folder, &["dump.rdb".into()], "");
+        assert_eq!(digest(&mut process), text(&folder.join("dump.digest")).trim(), "{}", folder.display());
+    }
+}
+
+#[test]
+fn an_append_only_file_of_every_release_has_all_its_data() {
+    for folder in stored() {
+        let files = fs::read_dir(folder.join("appendonlydir")).expect("a folder");
+        let name = |entry: std::io::Result<fs::DirEntry>| {
+            format!("appendonlydir/{}", entry.expect("an entry").file_name().to_string_lossy())
+        };
+        let mut process = started(&folder, &files.map(name).collect::<Vec<_>>(), "appendonly yes");
+        assert_eq!(
+            digest(&mut process),
+            text(&folder.join("appendonly.digest")).trim(),
+            "{}",
+            folder.display()
+        );
+    }
+}
+
+#[test]
+fn a_member_of_a_cluster_of_every_release_knows_what_it_knew() {
+    for folder in stored() {
+        let file = text(&folder.join("nodes.conf"));
+        let mut process = started(&folder, &["nodes.conf".into()], "cluster-enabled yes");
+        let nodes = process.run("CLUSTER NODES");
+        for line in file.lines().filter(|line| !line.starts_with("vars")) {
+            let words: Vec<&str> = line.split(' ').collect();
+            let same = nodes.lines().find(|other| other.starts_with(words[0])).expect("it is still known");
+            // Id, master, and the slots with those that move.
+            assert!(same.contains(words[3]) && same.ends_with(&words[8..].join(" ")), "{same}\n{line}");
+        }
+        let epoch =
+            file.split_once("currentEpoch ").expect("an epoch").1.split(' ').next().expect("a number");
+        assert!(process.run("CLUSTER INFO").contains(&format!("cluster_current_epoch:{epoch}\r\n")));
+    }
+}
+
+#[test]
+fn a_sentinel_of_every_release_knows_what_it_knew() {
+    for folder in stored() {
+        let file = text(&folder.join("sentinel.conf"));
+        let read = &mut |_: node::config::Source<'_>| Ok(file.clone().into_bytes());
+        let config = Config::from_args(&["sentinel.conf", "--sentinel"], read).expect("a sound file");
+        let mut process = Process::start(config, Disk::default());
+        let word = |before: &str| {
+            let rest = file.split_once(before).unwrap_or_else(|| panic!("no {before:?} in the file")).1;
+            rest.split_whitespace().next().expect("a word").to_string()
+        };
+        assert!(process.run("SENTINEL MYID").contains(&word("sentinel myid ")));
+        let master = process.run("SENTINEL MASTER mymaster");
+        assert!(master.contains(&word("sentinel monitor mymaster 127.0.0.1 ")), "{master}");
+        assert!(
+            master.contains(&format!("config-epoch\r\n$1\r\n{}\r\n", word("config-epoch mymaster "))),
+            "{master}"
+        );
+        assert!(
+            process.run("SENTINEL REPLICAS mymaster").contains(&word("known-replica mymaster 127.0.0.1 "))
+        );
+    }
+}

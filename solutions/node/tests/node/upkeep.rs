@@ -1,0 +1,106 @@
+//! Work that has piled up is done soon, and in small steps: in virtual time, where a node is woken when it wants to be.
+
+use core_types::Millis;
+use node::{Effect, Node};
+
+use crate::harness::Process;
+
+/// One slice may delete about so many keys. Twenty are looked at in one step, which may be the last.
+const SLICE: usize = 2_020;
+
+/// Lets time pass while the disk does nothing, and looks at the node after each event.
+fn watch(process: &mut Process, millis: u64, mut look: impl FnMut(&mut Node)) {
+    let end = process.now + Millis(millis);
+    while let Some(deadline) = process.node.next_deadline().filter(|deadline| *deadline <= end) {
+        process.now = deadline.max(process.now);
+        process.node.tick(process.now);
+        look(&mut process.node);
+    }
+    process.now = end;
+}
+
+/// Writes keys that all live for 100 ms, and follows their number while they go.
+fn expire_together(process: &mut Process, keys: usize) {
+    let client = process.client();
+    for number in 0..keys {
+        assert_eq!(process.send(client, &format!("SET key:{number} v PX 100")), "+OK\r\n");
+    }
+    let mut left = keys;
+    watch(process, 300, |node| {
+        let now = node.keyspace().len(0);
+        assert!(left - now <= SLICE, "{} keys in one event", left - now);
+        left = now;
+    });
+    assert!(left <= keys / 10, "{left} of {keys} keys are left 200 ms after their time");
+}
+
+#[test]
+fn keys_whose_time_ends_together_are_gone_soon_after_in_small_steps() {
+    expire_together(&mut Process::with(""), 30_000);
+}
+
+#[test]
+fn so_are_keys_that_clients_have_written_to_a_replica() {
+    let mut process = Process::with("replicaof 127.0.0.1 1\nreplica-read-only no");
+    expire_together(&mut process, 30_000);
+    assert!(process.node.keyspace().is_empty());
+}
+
+#[test]
+fn keys_expire_while_a_snapshot_is_made() {
+    let mut process = Process::with("");
+    let client = process.client();
+    process.send(client, "SET stays v");
+    // Far more than may wait for the disk, which never answers: the snapshot stays in progress.
+    let value = "x".repeat(1_000);
+    for number in 0..10_000 {
+        process.send(client, &format!("SET key:{number} {value} PX 100"));
+    }
+    process.send(client, "BGSAVE");
+    watch(&mut process, 300, |_| {});
+    assert!(process.send(client, "INFO persistence").contains("rdb_bgsave_in_progress:1"));
+    assert_eq!(process.node.keyspace().len(0), 1);
+}
+
+#[test]
+fn what_was_deleted_is_freed_in_small_steps() {
+    let mut process = Process::with("");
+    let client = process.client();
+    for number in 0..10_000 {
+        process.send(client, &format!("SET key:{number} v"));
+    }
+    assert_eq!(process.send(client, "FLUSHALL"), "+OK\r\n");
+    let pending = |line: &str| line.strip_prefix("lazyfree_pending_objects:")?.parse::<usize>().ok();
+    let mut left =
+        process.send(client, "INFO everything").lines().find_map(pending).expect("a field of INFO");
+    assert!(left >= 10_000 - SLICE, "the client waits for one slice at most: {left}");
+    watch(&mut process, 50, |node| {
+        let now = node.keyspace().leftovers();
+        assert!(left - now <= SLICE, "{} keys in one event", left - now);
+        left = now;
+    });
+    assert_eq!(left, 0);
+}
+
+#[test]
+fn many_clients_are_closed_a_few_at_a_time() {
+    let mut process = Process::with("");
+    let client = process.client();
+    for _ in 0..1_000 {
+        process.client();
+    }
+    process.tell(client, "CLIENT KILL TYPE normal");
+    assert_eq!(process.take(client), ":1000\r\n");
+    let closes = |node: &mut Node| {
+        let effects = std::iter::from_fn(|| node.poll_effect());
+        effects.filter(|effect| matches!(effect, Effect::Close { .. })).count()
+    };
+    let mut closed = closes(&mut process.node);
+    assert!(closed < 200, "{closed} in one event");
+    watch(&mut process, 50, |node| {
+        let some = closes(node);
+        assert!(some < 100, "{some} in one event");
+        closed += some;
+    });
+    assert_eq!(closed, 1_000);
+}
