@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::BytesMut;
-use core_types::{ArgsBuf, Millis, Rng};
+use core_types::{Millis, Rng};
 use node::layers::wire::{CommandDecoder, Limits};
 use proxy::config::Config;
 use proxy::{Effect, LinkId, Proxy};
@@ -97,7 +97,7 @@ impl Stage {
         let probe = self.client();
         for number in 0.. {
             let key = format!("key{number}");
-            self.say(probe, &format!("*2\r\n$3\r\nGET\r\n${}\r\n{key}\r\n", key.len()));
+            self.say(probe, &get(&key));
             let ports: Vec<u16> = self.links.keys().copied().collect();
             for other in ports {
                 if !self.asked(other).is_empty() {
@@ -435,7 +435,7 @@ fn many_clients_and_servers_never_mix_up_their_replies() {
         let mut clients: Vec<(LinkId, VecDeque<String>, Vec<u8>, String)> = (0..1 + rng.below(4))
             .map(|_| (stage.client(), VecDeque::new(), Vec::new(), String::new()))
             .collect();
-        let mut backlog: BTreeMap<u16, (BytesMut, Vec<u8>)> = BTreeMap::new();
+        let mut echoes: BTreeMap<u16, Echo> = BTreeMap::new();
         for step in 0..400 {
             let quiet = step > 300;
             let index = rng.below(clients.len() as u64) as usize;
@@ -467,15 +467,8 @@ fn many_clients_and_servers_never_mix_up_their_replies() {
             stage.settle();
             // One server reads, and says some of what it owes.
             let port = 1 + rng.below(u64::from(servers)) as u16;
-            let asked = stage.asked(port);
-            let (input, owed) = backlog.entry(port).or_default();
-            input.extend_from_slice(asked.as_bytes());
-            serve(input, owed);
-            let count = if quiet { owed.len() } else { rng.below(owed.len() as u64 + 1) as usize };
-            let piece: Vec<u8> = owed.drain(..count).collect();
-            if !piece.is_empty() {
-                stage.answer(port, std::str::from_utf8(&piece).unwrap());
-            }
+            let some = |owed| if quiet { owed } else { rng.below(owed as u64 + 1) as usize };
+            echoes.entry(port).or_default().serve(&mut stage, port, some);
             for (client, _, _, heard) in &mut clients {
                 let said = stage.take(*client);
                 heard.push_str(&said);
@@ -483,14 +476,7 @@ fn many_clients_and_servers_never_mix_up_their_replies() {
         }
         for _ in 0..3 {
             for port in 1..=servers {
-                let asked = stage.asked(port);
-                let (input, owed) = backlog.entry(port).or_default();
-                input.extend_from_slice(asked.as_bytes());
-                serve(input, owed);
-                let piece = std::mem::take(owed);
-                if !piece.is_empty() {
-                    stage.answer(port, std::str::from_utf8(&piece).unwrap());
-                }
+                echoes.entry(port).or_default().serve(&mut stage, port, |owed| owed);
             }
         }
         for (client, expected, unsent, heard) in &mut clients {
@@ -504,20 +490,31 @@ fn many_clients_and_servers_never_mix_up_their_replies() {
     }
 }
 
-/// Answers all whole commands: `GET key` with the key, `MGET` with its keys.
-fn serve(input: &mut BytesMut, owed: &mut Vec<u8>) {
-    let mut decoder = CommandDecoder::new();
-    while let Some(length) = decoder.decode(input, &Limits::DEFAULT).unwrap() {
-        let words: ArgsBuf = decoder.args(input).to_buf();
-        let words = words.as_args();
-        if words.is(0, "MGET") {
-            owed.extend(format!("*{}\r\n", words.len() - 1).bytes());
+/// A server that answers `GET key` with the key, and `MGET` with its keys.
+#[derive(Default)]
+struct Echo {
+    input: BytesMut,
+    owed: String,
+}
+
+impl Echo {
+    /// Reads all whole commands, and sends `some` of the bytes that it owes.
+    fn serve(&mut self, stage: &mut Stage, port: u16, some: impl FnOnce(usize) -> usize) {
+        self.input.extend_from_slice(stage.asked(port).as_bytes());
+        let mut decoder = CommandDecoder::new();
+        while let Some(length) = decoder.decode(&self.input, &Limits::DEFAULT).unwrap() {
+            let words = decoder.args(&self.input);
+            if words.is(0, "MGET") {
+                self.owed += &format!("*{}\r\n", words.len() - 1);
+            }
+            for key in words.from(1).iter() {
+                self.owed += &format!("${}\r\n{}\r\n", key.len(), String::from_utf8_lossy(key));
+            }
+            let _ = self.input.split_to(length);
         }
-        for key in words.from(1).iter() {
-            owed.extend(format!("${}\r\n", key.len()).bytes());
-            owed.extend(key);
-            owed.extend(b"\r\n");
+        let piece: String = self.owed.drain(..some(self.owed.len())).collect();
+        if !piece.is_empty() {
+            stage.answer(port, &piece);
         }
-        let _ = input.split_to(length);
     }
 }

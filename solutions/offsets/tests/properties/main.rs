@@ -1,5 +1,7 @@
 //! The backlog against a plain vector, the decision against a search, and what must hold whatever comes.
 
+mod positions;
+
 use bytes::Bytes;
 use core_types::{History, Millis, Offset, Position, ReplId, StreamLog};
 use proptest::prelude::*;

@@ -9,8 +9,7 @@ const NAME: &str = "0123456789abcdef0123456789abcdef01234567";
 
 /// A heartbeat of a real node without gossip and extensions.
 fn front() -> Vec<u8> {
-    let path = format!("{}/tests/captured/ping.bin", env!("CARGO_MANIFEST_DIR"));
-    let mut packet = std::fs::read(path).expect("a captured packet");
+    let mut packet = crate::redis::captured("ping");
     packet.truncate(HEADER_LEN);
     packet[14..16].fill(0);
     packet

@@ -1,5 +1,9 @@
 //! What is encoded is decoded again, in whatever pieces it arrives; what is no packet is told from one.
 
+mod newer;
+mod redis;
+mod valkey;
+
 use bus::{
     Arrival, Bitmap, Body, Decoder, Extension, Gossip, HEADER_LEN, Header, Kind, Packet, PacketError, encode,
     message_flag,

@@ -7,9 +7,10 @@
 //!
 //! What is put together by hand, and goes further than what a real node sends, is in `newer.rs`.
 
-use bus::{Arrival, BadStream, Body, Decoder, Extension, Kind, Packet, encode, message_flag, node_flag};
-use bytes::BytesMut;
+use bus::{Arrival, BadStream, Body, Decoder, Extension, Kind, Packet, message_flag, node_flag};
 use core_types::NodeId;
+
+use crate::redis::again;
 
 /// A file's lines: notes behind `#`, the packet's length, and those of its bytes that are not zero, each row with its
 /// place in front.
@@ -74,25 +75,10 @@ fn what_was_read_is_written_again_byte_for_byte() {
     for (name, _) in ALL {
         let bytes = captured(name);
         let packet = Packet::parse(&bytes).expect("a good packet");
-        let (header, mut out) = (&packet.header, BytesMut::new());
-        match packet.body {
-            Body::Beat(beat) => {
-                let extensions: Vec<Extension<'_>> = beat.extensions.iter().collect();
-                if extensions.iter().any(|one| matches!(one, Extension::Other(_))) {
-                    continue;
-                }
-                encode::beat(&mut out, packet.kind, header, beat.gossip.iter(), &extensions);
-            }
-            Body::Fail(about) => encode::fail(&mut out, header, about),
-            Body::Publish { channel, message } => {
-                assert!(encode::publish(&mut out, packet.kind, header, channel, message));
-            }
-            Body::Update { config_epoch, node, slots } => {
-                encode::update(&mut out, header, config_epoch, node, slots);
-            }
-            Body::Nothing => encode::plain(&mut out, packet.kind, header),
+        let is_newer = |extension| matches!(extension, Extension::Other(_));
+        if !matches!(packet.body, Body::Beat(beat) if beat.extensions.iter().any(is_newer)) {
+            assert!(again(&packet) == bytes, "{name} comes out differently");
         }
-        assert!(out == bytes, "{name} comes out differently");
     }
 }
 

@@ -7,13 +7,13 @@
 use bus::{Body, Decoder, Extension, Kind, Packet, encode, message_flag, node_flag};
 use bytes::BytesMut;
 
-fn captured(name: &str) -> Vec<u8> {
+pub(crate) fn captured(name: &str) -> Vec<u8> {
     let path = format!("{}/tests/captured/{name}.bin", env!("CARGO_MANIFEST_DIR"));
     std::fs::read(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 /// Writes a packet anew from what was read of it.
-fn again(packet: &Packet<'_>) -> BytesMut {
+pub(crate) fn again(packet: &Packet<'_>) -> BytesMut {
     let mut out = BytesMut::new();
     let header = &packet.header;
     match packet.body {

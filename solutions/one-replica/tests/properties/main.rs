@@ -1,6 +1,9 @@
 //! Whatever a master sends: no panic, no memory that follows a claim, and how the network cuts the
 //! bytes does not matter.
 
+mod link;
+mod simulation;
+
 use bytes::{Bytes, BytesMut};
 use core_types::{Args, Endpoint, Machine, Millis, Span};
 use proptest::prelude::*;

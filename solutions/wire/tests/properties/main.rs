@@ -1,0 +1,4 @@
+//! What must hold for any bytes on the wire.
+
+mod commands;
+mod replies;
