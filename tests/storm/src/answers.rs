@@ -53,11 +53,12 @@ pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &
     assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
 }
 
-/// What several answers cost in the same storms, the reference first, as a table of the book: `book/src/traces/designs/FILE.json`.
+/// The stars and costs of several answers in the same storms, the reference first, as a table of the book:
+/// `book/src/traces/designs/FILE.json`.
 ///
 /// # Panics
-/// If the table differs from the one in the book, or the reference's figures from those of the task. With `STORM_RECORD=1` the table is
-/// written anew.
+/// If the table differs from the one in the book, if the reference lacks a star, or if its figures differ from those of the task. With
+/// `STORM_RECORD=1` the table is written anew.
 pub fn compare<W: World>(file: &str, title: &str, answers: &[(&str, Launch<W::Task>)]) {
     let rows = answers.iter().enumerate().map(|(index, (name, launch))| {
         let judgement = judged::<W>(*launch);
@@ -65,6 +66,7 @@ pub fn compare<W: World>(file: &str, title: &str, answers: &[(&str, Launch<W::Ta
             [judgement.safe, judgement.live, judgement.lean].map(|has_it| if has_it { '★' } else { '☆' });
         let spent: Vec<u64> = judgement.figures.iter().map(|(_, spent)| *spent).collect();
         if index == 0 {
+            assert!(judgement.lean, "the reference should have all stars\n{}", verdict(&judgement));
             let known: Vec<u64> = W::FIGURES.iter().map(|figure| figure.reference).collect();
             assert_eq!(spent, known, "the reference's figures in {}::FIGURES", std::any::type_name::<W>());
         }

@@ -48,6 +48,9 @@ impl Lost {
     }
 }
 
+/// What the members of a world are asked.
+type RequestOf<W> = <<W as World>::Task as Task>::Request;
+
 /// The rules of a task, and what goes on around the group. One value watches one run.
 pub trait World: Default {
     /// What it is for.
@@ -72,16 +75,10 @@ pub trait World: Default {
     }
 
     /// Everything that a run with this seed brings: faults, and what the members are asked.
-    fn schedule(rng: &mut Rng) -> Vec<Timed<<Self::Task as Task>::Request>>;
+    fn schedule(rng: &mut Rng) -> Vec<Timed<RequestOf<Self>>>;
 
     /// A member is about to be asked for something, by the schedule or by the world. It is up.
-    fn asked(
-        &mut self,
-        _member: Id,
-        _request: &<Self::Task as Task>::Request,
-        _context: &mut Context<<Self::Task as Task>::Request>,
-    ) {
-    }
+    fn asked(&mut self, _member: Id, _request: &RequestOf<Self>, _context: &mut Context<RequestOf<Self>>) {}
 
     /// A member reports.
     ///
@@ -91,27 +88,23 @@ pub trait World: Default {
         &mut self,
         by: Id,
         report: <Self::Task as Task>::Report,
-        context: &mut Context<<Self::Task as Task>::Request>,
+        context: &mut Context<RequestOf<Self>>,
     ) -> Result<(), Lost>;
 
     /// A member sends a message of so many bytes to another.
     fn sent(&mut self, _from: Id, _to: Id, _bytes: u64, _now: Millis) {}
 
     /// A member has crashed: what it reported counts no more.
-    fn crashed(&mut self, _member: Id, _context: &mut Context<<Self::Task as Task>::Request>) {}
+    fn crashed(&mut self, _member: Id, _context: &mut Context<RequestOf<Self>>) {}
 
     /// The storm is over.
-    fn calm(&mut self, _context: &mut Context<<Self::Task as Task>::Request>) {}
+    fn calm(&mut self, _context: &mut Context<RequestOf<Self>>) {}
 
     /// The time of [`Context::wake`] has come.
     ///
     /// # Errors
     /// If what the world sees breaks the promise.
-    fn woken(
-        &mut self,
-        _token: u64,
-        _context: &mut Context<<Self::Task as Task>::Request>,
-    ) -> Result<(), Lost> {
+    fn woken(&mut self, _token: u64, _context: &mut Context<RequestOf<Self>>) -> Result<(), Lost> {
         Ok(())
     }
 
@@ -119,7 +112,9 @@ pub trait World: Default {
     ///
     /// # Errors
     /// If something is not as it should be by now.
-    fn end(&self, context: &Context<<Self::Task as Task>::Request>) -> Result<(), Lost>;
+    fn end(&self, _context: &Context<RequestOf<Self>>) -> Result<(), Lost> {
+        Ok(())
+    }
 
     /// What this run has cost, in the order of [`World::FIGURES`].
     fn figures(&self, meter: &Meter) -> Vec<u64>;

@@ -12,34 +12,27 @@ use core_types::Rng;
 use design::launch;
 use solution_9::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, earns, loses};
+use storm::answers::{compare, loses};
 use storm::tasks::Copies;
 use storm::{End, Lost, World, run};
-use votes::Process as Votes;
-
-#[test]
-fn answers_of_different_shape_have_all_stars() {
-    earns::<Copies>("the reference", launch::<Reference>);
-    earns::<Copies>("a majority for each ticket", launch::<singly::Process>);
-    earns::<Copies>("votes for the better copy", launch::<Votes<{ votes::NONE }>>);
-}
+use votes::{Process as Votes, *};
 
 #[test]
 fn each_mistake_loses_its_star() {
     let twice = "No ticket is sold twice.";
     loses::<Copies>("the starter", launch::<starter::Process>, Safe, twice);
-    loses::<Copies>("sold before it is written", launch::<Votes<{ votes::AT_ONCE }>>, Safe, twice);
-    loses::<Copies>("written in memory alone", launch::<Votes<{ votes::NOT_SAVED }>>, Safe, twice);
-    loses::<Copies>("any copy may win", launch::<Votes<{ votes::ANY_COPY }>>, Safe, twice);
-    loses::<Copies>("a former owner is served", launch::<Votes<{ votes::ANY_EPOCH }>>, Safe, twice);
-    loses::<Copies>("a late message counts", launch::<Votes<{ votes::LAST_COUNTS }>>, Safe, twice);
-    loses::<Copies>("a thousand further", launch::<Votes<{ votes::LEAP }>>, Safe, "No ticket is greater");
-    loses::<Copies>("all must have written", launch::<Votes<{ votes::ALL_MUST_WRITE }>>, Live, "has died");
-    loses::<Copies>("sold with the next beat", launch::<Votes<{ votes::ON_THE_BEAT }>>, Lean, "`Own`");
+    loses::<Copies>("sold before it is written", launch::<Votes<AT_ONCE>>, Safe, twice);
+    loses::<Copies>("written in memory alone", launch::<Votes<NOT_SAVED>>, Safe, twice);
+    loses::<Copies>("any copy may win", launch::<Votes<ANY_COPY>>, Safe, twice);
+    loses::<Copies>("a former owner is served", launch::<Votes<ANY_EPOCH>>, Safe, twice);
+    loses::<Copies>("a late message counts", launch::<Votes<LAST_COUNTS>>, Safe, twice);
+    loses::<Copies>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
+    loses::<Copies>("all must have written", launch::<Votes<ALL_MUST_WRITE>>, Live, "has died");
+    loses::<Copies>("sold with the next beat", launch::<Votes<ON_THE_BEAT>>, Lean, "`Own`");
 }
 
 #[test]
-fn what_redis_does_and_what_would_be_cheapest() {
+fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
     let redis =
         format!("as Redis Cluster does it: in {} of 200 storms a ticket is sold twice", unsafe_storms());
     compare::<Copies>(
@@ -48,7 +41,7 @@ fn what_redis_does_and_what_would_be_cheapest() {
         &[
             ("taking turns, with a majority behind each ticket", launch::<Reference>),
             (&redis, launch::<redis::Process>),
-            ("votes for the better copy, and a beat each 100 ms", launch::<Votes<{ votes::NONE }>>),
+            ("votes for the better copy, and a beat each 100 ms", launch::<Votes<NONE>>),
             ("a majority for each ticket, and no election", launch::<singly::Process>),
         ],
     );

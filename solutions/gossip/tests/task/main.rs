@@ -10,66 +10,30 @@ mod redis;
 mod ring;
 
 use design::launch;
-use mistakes as wrong;
+use mistakes::{Process as Wrong, *};
 use solution_7::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, earns, loses};
+use storm::answers::{compare, loses};
 use storm::tasks::Hundred;
-
-#[test]
-fn answers_of_different_shape_have_all_stars() {
-    earns::<Hundred>("the reference", launch::<Reference>);
-    earns::<Hundred>("a ring", launch::<ring::Process>);
-}
 
 #[test]
 fn mistakes_by_which_a_death_is_forgotten() {
     loses::<Hundred>("the starter", launch::<starter::Process>, Safe, "does not say that");
-    loses::<Hundred>(
-        "news are not saved",
-        launch::<wrong::Process<{ wrong::NOT_SAVED }>>,
-        Safe,
-        "had noticed",
-    );
-    loses::<Hundred>(
-        "nobody compares",
-        launch::<wrong::Process<{ wrong::NEVER_COMPARES }>>,
-        Safe,
-        "had noticed",
-    );
-    loses::<Hundred>(
-        "back without a word",
-        launch::<wrong::Process<{ wrong::SILENT_RETURN }>>,
-        Safe,
-        "does not say that",
-    );
+    loses::<Hundred>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
+    loses::<Hundred>("nobody compares", launch::<Wrong<NEVER_COMPARES>>, Safe, "had noticed");
+    loses::<Hundred>("back without a word", launch::<Wrong<SILENT_RETURN>>, Safe, "does not say that");
 }
 
 #[test]
 fn mistakes_that_come_late_or_cost_too_much() {
-    loses::<Hundred>(
-        "compared too rarely",
-        launch::<wrong::Process<{ wrong::RARELY }>>,
-        Live,
-        "does not say that",
-    );
-    loses::<Hundred>(
-        "everybody tells everybody",
-        launch::<wrong::Process<{ wrong::TELLS_ALL }>>,
-        Lean,
-        "`News`",
-    );
-    loses::<Hundred>(
-        "compared without a pause",
-        launch::<wrong::Process<{ wrong::RESTLESS }>>,
-        Lean,
-        "`News`",
-    );
+    loses::<Hundred>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
+    loses::<Hundred>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
+    loses::<Hundred>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
     loses::<Hundred>("one tells all until they answer", launch::<faithful::Process>, Lean, "`Died`");
 }
 
 #[test]
-fn what_redis_does_and_what_would_be_cheapest() {
+fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
     compare::<Hundred>(
         "everybody-knows",
         "Everybody knows, four ways",

@@ -9,80 +9,44 @@ mod prints;
 mod redis;
 
 use design::launch;
-use mistakes as wrong;
+use mistakes::{Process as Wrong, *};
 use solution_2::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, earns, loses};
+use storm::answers::{compare, loses};
 use storm::tasks::Promotions;
-
-#[test]
-fn answers_of_different_shape_have_all_stars() {
-    earns::<Promotions>("the reference", launch::<Reference>);
-    earns::<Promotions>("fingerprints", launch::<prints::Process>);
-}
 
 #[test]
 fn two_histories_are_noticed() {
     let mix = "No member ever mixes two histories.";
     loses::<Promotions>("the starter", launch::<starter::Process>, Safe, mix);
-    loses::<Promotions>(
-        "a new master keeps the old name",
-        launch::<wrong::Process<{ wrong::NO_NEW_NAME }>>,
-        Safe,
-        mix,
-    );
-    loses::<Promotions>("names are counted", launch::<wrong::Process<{ wrong::COUNTED_NAMES }>>, Safe, mix);
-    loses::<Promotions>(
-        "writes leave before they are saved",
-        launch::<wrong::Process<{ wrong::SENT_FIRST }>>,
-        Safe,
-        mix,
-    );
-    loses::<Promotions>("a gap is not noticed", launch::<wrong::Process<{ wrong::GAP_IGNORED }>>, Safe, mix);
+    loses::<Promotions>("a new master keeps the old name", launch::<Wrong<NO_NEW_NAME>>, Safe, mix);
+    loses::<Promotions>("names are counted", launch::<Wrong<COUNTED_NAMES>>, Safe, mix);
+    loses::<Promotions>("writes leave before they are saved", launch::<Wrong<SENT_FIRST>>, Safe, mix);
+    loses::<Promotions>("a gap is not noticed", launch::<Wrong<GAP_IGNORED>>, Safe, mix);
 }
 
 #[test]
 fn a_master_that_forgets_is_noticed() {
     let lost = "A master never loses what it has reported.";
-    loses::<Promotions>(
-        "the role is not saved",
-        launch::<wrong::Process<{ wrong::ROLE_FORGOTTEN }>>,
-        Safe,
-        lost,
-    );
-    loses::<Promotions>(
-        "writes are taken from anybody",
-        launch::<wrong::Process<{ wrong::FROM_ANYBODY }>>,
-        Safe,
-        lost,
-    );
+    loses::<Promotions>("the role is not saved", launch::<Wrong<ROLE_FORGOTTEN>>, Safe, lost);
+    loses::<Promotions>("writes are taken from anybody", launch::<Wrong<FROM_ANYBODY>>, Safe, lost);
 }
 
 #[test]
 fn a_replica_that_stays_behind_is_noticed() {
     let soon = "all members soon have what the master has";
-    loses::<Promotions>("more data win", launch::<wrong::Process<{ wrong::LONGER_WINS }>>, Live, soon);
-    loses::<Promotions>(
-        "a replica asks only once",
-        launch::<wrong::Process<{ wrong::ASKS_ONCE }>>,
-        Live,
-        soon,
-    );
+    loses::<Promotions>("more data win", launch::<Wrong<LONGER_WINS>>, Live, soon);
+    loses::<Promotions>("a replica asks only once", launch::<Wrong<ASKS_ONCE>>, Live, soon);
 }
 
 #[test]
 fn waste_is_noticed() {
-    loses::<Promotions>("everything again", launch::<wrong::Process<{ wrong::ALL_AGAIN }>>, Lean, "`Next`");
-    loses::<Promotions>(
-        "a question every 50 ms",
-        launch::<wrong::Process<{ wrong::RESTLESS }>>,
-        Lean,
-        "`Have`",
-    );
+    loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next`");
+    loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have`");
 }
 
 #[test]
-fn what_redis_does_and_what_would_be_cheapest() {
+fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
     compare::<Promotions>(
         "catch-up",
         "Catching up, three ways",

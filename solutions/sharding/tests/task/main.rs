@@ -10,41 +10,24 @@ mod ring;
 mod table;
 
 use design::launch;
-use mistakes as wrong;
+use mistakes::{Process as Wrong, *};
 use solution_6::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, earns, loses};
+use storm::answers::{compare, loses};
 use storm::tasks::Clients;
-
-#[test]
-fn answers_of_different_shape_have_all_stars() {
-    earns::<Clients>("the reference", launch::<Reference>);
-    earns::<Clients>("a ring", launch::<ring::Process>);
-    earns::<Clients>("a table", launch::<table::Process>);
-}
 
 #[test]
 fn each_mistake_loses_its_star() {
     let two = "keys have two places";
     loses::<Clients>("the starter", launch::<starter::Process>, Safe, two);
-    loses::<Clients>(
-        "each client goes on from what it remembers",
-        launch::<wrong::Process<{ wrong::REMEMBERS }>>,
-        Safe,
-        two,
-    );
-    loses::<Clients>("each client draws lots", launch::<wrong::Process<{ wrong::DRAWS }>>, Safe, two);
+    loses::<Clients>("each client goes on from what it remembers", launch::<Wrong<REMEMBERS>>, Safe, two);
+    loses::<Clients>("each client draws lots", launch::<Wrong<DRAWS>>, Safe, two);
     let share = "so its share is";
-    loses::<Clients>("sizes do not count", launch::<wrong::Process<{ wrong::ALL_EQUAL }>>, Live, share);
-    loses::<Clients>(
-        "key and server are not mixed well",
-        launch::<wrong::Process<{ wrong::HALF_MIXED }>>,
-        Live,
-        share,
-    );
-    loses::<Clients>("a ring with few points", launch::<wrong::Process<{ wrong::FEW_POINTS }>>, Live, share);
+    loses::<Clients>("sizes do not count", launch::<Wrong<ALL_EQUAL>>, Live, share);
+    loses::<Clients>("key and server are not mixed well", launch::<Wrong<HALF_MIXED>>, Live, share);
+    loses::<Clients>("a ring with few points", launch::<Wrong<FEW_POINTS>>, Live, share);
     let between = "moved between servers that were there before and after";
-    loses::<Clients>("the remainder decides", launch::<wrong::Process<{ wrong::REMAINDER }>>, Lean, between);
+    loses::<Clients>("the remainder decides", launch::<Wrong<REMAINDER>>, Lean, between);
     loses::<Clients>(
         "how many points a server has depends on the others",
         launch::<ketama::Process>,
@@ -54,7 +37,7 @@ fn each_mistake_loses_its_star() {
 }
 
 #[test]
-fn what_redis_does_and_what_would_be_cheapest() {
+fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
     compare::<Clients>(
         "move-little",
         "Where a key belongs, four ways",

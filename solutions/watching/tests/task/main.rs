@@ -9,72 +9,36 @@ mod redis;
 mod witness;
 
 use design::launch;
-use mistakes as wrong;
+use mistakes::{Process as Wrong, *};
 use solution_4::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
 use storm::answers::{compare, earns, loses};
 use storm::tasks::Watchers;
 
 #[test]
-fn answers_of_different_shape_have_all_stars() {
-    earns::<Watchers>("the reference", launch::<Reference>);
-    earns::<Watchers>("one witness", launch::<witness::Process>);
-    earns::<Watchers>("no mistake", launch::<wrong::Process<0>>);
+fn the_design_of_the_mistakes_has_all_stars_without_one() {
+    earns::<Watchers>("no mistake", launch::<Wrong<0>>);
 }
 
 #[test]
 fn each_mistake_loses_its_star() {
     let at_work = "but it is at work";
     loses::<Watchers>("the starter", launch::<starter::Process>, Safe, at_work);
-    loses::<Watchers>("nobody else is asked", launch::<wrong::Process<{ wrong::ALONE }>>, Safe, at_work);
-    loses::<Watchers>("two are enough", launch::<wrong::Process<{ wrong::TWO_ARE_ENOUGH }>>, Safe, at_work);
-    loses::<Watchers>(
-        "complaints count for ever",
-        launch::<wrong::Process<{ wrong::NEVER_FORGETS }>>,
-        Safe,
-        at_work,
-    );
-    loses::<Watchers>(
-        "a second of silence is death",
-        launch::<wrong::Process<{ wrong::HASTY }>>,
-        Safe,
-        at_work,
-    );
-    loses::<Watchers>(
-        "once dead, always dead",
-        launch::<wrong::Process<{ wrong::NO_WAY_BACK }>>,
-        Safe,
-        "still says",
-    );
-    loses::<Watchers>(
-        "all five must agree",
-        launch::<wrong::Process<{ wrong::ALL_MUST_AGREE }>>,
-        Safe,
-        "no sentinel has noticed",
-    );
-    loses::<Watchers>(
-        "six seconds of patience",
-        launch::<wrong::Process<{ wrong::LAZY }>>,
-        Live,
-        "are allowed",
-    );
-    loses::<Watchers>(
-        "a complaint is sent once",
-        launch::<wrong::Process<{ wrong::SAID_ONCE }>>,
-        Safe,
-        "no sentinel has noticed",
-    );
-    loses::<Watchers>(
-        "too little patience",
-        launch::<wrong::Process<{ wrong::JUMPY }>>,
-        Lean,
-        "the master stood still until",
-    );
-    loses::<Watchers>("ten pings a second", launch::<wrong::Process<{ wrong::RESTLESS }>>, Lean, "`Ping`");
+    loses::<Watchers>("nobody else is asked", launch::<Wrong<ALONE>>, Safe, at_work);
+    loses::<Watchers>("two are enough", launch::<Wrong<TWO_ARE_ENOUGH>>, Safe, at_work);
+    loses::<Watchers>("complaints count for ever", launch::<Wrong<NEVER_FORGETS>>, Safe, at_work);
+    loses::<Watchers>("a second of silence is death", launch::<Wrong<HASTY>>, Safe, at_work);
+    loses::<Watchers>("once dead, always dead", launch::<Wrong<NO_WAY_BACK>>, Safe, "still says");
+    let unnoticed = "no sentinel has noticed";
+    loses::<Watchers>("all five must agree", launch::<Wrong<ALL_MUST_AGREE>>, Safe, unnoticed);
+    loses::<Watchers>("six seconds of patience", launch::<Wrong<LAZY>>, Live, "are allowed");
+    loses::<Watchers>("a complaint is sent once", launch::<Wrong<SAID_ONCE>>, Safe, unnoticed);
+    loses::<Watchers>("too little patience", launch::<Wrong<JUMPY>>, Lean, "the master stood still until");
+    loses::<Watchers>("ten pings a second", launch::<Wrong<RESTLESS>>, Lean, "`Ping`");
 }
 
 #[test]
-fn what_redis_does_and_what_would_be_cheapest() {
+fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
     compare::<Watchers>(
         "dead-or-slow",
         "Dead or slow, three ways",

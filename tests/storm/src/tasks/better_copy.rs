@@ -138,16 +138,8 @@ impl World for Copies {
     ];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Incr>> {
-        let mix = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM,
-            crashes: 6,
-            pauses: 2,
-            cuts: 4,
-            slow: 5,
-            doubles: 4,
-        };
-        let mut schedule = mix.draw(rng);
+        let mix = DisruptionMix { crashes: 6, pauses: 2, cuts: 4, slow: 5, doubles: 4 };
+        let mut schedule = mix.draw(Self::MEMBERS, Self::STORM, rng);
         let power_failures = rng.between(0, POWER_FAILURES);
         let pace = Self::STORM.0 / CLIENTS;
         for client in 1..=CLIENTS {
@@ -247,6 +239,7 @@ impl World for Copies {
     fn figures(&self, _: &Meter) -> Vec<u64> {
         vec![self.waited.0, self.outage.map_or(0, |outage| outage.0)]
     }
+
     fn judge(launch: Launch<BetterCopy>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
         play::<Self>(launch, request, begin)
     }

@@ -68,16 +68,8 @@ impl World for Promotions {
     ];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let storm = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM.since(FILLED),
-            crashes: 6,
-            pauses: 1,
-            cuts: 5,
-            slow: 3,
-            doubles: 2,
-        };
-        let mut schedule = storm.draw(rng);
+        let mix = DisruptionMix { crashes: 6, pauses: 1, cuts: 5, slow: 3, doubles: 2 };
+        let mut schedule = mix.draw(Self::MEMBERS, Self::STORM.since(FILLED), rng);
         schedule.iter_mut().for_each(|timed| timed.at += FILLED);
         let mut masters = vec![(Millis::ZERO, 0)];
         for _ in 0..rng.between(1, 4) {

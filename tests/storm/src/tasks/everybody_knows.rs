@@ -43,16 +43,8 @@ impl World for Hundred {
         &[Figure { name: "the busiest node sends", unit: "bytes/s", most: 330, reference: 167 }];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Dead>> {
-        let mix = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM,
-            crashes: 12,
-            pauses: 8,
-            cuts: 3,
-            slow: 2,
-            doubles: 2,
-        };
-        let mut storm = mix.draw(rng);
+        let mix = DisruptionMix { crashes: 12, pauses: 8, cuts: 3, slow: 2, doubles: 2 };
+        let mut storm = mix.draw(Self::MEMBERS, Self::STORM, rng);
         for _ in 0..2 {
             let node = rng.below(Self::MEMBERS as u64) as Id;
             let [witness, next] = [1, 2].map(|further| (node + further) % Self::MEMBERS);

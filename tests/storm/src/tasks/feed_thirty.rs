@@ -59,16 +59,8 @@ impl World for Replicas {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Write>> {
-        let mix = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM,
-            crashes: 12,
-            pauses: 4,
-            cuts: 6,
-            slow: 6,
-            doubles: 4,
-        };
-        let mut storm = mix.draw(rng);
+        let mix = DisruptionMix { crashes: 12, pauses: 4, cuts: 6, slow: 6, doubles: 4 };
+        let mut storm = mix.draw(Self::MEMBERS, Self::STORM, rng);
         // What becomes of writes when their master dies is another task.
         storm.retain(|timed| match timed.act {
             Act::Disruption(Disruption::Crash { member, .. } | Disruption::Pause { member, .. }) => {
@@ -137,10 +129,6 @@ impl World for Replicas {
         self.since = context.now;
         context.ask(MASTER, Write::new(100 + self.calm_writes));
         context.wake(PAUSE, 0);
-        Ok(())
-    }
-
-    fn end(&self, _: &Context<Write>) -> Result<(), Lost> {
         Ok(())
     }
 

@@ -68,16 +68,8 @@ impl World for Clients {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Vec<Server>>> {
-        let mix = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM,
-            crashes: 4,
-            pauses: 2,
-            cuts: 3,
-            slow: 3,
-            doubles: 2,
-        };
-        let mut storm = mix.draw(rng);
+        let mix = DisruptionMix { crashes: 4, pauses: 2, cuts: 3, slow: 3, doubles: 2 };
+        let mut storm = mix.draw(Self::MEMBERS, Self::STORM, rng);
         let mut pool = Pool::new(rng);
         for _ in 0..rng.between(1, 2) {
             let at = rng.below(Self::STORM.0 - LATE);
@@ -120,10 +112,6 @@ impl World for Clients {
             self.pool.change(&mut context.rng);
             Self::spread(context);
         }
-        Ok(())
-    }
-
-    fn end(&self, _: &Context<Vec<Server>>) -> Result<(), Lost> {
         Ok(())
     }
 

@@ -147,16 +147,8 @@ impl World for Houses {
     }];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let mix = DisruptionMix {
-            members: 2,
-            until: Self::STORM,
-            crashes: 20,
-            pauses: 2,
-            cuts: 4,
-            slow: 4,
-            doubles: 4,
-        };
-        let mut schedule = mix.draw(rng);
+        let mix = DisruptionMix { crashes: 20, pauses: 2, cuts: 4, slow: 4, doubles: 4 };
+        let mut schedule = mix.draw(2, Self::STORM, rng);
         let orders = (MOVES_AT.0..Self::STORM.0).step_by(ORDERS.0 as usize);
         schedule.extend(orders.map(|at| Timed { at: Millis(at), act: Act::Request(0, Request::Move(1)) }));
         let pace = Self::STORM.0 / CLIENTS;
@@ -246,13 +238,10 @@ impl World for Houses {
         Ok(())
     }
 
-    fn end(&self, _: &Context<Request>) -> Result<(), Lost> {
-        Ok(())
-    }
-
     fn figures(&self, _: &Meter) -> Vec<u64> {
         vec![self.waited.0.0]
     }
+
     fn costly(&self) -> String {
         self.waited.1.clone()
     }

@@ -55,16 +55,8 @@ impl World for Sentinels {
     ];
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
-        let mix = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM,
-            crashes: 12,
-            pauses: 2,
-            cuts: 4,
-            slow: 5,
-            doubles: 4,
-        };
-        mix.draw(rng)
+        let mix = DisruptionMix { crashes: 12, pauses: 2, cuts: 4, slow: 5, doubles: 4 };
+        mix.draw(Self::MEMBERS, Self::STORM, rng)
     }
 
     fn reported(&mut self, by: Id, leader: Leader, context: &mut Context<Nothing>) -> Result<(), Lost> {

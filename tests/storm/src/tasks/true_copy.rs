@@ -54,16 +54,8 @@ impl World for Pair {
     }
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Request>> {
-        let storm = DisruptionMix {
-            members: Self::MEMBERS,
-            until: Self::STORM.since(FILLED),
-            crashes: 3,
-            pauses: 1,
-            cuts: 5,
-            slow: 4,
-            doubles: 4,
-        };
-        let mut schedule = storm.draw(rng);
+        let mix = DisruptionMix { crashes: 3, pauses: 1, cuts: 5, slow: 4, doubles: 4 };
+        let mut schedule = mix.draw(Self::MEMBERS, Self::STORM.since(FILLED), rng);
         for timed in &mut schedule {
             timed.at += FILLED;
             if let Act::Disruption(Disruption::Crash { member, .. }) = &mut timed.act {
