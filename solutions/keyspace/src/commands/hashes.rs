@@ -1,8 +1,6 @@
-use core_types::{Args, Protocol};
+use core_types::Args;
 
-use super::lists::reply_item;
-use super::scan::{self, ScanOptions};
-use super::{Ctx, draw, integer, within};
+use super::{Ctx, integer, remove, reply_item};
 use crate::context::{Outcome, Refusal};
 use crate::extended::Extended;
 use crate::hash::Hash;
@@ -144,18 +142,10 @@ fn reply_each(ctx: &mut Ctx<'_>, args: Args<'_>, which: Half) -> Outcome {
 }
 
 pub(crate) fn hdel(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let mut removed = 0;
-    if let Some(position) = find(ctx, &args[1])? {
-        let hash = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_hash_mut()?;
-        removed = args.from(2).iter().filter(|field| hash.remove(field)).count();
-        if removed > 0 {
-            ctx.event(Classes::HASH, "hdel", &args[1]);
-        }
-        ctx.drop_if_empty(&args[1], position);
-    }
-    ctx.effects.dirty += removed as u64;
-    ctx.reply.integer(removed as i64);
-    Ok(())
+    remove(ctx, &args[1], (Classes::HASH, "hdel"), |value| {
+        let hash = value.as_hash_mut()?;
+        Ok(args.from(2).iter().filter(|field| hash.remove(field)).count())
+    })
 }
 
 pub(crate) fn hexists(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -212,89 +202,5 @@ pub(crate) fn hincrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.reply.bulk(sum.as_bytes());
     // The result, not the sum to be done again: a replica's processor may round otherwise.
     ctx.effects.propagate_as([b"HSET", &args[1], &args[2], sum.as_bytes()]);
-    Ok(())
-}
-
-pub(crate) fn hrandfield(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    if args.len() > 2 {
-        return random_fields(ctx, args);
-    }
-    let position = ctx.read(&args[1]);
-    let mut rng = ctx.keyspace.rng.clone();
-    match found(ctx.keyspace, ctx.db, position)? {
-        Some(hash) => {
-            reply_item(ctx.reply, hash.at(draw::one(&mut rng, hash.len())).0);
-            ctx.keyspace.rng = rng;
-        }
-        None => ctx.reply.null(),
-    }
-    Ok(())
-}
-
-/// A count above zero asks for so many different fields, one below zero for so many draws.
-fn random_fields(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let count = within(args, 2, -i64::MAX, i64::MAX)?;
-    let values = args.len() == 4 && args.is(3, "WITHVALUES");
-    if args.len() > 3 && !values {
-        return Err(errors::SYNTAX.into());
-    }
-    if values && !(-i64::MAX / 2..=i64::MAX / 2).contains(&count) {
-        return Err("ERR value is out of range".into());
-    }
-    let position = ctx.read(&args[1]);
-    let mut rng = ctx.keyspace.rng.clone();
-    let Some(hash) = found(ctx.keyspace, ctx.db, position)?.filter(|_| count != 0) else {
-        ctx.reply.array(0);
-        return Ok(());
-    };
-    // RESP2 has the values between the fields, RESP3 has pairs.
-    let nested = values && ctx.protocol == Protocol::Resp3;
-    let wanted = draw::repeated(count, ctx.effects.most_reply);
-    let shown = if count < 0 { wanted } else { wanted.min(hash.len()) };
-    ctx.reply.array(if values && !nested { 2 * shown } else { shown });
-    let mut show = |(field, value): (Item<'_>, Item<'_>)| {
-        if nested {
-            ctx.reply.array(2);
-        }
-        reply_item(ctx.reply, field);
-        if values {
-            reply_item(ctx.reply, value);
-        }
-    };
-    if count < 0 {
-        (0..wanted).for_each(|_| show(hash.at(draw::one(&mut rng, hash.len()))));
-    } else if wanted >= hash.len() {
-        hash.iter().for_each(show);
-    } else {
-        draw::different(&mut rng, hash.len(), wanted).into_iter().for_each(|index| show(hash.at(index)));
-    }
-    ctx.keyspace.rng = rng;
-    Ok(())
-}
-
-pub(crate) fn hscan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let cursor = scan::cursor(args, 2)?;
-    let position = ctx.read(&args[1]);
-    let Some(hash) = found(ctx.keyspace, ctx.db, position)? else {
-        scan::reply_nothing(ctx);
-        return Ok(());
-    };
-    let options = ScanOptions::parse(args, 3, false)?;
-    let shows = |(field, _): &(Item<'_>, Item<'_>)| options.shows(field.as_bytes(&mut Digits::default()));
-    // A short hash comes at once: it could not keep its order when it becomes a table.
-    let (next, shown): (usize, Vec<_>) = match hash {
-        Hash::Packed(_) => (0, hash.iter().filter(shows).collect()),
-        Hash::Table(_) => {
-            let positions = options.positions(cursor, hash.len());
-            (positions.start, positions.rev().map(|index| hash.at(index)).filter(shows).collect())
-        }
-    };
-    ctx.reply.array(2);
-    ctx.reply.bulk(Digits::default().write(next));
-    ctx.reply.array(2 * shown.len());
-    for (field, value) in shown {
-        reply_item(ctx.reply, field);
-        reply_item(ctx.reply, value);
-    }
     Ok(())
 }

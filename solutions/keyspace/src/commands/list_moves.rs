@@ -79,66 +79,51 @@ fn blocking_pop(ctx: &mut Ctx<'_>, args: Args<'_>, end: End) -> Outcome {
 }
 
 pub(crate) fn lmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let pop = PopMany::parse(args, 1)?;
-    if !pop.run(ctx, args)? {
-        ctx.reply.null_array();
+    let (keys, end, count) = parse_many(args, 1, end)?;
+    match first_list(ctx, keys)? {
+        Some(found) => pop_many(ctx, found, end, count)?,
+        None => ctx.reply.null_array(),
     }
     Ok(())
 }
 
 pub(crate) fn blmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let pop = PopMany::parse(args, 2)?;
+    let (keys, end, count) = parse_many(args, 2, end)?;
     let deadline = timeout(ctx, &args[1])?;
-    if !pop.run(ctx, args)? {
-        ctx.wait(pop.keys(args), deadline, TimeoutReply::NullArray);
+    match first_list(ctx, keys.clone())? {
+        Some(found) => pop_many(ctx, found, end, count)?,
+        None => ctx.wait(keys, deadline, TimeoutReply::NullArray),
     }
     Ok(())
 }
 
-/// `numkeys key [key …] LEFT|RIGHT [COUNT count]`.
-struct PopMany {
+/// Reads `numkeys key [key …] end [COUNT count]` from argument `first` on. Lists and sorted sets have their own words for the `end`.
+pub(super) fn parse_many<E>(
+    args: Args<'_>,
     first: usize,
-    keys: usize,
-    end: End,
-    count: usize,
+    end: fn(Args<'_>, usize) -> Result<E, Refusal>,
+) -> Result<(impl Iterator<Item = &[u8]> + Clone, E, usize), Refusal> {
+    let keys = at_least(args, first, 1, NUMKEYS)?;
+    let place = keys.saturating_add(first + 1);
+    let end = end(args, place)?;
+    let (count, behind) = match args.is(place + 1, "COUNT") && args.len() > place + 2 {
+        true => (at_least(args, place + 2, 1, "ERR count should be greater than 0")?, place + 3),
+        false => (1, place + 1),
+    };
+    if args.len() > behind {
+        return Err(errors::SYNTAX.into());
+    }
+    Ok((args.iter().skip(first + 1).take(keys), end, count))
 }
 
-impl PopMany {
-    fn parse(args: Args<'_>, counted: usize) -> Result<PopMany, Refusal> {
-        let keys = at_least(args, counted, 1, NUMKEYS)?;
-        let first = counted + 1;
-        if keys >= args.len() - first {
-            return Err(errors::SYNTAX.into());
-        }
-        let place = first + keys;
-        let end = end(args, place)?;
-        let count = match args.len() - place {
-            1 => 1,
-            _ if !args.is(place + 1, "COUNT") => return Err(errors::SYNTAX.into()),
-            2 => return Err(errors::SYNTAX.into()),
-            _ => at_least(args, place + 2, 1, "ERR count should be greater than 0")?,
-        };
-        if args.len() > place + 3 {
-            return Err(errors::SYNTAX.into());
-        }
-        Ok(PopMany { first, keys, end, count })
-    }
-
-    fn keys<'a>(&self, args: Args<'a>) -> impl Iterator<Item = &'a [u8]> + use<'a> {
-        args.iter().skip(self.first).take(self.keys)
-    }
-
-    /// Pops from the first of the keys that is a list. False if none is there.
-    fn run(&self, ctx: &mut Ctx<'_>, args: Args<'_>) -> Result<bool, Refusal> {
-        let Some((key, position)) = first_list(ctx, self.keys(args))? else { return Ok(false) };
-        let len = ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?.len();
-        ctx.reply.array(2);
-        ctx.reply.bulk(key);
-        ctx.reply.array(self.count.min(len));
-        let taken = take(ctx, key, position, self.end, self.count);
-        ctx.effects.propagate_as([pop_name(self.end), key, Digits::default().write(taken)]);
-        Ok(true)
-    }
+fn pop_many(ctx: &mut Ctx<'_>, (key, position): (&[u8], usize), end: End, count: usize) -> Outcome {
+    let len = ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?.len();
+    ctx.reply.array(2);
+    ctx.reply.bulk(key);
+    ctx.reply.array(count.min(len));
+    let taken = take(ctx, key, position, end, count);
+    ctx.effects.propagate_as([pop_name(end), key, Digits::default().write(taken)]);
+    Ok(())
 }
 
 pub(crate) fn lmove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

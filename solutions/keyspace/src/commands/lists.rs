@@ -1,10 +1,10 @@
 use core_types::Args;
 
-use super::{Ctx, NOT_POSITIVE, at_least, integer};
+use super::{Ctx, NOT_POSITIVE, at_least, integer, remove, reply_item, span};
 use crate::context::{Outcome, Refusal};
 use crate::list::{End, List};
 use crate::packed::Item;
-use crate::value::{Digits, Value};
+use crate::value::Value;
 use crate::{Classes, errors};
 
 pub(crate) fn lpush(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -113,11 +113,6 @@ pub(super) fn take(ctx: &mut Ctx<'_>, key: &[u8], position: usize, end: End, cou
     count
 }
 
-/// Replies with the text of an element.
-pub(super) fn reply_item(reply: &mut dyn core_types::Reply, item: Item<'_>) {
-    reply.bulk(item.as_bytes(&mut Digits::default()));
-}
-
 pub(crate) fn llen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let len = match ctx.read(&args[1]) {
         Some(position) => ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?.len(),
@@ -131,14 +126,6 @@ pub(crate) fn llen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 fn place(index: i64, len: usize) -> Option<usize> {
     let index = if index < 0 { index + len as i64 } else { index };
     usize::try_from(index).ok().filter(|index| *index < len)
-}
-
-/// The elements from `start` to `end`, both included, as the first one and how many.
-pub(super) fn span(start: i64, end: i64, len: usize) -> (usize, usize) {
-    let len = len as i64;
-    let from_front = |index: i64| if index < 0 { index + len } else { index };
-    let (start, end) = (from_front(start).max(0), from_front(end).min(len - 1));
-    if start > end { (0, 0) } else { (start as usize, (end - start + 1) as usize) }
 }
 
 pub(crate) fn lrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -202,23 +189,11 @@ pub(crate) fn linsert(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 pub(crate) fn lrem(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let count = integer(args, 2)?;
-    let removed = match ctx.write(&args[1]) {
-        None => 0,
-        Some(position) => {
-            let list = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_list_mut()?;
-            let from = if count < 0 { End::Back } else { End::Front };
-            let limit = if count == 0 { usize::MAX } else { count.unsigned_abs() as usize };
-            let removed = list.remove_equal(&args[3], from, limit);
-            if removed > 0 {
-                ctx.event(Classes::LIST, "lrem", &args[1]);
-            }
-            ctx.drop_if_empty(&args[1], position);
-            removed
-        }
-    };
-    ctx.effects.dirty += removed as u64;
-    ctx.reply.integer(removed as i64);
-    Ok(())
+    let from = if count < 0 { End::Back } else { End::Front };
+    let limit = if count == 0 { usize::MAX } else { count.unsigned_abs() as usize };
+    remove(ctx, &args[1], (Classes::LIST, "lrem"), |value| {
+        Ok(value.as_list_mut()?.remove_equal(&args[3], from, limit))
+    })
 }
 
 pub(crate) fn ltrim(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

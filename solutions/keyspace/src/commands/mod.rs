@@ -4,6 +4,7 @@ pub(crate) mod bits;
 pub(crate) mod counters;
 mod draw;
 pub(crate) mod dump;
+pub(crate) mod elements;
 pub(crate) mod expiry;
 pub(crate) mod generic;
 pub(crate) mod hashes;
@@ -24,12 +25,12 @@ pub(crate) mod zset_pops;
 pub(crate) mod zset_ranges;
 pub(crate) mod zsets;
 
-use core_types::Args;
+use core_types::{Args, Reply};
 
-use crate::context::Refusal;
+use crate::context::{Outcome, Refusal};
 use crate::number::parse_i64;
-use crate::value::Value;
-use crate::{Classes, Ctx, errors};
+use crate::value::{Digits, Value};
+use crate::{Classes, Ctx, Item, WrongType, errors};
 
 /// Argument `index` as a 64-bit number.
 fn integer(args: Args<'_>, index: usize) -> Result<i64, Refusal> {
@@ -64,6 +65,39 @@ fn within(args: Args<'_>, index: usize, low: i64, high: i64) -> Result<i64, Refu
     } else {
         Err(format!("ERR value is out of range, value must between {low} and {high}").into())
     }
+}
+
+/// The elements from `start` to `end`, both included, as the first one and how many. Negative numbers count from the end.
+fn span(start: i64, end: i64, len: usize) -> (usize, usize) {
+    let len = len as i64;
+    let from_front = |index: i64| if index < 0 { index + len } else { index };
+    let (start, end) = (from_front(start).max(0), from_front(end).min(len - 1));
+    if start > end { (0, 0) } else { (start as usize, (end - start + 1) as usize) }
+}
+
+/// Replies with the text of an element.
+fn reply_item(reply: &mut dyn Reply, item: Item<'_>) {
+    reply.bulk(item.as_bytes(&mut Digits::default()));
+}
+
+/// Lets `take_out` remove elements from the value of `key`, and replies with their number. The key goes with the last one.
+fn remove(
+    ctx: &mut Ctx<'_>,
+    key: &[u8],
+    event: (Classes, &'static str),
+    take_out: impl FnOnce(&mut Value) -> Result<usize, WrongType>,
+) -> Outcome {
+    let mut removed = 0;
+    if let Some(position) = ctx.write(key) {
+        removed = take_out(&mut ctx.keyspace.db_mut(ctx.db).at_mut(position).value)?;
+        if removed > 0 {
+            ctx.event(event.0, event.1, key);
+        }
+        ctx.drop_if_empty(key, position);
+    }
+    ctx.effects.dirty += removed as u64;
+    ctx.reply.integer(removed as i64);
+    Ok(())
 }
 
 /// Makes `value` the value of `key`, without expiry and whatever it was before; without one the key is

@@ -1,6 +1,6 @@
 use std::ops::Range;
 
-use core_types::{Args, ExpiredKey};
+use core_types::{Args, ExpiredKey, Reply};
 
 use super::{Ctx, integer};
 use crate::context::{Outcome, Refusal};
@@ -75,20 +75,18 @@ pub(super) fn cursor(args: Args<'_>, index: usize) -> Result<u64, Refusal> {
     parse_cursor(&args[index]).ok_or_else(|| "ERR invalid cursor".into())
 }
 
-/// The reply of a scan of a key that is not there.
-pub(super) fn reply_nothing(ctx: &mut Ctx<'_>) {
-    ctx.reply.array(2);
-    ctx.reply.bulk(b"0");
-    ctx.reply.array(0);
+/// Begins the reply to a step of a scan: the `next` cursor, and an array of `len` strings, which follow.
+pub(super) fn begin_reply(reply: &mut dyn Reply, next: usize, len: usize) {
+    reply.array(2);
+    reply.bulk(Digits::default().write(next));
+    reply.array(len);
 }
 
 pub(crate) fn scan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let cursor = cursor(args, 1)?;
     let options = ScanOptions::parse(args, 2, true)?;
     let (next, shown) = walk(ctx, cursor, &options);
-    ctx.reply.array(2);
-    ctx.reply.bulk(Digits::default().write(next));
-    ctx.reply.array(shown.len());
+    begin_reply(ctx.reply, next, shown.len());
     for key in shown {
         ctx.reply.bulk(&key);
     }
@@ -96,7 +94,7 @@ pub(crate) fn scan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 /// One step of a scan; see [`Db`](crate::Db) for why downward. Returns the next cursor and the keys to show.
-fn walk(ctx: &mut Ctx<'_>, cursor: u64, options: &ScanOptions<'_>) -> (u64, Vec<Box<[u8]>>) {
+fn walk(ctx: &mut Ctx<'_>, cursor: u64, options: &ScanOptions<'_>) -> (usize, Vec<Box<[u8]>>) {
     let db = ctx.keyspace.db(ctx.db);
     let positions = options.positions(cursor, db.len());
     let bottom = positions.start;
@@ -117,7 +115,7 @@ fn walk(ctx: &mut Ctx<'_>, cursor: u64, options: &ScanOptions<'_>) -> (u64, Vec<
     if ctx.expired == ExpiredKey::Delete {
         dead.iter().for_each(|key| ctx.expire(ctx.db, key));
     }
-    (bottom as u64, shown)
+    (bottom, shown)
 }
 
 pub(crate) fn randomkey(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {

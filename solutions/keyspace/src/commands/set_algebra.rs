@@ -8,7 +8,7 @@ use crate::value::{Digits, Value};
 use crate::{Classes, Item, Keyspace, Set, errors};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Operation {
+pub(super) enum Operation {
     Intersection,
     Union,
     Difference,

@@ -1,18 +1,13 @@
 use core_types::{Args, ArgsBuf};
 
-use super::scan::{self, ScanOptions};
-use super::{Ctx, NOT_POSITIVE, at_least, draw, within};
+use super::{Ctx, NOT_POSITIVE, at_least, draw, remove, reply_item};
 use crate::context::{Outcome, Refusal};
-use crate::value::{Digits, Value};
-use crate::{Classes, Item, Keyspace, Set, errors};
+use crate::value::Value;
+use crate::{Classes, Keyspace, Set, errors};
 
 /// The set at a position that was just found.
 fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Option<&Set>, Refusal> {
     Ok(position.map(|position| keyspace.db(db).at(position).1.value.as_set()).transpose()?)
-}
-
-fn reply_item(ctx: &mut Ctx<'_>, item: Item<'_>) {
-    ctx.reply.bulk(item.as_bytes(&mut Digits::default()));
 }
 
 /// Adds members to a set, which comes into being if it must. Returns how many were new.
@@ -38,18 +33,10 @@ pub(crate) fn sadd(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn srem(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let mut removed = 0;
-    if let Some(position) = ctx.write(&args[1]) {
-        let set = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_set_mut()?;
-        removed = args.from(2).iter().filter(|member| set.remove(member)).count();
-        if removed > 0 {
-            ctx.event(Classes::SET, "srem", &args[1]);
-        }
-        ctx.drop_if_empty(&args[1], position);
-    }
-    ctx.effects.dirty += removed as u64;
-    ctx.reply.integer(removed as i64);
-    Ok(())
+    remove(ctx, &args[1], (Classes::SET, "srem"), |value| {
+        let set = value.as_set_mut()?;
+        Ok(args.from(2).iter().filter(|member| set.remove(member)).count())
+    })
 }
 
 pub(crate) fn scard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -80,10 +67,7 @@ pub(crate) fn smembers(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.read(&args[1]);
     let set = found(ctx.keyspace, ctx.db, position)?;
     ctx.reply.set(set.map_or(0, Set::len));
-    let mut digits = Digits::default();
-    for member in set.into_iter().flat_map(Set::iter) {
-        ctx.reply.bulk(member.as_bytes(&mut digits));
-    }
+    set.into_iter().flat_map(Set::iter).for_each(|member| reply_item(ctx.reply, member));
     Ok(())
 }
 
@@ -154,7 +138,7 @@ fn pop_many(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if count == len {
         let entry = ctx.keyspace.db_mut(ctx.db).remove(key).expect("the key has just been found");
         ctx.event(Classes::GENERIC, "del", key);
-        entry.value.as_set()?.iter().for_each(|member| reply_item(ctx, member));
+        entry.value.as_set()?.iter().for_each(|member| reply_item(ctx.reply, member));
         ctx.effects.propagate_as([b"DEL", key]);
         return Ok(());
     }
@@ -167,80 +151,5 @@ fn pop_many(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         removals.push(ArgsBuf::from_parts([b"SREM", key, &member]));
     }
     ctx.effects.instead = Some(removals);
-    Ok(())
-}
-
-pub(crate) fn srandmember(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    match args.len() {
-        2 => {}
-        3 => return random_members(ctx, args),
-        _ => return Err(errors::SYNTAX.into()),
-    }
-    let position = ctx.read(&args[1]);
-    let mut rng = ctx.keyspace.rng.clone();
-    match found(ctx.keyspace, ctx.db, position)? {
-        Some(set) => {
-            let member = set.at(draw::one(&mut rng, set.len()));
-            ctx.reply.bulk(member.as_bytes(&mut Digits::default()));
-            ctx.keyspace.rng = rng;
-        }
-        None => ctx.reply.null(),
-    }
-    Ok(())
-}
-
-/// A count above zero asks for so many different members, one below zero for so many draws.
-fn random_members(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let count = within(args, 2, -i64::MAX, i64::MAX)?;
-    let position = ctx.read(&args[1]);
-    let mut rng = ctx.keyspace.rng.clone();
-    let mut digits = Digits::default();
-    let Some(set) = found(ctx.keyspace, ctx.db, position)?.filter(|_| count != 0) else {
-        ctx.reply.array(0);
-        return Ok(());
-    };
-    let (len, wanted) = (set.len(), draw::repeated(count, ctx.effects.most_reply));
-    if count < 0 {
-        ctx.reply.array(wanted);
-        for _ in 0..wanted {
-            ctx.reply.bulk(set.at(draw::one(&mut rng, len)).as_bytes(&mut digits));
-        }
-    } else if wanted >= len {
-        ctx.reply.array(len);
-        set.iter().for_each(|member| ctx.reply.bulk(member.as_bytes(&mut digits)));
-    } else {
-        ctx.reply.array(wanted);
-        for index in draw::different(&mut rng, len, wanted) {
-            ctx.reply.bulk(set.at(index).as_bytes(&mut digits));
-        }
-    }
-    ctx.keyspace.rng = rng;
-    Ok(())
-}
-
-pub(crate) fn sscan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let cursor = scan::cursor(args, 2)?;
-    let position = ctx.read(&args[1]);
-    let Some(set) = found(ctx.keyspace, ctx.db, position)? else {
-        scan::reply_nothing(ctx);
-        return Ok(());
-    };
-    let options = ScanOptions::parse(args, 3, false)?;
-    // A small set comes at once: it could not keep its order from one step to the next.
-    let positions = match set {
-        Set::Ints(_) => 0..set.len(),
-        Set::Members(_) => options.positions(cursor, set.len()),
-    };
-    let next = positions.start;
-    let shown: Vec<Item<'_>> = positions
-        .rev()
-        .map(|index| set.at(index))
-        .filter(|member| options.shows(member.as_bytes(&mut Digits::default())))
-        .collect();
-    let mut digits = Digits::default();
-    ctx.reply.array(2);
-    ctx.reply.bulk(digits.write(next));
-    ctx.reply.array(shown.len());
-    shown.iter().for_each(|member| ctx.reply.bulk(member.as_bytes(&mut digits)));
     Ok(())
 }

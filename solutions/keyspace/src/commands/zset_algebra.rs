@@ -4,21 +4,13 @@ use core_types::Args;
 use foldhash::fast::FixedState;
 use indexmap::IndexMap;
 
+use super::set_algebra::Operation::{self, Difference, Intersection, Union};
 use super::zsets::reply_members;
 use super::{Ctx, NEGATIVE_LIMIT, at_least, integer, store};
 use crate::context::{Outcome, Refusal};
 use crate::score::parse_score;
 use crate::value::{Digits, Value, WrongType};
 use crate::{Classes, Item, Keyspace, Set, Zset, errors};
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Operation {
-    Intersection,
-    Union,
-    Difference,
-}
-
-use Operation::{Difference, Intersection, Union};
 
 /// What becomes of the scores of a member that several inputs have.
 #[derive(Clone, Copy)]
@@ -34,20 +26,9 @@ impl Aggregate {
     fn apply(self, a: f64, b: f64) -> f64 {
         match self {
             Aggregate::Sum => zero_if_nan(a + b),
-            Aggregate::Min => {
-                if b < a {
-                    b
-                } else {
-                    a
-                }
-            }
-            Aggregate::Max => {
-                if b > a {
-                    b
-                } else {
-                    a
-                }
-            }
+            Aggregate::Min if b < a => b,
+            Aggregate::Max if b > a => b,
+            Aggregate::Min | Aggregate::Max => a,
         }
     }
 }

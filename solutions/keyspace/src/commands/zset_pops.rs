@@ -2,9 +2,10 @@
 
 use core_types::{Args, Protocol};
 
+use super::list_moves::parse_many;
 use super::times::timeout;
 use super::zsets::found;
-use super::{Ctx, NOT_POSITIVE, NUMKEYS, at_least};
+use super::{Ctx, NOT_POSITIVE, at_least};
 use crate::context::{Outcome, Refusal, TimeoutReply};
 use crate::value::Digits;
 use crate::{Classes, errors};
@@ -17,6 +18,14 @@ enum End {
 }
 
 impl End {
+    fn parse(args: Args<'_>, index: usize) -> Result<End, Refusal> {
+        match () {
+            () if args.is(index, "MIN") => Ok(End::Min),
+            () if args.is(index, "MAX") => Ok(End::Max),
+            () => Err(errors::SYNTAX.into()),
+        }
+    }
+
     /// The command that is propagated to replicas.
     fn command(self) -> &'static [u8] {
         match self {
@@ -143,58 +152,26 @@ fn wait_and_pop(ctx: &mut Ctx<'_>, args: Args<'_>, end: End) -> Outcome {
 }
 
 pub(crate) fn zmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let (keys, end, count) = parse_many(args, 1)?;
+    let (keys, end, count) = parse_many(args, 1, End::parse)?;
     match first_found(ctx, keys)? {
-        Some(key) => pop_many(ctx, key, end, count),
-        None => {
-            ctx.reply.null_array();
-            Ok(())
-        }
+        Some(key) => pop_many(ctx, key, end, count)?,
+        None => ctx.reply.null_array(),
     }
+    Ok(())
 }
 
 pub(crate) fn bzmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let (keys, end, count) = parse_many(args, 2)?;
+    let (keys, end, count) = parse_many(args, 2, End::parse)?;
     let deadline = timeout(ctx, &args[1])?;
     match first_found(ctx, keys.clone())? {
-        Some(key) => pop_many(ctx, key, end, count),
-        None => {
-            ctx.wait(keys, deadline, TimeoutReply::NullArray);
-            Ok(())
-        }
+        Some(key) => pop_many(ctx, key, end, count)?,
+        None => ctx.wait(keys, deadline, TimeoutReply::NullArray),
     }
+    Ok(())
 }
 
 fn pop_many(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize) -> Outcome {
     let taken = pop(ctx, key, end, count, Shape::KeyAndNested)?;
     ctx.effects.propagate_as([end.command(), key, Digits::default().write(taken)]);
     Ok(())
-}
-
-/// The keys, the end and the count of a command that has the number of its keys at argument `first`.
-fn parse_many(
-    args: Args<'_>,
-    first: usize,
-) -> Result<(impl Iterator<Item = &[u8]> + Clone, End, usize), Refusal> {
-    let keys = at_least(args, first, 1, NUMKEYS)?;
-    let place = keys.saturating_add(first + 1);
-    let end = match () {
-        () if args.is(place, "MIN") => End::Min,
-        () if args.is(place, "MAX") => End::Max,
-        () => return Err(errors::SYNTAX.into()),
-    };
-    let count = match args.len() - place {
-        1 => 1,
-        3 if args.is(place + 1, "COUNT") => {
-            at_least(args, place + 2, 1, "ERR count should be greater than 0")?
-        }
-        _ => {
-            // A second COUNT is refused only after the first has been read.
-            if args.is(place + 1, "COUNT") && args.len() > place + 2 {
-                at_least(args, place + 2, 1, "ERR count should be greater than 0")?;
-            }
-            return Err(errors::SYNTAX.into());
-        }
-    };
-    Ok((args.iter().skip(first + 1).take(keys), end, count))
 }

@@ -3,7 +3,7 @@
 use core_types::Args;
 
 use super::zsets::{found, reply_members};
-use super::{Ctx, integer, store};
+use super::{Ctx, integer, remove, span, store};
 use crate::context::{Outcome, Refusal};
 use crate::score::{LexRange, ScoreRange};
 use crate::value::{Digits, Value};
@@ -44,7 +44,7 @@ impl<'a> Part<'a> {
     fn ranks(&self, zset: &Zset, backward: bool) -> (usize, usize) {
         let len = zset.len();
         let (first, behind) = match self {
-            Part::Ranks(start, end) => return clamp(*start, *end, len),
+            Part::Ranks(start, end) => return span(*start, *end, len),
             Part::Scores(range) => (
                 zset.partition(|_, score| range.is_above(score)),
                 zset.partition(|_, score| range.reaches(score)),
@@ -56,14 +56,6 @@ impl<'a> Part<'a> {
         };
         (if backward { len - behind } else { first }, behind.saturating_sub(first))
     }
-}
-
-/// Ranks as clients write them, as a first one and a count.
-fn clamp(start: i64, end: i64, len: usize) -> (usize, usize) {
-    let len = len as i64;
-    let from_front = |rank: i64| if rank < 0 { rank.saturating_add(len) } else { rank };
-    let (start, end) = (from_front(start).max(0), from_front(end).min(len - 1));
-    if start > end { (0, 0) } else { (start as usize, (end - start + 1) as usize) }
 }
 
 /// What a command of the `ZRANGE` family asks for.
@@ -216,36 +208,23 @@ fn reply_count(ctx: &mut Ctx<'_>, args: Args<'_>, by: By) -> Outcome {
 }
 
 pub(crate) fn zremrangebyrank(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    remove_range(ctx, args, By::Rank)
+    remove_range(ctx, args, By::Rank, "zremrangebyrank")
 }
 
 pub(crate) fn zremrangebyscore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    remove_range(ctx, args, By::Score)
+    remove_range(ctx, args, By::Score, "zremrangebyscore")
 }
 
 pub(crate) fn zremrangebylex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    remove_range(ctx, args, By::Lex)
+    remove_range(ctx, args, By::Lex, "zremrangebylex")
 }
 
-fn remove_range(ctx: &mut Ctx<'_>, args: Args<'_>, by: By) -> Outcome {
+fn remove_range(ctx: &mut Ctx<'_>, args: Args<'_>, by: By, event: &'static str) -> Outcome {
     let part = Part::parse(by, args, 2, 3)?;
-    let mut removed = 0;
-    if let Some(position) = ctx.write(&args[1]) {
-        let zset = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_zset_mut()?;
+    remove(ctx, &args[1], (Classes::ZSET, event), |value| {
+        let zset = value.as_zset_mut()?;
         let (first, count) = part.ranks(zset, false);
         zset.remove_range(first, count);
-        removed = count;
-        if removed > 0 {
-            let event = match by {
-                By::Rank => "zremrangebyrank",
-                By::Score => "zremrangebyscore",
-                By::Lex => "zremrangebylex",
-            };
-            ctx.event(Classes::ZSET, event, &args[1]);
-        }
-        ctx.drop_if_empty(&args[1], position);
-    }
-    ctx.effects.dirty += removed as u64;
-    ctx.reply.integer(removed as i64);
-    Ok(())
+        Ok(count)
+    })
 }

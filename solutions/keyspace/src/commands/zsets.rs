@@ -1,7 +1,6 @@
 use core_types::{Args, Protocol, Reply};
 
-use super::scan::{self, ScanOptions};
-use super::{Ctx, draw, within};
+use super::{Ctx, remove};
 use crate::context::{Outcome, Refusal};
 use crate::score::parse_score;
 use crate::value::{Digits, Value};
@@ -155,18 +154,10 @@ fn reply_added(ctx: &mut Ctx<'_>, options: AddOptions, added: u64, updated: u64,
 }
 
 pub(crate) fn zrem(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let mut removed = 0;
-    if let Some(position) = ctx.write(&args[1]) {
-        let zset = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_zset_mut()?;
-        removed = args.from(2).iter().filter(|member| zset.remove(member).is_some()).count();
-        if removed > 0 {
-            ctx.event(Classes::ZSET, "zrem", &args[1]);
-        }
-        ctx.drop_if_empty(&args[1], position);
-    }
-    ctx.effects.dirty += removed as u64;
-    ctx.reply.integer(removed as i64);
-    Ok(())
+    remove(ctx, &args[1], (Classes::ZSET, "zrem"), |value| {
+        let zset = value.as_zset_mut()?;
+        Ok(args.from(2).iter().filter(|member| zset.remove(member).is_some()).count())
+    })
 }
 
 pub(crate) fn zcard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -212,114 +203,6 @@ fn reply_rank(ctx: &mut Ctx<'_>, args: Args<'_>, show: impl Fn(usize, usize) -> 
     match zset.and_then(|zset| Some(show(zset.rank(&args[2])?, zset.len()))) {
         Some(rank) => ctx.reply.integer(rank as i64),
         None => ctx.reply.null(),
-    }
-    Ok(())
-}
-
-pub(crate) fn zrandmember(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    if args.len() >= 3 {
-        return random_members(ctx, args);
-    }
-    let position = ctx.read(&args[1]);
-    let mut rng = ctx.keyspace.rng.clone();
-    match found(ctx.keyspace, ctx.db, position)? {
-        Some(zset) => {
-            let (member, _) = zset.at(draw::one(&mut rng, zset.len()));
-            ctx.reply.bulk(member.as_bytes(&mut Digits::default()));
-            ctx.keyspace.rng = rng;
-        }
-        None => ctx.reply.null(),
-    }
-    Ok(())
-}
-
-/// A count above zero asks for so many different members, one below zero for so many draws.
-fn random_members(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let count = within(args, 2, -i64::MAX, i64::MAX)?;
-    let with_scores = args.is(3, "WITHSCORES");
-    if args.len() > 4 || (args.len() == 4 && !with_scores) {
-        return Err(errors::SYNTAX.into());
-    }
-    if with_scores && !(-i64::MAX / 2..=i64::MAX / 2).contains(&count) {
-        return Err("ERR value is out of range".into());
-    }
-    let position = ctx.read(&args[1]);
-    let mut rng = ctx.keyspace.rng.clone();
-    let Some(zset) = found(ctx.keyspace, ctx.db, position)?.filter(|_| count != 0) else {
-        ctx.reply.array(0);
-        return Ok(());
-    };
-    let (len, wanted) = (zset.len(), draw::repeated(count, ctx.effects.most_reply));
-    let (reply, protocol) = (&mut *ctx.reply, ctx.protocol);
-    if count < 0 {
-        let draws = Draws { zset, rng: &mut rng, left: wanted };
-        reply_members(reply, protocol, draws, with_scores);
-    } else if wanted >= len {
-        reply_members(reply, protocol, zset.iter(), with_scores);
-    } else {
-        let drawn = draw::different(&mut rng, len, wanted);
-        reply_members(reply, protocol, drawn.into_iter().map(|index| zset.at(index)), with_scores);
-    }
-    ctx.keyspace.rng = rng;
-    Ok(())
-}
-
-/// Members at random, the same one perhaps more than once.
-struct Draws<'z> {
-    zset: &'z Zset,
-    rng: &'z mut core_types::Rng,
-    left: usize,
-}
-
-impl<'z> Iterator for Draws<'z> {
-    type Item = (Item<'z>, f64);
-
-    fn next(&mut self) -> Option<(Item<'z>, f64)> {
-        self.left = self.left.checked_sub(1)?;
-        Some(self.zset.at(draw::one(self.rng, self.zset.len())))
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        (self.left, Some(self.left))
-    }
-}
-
-impl ExactSizeIterator for Draws<'_> {}
-
-pub(crate) fn zscan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let cursor = scan::cursor(args, 2)?;
-    let position = ctx.read(&args[1]);
-    let Some(zset) = found(ctx.keyspace, ctx.db, position)? else {
-        scan::reply_nothing(ctx);
-        return Ok(());
-    };
-    let options = ScanOptions::parse(args, 3, false)?;
-    let mut digits = Digits::default();
-    let mut shown = Vec::new();
-    let mut show = |(member, score): (Item<'_>, f64)| {
-        let text = member.as_bytes(&mut digits);
-        if options.shows(text) {
-            shown.push((text.to_vec(), zset.show_score(score)));
-        }
-    };
-    // A small set comes at once, and in order: it could not keep its places from one step to the next.
-    let next = match zset {
-        Zset::Small(_) => {
-            zset.iter().for_each(show);
-            0
-        }
-        Zset::Large(_) => {
-            let positions = options.positions(cursor, zset.len());
-            positions.clone().rev().for_each(|index| show(zset.at(index)));
-            positions.start
-        }
-    };
-    ctx.reply.array(2);
-    ctx.reply.bulk(digits.write(next));
-    ctx.reply.array(2 * shown.len());
-    for (member, score) in shown {
-        ctx.reply.bulk(&member);
-        ctx.reply.bulk(score.as_bytes());
     }
     Ok(())
 }
