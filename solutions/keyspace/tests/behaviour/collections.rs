@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use core_types::Rng;
 use keyspace::Compact;
 
+use crate::random::{self, member};
 use crate::support::{Pair, Shell, strings};
 
 /// A shell whose collections leave their small forms early, so that both forms and the change from one
@@ -17,14 +18,6 @@ pub(crate) fn shell() -> Shell {
 
 fn list(words: impl IntoIterator<Item = String>) -> String {
     format!("[{}]", words.into_iter().collect::<Vec<_>>().join(" "))
-}
-
-fn member(rng: &mut Rng) -> String {
-    match rng.below(5) {
-        0 => format!("m{}", rng.below(8)),
-        1 => format!("long{}", rng.below(3)),
-        _ => format!("{}", rng.below(20) as i64 - 8),
-    }
 }
 
 #[test]
@@ -166,51 +159,13 @@ fn sorted_sets_are_what_the_model_says() {
     }
 }
 
-pub(crate) fn draw(rng: &mut Rng) -> String {
-    let key = |rng: &mut Rng| {
-        // Now and then a key of another type.
-        let kind = *rng.pick(&["s", "s", "s", "z", "z", "z", "l", "b"]).unwrap();
-        format!("{kind}{}", rng.below(3))
-    };
-    let (a, b, c) = (key(rng), key(rng), key(rng));
-    let (m, n) = (member(rng), member(rng));
-    let score = rng.below(9);
-    match rng.below(32) {
-        0..=3 => format!("SADD {a} {m} {n}"),
-        4 => format!("SREM {a} {m} {n}"),
-        5..=6 => format!("SPOP {a}"),
-        7 => format!("SPOP {a} {}", rng.below(5)),
-        8 => format!("SMOVE {a} {b} {m}"),
-        9 => format!("SINTERSTORE {a} {b} {c}"),
-        10 => format!("SUNIONSTORE {a} {b} {c}"),
-        11 => format!("SDIFFSTORE {a} {b} {c}"),
-        12..=15 => format!("ZADD {a} {score} {m} 3 {n}"),
-        16 => format!("ZADD {a} GT CH {score} {m}"),
-        17 => format!("ZADD {a} INCR {score} {m}"),
-        18 => format!("ZREM {a} {m}"),
-        19 => format!("ZPOPMIN {a}"),
-        20 => format!("ZPOPMAX {a} 2"),
-        21 => format!("ZMPOP 2 {a} {b} MAX COUNT 2"),
-        22 => format!("BZPOPMIN {a} {b} 0"),
-        23 => format!("ZUNIONSTORE {a} 2 {b} {c} WEIGHTS 2 0.5"),
-        24 => format!("ZINTERSTORE {a} 2 {b} {c} AGGREGATE MAX"),
-        25 => format!("ZDIFFSTORE {a} 2 {b} {c}"),
-        26 => format!("ZRANGESTORE {a} {b} 1 -2"),
-        27 => format!("ZREMRANGEBYSCORE {a} 2 4"),
-        28 => format!("SORT {a} ALPHA STORE {b}"),
-        29 => format!("SETBIT {a} {} {}", rng.below(40), rng.below(2)),
-        30 => format!("BITOP XOR {a} {b} {c}"),
-        _ => format!("PEXPIRE {a} {}", 1 + rng.below(30)),
-    }
-}
-
 #[test]
 fn a_replica_stays_equal() {
     for seed in 0..150 {
         let mut rng = Rng::new(seed);
         let mut pair = Pair::new(seed, shell().keyspace.compact);
-        for _ in 0..250 {
-            pair.run(&draw(&mut rng));
+        for _ in 0..500 {
+            pair.run(&random::command(&mut rng, 3));
             pair.master.pass(rng.below(4));
         }
     }

@@ -7,11 +7,15 @@ use proptest::prelude::*;
 
 use crate::support::Shell;
 
-/// `type` and `value` as `DUMP` would give them.
-fn payload(kind: u8, value: &[u8]) -> Vec<u8> {
-    let mut out = [&[kind], value, &[10, 0]].concat();
+/// `type` and `value` as `DUMP` of this version of RDB would give them.
+fn payload_in(version: u8, kind: u8, value: &[u8]) -> Vec<u8> {
+    let mut out = [&[kind], value, &[version, 0]].concat();
     out.extend_from_slice(&crc64(&out).to_le_bytes());
     out
+}
+
+fn payload(kind: u8, value: &[u8]) -> Vec<u8> {
+    payload_in(10, kind, value)
 }
 
 /// A string of a file: its length in 32 bits, then its bytes.
@@ -191,26 +195,19 @@ fn the_footer_must_be_right() {
     assert!(restore(&[&good[..good.len() - 8], &[0; 8]].concat(), &unsummed).is_ok());
 }
 
-/// `payload` as a server of a newer version makes it.
-fn newer(version: u8, kind: u8, value: &[u8]) -> Vec<u8> {
-    let mut out = [&[kind], value, &[version, 0]].concat();
-    out.extend_from_slice(&crc64(&out).to_le_bytes());
-    out
-}
-
 #[test]
 fn the_version_of_a_payload_is_no_reason_to_refuse_it() {
     let keyspace = Keyspace::new(1, 1);
     let expiring = Err(BadDump::Unsupported("hash with fields that expire"));
     // Of Redis 7.2, 7.4, 8.6, 8.8 and Valkey 9.
     for version in [11, 12, 13, 14, 80] {
-        assert_eq!(show(restore(&newer(version, 0, b"\x01x"), &keyspace).unwrap()), "string");
+        assert_eq!(show(restore(&payload_in(version, 0, b"\x01x"), &keyspace).unwrap()), "string");
     }
-    assert_eq!(restore(&newer(14, 24, b""), &keyspace), expiring);
-    assert_eq!(restore(&newer(80, 22, b""), &keyspace), expiring);
-    assert_eq!(restore(&newer(14, 28, b""), &keyspace), Err(BadDump::Unsupported("sparse array")));
+    assert_eq!(restore(&payload_in(14, 24, b""), &keyspace), expiring);
+    assert_eq!(restore(&payload_in(80, 22, b""), &keyspace), expiring);
+    assert_eq!(restore(&payload_in(14, 28, b""), &keyspace), Err(BadDump::Unsupported("sparse array")));
     let meta = Err(BadDump::Unsupported("value with metadata of a module"));
-    assert_eq!(restore(&newer(14, 243, b"\x01"), &keyspace), meta);
+    assert_eq!(restore(&payload_in(14, 243, b"\x01"), &keyspace), meta);
 }
 
 /// A replica or a reader of the append-only file may be Redis 7.0, which refuses newer payloads.
@@ -222,7 +219,7 @@ fn a_newer_payload_is_propagated_in_our_own_version() {
         ("RESTORE k 5000 PAYLOAD REPLACE", "RESTORE k 1005000 PAYLOAD REPLACE ABSTTL"),
     ] {
         let mut shell = Shell::new();
-        assert_eq!(restore_as(&mut shell, line, &newer(80, 0, b"\x01x")), "OK");
+        assert_eq!(restore_as(&mut shell, line, &payload_in(80, 0, b"\x01x")), "OK");
         let ours = payload(0, b"\x01x");
         let words = propagated.split(' ').map(|word| if word == "PAYLOAD" { &ours } else { word.as_bytes() });
         assert_eq!(shell.propagated, [show_command(words)], "{line}");

@@ -188,21 +188,3 @@ fn replies_are_the_models_and_a_replica_stays_equal() {
         assert_eq!(loader.finish().unwrap().0, master.keyspace, "seed {seed}, saved and loaded in pieces");
     }
 }
-
-#[test]
-fn blocking_commands_reach_a_replica_as_plain_ones() {
-    let mut rng = Rng::new(3);
-    let mut pair = Pair::new(3, Compact::default());
-    for _ in 0..2000 {
-        let (a, b) = (rng.below(3), rng.below(3));
-        let line = match rng.below(9) {
-            0..4 => format!("RPUSH l{a} {b} x y"),
-            4 => format!("BLPOP l{a} l{b} 0"),
-            5 => format!("BRPOP l{a} 0"),
-            6 => format!("BLMOVE l{a} l{b} LEFT RIGHT 0"),
-            7 => format!("BRPOPLPUSH l{a} l{b} 0"),
-            _ => format!("BLMPOP 0 2 l{a} l{b} RIGHT COUNT {}", 1 + a),
-        };
-        pair.run(&line);
-    }
-}

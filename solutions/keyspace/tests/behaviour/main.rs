@@ -14,6 +14,7 @@ mod model;
 mod order;
 mod packed;
 mod propagation;
+mod random;
 mod rdb;
 mod rdb_sets;
 mod replay;

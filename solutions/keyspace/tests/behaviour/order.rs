@@ -10,6 +10,7 @@ fn a_scan_finds_every_element_that_stays() {
         ("SCAN", "SET $ v", "DEL $"),
         ("HSCAN h", "HSET h $ v", "HDEL h $"),
         ("SSCAN s", "SADD s $", "SREM s $"),
+        ("ZSCAN z", "ZADD z 1 $", "ZREM z $"),
     ] {
         let mut shell = Shell::new();
         shell.keyspace.compact.hash_entries = 10;
@@ -54,8 +55,9 @@ fn a_positive_count_draws_different_elements_and_a_negative_one_may_repeat() {
         shell.run(&format!("SADD numbers {n}"));
         shell.run(&format!("SADD words w{n}"));
         shell.run(&format!("HSET h f{n} v"));
+        shell.run(&format!("ZADD z {n} m{n}"));
     }
-    for draw in ["SRANDMEMBER numbers", "SRANDMEMBER words", "HRANDFIELD h"] {
+    for draw in ["SRANDMEMBER numbers", "SRANDMEMBER words", "HRANDFIELD h", "ZRANDMEMBER z"] {
         let mut drawn = |count: &str| strings(&shell.run(format!("{draw} {count}").trim_end()));
         let all = BTreeSet::from_iter(drawn("9"));
         for count in (1..12).cycle().take(55) {

@@ -1,28 +1,21 @@
 //! Sets and sorted sets in RDB files: every form that a version of Redis has written.
 
 use core_types::{Millis, Rng};
-use keyspace::Keyspace;
 use keyspace::rdb::{Aux, Loader, Options, RdbErrorKind, load, save};
 
-use crate::collections;
 use crate::support::Shell;
+use crate::{collections, random};
 
 /// Written by Redis 7.0.15: sets of numbers of each width, sets and sorted sets in their small and large
 /// forms, one with an expiry.
 const FROM_REDIS: &[u8] = include_bytes!("../fixtures/sets-redis-7.0.15.rdb");
-
-fn shell_with(keyspace: Keyspace) -> Shell {
-    let mut shell = Shell::new();
-    shell.keyspace = keyspace;
-    shell
-}
 
 #[test]
 fn reads_what_redis_writes() {
     let (keyspace, _) = load(FROM_REDIS, 16, 1, Options::default()).unwrap();
     let until = keyspace.db(0).get(b"words").unwrap().expire_at();
     assert_eq!(until, Some(Millis(4_102_444_800_000)));
-    let mut shell = shell_with(keyspace);
+    let mut shell = Shell { keyspace, ..Shell::new() };
     shell.check(&[
         ("SMEMBERS ints16", r#"["-5" "1" "300"]"#),
         ("SMEMBERS ints32", r#"["-5" "70000"]"#),
@@ -73,7 +66,7 @@ fn reads_every_form() {
         (5, b"\x01\x01a\0\0\0\0\0\0\xf8\x3f".to_vec(), "ZRANGE k 0 -1 WITHSCORES", r#"["a" "1.5"]"#),
     ] {
         let (keyspace, _) = load(&file(kind, &value), 1, 1, Options::default()).unwrap();
-        assert_eq!(shell_with(keyspace).run(command), reply, "type {kind}");
+        assert_eq!(Shell { keyspace, ..Shell::new() }.run(command), reply, "type {kind}");
     }
 }
 
@@ -115,7 +108,7 @@ fn what_is_written_is_read_back_in_pieces_of_any_size() {
         let mut shell = collections::shell();
         shell.may_block = false;
         for _ in 0..200 {
-            shell.run(&collections::draw(&mut rng));
+            shell.run(&random::command(&mut rng, 3));
         }
         let mut bytes = Vec::new();
         save(&shell.keyspace, &Aux::default(), &mut bytes);

@@ -65,24 +65,25 @@ fn agrees_with_a_scan_through_writes_expiry_and_flushes() {
     }
 }
 
-#[test]
-fn an_index_of_keys_that_are_there_already_holds_them_all() {
+fn filled() -> Shell {
     let mut shell = one_database();
     for number in 0..3_000 {
         let value = Value::String(Str::Int(number));
         shell.keyspace.db_mut(0).insert(format!("key:{number}").as_bytes(), value, shell.now);
     }
+    shell
+}
+
+#[test]
+fn an_index_of_keys_that_are_there_already_holds_them_all() {
+    let mut shell = filled();
     shell.keyspace.index_slots(slot_of);
     agrees_with_a_scan(&shell.keyspace);
 }
 
 #[test]
 fn a_loaded_file_is_indexed_as_it_is_read() {
-    let mut shell = one_database();
-    for number in 0..3_000 {
-        let value = Value::String(Str::Int(number));
-        shell.keyspace.db_mut(0).insert(format!("key:{number}").as_bytes(), value, shell.now);
-    }
+    let mut shell = filled();
     let mut file = Vec::new();
     let mut snapshot = Snapshot::begin(&mut shell.keyspace, &rdb::Aux::default());
     while !snapshot.step(&mut shell.keyspace, 4_096, &mut file) {}

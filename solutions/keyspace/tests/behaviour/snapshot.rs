@@ -1,100 +1,31 @@
 //! A snapshot that is written while commands run holds the data of the moment at which it began.
 
-use core_types::{ArgsBuf, Millis, Rng};
+use core_types::{Millis, Rng};
 use keyspace::rdb::{Aux, Options, load};
-use keyspace::{COMMANDS, Keyspace, Snapshot};
+use keyspace::{Keyspace, Snapshot};
+use solution_0::{CommandDecoder, Limits};
 
+use crate::random;
 use crate::support::Shell;
-
-/// Commands on every type. `K` is a key, `V` a value, `N` a number; each is drawn anew where it stands.
-const COMMANDS_TO_DRAW: &[&str] = &[
-    "SET K V",
-    "SET K N",
-    "SET K V PX N",
-    "APPEND K V",
-    "INCRBY K N",
-    "SETRANGE K 3 V",
-    "SETBIT K N 1",
-    "GETDEL K",
-    "GETEX K PERSIST",
-    "MSET K V K V",
-    "RPUSH K V V V",
-    "LPUSH K N V",
-    "LPOP K",
-    "LSET K 0 V",
-    "LTRIM K 0 2",
-    "LINSERT K BEFORE V V",
-    "LREM K 1 V",
-    "LMOVE K K LEFT RIGHT",
-    "HSET K V V N N",
-    "HDEL K V",
-    "HINCRBY K V N",
-    "SADD K V N",
-    "SADD K N N N",
-    "SREM K V",
-    "SPOP K",
-    "SMOVE K K V",
-    "SUNIONSTORE K K K",
-    "ZADD K N V",
-    "ZINCRBY K N V",
-    "ZREM K V",
-    "ZPOPMIN K",
-    "ZREMRANGEBYRANK K 0 0",
-    "ZRANGESTORE K K 0 -1",
-    "DEL K K",
-    "UNLINK K",
-    "RENAME K K",
-    "COPY K K REPLACE",
-    "COPY K K DB D REPLACE",
-    "MOVE K D",
-    "PEXPIRE K N",
-    "PEXPIRE K 100000",
-    "PERSIST K",
-    "TOUCH K",
-    "GET K",
-    "LRANGE K 0 -1",
-    "SORT K ALPHA STORE K",
-    "FLUSHDB",
-    "SWAPDB D D",
-];
 
 const DATABASES: u64 = 4;
 
+/// A command on keys, or now and then one on whole databases. Those are rare, or there is never much to save.
 fn draw(rng: &mut Rng, keys: u64) -> String {
-    // Rare, or there is never much to save.
-    let template = match rng.below(400) {
-        0 => "FLUSHALL",
-        _ => loop {
-            let template = rng.pick(COMMANDS_TO_DRAW).expect("it is not empty");
-            if !matches!(*template, "FLUSHDB" | "SWAPDB D D") || rng.chance(20) {
-                break *template;
-            }
-        },
-    };
-    let word = |word: &str| match word {
-        "K" => format!("key:{}", rng.below(keys)),
-        "V" => ["x", "y", "12", "a-somewhat-longer-value-that-no-small-form-holds-because-it-is-long"]
-            [rng.below(4) as usize]
-            .to_string(),
-        "N" => rng.between(1, 200).to_string(),
-        "D" => rng.below(DATABASES).to_string(),
-        word => word.to_string(),
-    };
-    template.split(' ').map(word).collect::<Vec<_>>().join(" ")
-}
-
-/// Runs it if there is such a command yet; what it replies does not matter here.
-fn run(shell: &mut Shell, line: &str) {
-    let name = line.split(' ').next().expect("a name").to_lowercase();
-    if COMMANDS.iter().any(|(spec, _)| spec.name == name) {
-        shell.run_args(ArgsBuf::from_parts(line.split(' ')).as_args());
+    let (one, other) = (rng.below(DATABASES), rng.below(DATABASES));
+    match rng.below(400) {
+        0 => "FLUSHALL".into(),
+        1..3 => "FLUSHDB".into(),
+        3..5 => format!("SWAPDB {one} {other}"),
+        5..13 => random::fill(rng, keys, &format!("MOVE K {one}")),
+        13..21 => random::fill(rng, keys, &format!("COPY K K DB {one} REPLACE")),
+        _ => random::command(rng, keys),
     }
 }
 
 fn random_work(shell: &mut Shell, rng: &mut Rng, keys: u64) {
     shell.db = rng.below(DATABASES) as usize;
-    let line = draw(rng, keys);
-    run(shell, &line);
+    shell.run(&draw(rng, keys));
     shell.pass(rng.below(5));
     if rng.chance(3) {
         shell.expire(1);
@@ -111,31 +42,16 @@ fn replayed(bytes: &[u8]) -> Keyspace {
     let mut shell = Shell::new();
     // A file is read as it was written, whatever the time.
     shell.expired = core_types::ExpiredKey::Keep;
-    let mut rest = bytes;
-    let mut number = |sign: u8| {
-        let end = rest.windows(2).position(|window| window == b"\r\n").expect("an end of a line");
-        assert_eq!(rest[0], sign);
-        let number: usize = std::str::from_utf8(&rest[1..end]).unwrap().parse().unwrap();
-        let body = &rest[end + 2..];
-        let (taken, left) = if sign == b'$' { body.split_at(number + 2) } else { (&body[..0], body) };
-        rest = left;
-        (number, taken, left.is_empty())
-    };
-    let mut last = bytes.is_empty();
-    while !last {
-        let count = number(b'*').0;
-        assert!(count <= 2 + 2 * 64, "{count} arguments hold everybody up");
-        let mut command = ArgsBuf::default();
-        for _ in 0..count {
-            let (length, text, end) = number(b'$');
-            command.push(&text[..length]);
-            last = end;
-        }
-        let args = command.as_args();
+    let (mut rest, mut decoder) = (bytes, CommandDecoder::new());
+    while !rest.is_empty() {
+        let length = decoder.decode(rest, &Limits::DEFAULT).expect("a command").expect("all of it");
+        let args = decoder.args(rest);
+        assert!(args.len() <= 2 + 2 * 64, "{} arguments hold everybody up", args.len());
         match args.is(0, "select") {
             true => shell.db = std::str::from_utf8(&args[1]).unwrap().parse().unwrap(),
             false => drop(shell.run_args(args)),
         }
+        rest = &rest[length..];
     }
     shell.keyspace
 }
@@ -146,7 +62,7 @@ fn a_snapshot_is_the_data_of_the_moment_at_which_it_began() {
     for seed in 0..400 {
         let mut rng = Rng::new(seed);
         let mut shell = Shell::new();
-        let keys = rng.between(3, 120);
+        let keys = rng.between(1, 25);
         for _ in 0..rng.below(400) {
             random_work(&mut shell, &mut rng, keys);
         }
