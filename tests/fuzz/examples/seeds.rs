@@ -212,9 +212,16 @@ fn aof(form: &str, flags: &[&str]) {
         &format!("redis-7.0-{form}"),
         &[&manifest, &parts[0], &parts[1]].map(Vec::as_slice).join(BORDER),
     );
-    let few = &parts[1][..parts[1].len().min(700)];
-    keep("aof", &format!("cut-off-{form}"), few);
-    keep("aof", &format!("two-increments-{form}"), &[b"", b"", few, few].map(<[u8]>::to_vec).join(BORDER));
+    // Increments are commands, and so the same for both forms.
+    if flags.is_empty() {
+        let few = &parts[1][..parts[1].len().min(700)];
+        keep("aof", &format!("cut-off-{form}"), few);
+        keep(
+            "aof",
+            &format!("two-increments-{form}"),
+            &[b"", b"", few, few].map(<[u8]>::to_vec).join(BORDER),
+        );
+    }
 }
 
 const BORDER: &[u8] = b"\n%%\n";

@@ -24,11 +24,11 @@
 //! $ cargo install cargo-fuzz
 //! $ cd tests/fuzz
 //! $ mkdir -p corpus/rdb
-//! $ cargo fuzz run --fuzz-dir . --sanitizer none rdb corpus/rdb seeds/rdb -- -timeout=5 -max_total_time=600
+//! $ FUZZ_TARGET=rdb cargo fuzz run --fuzz-dir . --sanitizer none check corpus/rdb seeds/rdb -- -timeout=5 -max_total_time=600
 //! ```
 //!
 //! `--sanitizer none` works on stable Rust: there is no unsafe code here for a sanitizer to look at. A finding
-//! is left in `artifacts/`, and `cargo run -p fuzz --bin rdb -- FILE` repeats it without any tool. Its place
+//! is left in `artifacts/`, and `FUZZ_TARGET=rdb cargo run -p fuzz -- FILE` repeats it without any tool. Its place
 //! is then in `seeds/`, for ever.
 //!
 //! `cargo run -p fuzz --example seeds` makes the seeds anew with a real `redis-server`. Those of `bus` are the packets
@@ -60,38 +60,3 @@ pub const TARGETS: [Target; 6] = [
     ("dump", dump::check),
     ("bus", bus::check),
 ];
-
-/// Makes a program of a target: for the fuzzer if it is built by `cargo fuzz`, otherwise one that looks at
-/// the files it is given.
-#[macro_export]
-macro_rules! target {
-    ($check:path) => {
-        #[cfg(fuzzing)]
-        libfuzzer_sys::fuzz_target!(|data: &[u8]| $check(data));
-
-        #[cfg(not(fuzzing))]
-        fn main() -> std::process::ExitCode {
-            $crate::look_at_files($check)
-        }
-    };
-}
-
-/// What a target does when no fuzzer drives it. Ends with the panic of the first file that breaks a promise.
-pub fn look_at_files(check: fn(&[u8])) -> std::process::ExitCode {
-    let files: Vec<String> = std::env::args().skip(1).collect();
-    if files.is_empty() {
-        eprintln!("Name the files to look at.");
-        return std::process::ExitCode::FAILURE;
-    }
-    for file in files {
-        match std::fs::read(&file) {
-            Ok(bytes) => check(&bytes),
-            Err(why) => {
-                eprintln!("{file}: {why}");
-                return std::process::ExitCode::FAILURE;
-            }
-        }
-        println!("{file}: ok");
-    }
-    std::process::ExitCode::SUCCESS
-}

@@ -1,4 +1,0 @@
-//! See [`fuzz::aof`].
-#![cfg_attr(fuzzing, no_main)]
-
-fuzz::target!(fuzz::aof::check);

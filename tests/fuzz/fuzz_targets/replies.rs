@@ -1,4 +1,0 @@
-//! See [`fuzz::replies`].
-#![cfg_attr(fuzzing, no_main)]
-
-fuzz::target!(fuzz::replies::check);
