@@ -1,6 +1,6 @@
 //! Recordings on a page: a run as a transcript or as a space-time diagram, numbers as a plot.
 
-use trace::{Kind, SvgOptions, Trace};
+use trace::{Kind, Trace};
 
 use crate::data::Plot;
 use crate::language::{Language, is_wide};
@@ -87,7 +87,7 @@ pub fn figure(name: &str, trace: &Trace, caption: &str, language: &dyn Language)
             .flatten()
             .collect();
     }
-    let mut svg = trace.to_svg(&SvgOptions::default()).replace(FILLER, "");
+    let mut svg = trace.to_svg().replace(FILLER, "");
     // The diagram's own words.
     for english in ["crashes", "starts again"] {
         let words = escape(&language.text(english, "In a figure, beside the line of a host."));

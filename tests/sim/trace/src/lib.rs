@@ -1,6 +1,6 @@
 //! What happened in a run, in order, and the ways to show it.
 //!
-//! A [`Trace`] is a list of events. A *timed* one comes out of the simulator or a scripted machine:
+//! A [`Trace`] is a list of events. A *timed* one comes out of the simulator or a script:
 //! messages, state changes, faults. A *table* ([`Trace::table`]) has no time; it lists calls of plain
 //! functions with what they returned.
 //!
@@ -16,7 +16,6 @@ mod watch;
 use core_types::Millis;
 use serde::{Deserialize, Serialize};
 
-pub use svg::SvgOptions;
 pub use watch::{happened, watch};
 
 /// One run, as somebody watching all hosts at once would tell it.

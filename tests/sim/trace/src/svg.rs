@@ -10,26 +10,15 @@ use std::fmt::Write;
 
 use super::{Kind, Trace};
 
-/// How a diagram is drawn.
-#[derive(Clone, Debug)]
-pub struct SvgOptions {
-    /// The widest it may become, in user units, which are pixels at its natural size.
-    pub width: u32,
-}
-
-impl Default for SvgOptions {
-    fn default() -> SvgOptions {
-        SvgOptions { width: 720 }
-    }
-}
-
 impl Trace {
     /// A space-time diagram as one `<svg>` element.
-    pub fn to_svg(&self, options: &SvgOptions) -> String {
-        Drawing::new(self, f64::from(options.width)).finish()
+    pub fn to_svg(&self) -> String {
+        Drawing::new(self).finish()
     }
 }
 
+/// The widest a diagram may become, in user units, which are pixels at its natural size.
+const WIDEST: f64 = 720.0;
 /// Width of one character of the monospaced labels, at [`FONT`] pixels.
 const CHAR: f64 = 7.25;
 const FONT: u32 = 12;
@@ -62,8 +51,8 @@ struct Drawing<'a> {
 }
 
 impl<'a> Drawing<'a> {
-    fn new(trace: &'a Trace, limit: f64) -> Drawing<'a> {
-        let (width, lifelines) = columns(trace, limit);
+    fn new(trace: &'a Trace) -> Drawing<'a> {
+        let (width, lifelines) = columns(trace);
         let alive = vec![(TOP - 8.0, true); lifelines.len()];
         let (shapes, labels) = (String::new(), String::new());
         Drawing { trace, width, lifelines, y: TOP, shapes, labels, open: BTreeMap::new(), alive }
@@ -326,7 +315,7 @@ impl<'a> Drawing<'a> {
 }
 
 /// Chooses the width and places the lifelines: as narrow as the labels allow.
-fn columns(trace: &Trace, limit: f64) -> (f64, Vec<f64>) {
+fn columns(trace: &Trace) -> (f64, Vec<f64>) {
     let hosts = trace.hosts.len();
     let place = |host: &str| trace.hosts.iter().position(|known| known == host);
     let mut widest_name: f64 = 60.0;
@@ -352,7 +341,7 @@ fn columns(trace: &Trace, limit: f64) -> (f64, Vec<f64>) {
     }
     let gaps = hosts.saturating_sub(1) as f64;
     let margins = LEFT + RIGHT + widest_name;
-    let width = (margins + gaps * gap).max(widest).min(limit);
+    let width = (margins + gaps * gap).max(widest).min(WIDEST);
     let first = LEFT + widest_name / 2.0;
     let step = if gaps > 0.0 { (width - margins) / gaps } else { 0.0 };
     if hosts == 1 {
@@ -407,7 +396,7 @@ mod tests {
         trace.up(Millis(900), "one");
         trace.fault(Millis(901), "partition");
         trace.call("f", "1");
-        let svg = trace.to_svg(&SvgOptions::default());
+        let svg = trace.to_svg();
         assert!(svg.starts_with("<svg ") && svg.ends_with("</svg>\n"));
         assert!(svg.lines().all(|line| !line.trim().is_empty()));
         assert!(svg.contains("GET &lt;x&gt;  &amp;") && svg.contains("role=\"img\""));
@@ -416,9 +405,9 @@ mod tests {
 
     #[test]
     fn an_empty_trace_and_a_table_can_be_drawn() {
-        assert!(Trace::new("nothing").to_svg(&SvgOptions::default()).contains("<title>nothing</title>"));
+        assert!(Trace::new("nothing").to_svg().contains("<title>nothing</title>"));
         let mut table = Trace::table("calls");
         table.call("f(1)", "2");
-        assert!(table.to_svg(&SvgOptions::default()).contains("f(1) ⇒ 2"));
+        assert!(table.to_svg().contains("f(1) ⇒ 2"));
     }
 }
