@@ -18,7 +18,8 @@ mod disk;
 pub mod drills;
 pub mod experiments;
 mod group;
-pub mod ledger;
+mod ledger;
+mod line;
 pub mod load;
 pub mod resync;
 pub mod rules;
@@ -38,7 +39,6 @@ use node::{ConnId, Effect, Node, Peer, ProgramEnd};
 use crate::world::{Boot, Conn, Host, Input, Io};
 
 pub use client::{Client, Load};
-pub use digest::digest;
 pub use group::Group;
 pub use ledger::Ledger;
 pub use sentinel_client::SentinelClient;
@@ -46,6 +46,7 @@ pub use setup::{BUS_PORT, NODES_FILE, PORT, SENTINEL_PORT, SHOP, config, run_id}
 pub use wait_client::WaitClient;
 
 use clusters::Wiretap;
+use disk::{Delay, Drive, Liar};
 use resync::{Sync, SyncState};
 use sentinels::SentinelTap;
 use tamper::{Passing, Tampered, Way};
@@ -56,13 +57,9 @@ pub struct NodeHost {
     /// Log lines from this level on are shown in the trace; `None` shows none.
     log: Option<LogLevel>,
     tampered: Option<Tampered>,
-    /// Files the node has open, by name.
-    files: disk::Files,
+    drive: Drive,
     /// A file that is on the disk before the process starts, and its content.
     installed: Option<(String, String)>,
-    slow_disk: Option<disk::Slow>,
-    lying_disk: Option<disk::Liar>,
-    faulty_disk: Option<disk::Faulty>,
     /// Orders that an operator gives at each start.
     orders: Vec<String>,
     /// The node's own invariants are not looked at.
@@ -114,16 +111,13 @@ impl NodeHost {
         NodeHost {
             node,
             installed: None,
-            slow_disk: None,
-            lying_disk: None,
-            faulty_disk: None,
             orders: Vec::new(),
             unchecked: false,
             sentinel_tap,
             wiretap: None,
             log: None,
             tampered: None,
-            files: disk::Files::new(),
+            drive: Drive::default(),
             to_world: BTreeMap::new(),
             to_node: BTreeMap::new(),
             links: BTreeSet::new(),
@@ -143,22 +137,22 @@ impl NodeHost {
     /// everything is done at once, and a crash never finds anything half done.
     #[must_use]
     pub fn with_slow_disk(mut self, pace: (Millis, Millis), seed: u64) -> NodeHost {
-        let (rng, asked) = (Rng::new(seed), std::collections::VecDeque::new());
-        self.slow_disk = Some(disk::Slow { pace, rng, asked, next: None });
+        self.drive.pace = Some(Delay { span: pace, rng: Rng::new(seed) });
         self
     }
 
     /// As [`with_slow_disk`](NodeHost::with_slow_disk), but the disk says at once that all is done: a known-bad one.
     #[must_use]
     pub fn with_lying_disk(mut self, delay: (Millis, Millis), seed: u64) -> NodeHost {
-        self.lying_disk = Some(disk::Liar { delay, rng: Rng::new(seed), unsynced: Vec::new(), count: 0 });
+        let delay = Delay { span: delay, rng: Rng::new(seed) };
+        self.drive.liar = Some(Liar { delay, unsynced: Vec::new(), count: 0 });
         self
     }
 
     /// From now on the disk takes so long to have on itself what the system has (`fsync`), each time. What is only written goes
     /// into the system's memory at once. A process that is started again has a good disk.
     pub fn slow_syncs(&mut self, each: Millis) {
-        self.faulty_disk.get_or_insert_default().sync = each;
+        self.drive.sync = each;
     }
 
     /// From now on there is no room on the disk; or there is again. What is written over needs none.
@@ -168,12 +162,12 @@ impl NodeHost {
 
     /// From now on all files on the disk together may have so many bytes. Of a write that does not fit, nothing stays.
     pub fn limit_disk(&mut self, room: Option<usize>) {
-        self.faulty_disk.get_or_insert_default().room = room;
+        self.drive.room = room;
     }
 
     /// From now on the disk can only be read; or it can be written again.
     pub fn protect_disk(&mut self, read_only: bool) {
-        self.faulty_disk.get_or_insert_default().read_only = read_only;
+        self.drive.read_only = read_only;
     }
 
     /// This file is on the host's disk before the process starts, whatever was there.
@@ -197,21 +191,10 @@ impl NodeHost {
         self
     }
 
-    /// Changes or swallows bytes before the node hears them, behind the network's back: makes a known-bad node, to
-    /// see that the rules notice.
-    #[must_use]
-    pub fn with_tampered_input(self, mut tamper: impl FnMut(&mut Vec<u8>) + 'static) -> NodeHost {
-        self.with_tampering(move |passing| {
-            if passing.way == Way::In {
-                tamper(passing.bytes);
-            }
-        })
-    }
-
     /// Changes, swallows or adds bytes on their way in and out of the node. See [`tamper`].
     #[must_use]
     pub fn with_tampering(mut self, tamper: impl FnMut(Passing<'_>) + 'static) -> NodeHost {
-        self.tampered = Some(Tampered::new(tamper));
+        self.tampered = Some(Tampered { tamper: Box::new(tamper), unsent: BTreeMap::new() });
         self
     }
 
@@ -235,11 +218,6 @@ impl NodeHost {
     pub fn with_wiretap(mut self) -> NodeHost {
         self.wiretap = Some(Wiretap::default());
         self
-    }
-
-    /// What this process has told the other nodes of its cluster, if somebody listens.
-    pub fn wiretap(&self) -> Option<&Wiretap> {
-        self.wiretap.as_ref()
     }
 
     /// Requests for synchronisation that this process has made, and answers that it has given, in order.
@@ -288,32 +266,12 @@ impl NodeHost {
             }
             // The world stops processes by itself.
             Effect::Stall { .. } => {}
-            Effect::File(effect) => {
-                match (&mut self.slow_disk, &mut self.lying_disk, &mut self.faulty_disk) {
-                    (_, Some(liar), _) => liar.carry_out(&mut self.node, &mut self.files, effect, io),
-                    (Some(slow), ..) => slow.ask(now, effect),
-                    (None, None, Some(faulty)) => {
-                        if let Some(effect) = faulty.ask(now, effect) {
-                            faulty.carry_out(&mut self.node, &mut self.files, effect, io);
-                        }
-                        self.poll_faulty_disk(now, io);
-                    }
-                    (None, None, None) => disk::carry_out(&mut self.node, &mut self.files, effect, io),
-                }
-            }
+            Effect::File(effect) => self.drive.ask(&mut self.node, effect, io),
             // There are no programs here; whatever it was, it went well.
             Effect::Run { id, .. } => self.node.run_ended(now, id, ProgramEnd::Code(0)),
             // The simulator has partitions of its own.
             Effect::EndRun { .. } | Effect::Partition => {}
             Effect::Exit { .. } => io.exit(),
-        }
-    }
-
-    /// Carries out what a faulty disk has got to.
-    fn poll_faulty_disk(&mut self, now: Millis, io: &mut Io<'_, '_>) {
-        let Some(faulty) = &mut self.faulty_disk else { return };
-        while let Some(done) = faulty.due(now) {
-            faulty.carry_out(&mut self.node, &mut self.files, done, io);
         }
     }
 
@@ -357,7 +315,7 @@ impl NodeHost {
             }
             self.node.sent(now, id, bytes.len());
             let way = Way::Out;
-            tampered.pass(Passing { node: &self.node, conn, to_master, way, bytes: &mut bytes });
+            (tampered.tamper)(Passing { node: &self.node, conn, to_master, way, bytes: &mut bytes });
             if let Some(sentinel_tap) = &mut self.sentinel_tap {
                 sentinel_tap.said(&bytes);
             }
@@ -431,11 +389,11 @@ impl Host for NodeHost {
                 if let Some(tampered) = &mut self.tampered {
                     let (node, to_master) = (&self.node, self.links.contains(&id));
                     let bytes = altered.insert(bytes.to_vec());
-                    tampered.pass(Passing { node, conn, to_master, way: Way::In, bytes });
+                    (tampered.tamper)(Passing { node, conn, to_master, way: Way::In, bytes });
                 }
                 let bytes = altered.as_deref().unwrap_or(bytes);
                 match self.wiretap.as_mut().filter(|_| self.node.is_bus(id)) {
-                    Some(wiretap) => wiretap.hears(&mut self.node, now, id, conn, bytes),
+                    Some(wiretap) => wiretap.deliver(&mut self.node, now, id, conn, bytes),
                     None => self.node.receive(now, id, bytes),
                 }
                 if self.node.sync_counts() != counts {
@@ -453,13 +411,7 @@ impl Host for NodeHost {
                 }
             }
             Input::Tick => {
-                if let Some(liar) = &mut self.lying_disk {
-                    liar.sync_what_is_due(now, io);
-                }
-                while let Some(done) = self.slow_disk.as_mut().and_then(|slow| slow.due(now)) {
-                    disk::carry_out(&mut self.node, &mut self.files, done, io);
-                }
-                self.poll_faulty_disk(now, io);
+                self.drive.tick(&mut self.node, io);
                 self.node.tick(now);
             }
         }
@@ -467,9 +419,7 @@ impl Host for NodeHost {
     }
 
     fn next_deadline(&self) -> Option<Millis> {
-        let slow = self.slow_disk.as_ref().and_then(|slow| slow.next);
-        let disk = slow.into_iter().chain(self.faulty_disk.as_ref().and_then(|faulty| faulty.next));
-        self.node.next_deadline().into_iter().chain(disk).min()
+        self.node.next_deadline().into_iter().chain(self.drive.next).min()
     }
 
     fn check_invariants(&self) -> Result<(), Broken> {

@@ -22,6 +22,8 @@ mod step;
 mod wires;
 
 use std::any::Any;
+use std::cell::RefCell;
+use std::rc::Rc;
 
 use core_types::{Broken, Millis, Rng};
 
@@ -32,7 +34,7 @@ pub use host::{Boot, Conn, Host, Input, Io};
 use net::{Address, Event, Net};
 
 /// A host's place in the world, in the order in which hosts were added.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct HostId(pub usize);
 
 impl HostId {
@@ -190,13 +192,11 @@ impl<'t> World<'t> {
             return Ok(());
         }
         let now = self.clock(id);
-        let address = &self.net.addresses[id.0];
         let slot = &mut self.slots[id.0];
         let boot = Boot {
             seed: slot.rng.next_u64(),
             now,
-            name: address.name.clone(),
-            ip: address.ip.clone(),
+            name: self.net.addresses[id.0].name.clone(),
             restarts: slot.restarts,
             disk: slot.disk.clone(),
         };
@@ -222,6 +222,23 @@ impl<'t> World<'t> {
         self.invariants.push(Box::new(rule));
     }
 
+    /// Like [`always`](World::always), for rules that need a history. The caller can read the history, too. A rule that breaks is
+    /// reported with the name of the host that has handled the last event.
+    pub fn always_with<T: 't>(
+        &mut self,
+        history: T,
+        check: fn(&mut T, &World<'_>) -> Result<(), Broken>,
+    ) -> Rc<RefCell<T>> {
+        let history = Rc::new(RefCell::new(history));
+        let shared = Rc::clone(&history);
+        self.always(move |world| {
+            let host = world.name(world.stepped);
+            check(&mut shared.borrow_mut(), world)
+                .map_err(|broken| Broken::new(broken.rule, format!("{host}: {}", broken.detail)))
+        });
+        history
+    }
+
     /// Queues the faults of a plan. Times that have passed mean now.
     pub fn plan(&mut self, plan: &FaultPlan) {
         for &(time, fault) in &plan.faults {
@@ -239,6 +256,11 @@ impl<'t> World<'t> {
     /// A host's clock.
     pub fn clock(&self, id: HostId) -> Millis {
         Millis(self.net.now.0.saturating_add_signed(self.slots[id.0].skew))
+    }
+
+    /// The sum of all jumps of a host's clock, in milliseconds.
+    pub fn clock_error(&self, id: HostId) -> i64 {
+        self.slots[id.0].skew.saturating_sub_unsigned(self.net.profile.epoch.0)
     }
 
     /// How many events have been handled.

@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 
-use bytes::BytesMut;
-use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng, write_command};
-use node::layers::wire::FrameDecoder;
+use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 
-use crate::world::{Boot, Conn, Host, Input, Io};
+use super::line::{Line, hang_up};
+use crate::world::{Boot, Host, Input, Io};
 
 /// Commands that a client makes up.
 pub struct Load {
@@ -21,17 +20,12 @@ pub struct Load {
 pub struct Client {
     target: Endpoint,
     rng: Rng,
-    conn: Option<Conn>,
-    connected: bool,
+    line: Option<Line>,
     /// When to connect again.
     retry: Option<Millis>,
     load: Option<Load>,
     next_load: Option<Millis>,
     password: Option<String>,
-    /// Bytes the connection did not take yet.
-    unsent: BytesMut,
-    received: BytesMut,
-    decoder: FrameDecoder,
     waiting: VecDeque<ArgsBuf>,
     /// Every command that was answered, with its reply, in order; only the newest are kept.
     pub replies: VecDeque<(ArgsBuf, Frame)>,
@@ -39,8 +33,6 @@ pub struct Client {
     pub sent: u64,
     /// Commands that were answered.
     pub answered: u64,
-    /// Set when the node said something that is no reply.
-    pub nonsense: Option<String>,
 }
 
 const RETRY: Millis = Millis(500);
@@ -54,20 +46,15 @@ impl Client {
         Client {
             target,
             rng: Rng::new(boot.seed),
-            conn: None,
-            connected: false,
+            line: None,
             retry: None,
             load: None,
             next_load: None,
             password: None,
-            unsent: BytesMut::new(),
-            received: BytesMut::new(),
-            decoder: FrameDecoder::new(),
             waiting: VecDeque::new(),
             replies: VecDeque::new(),
             sent: 0,
             answered: 0,
-            nonsense: None,
         }
     }
 
@@ -88,9 +75,7 @@ impl Client {
 
     /// Turns to another node; what it waited for is lost to it.
     pub fn retarget(&mut self, io: &mut Io<'_, '_>, target: Endpoint) {
-        if let Some(conn) = self.conn.take() {
-            io.close(conn);
-        }
+        hang_up(self.line.take(), io);
         self.cut_off(io.now());
         self.target = target;
     }
@@ -103,7 +88,12 @@ impl Client {
 
     /// True while it has a connection.
     pub fn is_connected(&self) -> bool {
-        self.connected
+        self.line.as_ref().is_some_and(|line| line.is_open)
+    }
+
+    /// The replies that have come since [`answered`](Client::answered) was `before`, with their commands.
+    pub(super) fn replies_since(&self, before: u64) -> impl Iterator<Item = &(ArgsBuf, Frame)> {
+        self.replies.iter().skip(self.replies.len().saturating_sub((self.answered - before) as usize))
     }
 
     /// Sends one command, its words separated by spaces. False if there is no connection.
@@ -113,31 +103,18 @@ impl Client {
 
     /// Sends one command. False if there is no connection.
     pub fn send_command(&mut self, io: &mut Io<'_, '_>, command: ArgsBuf) -> bool {
-        if !self.connected {
-            return false;
-        }
-        write_command(&mut self.unsent, command.as_args().iter());
+        let Some(line) = self.line.as_mut().filter(|line| line.is_open) else { return false };
+        line.queue(&command);
+        line.flush(io);
         self.waiting.push_back(command);
         self.sent += 1;
-        self.flush(io);
         true
     }
 
-    fn flush(&mut self, io: &mut Io<'_, '_>) {
-        if let Some(conn) = self.conn.filter(|_| self.connected) {
-            let taken = io.write(conn, &self.unsent);
-            let _ = self.unsent.split_to(taken);
-        }
-    }
-
     fn cut_off(&mut self, now: Millis) {
-        self.conn = None;
-        self.connected = false;
+        self.line = None;
         self.retry = Some(now + RETRY);
         self.next_load = None;
-        self.unsent.clear();
-        self.received.clear();
-        self.decoder = FrameDecoder::new();
         self.waiting.clear();
     }
 
@@ -147,57 +124,44 @@ impl Client {
         self.next_load = Some(now + Millis(self.rng.between(low.0, high.0.max(low.0))));
     }
 
-    fn read_replies(&mut self, io: &mut Io<'_, '_>) {
-        loop {
-            match self.decoder.decode(&mut self.received) {
-                Ok(None) => return,
-                Ok(Some(frame)) => {
-                    let Some(command) = self.waiting.pop_front() else {
-                        self.nonsense = Some(format!("a reply to nothing: {frame:?}"));
-                        return;
-                    };
-                    self.answered += 1;
-                    if self.replies.len() == KEPT {
-                        self.replies.pop_front();
-                    }
-                    self.replies.push_back((command, frame));
-                }
-                Err(error) => {
-                    self.nonsense = Some(error.to_string());
-                    if let Some(conn) = self.conn {
-                        io.close(conn);
-                    }
-                    self.cut_off(io.now());
-                    return;
-                }
-            }
+    fn take_reply(&mut self, io: &mut Io<'_, '_>, reply: Frame) {
+        let Some(command) = self.waiting.pop_front() else {
+            return io.report(
+                "a node answers each command once, in order",
+                format!("a reply to nothing: {reply:?}"),
+            );
+        };
+        self.answered += 1;
+        if self.replies.len() == KEPT {
+            self.replies.pop_front();
         }
+        self.replies.push_back((command, reply));
     }
 }
 
 impl Host for Client {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
         let now = io.now();
-        match input {
-            Input::Start => self.conn = Some(io.connect(&self.target)),
-            Input::Connected { .. } => {
-                self.connected = true;
+        match (input, &mut self.line) {
+            (Input::Start, _) => self.line = Some(Line::connect(io, &self.target)),
+            (Input::Connected { .. }, Some(line)) => {
+                line.is_open = true;
                 if let Some(password) = &self.password {
                     self.send_command(io, ArgsBuf::from_parts(["AUTH", password]));
                 }
                 self.schedule_load(now);
             }
-            Input::Refused { .. } | Input::Closed { .. } => self.cut_off(now),
-            Input::Received { bytes, .. } => {
-                self.received.extend_from_slice(bytes);
-                self.read_replies(io);
+            (Input::Refused { .. } | Input::Closed { .. }, _) => self.cut_off(now),
+            (Input::Received { bytes, .. }, Some(line)) => {
+                for reply in line.receive(io, bytes) {
+                    self.take_reply(io, reply);
+                }
             }
-            Input::Writable { .. } => self.flush(io),
-            Input::Accepted { .. } => {}
-            Input::Tick => {
+            (Input::Writable { .. }, Some(line)) => _ = line.flush(io),
+            (Input::Tick, _) => {
                 if self.retry.is_some_and(|retry| now >= retry) {
                     self.retry = None;
-                    self.conn = Some(io.connect(&self.target));
+                    self.line = Some(Line::connect(io, &self.target));
                 }
                 if self.next_load.is_some_and(|next| now >= next) {
                     if self.waiting.len() < IN_FLIGHT
@@ -209,17 +173,11 @@ impl Host for Client {
                     self.schedule_load(now);
                 }
             }
+            _ => {}
         }
     }
 
     fn next_deadline(&self) -> Option<Millis> {
         self.retry.into_iter().chain(self.next_load).min()
-    }
-
-    fn check_invariants(&self) -> Result<(), core_types::Broken> {
-        match &self.nonsense {
-            None => Ok(()),
-            Some(what) => Err(core_types::Broken::new("a node answers each command once, in order", what)),
-        }
     }
 }

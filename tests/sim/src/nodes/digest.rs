@@ -3,7 +3,7 @@
 use keyspace::{Digits, Entry, Keyspace, Value};
 
 /// Equal for equal data (keys, values, times of expiry), whatever their order in memory; 64 bits, no secret.
-pub fn digest(keyspace: &Keyspace) -> u64 {
+pub(super) fn digest(keyspace: &Keyspace) -> u64 {
     keyspace.iter().fold(0, |sum: u64, (db, key, entry)| sum.wrapping_add(of_entry(db, key, entry)))
 }
 
@@ -63,63 +63,28 @@ impl Hash {
 
 #[cfg(test)]
 mod tests {
-    use core_types::{ArgsBuf, ExpiredKey, Millis, Protocol, Reply};
-    use keyspace::{COMMANDS, Ctx, Effects};
-
     use super::*;
+    use crate::Profile;
+    use crate::nodes::Group;
 
-    #[derive(Debug)]
-    struct Silent;
-
-    impl Reply for Silent {
-        fn simple(&mut self, _: &str) {}
-        fn error(&mut self, text: &str) {
-            panic!("{text}");
+    fn digest_after(seed: u64, commands: &[&str]) -> u64 {
+        let mut group = Group::seeded(seed, Profile::calm(), None);
+        let node = group.node("node", None, |_| {});
+        group.start(&[node]);
+        for command in commands {
+            assert!(!group.order(node, command).starts_with('-'), "{command}");
         }
-        fn integer(&mut self, _: i64) {}
-        fn bulk(&mut self, _: &[u8]) {}
-        fn null(&mut self) {}
-        fn null_array(&mut self) {}
-        fn array(&mut self, _: usize) {}
-        fn map(&mut self, _: usize) {}
-        fn set(&mut self, _: usize) {}
-        fn push(&mut self, _: usize) {}
-        fn double(&mut self, _: f64) {}
-        fn boolean(&mut self, _: bool) {}
-        fn big_number(&mut self, _: &str) {}
-        fn verbatim(&mut self, _: &str, _: &[u8]) {}
-    }
-
-    fn holding(seed: u64, commands: &[&str]) -> Keyspace {
-        let mut keyspace = Keyspace::new(4, seed);
-        for line in commands {
-            let command = ArgsBuf::from_parts(line.split(' '));
-            let args = command.as_args();
-            let known = COMMANDS.iter().find(|(spec, _)| args.is(0, spec.name)).expect("a command of ours");
-            let (mut reply, mut effects) = (Silent, Effects::default());
-            let ctx = &mut Ctx {
-                keyspace: &mut keyspace,
-                db: 0,
-                now: Millis(1000),
-                expired: ExpiredKey::Delete,
-                protocol: Protocol::Resp2,
-                may_block: false,
-                reply: &mut reply,
-                effects: &mut effects,
-            };
-            (known.1)(ctx, args);
-        }
-        keyspace
+        digest(group.get(node).keyspace())
     }
 
     #[test]
     fn tells_data_apart_and_nothing_else() {
         let base = ["SET a 1", "RPUSH l x y", "SADD s 1 2", "SADD t p q", "HSET h f v g w", "ZADD z 1 m 2 n"];
-        let reference = digest(&holding(1, &base));
+        let reference = digest_after(1, &base);
         let mut reversed = base;
         reversed.reverse();
-        assert_eq!(digest(&holding(2, &reversed)), reference, "neither seed nor order of keys matters");
-        assert_eq!(digest(&holding(3, &[&base[..], &["SADD t r", "SREM t r"]].concat())), reference);
+        assert_eq!(digest_after(2, &reversed), reference, "neither seed nor order of keys matters");
+        assert_eq!(digest_after(3, &[&base[..], &["SADD t r", "SREM t r"]].concat()), reference);
         for change in [
             "SET a 2",
             "SET b 1",
@@ -133,7 +98,7 @@ mod tests {
             "ZADD z 3 m",
             "DEL z",
         ] {
-            assert_ne!(digest(&holding(1, &[&base[..], &[change]].concat())), reference, "{change}");
+            assert_ne!(digest_after(1, &[&base[..], &[change]].concat()), reference, "{change}");
         }
     }
 }

@@ -8,60 +8,25 @@ use node::{FileEffect, FileEvent, FileId, Node};
 use crate::world::{Disk, Io};
 
 /// Open files and their names.
-pub(super) type Files = BTreeMap<FileId, String>;
+type Files = BTreeMap<FileId, String>;
 
-/// A disk that takes its time for each thing it is asked for, one after the other. What it has not done when its
-/// machine's process dies is never done.
-#[derive(Debug)]
-pub(super) struct Slow {
-    /// The shortest and the longest time.
-    pub(super) pace: (Millis, Millis),
-    pub(super) rng: Rng,
-    pub(super) asked: VecDeque<FileEffect>,
-    /// When the first of those will be done, by the host's clock.
-    pub(super) next: Option<Millis>,
-}
-
-impl Slow {
-    pub(super) fn ask(&mut self, now: Millis, effect: FileEffect) {
-        self.asked.push_back(effect);
-        if self.next.is_none() {
-            self.schedule(now);
-        }
-    }
-
-    /// What is done by now, if the time has come. A clock that was set back keeps nobody waiting.
-    pub(super) fn due(&mut self, now: Millis) -> Option<FileEffect> {
-        let next = self.next?;
-        if now < next && next <= now + self.pace.1 {
-            return None;
-        }
-        let done = self.asked.pop_front();
-        self.next = None;
-        if !self.asked.is_empty() {
-            self.schedule(now);
-        }
-        done
-    }
-
-    fn schedule(&mut self, now: Millis) {
-        self.next = Some(now + Millis(self.rng.between(self.pace.0.0, self.pace.1.0)));
-    }
-}
-
-/// A disk in a drill: it becomes slow, or full, while the process runs, and is well again.
+/// The disk of a node's host. By default it does everything at once; it can become slow or full while the process runs.
 ///
 /// What is written goes into the system's memory at once, as on a machine that has some to spare; only what must be on the
 /// disk itself takes time, one thing after the other. As in the server's driver a `Record` and an `Overwrite` do
-/// not queue behind that.
+/// not queue behind that. What is still queued when the process dies is never done.
 #[derive(Debug, Default)]
-pub(super) struct Faulty {
+pub(super) struct Drive {
     /// How long each sync takes.
     pub(super) sync: Millis,
+    /// If set, every request takes a random time instead, and none overtakes another.
+    pub(super) pace: Option<Delay>,
     /// All files together may have so many bytes. What was written before is there.
     pub(super) room: Option<usize>,
     /// Nothing can be written.
     pub(super) read_only: bool,
+    pub(super) liar: Option<Liar>,
+    files: Files,
     /// The names of files that have failed, until they are discarded.
     failed: Files,
     asked: VecDeque<FileEffect>,
@@ -69,14 +34,30 @@ pub(super) struct Faulty {
     pub(super) next: Option<Millis>,
 }
 
+/// A random time between a shortest and a longest one.
+#[derive(Debug)]
+pub(super) struct Delay {
+    pub(super) span: (Millis, Millis),
+    pub(super) rng: Rng,
+}
+
+impl Delay {
+    fn draw(&mut self) -> Millis {
+        Millis(self.rng.between(self.span.0.0, self.span.1.0))
+    }
+}
+
 /// What the system says of a disk without room (`ENOSPC`).
 const FULL: &str = "No space left on device";
 /// And of one that is mounted so that it can only be read (`EROFS`).
 const READ_ONLY: &str = "Read-only file system";
 
-impl Faulty {
-    /// What is to be done now; anything else waits for its turn.
-    pub(super) fn ask(&mut self, now: Millis, effect: FileEffect) -> Option<FileEffect> {
+impl Drive {
+    /// Takes a request of the node. It is carried out now, or when its turn has come.
+    pub(super) fn ask(&mut self, node: &mut Node, effect: FileEffect, io: &mut Io<'_, '_>) {
+        if let Some(liar) = &mut self.liar {
+            return liar.carry_out(node, &mut self.files, effect, io);
+        }
         let overtakes = match &effect {
             FileEffect::Overwrite { .. } => true,
             FileEffect::Record { file, .. } => {
@@ -84,53 +65,51 @@ impl Faulty {
             }
             _ => false,
         };
-        if overtakes {
-            return Some(effect);
+        if overtakes && self.pace.is_none() {
+            self.carry_out(node, effect, io);
+        } else {
+            self.asked.push_back(effect);
+            self.next = self.next.or_else(|| self.schedule(io.now()));
         }
-        self.asked.push_back(effect);
-        if self.next.is_none() {
-            self.schedule(now);
+        if self.pace.is_none() {
+            self.tick(node, io);
         }
-        None
     }
 
-    /// What is done by now.
-    pub(super) fn due(&mut self, now: Millis) -> Option<FileEffect> {
-        if self.next? > now {
-            return None;
+    /// Carries out what is due.
+    pub(super) fn tick(&mut self, node: &mut Node, io: &mut Io<'_, '_>) {
+        let now = io.now();
+        if let Some(liar) = &mut self.liar {
+            liar.sync_what_is_due(now, io);
         }
-        let done = self.asked.pop_front();
-        self.next = None;
-        if !self.asked.is_empty() {
-            self.schedule(now);
+        // A clock that was set back does not make a request take longer than the pace allows.
+        let latest = self.pace.as_ref().map(|pace| now + pace.span.1);
+        while self.next.is_some_and(|next| next <= now || latest.is_some_and(|latest| next > latest))
+            && let Some(effect) = self.asked.pop_front()
+        {
+            self.next = self.schedule(now);
+            self.carry_out(node, effect, io);
         }
-        done
     }
 
-    fn schedule(&mut self, now: Millis) {
-        let waits = matches!(
-            self.asked.front(),
-            Some(
-                FileEffect::Append { sync: true, .. }
-                    | FileEffect::Sync { .. }
-                    | FileEffect::SyncNamed { .. }
-                    | FileEffect::Commit { .. }
-            )
+    /// When the first request in the queue will be done, if it begins now.
+    fn schedule(&mut self, now: Millis) -> Option<Millis> {
+        let syncs = matches!(
+            self.asked.front()?,
+            FileEffect::Append { sync: true, .. }
+                | FileEffect::Sync { .. }
+                | FileEffect::SyncNamed { .. }
+                | FileEffect::Commit { .. }
         );
-        self.next = Some(now + if waits { self.sync } else { Millis::ZERO });
+        let usual = if syncs { self.sync } else { Millis::ZERO };
+        Some(now + self.pace.as_mut().map_or(usual, Delay::draw))
     }
 
     /// What does not fit is not there at all, as with the server's driver, which takes back what a disk has taken of it.
-    pub(super) fn carry_out(
-        &mut self,
-        node: &mut Node,
-        files: &mut Files,
-        effect: FileEffect,
-        io: &mut Io<'_, '_>,
-    ) {
-        if let Some((file, why)) = self.refusal(&effect, files, io.disk()) {
+    fn carry_out(&mut self, node: &mut Node, effect: FileEffect, io: &mut Io<'_, '_>) {
+        if let Some((file, why)) = self.refusal(&effect, io.disk()) {
             // It is closed, and deaf from then on.
-            self.failed.extend(files.remove(&file).map(|name| (file, name)));
+            self.failed.extend(self.files.remove(&file).map(|name| (file, name)));
             return node.file_event(io.now(), file, FileEvent::Failed(why.into()));
         }
         match effect {
@@ -141,11 +120,11 @@ impl Faulty {
             }
             FileEffect::Discard { .. } | FileEffect::Truncate { .. } | FileEffect::Remove { .. }
                 if self.read_only => {}
-            effect => carry_out(node, files, effect, io),
+            effect => carry_out(node, &mut self.files, effect, io),
         }
     }
 
-    fn refusal(&self, effect: &FileEffect, files: &Files, disk: &Disk) -> Option<(FileId, &'static str)> {
+    fn refusal(&self, effect: &FileEffect, disk: &Disk) -> Option<(FileId, &'static str)> {
         let (file, grows) = match effect {
             FileEffect::Append { file, bytes, .. } | FileEffect::Record { file, bytes } => {
                 (file, bytes.len())
@@ -163,16 +142,13 @@ impl Faulty {
             effect,
             FileEffect::Create { .. } | FileEffect::Open { .. } | FileEffect::Overwrite { .. }
         );
-        if !opens && !files.contains_key(file) {
+        if !opens && !self.files.contains_key(file) {
             return None;
         }
         if self.read_only {
             return Some((*file, READ_ONLY));
         }
-        let is_full = |room: usize| {
-            disk.names().filter_map(|name| disk.read(name)).map(<[u8]>::len).sum::<usize>() + grows > room
-        };
-        (grows > 0 && self.room.is_some_and(is_full)).then_some((*file, FULL))
+        (grows > 0 && self.room.is_some_and(|room| disk.size() + grows > room)).then_some((*file, FULL))
     }
 }
 
@@ -192,27 +168,20 @@ fn written_by(effect: &FileEffect) -> Option<FileId> {
 /// A known-bad disk: it says that a new file has taken the place of the old one, and lets it do so a while later.
 #[derive(Debug)]
 pub(super) struct Liar {
-    /// The shortest and the longest while.
-    pub(super) delay: (Millis, Millis),
-    pub(super) rng: Rng,
+    pub(super) delay: Delay,
     /// New files that have not taken their names yet: until when, the name they have, the name they should have.
     pub(super) unsynced: Vec<(Millis, String, String)>,
     pub(super) count: u64,
 }
 
 impl Liar {
-    pub(super) fn carry_out(
-        &mut self,
-        node: &mut Node,
-        files: &mut Files,
-        effect: FileEffect,
-        io: &mut Io<'_, '_>,
-    ) {
+    fn carry_out(&mut self, node: &mut Node, files: &mut Files, effect: FileEffect, io: &mut Io<'_, '_>) {
         let now = io.now();
         let (file, to, aside, event) = match effect {
             FileEffect::Commit { file, to: Some(to) } => {
                 let Some(name) = files.remove(&file) else { return };
-                let aside = self.aside(&name);
+                self.count += 1;
+                let aside = format!("{name}.{}", self.count);
                 io.disk().sync(&name);
                 io.disk().rename(&name, &aside);
                 (file, to, aside, FileEvent::Committed)
@@ -221,16 +190,11 @@ impl Liar {
             FileEffect::SyncNamed { file, name } => (file, name.clone(), name, FileEvent::Synced),
             effect => return carry_out(node, files, effect, io),
         };
-        self.unsynced.push((now + Millis(self.rng.between(self.delay.0.0, self.delay.1.0)), aside, to));
+        self.unsynced.push((now + self.delay.draw(), aside, to));
         node.file_event(now, file, event);
     }
 
-    fn aside(&mut self, name: &str) -> String {
-        self.count += 1;
-        format!("{name}.{}", self.count)
-    }
-
-    pub(super) fn sync_what_is_due(&mut self, now: Millis, io: &mut Io<'_, '_>) {
+    fn sync_what_is_due(&mut self, now: Millis, io: &mut Io<'_, '_>) {
         self.unsynced.retain(|(due, aside, to)| {
             if *due <= now {
                 io.disk().sync(aside);
@@ -250,7 +214,7 @@ fn over(before: Option<&[u8]>, bytes: &[u8]) -> Vec<u8> {
     [bytes, kept].concat()
 }
 
-pub(super) fn carry_out(node: &mut Node, files: &mut Files, effect: FileEffect, io: &mut Io<'_, '_>) {
+fn carry_out(node: &mut Node, files: &mut Files, effect: FileEffect, io: &mut Io<'_, '_>) {
     let now = io.now();
     let disk = io.disk();
     match effect {

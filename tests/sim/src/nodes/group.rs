@@ -157,6 +157,11 @@ impl<'t> Group<'t> {
         rules::node(&self.world, host).expect("the node is up")
     }
 
+    /// How many keys a node holds in its first database.
+    pub fn keys(&self, host: HostId) -> usize {
+        self.get(host).keyspace().len(0)
+    }
+
     /// True if a host's log has a line that begins so. Only in a run that is recorded.
     pub fn has_logged(&self, host: HostId, line: &str) -> bool {
         let name = self.world.name(host);

@@ -34,23 +34,16 @@ pub(super) fn write_of(length: usize, number: u64) -> ArgsBuf {
     ArgsBuf::from_parts(["SET", &key, &value])
 }
 
+/// Keys of each type.
+const KEYS: u64 = 4;
+/// Databases that are selected.
+const DATABASES: u64 = 3;
+
 /// A random mixture of commands.
 #[derive(Clone, Debug)]
 pub struct Mixture {
-    /// Keys of each type.
-    pub keys: u64,
     /// The longest value, in bytes.
     pub value: u64,
-    /// Databases that are selected.
-    pub databases: u64,
-    /// In so many of 1000 cases everything is deleted.
-    pub flush: u64,
-}
-
-impl Default for Mixture {
-    fn default() -> Mixture {
-        Mixture { keys: 4, value: 20, databases: 3, flush: 3 }
-    }
 }
 
 impl Mixture {
@@ -78,8 +71,8 @@ impl Mixture {
     }
 
     /// One command, by itself.
-    pub fn command(&self, rng: &mut Rng) -> ArgsBuf {
-        if rng.below(1000) < self.flush {
+    fn command(&self, rng: &mut Rng) -> ArgsBuf {
+        if rng.below(1000) < 3 {
             return words(&[if rng.chance(50) { "FLUSHALL" } else { "FLUSHDB" }]);
         }
         match rng.below(20) {
@@ -89,13 +82,13 @@ impl Mixture {
             11..=12 => self.on_sets(rng),
             13..=14 => self.on_sorted_sets(rng),
             15..=17 => self.on_any(rng),
-            18 => words(&["SELECT", &rng.below(self.databases).to_string()]),
+            18 => words(&["SELECT", &rng.below(DATABASES).to_string()]),
             _ => words(&["PUBLISH", "news", &self.text(rng)]),
         }
     }
 
     fn key(&self, rng: &mut Rng, kind: &str) -> String {
-        format!("{kind}:{}", rng.below(self.keys))
+        format!("{kind}:{}", rng.below(KEYS))
     }
 
     fn any_key(&self, rng: &mut Rng) -> String {
@@ -173,7 +166,7 @@ impl Mixture {
 
     fn on_any(&self, rng: &mut Rng) -> ArgsBuf {
         let (key, other) = (self.any_key(rng), self.any_key(rng));
-        let (number, db) = (rng.between(1, 3000).to_string(), rng.below(self.databases).to_string());
+        let (number, db) = (rng.between(1, 3000).to_string(), rng.below(DATABASES).to_string());
         match rng.below(10) {
             0..=1 => words(&["PEXPIRE", &key, &number]),
             2 => words(&["PERSIST", &key]),

@@ -4,32 +4,27 @@
 //! may not know yet that it is one no more), and then writes, one numbered write at a time. Whatever goes wrong sends it
 //! back to the sentinels.
 
-use bytes::BytesMut;
-use core_types::{ArgsBuf, Broken, Endpoint, Frame, Millis, Rng, write_command};
-use node::layers::wire::FrameDecoder;
+use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 
-use crate::world::{Boot, Conn, Host, Input, Io};
+use super::line::{Line, hang_up};
+use super::sentinels::NAME;
+use crate::world::{Boot, Host, Input, Io};
 
 /// The client. See the module's documentation.
 pub struct SentinelClient {
     sentinels: Vec<Endpoint>,
-    /// The name under which the sentinels know the master.
-    name: String,
     rng: Rng,
     /// The shortest and the longest time between two writes.
     pace: (Millis, Millis),
     /// The sentinel that is asked, by its place.
     asked: usize,
-    conn: Option<Conn>,
+    line: Option<Line>,
     stage: Stage,
     /// When it gives up what it waits for, or does the next thing.
     next: Option<Millis>,
-    received: BytesMut,
-    decoder: FrameDecoder,
     writes: u64,
     acknowledged: Vec<(u64, Endpoint)>,
     stopped: bool,
-    nonsense: Option<String>,
 }
 
 /// What it waits for.
@@ -53,25 +48,21 @@ const TIMEOUT: Millis = Millis(500);
 const REST: Millis = Millis(40);
 
 impl SentinelClient {
-    /// Looks for the master `name` and writes there at this pace.
-    pub fn new(sentinels: Vec<Endpoint>, name: &str, pace: (Millis, Millis), boot: &Boot) -> SentinelClient {
+    /// Looks for the master [`NAME`] and writes there at this pace.
+    pub fn new(sentinels: Vec<Endpoint>, pace: (Millis, Millis), boot: &Boot) -> SentinelClient {
         let mut rng = Rng::new(boot.seed);
         let asked = rng.below(sentinels.len().max(1) as u64) as usize;
         SentinelClient {
             sentinels,
-            name: name.into(),
             rng,
             pace,
             asked,
-            conn: None,
+            line: None,
             stage: Stage::Rest,
             next: Some(boot.now),
-            received: BytesMut::new(),
-            decoder: FrameDecoder::new(),
             writes: 0,
             acknowledged: Vec::new(),
             stopped: false,
-            nonsense: None,
         }
     }
 
@@ -92,29 +83,25 @@ impl SentinelClient {
     }
 
     fn connect(&mut self, io: &mut Io<'_, '_>, to: &Endpoint, stage: Stage) {
-        self.received.clear();
-        self.decoder = FrameDecoder::new();
-        self.conn = Some(io.connect(to));
+        hang_up(self.line.take(), io);
+        self.line = Some(Line::connect(io, to));
         self.stage = stage;
         self.next = Some(io.now() + TIMEOUT);
     }
 
     /// Lets go, and turns to the next sentinel a little later.
     fn begin_anew(&mut self, io: &mut Io<'_, '_>) {
-        if let Some(conn) = self.conn.take() {
-            io.close(conn);
-        }
+        hang_up(self.line.take(), io);
         self.asked = (self.asked + 1) % self.sentinels.len().max(1);
         self.stage = Stage::Rest;
         self.next = Some(io.now() + Millis(self.rng.between(REST.0, 2 * REST.0)));
     }
 
     fn say(&mut self, io: &mut Io<'_, '_>, words: &[&str]) {
-        let mut bytes = BytesMut::new();
-        write_command(&mut bytes, ArgsBuf::from_parts(words.iter().copied()).as_args().iter());
-        let Some(conn) = self.conn else { return };
+        let Some(line) = &mut self.line else { return };
         self.next = Some(io.now() + TIMEOUT);
-        if io.write(conn, &bytes) < bytes.len() {
+        line.queue(&ArgsBuf::from_parts(words));
+        if !line.flush(io) {
             self.begin_anew(io);
         }
     }
@@ -135,17 +122,6 @@ impl SentinelClient {
         }
     }
 
-    fn connected(&mut self, io: &mut Io<'_, '_>) {
-        match &self.stage {
-            Stage::Where => {
-                let name = self.name.clone();
-                self.say(io, &["SENTINEL", "get-master-addr-by-name", &name]);
-            }
-            Stage::Role(_) => self.say(io, &["ROLE"]),
-            _ => {}
-        }
-    }
-
     fn answered(&mut self, io: &mut Io<'_, '_>, frame: &Frame) {
         match (self.stage.clone(), frame) {
             (Stage::Where, Frame::Array(parts)) => {
@@ -155,9 +131,6 @@ impl SentinelClient {
                 let (Some(host), Some(port)) = (text(parts.first()), port) else {
                     return self.begin_anew(io);
                 };
-                if let Some(conn) = self.conn.take() {
-                    io.close(conn);
-                }
                 let at = Endpoint::new(host, port);
                 self.connect(io, &at.clone(), Stage::Role(at));
             }
@@ -185,33 +158,23 @@ impl Host for SentinelClient {
         if self.stopped {
             return;
         }
-        match input {
-            Input::Connected { conn } if self.conn == Some(conn) => self.connected(io),
-            Input::Refused { conn, .. } | Input::Closed { conn } if self.conn == Some(conn) => {
-                self.conn = None;
-                self.begin_anew(io);
+        match (input, &mut self.line) {
+            (Input::Connected { .. }, _) if self.stage == Stage::Where => {
+                self.say(io, &["SENTINEL", "get-master-addr-by-name", NAME]);
             }
-            Input::Received { conn, bytes } if self.conn == Some(conn) => {
-                self.received.extend_from_slice(bytes);
-                match self.decoder.decode(&mut self.received) {
-                    Ok(Some(frame)) => self.answered(io, &frame),
-                    Ok(None) => {}
-                    Err(error) => self.nonsense = Some(error.to_string()),
+            (Input::Connected { .. }, _) => self.say(io, &["ROLE"]),
+            (Input::Refused { .. } | Input::Closed { .. }, _) => self.begin_anew(io),
+            (Input::Received { bytes, .. }, Some(line)) => {
+                for reply in line.receive(io, bytes) {
+                    self.answered(io, &reply);
                 }
             }
-            Input::Tick if self.next.is_some_and(|next| io.now() >= next) => self.tick(io),
+            (Input::Tick, _) if self.next.is_some_and(|next| io.now() >= next) => self.tick(io),
             _ => {}
         }
     }
 
     fn next_deadline(&self) -> Option<Millis> {
         self.next
-    }
-
-    fn check_invariants(&self) -> Result<(), Broken> {
-        match &self.nonsense {
-            None => Ok(()),
-            Some(what) => Err(Broken::new("a node's answers can be read", what)),
-        }
     }
 }

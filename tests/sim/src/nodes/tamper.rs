@@ -35,17 +35,7 @@ pub struct Passing<'a> {
 
 /// Somebody between a node and its connections.
 pub(super) struct Tampered {
-    tamper: Box<dyn FnMut(Passing<'_>)>,
+    pub(super) tamper: Box<dyn FnMut(Passing<'_>)>,
     /// What the node believes to have sent, and no connection has taken yet.
     pub(super) unsent: BTreeMap<Conn, BytesMut>,
-}
-
-impl Tampered {
-    pub(super) fn new(tamper: impl FnMut(Passing<'_>) + 'static) -> Tampered {
-        Tampered { tamper: Box::new(tamper), unsent: BTreeMap::new() }
-    }
-
-    pub(super) fn pass(&mut self, passing: Passing<'_>) {
-        (self.tamper)(passing);
-    }
 }

@@ -1,6 +1,6 @@
 //! Somebody who writes numbered marks and waits for replicas to have them: what `WAIT` promises, taken at its word.
 
-use core_types::{ArgsBuf, Broken, Endpoint, Frame, Millis, Rng};
+use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 
 use super::Client;
 use crate::world::{Boot, Host, Input, Io};
@@ -15,8 +15,6 @@ pub struct WaitClient {
     patience: Millis,
     next: Option<Millis>,
     mark: u64,
-    /// How many replies of the client's have been looked at.
-    read: u64,
     /// The mark that was set, and whether the node said that it did.
     set: Option<u64>,
     confirmed: Vec<(u64, u64)>,
@@ -35,7 +33,6 @@ impl WaitClient {
             patience,
             next: Some(boot.now),
             mark: 0,
-            read: 0,
             set: None,
             confirmed: Vec::new(),
         }
@@ -63,11 +60,8 @@ impl WaitClient {
         self.set = None;
     }
 
-    fn read_replies(&mut self) {
-        let news = (self.client.answered - self.read) as usize;
-        self.read = self.client.answered;
-        let replies = &self.client.replies;
-        for (command, reply) in replies.iter().skip(replies.len().saturating_sub(news)) {
+    fn read_replies(&mut self, before: u64) {
+        for (command, reply) in self.client.replies_since(before) {
             let args = command.as_args();
             match reply {
                 Frame::Simple(_) if args.is(0, "SET") => {
@@ -85,8 +79,9 @@ impl WaitClient {
 
 impl Host for WaitClient {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
+        let before = self.client.answered;
         self.client.handle(input, io);
-        self.read_replies();
+        self.read_replies(before);
         if self.next.is_some_and(|next| io.now() >= next) {
             self.next = Some(io.now() + Millis(self.rng.between(100, 1500)));
             if self.client.is_connected() && self.client.sent == self.client.answered {
@@ -100,9 +95,5 @@ impl Host for WaitClient {
 
     fn next_deadline(&self) -> Option<Millis> {
         self.next.into_iter().chain(self.client.next_deadline()).min()
-    }
-
-    fn check_invariants(&self) -> Result<(), Broken> {
-        self.client.check_invariants()
     }
 }

@@ -68,6 +68,11 @@ impl Disk {
         self.files.keys().map(String::as_str)
     }
 
+    /// The bytes of all files together.
+    pub fn size(&self) -> usize {
+        self.files.values().map(|file| file.current.len()).sum()
+    }
+
     /// Takes away what a crash at this moment would take.
     pub fn crash(&mut self, rng: &mut Rng) {
         self.files.retain(|_, file| {

@@ -42,9 +42,9 @@ pub trait Host: Any {
 /// One end of a connection, as its host names it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Conn {
-    pub(super) link: u32,
+    pub(crate) link: u32,
     /// 0 for the end that connected, 1 for the end that accepted.
-    pub(super) end: u8,
+    pub(crate) end: u8,
 }
 
 impl Conn {
@@ -116,8 +116,6 @@ pub struct Boot {
     pub now: Millis,
     /// The host's name in the world, which others can connect to.
     pub name: String,
-    /// The host's address in the world, which others can connect to as well.
-    pub ip: String,
     /// How often it has been started before.
     pub restarts: u32,
     /// What is on its disk, for processes that read their configuration before they do anything else.
@@ -131,6 +129,7 @@ pub struct Io<'a, 't> {
     pub(super) me: usize,
     pub(super) now: Millis,
     pub(super) exit: bool,
+    pub(super) broken: Option<Broken>,
 }
 
 impl Io<'_, '_> {
@@ -180,9 +179,9 @@ impl Io<'_, '_> {
         }
     }
 
-    /// True if somebody records: whether a costly remark is worth making.
-    pub fn recording(&self) -> bool {
-        self.net.trace.is_some()
+    /// Reports that the host has seen a rule break. The run ends with this error when the event is handled.
+    pub fn report(&mut self, rule: &str, detail: impl Into<String>) {
+        self.broken.get_or_insert(Broken::new(rule, detail));
     }
 
     /// The process ends of its own will, when this event is handled. Connections are closed in order.

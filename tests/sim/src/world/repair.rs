@@ -6,22 +6,7 @@ use super::net::Event;
 use super::{Conn, Fault, HostId, World};
 use crate::trace::Kind;
 
-impl<'t> World<'t> {
-    /// Safety first, then liveness: repairs everything (partitions, pauses, crashes), then `condition` must come
-    /// true within `limit`. Faults of the plan that are still to come don't happen.
-    ///
-    /// # Errors
-    /// As [`World::run_to`].
-    pub fn heal_and_settle(
-        &mut self,
-        limit: Millis,
-        what: &str,
-        condition: impl FnMut(&World<'t>) -> bool,
-    ) -> Result<Millis, Broken> {
-        self.heal_all()?;
-        self.run_to(limit, what, condition)
-    }
-
+impl World<'_> {
     /// Repairs everything, and cancels the faults of the plan that are still to come. Clocks stay as they are.
     ///
     /// # Errors

@@ -173,11 +173,12 @@ impl World<'_> {
         #[cfg(feature = "switch")]
         let in_force = slot.mistakes.enter();
         let before = self.net.trace.as_ref().and_then(|trace| Some((trace.events.len(), host.state()?)));
-        let mut io = Io { net: &mut self.net, disk: &mut slot.disk, me: id.0, now, exit: false };
+        let mut io =
+            Io { net: &mut self.net, disk: &mut slot.disk, me: id.0, now, exit: false, broken: None };
         body(&mut *host, &mut io);
-        let exit = io.exit;
+        let Io { exit, broken, .. } = io;
         slot.deadline = host.next_deadline();
-        let checked = host.check_invariants();
+        let checked = broken.map_or_else(|| host.check_invariants(), Err);
         let at = self.net.now;
         if let Some(trace) = self.net.trace.as_deref_mut()
             && let (Some((position, before)), Some(after)) = (before, host.state())

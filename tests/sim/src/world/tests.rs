@@ -1,6 +1,6 @@
 //! The world with small hosts: a sender that counts and a receiver that checks the count.
 
-use core_types::{Broken, Endpoint, Millis, Rng};
+use core_types::{Endpoint, Millis, Rng};
 
 use super::*;
 
@@ -8,6 +8,7 @@ const PORT: u16 = 7000;
 
 /// Connects to `sink`, and sends the bytes 0, 1, 2, … 255, 0, … at a fixed pace, whatever fits. Connects again when it
 /// is cut off.
+#[derive(Default)]
 struct Source {
     conn: Option<Conn>,
     open: bool,
@@ -20,15 +21,7 @@ struct Source {
 
 impl Source {
     fn new(boot: &Boot) -> Source {
-        Source {
-            conn: None,
-            open: false,
-            next: 0,
-            sent: 0,
-            short_writes: 0,
-            tick: boot.now + Millis(10),
-            refused: Vec::new(),
-        }
+        Source { tick: boot.now + Millis(10), ..Source::default() }
     }
 
     fn send(&mut self, io: &mut Io<'_, '_>, count: u64) {
@@ -76,11 +69,10 @@ struct Sink {
     received: u64,
     pieces: u64,
     full: bool,
-    broken: Option<Broken>,
 }
 
 impl Host for Sink {
-    fn handle(&mut self, input: Input<'_>, _: &mut Io<'_, '_>) {
+    fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
         match input {
             Input::Accepted { conn, port, .. } => {
                 assert_eq!(port, PORT);
@@ -93,8 +85,7 @@ impl Host for Sink {
                     self.conns.iter_mut().find(|(known, _)| *known == conn).expect("accepted first");
                 for &byte in bytes {
                     if byte != *next as u8 {
-                        let detail = format!("{byte} where {next} was due");
-                        self.broken = Some(Broken::new("bytes arrive in order, each once", detail));
+                        io.report("bytes arrive in order, each once", format!("{byte} where {next} was due"));
                     }
                     *next += 1;
                 }
@@ -110,10 +101,6 @@ impl Host for Sink {
 
     fn accepts_input(&self, _: Conn) -> bool {
         !self.full
-    }
-
-    fn check_invariants(&self) -> Result<(), Broken> {
-        self.broken.clone().map_or(Ok(()), Err)
     }
 }
 
@@ -319,7 +306,7 @@ fn an_uplink_is_shared_by_all_connections_of_its_host() {
     world.set_bandwidth(one, Some(350));
     world.start_all().expect("no rule is broken");
     world.run_until(Millis::from_secs(10)).expect("no rule is broken");
-    assert_eq!(world.sent(one), world.sent_between(one, sink));
-    assert!((6900..7100).contains(&world.sent(one)), "{}", world.sent(one));
+    let sent = world.sent_between(one, sink);
+    assert!((6900..7100).contains(&sent), "{sent}");
     assert!((3400..3550).contains(&received(&world, sink)), "{}", received(&world, sink));
 }

@@ -103,11 +103,6 @@ impl World<'_> {
         self.net.wires.between.get(&(from.0, to.0)).copied()
     }
 
-    /// Bytes that this host has handed to connections.
-    pub fn sent(&self, id: HostId) -> u64 {
-        self.net.wires.sent.iter().filter(|((from, _), _)| *from == id.0).map(|(_, bytes)| bytes).sum()
-    }
-
     /// Bytes that one host has handed to its connections with another.
     pub fn sent_between(&self, from: HostId, to: HostId) -> u64 {
         self.net.wires.sent.get(&(from.0, to.0)).copied().unwrap_or(0)

@@ -5,14 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use bytes::BytesMut;
-use core_types::{ArgsBuf, Broken, Endpoint, Frame, Millis, Rng, Slot, write_command};
+use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng, Slot};
 use node::layers::redirection::cache::{Answer, Cache, InFlightRequest, Next};
 use node::layers::redirection::topology::{Topology, read_error};
 use node::layers::sharding::key_slot;
-use node::layers::wire::FrameDecoder;
 
+use crate::Tally;
 use crate::nodes::drills::Exchange;
+use crate::nodes::line::{Line, READABLE, hang_up};
 use crate::world::{Boot, Conn, Host, Input, Io};
 
 /// A write that a node has acknowledged.
@@ -44,13 +44,11 @@ pub struct ClusterClient {
     next: Option<Millis>,
     writes: u64,
     acknowledged: Vec<Ack>,
-    /// Reads of keys whose write was acknowledged, and how many of those had no answer but nothing.
-    reads: (u64, u64),
-    redirected: u64,
+    /// Reads of keys whose write was acknowledged, and how many of those found nothing.
+    pub reads: Tally,
     /// What somebody told it to say, if it says nothing else.
     orders: Option<Orders>,
     stopped: bool,
-    nonsense: Option<String>,
 }
 
 /// Commands that somebody has typed, in order.
@@ -62,18 +60,11 @@ struct Orders {
     done: usize,
 }
 
-/// A connection to one node.
-struct Line {
-    conn: Conn,
-    open: bool,
-    received: BytesMut,
-    decoder: FrameDecoder,
-}
-
 #[derive(Clone, Debug)]
 struct UnderWay {
     request: InFlightRequest,
     purpose: Purpose,
+    command: ArgsBuf,
     /// It is to be sent, once there is a connection or the pause is over.
     unsent: bool,
     /// When it was sent last.
@@ -112,11 +103,9 @@ impl ClusterClient {
             next: Some(boot.now),
             writes: 0,
             acknowledged: Vec::new(),
-            reads: (0, 0),
-            redirected: 0,
+            reads: Tally::default(),
             orders: None,
             stopped: false,
-            nonsense: None,
         }
     }
 
@@ -159,16 +148,6 @@ impl ClusterClient {
         &self.acknowledged
     }
 
-    /// Reads of keys whose write was acknowledged, and how many of those found nothing.
-    pub fn reads(&self) -> (u64, u64) {
-        self.reads
-    }
-
-    /// How often it was sent elsewhere.
-    pub fn redirected(&self) -> u64 {
-        self.redirected
-    }
-
     /// No more commands.
     pub fn stop(&mut self) {
         self.stopped = true;
@@ -179,7 +158,7 @@ impl ClusterClient {
         let Some(under_way) = &self.under_way else { return self.set_out(io) };
         let line = self.lines.get(&under_way.request.to.to_string());
         // Either it has waited for its turn, or in vain.
-        if under_way.unsent && line.is_none_or(|line| line.open) { self.send(io) } else { self.broken(io) }
+        if under_way.unsent && line.is_none_or(|line| line.is_open) { self.send(io) } else { self.broken(io) }
     }
 
     /// The next command.
@@ -202,11 +181,8 @@ impl ClusterClient {
             self.writes += 1;
             Purpose::Write(self.writes)
         };
-        let slot = match purpose {
-            Purpose::Table => None,
-            Purpose::Write(write) | Purpose::Read(write) => Some(key_slot(self.key(write).as_bytes())),
-            Purpose::Order(order) => self.words(order).as_args().get(1).map(key_slot),
-        };
+        let command = self.command(purpose);
+        let slot = command.as_args().get(1).filter(|_| purpose != Purpose::Table).map(key_slot);
         if self.cache.places.is_empty() {
             // A table without any node is of no use.
             self.cache = Cache::new(self.seeds.clone());
@@ -217,48 +193,44 @@ impl ClusterClient {
             request.to = self.rng.pick(&self.seeds).unwrap_or(&request.to).clone();
         }
         self.under_way =
-            Some(UnderWay { request, purpose, unsent: true, sent: io.now(), skip: 0, error: None });
+            Some(UnderWay { request, purpose, command, unsent: true, sent: io.now(), skip: 0, error: None });
         self.send(io);
     }
 
     fn send(&mut self, io: &mut Io<'_, '_>) {
         let Some(under_way) = &mut self.under_way else { return };
         self.next = Some(io.now() + TIMEOUT);
-        let to = under_way.request.to.to_string();
-        let Some(line) = self.lines.get(&to) else {
-            let conn = io.connect(&under_way.request.to);
-            let line = Line { conn, open: false, received: BytesMut::new(), decoder: FrameDecoder::new() };
-            self.lines.insert(to, line);
-            return;
-        };
-        if !line.open {
+        let to = &under_way.request.to;
+        let line = self.lines.entry(to.to_string()).or_insert_with(|| Line::connect(io, to));
+        if !line.is_open {
             return;
         }
         (under_way.unsent, under_way.sent) = (false, io.now());
         under_way.skip = usize::from(under_way.request.asking);
-        let (purpose, asking, conn) = (under_way.purpose, under_way.request.asking, line.conn);
-        let command = match purpose {
+        if under_way.request.asking {
+            line.queue(&ArgsBuf::from_parts(["ASKING"]));
+        }
+        line.queue(&under_way.command);
+        if !line.flush(io) {
+            self.broken(io);
+        }
+    }
+
+    fn command(&self, purpose: Purpose) -> ArgsBuf {
+        match purpose {
             Purpose::Table => ArgsBuf::from_parts(["CLUSTER", "SLOTS"]),
             Purpose::Write(write) => ArgsBuf::from_parts(["SET", &self.key(write), &write.to_string()]),
             Purpose::Read(write) => ArgsBuf::from_parts(["GET", &self.key(write)]),
-            Purpose::Order(order) => self.words(order),
-        };
-        let mut bytes = BytesMut::new();
-        if asking {
-            write_command(&mut bytes, ArgsBuf::from_parts(["ASKING"]).as_args().iter());
-        }
-        write_command(&mut bytes, command.as_args().iter());
-        if io.write(conn, &bytes) < bytes.len() {
-            self.broken(io);
+            Purpose::Order(order) => {
+                self.orders.as_ref().map(|orders| orders.words[order].clone()).unwrap_or_default()
+            }
         }
     }
 
     /// No answer, or no connection.
     fn broken(&mut self, io: &mut Io<'_, '_>) {
-        if let Some(under_way) = &self.under_way
-            && let Some(line) = self.lines.remove(&under_way.request.to.to_string())
-        {
-            io.close(line.conn);
+        if let Some(under_way) = &self.under_way {
+            hang_up(self.lines.remove(&under_way.request.to.to_string()), io);
         }
         self.went(io, &Answer::Broken);
     }
@@ -266,11 +238,9 @@ impl ClusterClient {
     /// What follows from an answer.
     fn went(&mut self, io: &mut Io<'_, '_>, answer: &Answer) {
         let Some(under_way) = &mut self.under_way else { return };
-        match answer {
-            Answer::Moved(..) | Answer::Ask(..) => self.redirected += 1,
-            // Whatever was said before, now there is no answer.
-            Answer::Broken => under_way.error = None,
-            _ => {}
+        if *answer == Answer::Broken {
+            // An earlier error is not the answer any more.
+            under_way.error = None;
         }
         let next = self.cache.answered(&mut under_way.request, answer);
         // A write that was sent and had no answer may have been done. It is not sent again: that would be another one.
@@ -290,10 +260,6 @@ impl ClusterClient {
                 self.rest(io);
             }
         }
-    }
-
-    fn words(&self, order: usize) -> ArgsBuf {
-        self.orders.as_ref().and_then(|orders| orders.words.get(order)).cloned().unwrap_or_default()
     }
 
     /// If an order is under way, it is done with.
@@ -330,22 +296,22 @@ impl ClusterClient {
             (Purpose::Table, frame) => match Topology::from_slots(frame, &at) {
                 Some(topology) if !topology.shards.is_empty() => self.cache.learn(&topology),
                 Some(_) => {}
-                None => self.nonsense = Some(format!("CLUSTER SLOTS says {frame:?}")),
+                None => io.report(READABLE, format!("CLUSTER SLOTS says {frame:?}")),
             },
             (Purpose::Write(write), Frame::Simple(_)) => {
                 let slot = slot.expect("a write has a key");
                 self.acknowledged.push(Ack { write, slot, sent, at: io.now(), by: at });
             }
             (Purpose::Order(_), frame) => self.order_ends(io.now(), Some(frame.clone())),
-            (Purpose::Read(_), Frame::Null) => self.reads = (self.reads.0 + 1, self.reads.1 + 1),
-            (Purpose::Read(_), Frame::Bulk(_)) => self.reads.0 += 1,
-            (_, other) => self.nonsense = Some(format!("{purpose:?}: {other:?}")),
+            (Purpose::Read(_), Frame::Null) => self.reads.count("reads that missed a write", 1),
+            (Purpose::Read(_), Frame::Bulk(_)) => self.reads.count("reads that found a write", 1),
+            (_, other) => io.report(READABLE, format!("{purpose:?}: {other:?}")),
         }
         self.rest(io);
     }
 
-    fn line_of(&self, conn: Conn) -> Option<String> {
-        self.lines.iter().find(|(_, line)| line.conn == conn).map(|(at, _)| at.clone())
+    fn line_of(&mut self, conn: Conn) -> Option<(String, &mut Line)> {
+        self.lines.iter_mut().find(|(_, line)| line.conn == conn).map(|(at, line)| (at.clone(), line))
     }
 
     fn is_awaited(&self, at: &str) -> bool {
@@ -360,34 +326,23 @@ impl Host for ClusterClient {
         }
         match input {
             Input::Connected { conn } => {
-                let Some(at) = self.line_of(conn) else { return };
-                if let Some(line) = self.lines.get_mut(&at) {
-                    line.open = true;
-                }
+                let Some((at, line)) = self.line_of(conn) else { return };
+                line.is_open = true;
                 if self.is_awaited(&at) && self.under_way.as_ref().is_some_and(|one| one.unsent) {
                     self.send(io);
                 }
             }
             Input::Refused { conn, .. } | Input::Closed { conn } => {
-                let Some(at) = self.line_of(conn) else { return };
+                let Some((at, _)) = self.line_of(conn) else { return };
                 self.lines.remove(&at);
                 if self.is_awaited(&at) {
                     self.went(io, &Answer::Broken);
                 }
             }
             Input::Received { conn, bytes } => {
-                let Some(at) = self.line_of(conn) else { return };
-                let Some(line) = self.lines.get_mut(&at) else { return };
-                line.received.extend_from_slice(bytes);
-                while let Some(line) = self.lines.get_mut(&at) {
-                    match line.decoder.decode(&mut line.received) {
-                        Ok(Some(frame)) => self.answered(io, &frame),
-                        Ok(None) => break,
-                        Err(error) => {
-                            self.nonsense = Some(error.to_string());
-                            break;
-                        }
-                    }
+                let Some((_, line)) = self.line_of(conn) else { return };
+                for reply in line.receive(io, bytes) {
+                    self.answered(io, &reply);
                 }
             }
             Input::Tick if self.next.is_some_and(|next| io.now() >= next) => self.tick(io),
@@ -397,12 +352,5 @@ impl Host for ClusterClient {
 
     fn next_deadline(&self) -> Option<Millis> {
         self.next
-    }
-
-    fn check_invariants(&self) -> Result<(), Broken> {
-        match &self.nonsense {
-            None => Ok(()),
-            Some(what) => Err(Broken::new("a node's answers can be read", what)),
-        }
     }
 }

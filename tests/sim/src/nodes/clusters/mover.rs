@@ -5,22 +5,25 @@
 
 use std::collections::VecDeque;
 
-use bytes::BytesMut;
-use core_types::{ArgsBuf, Broken, Endpoint, Frame, Millis, NodeId, write_command};
+use core_types::{ArgsBuf, Endpoint, Frame, Millis, NodeId};
 use node::layers::redirection::transfer::{Order, Progress, Stage, Told, Transfer};
-use node::layers::wire::FrameDecoder;
 
-use crate::world::{Boot, Conn, Host, Input, Io};
+use crate::nodes::line::{Line, hang_up};
+use crate::world::{Boot, Host, Input, Io};
 
 /// The operator. Nodes are named by their place in `nodes`.
+#[derive(Default)]
 pub struct Mover {
     nodes: Vec<Endpoint>,
     jobs: VecDeque<Job>,
     line: Option<Line>,
+    /// The node at the other end of the line.
+    peer: usize,
+    /// An order is out.
+    waiting: bool,
     next: Option<Millis>,
     /// It waits for a sign before each order.
     by_hand: bool,
-    finished: u64,
     given_up: u64,
 }
 
@@ -30,16 +33,6 @@ struct Job {
     /// The ids of source and target.
     ids: [NodeId; 2],
     tries: u32,
-}
-
-struct Line {
-    to: usize,
-    conn: Conn,
-    open: bool,
-    /// An order is out.
-    waiting: bool,
-    received: BytesMut,
-    decoder: FrameDecoder,
 }
 
 /// After so long without an answer it tries again.
@@ -52,15 +45,7 @@ const TRIES: u32 = 12;
 impl Mover {
     /// An operator of these nodes, with nothing to do yet.
     pub fn new(nodes: Vec<Endpoint>, _: &Boot) -> Mover {
-        Mover {
-            nodes,
-            jobs: VecDeque::new(),
-            line: None,
-            next: None,
-            by_hand: false,
-            finished: 0,
-            given_up: 0,
-        }
+        Mover { nodes, ..Mover::default() }
     }
 
     /// An operator who gives one order at each [`step`](Mover::step), and moves one key at a time.
@@ -88,31 +73,27 @@ impl Mover {
         self.jobs.is_empty()
     }
 
-    /// Moves that came to their end, and moves that did not.
-    pub fn done(&self) -> (u64, u64) {
-        (self.finished, self.given_up)
+    /// How many moves it has given up.
+    pub fn given_up(&self) -> u64 {
+        self.given_up
     }
 
     fn go_on(&mut self, io: &mut Io<'_, '_>) {
         let Some(job) = self.jobs.front() else {
             self.next = None;
-            return self.hang_up(io);
+            return hang_up(self.line.take(), io);
         };
         let Some(order) = job.transfer.order() else { return self.judge(io, Progress::Done) };
         let (at, command) = self.command(job, &order);
         self.next = Some(io.now() + TIMEOUT);
-        if self.line.as_ref().is_none_or(|line| line.to != at) {
-            self.hang_up(io);
-            let conn = io.connect(&self.nodes[at]);
-            let (received, decoder) = (BytesMut::new(), FrameDecoder::new());
-            self.line = Some(Line { to: at, conn, open: false, waiting: false, received, decoder });
-            return;
+        if self.line.is_none() || self.peer != at {
+            hang_up(self.line.take(), io);
+            (self.line, self.peer) = (Some(Line::connect(io, &self.nodes[at])), at);
         }
-        let Some(line) = self.line.as_mut().filter(|line| line.open) else { return };
-        let mut bytes = BytesMut::new();
-        write_command(&mut bytes, command.as_args().iter());
-        line.waiting = true;
-        if io.write(line.conn, &bytes) < bytes.len() {
+        let Some(line) = self.line.as_mut().filter(|line| line.is_open) else { return };
+        self.waiting = true;
+        line.queue(&command);
+        if !line.flush(io) {
             self.answered(io, Told::Lost);
         }
     }
@@ -148,11 +129,9 @@ impl Mover {
 
     fn answered(&mut self, io: &mut Io<'_, '_>, reply: Told) {
         if reply == Told::Lost {
-            self.hang_up(io);
+            hang_up(self.line.take(), io);
         }
-        if let Some(line) = &mut self.line {
-            line.waiting = false;
-        }
+        self.waiting = false;
         let Some(job) = self.jobs.front_mut() else { return };
         let progress = job.transfer.answered(reply);
         self.judge(io, progress);
@@ -160,26 +139,17 @@ impl Mover {
 
     fn judge(&mut self, io: &mut Io<'_, '_>, progress: Progress) {
         let Some(job) = self.jobs.front_mut() else { return };
-        let ends = match progress {
-            Progress::GoOn => None,
-            Progress::Done => Some(true),
-            Progress::Stuck => Some(false),
-            Progress::Again => {
+        match progress {
+            Progress::GoOn => {}
+            Progress::Again if job.tries < TRIES => {
                 job.tries += 1;
-                (job.tries > TRIES).then_some(false)
-            }
-        };
-        match ends {
-            Some(true) => self.finished += 1,
-            Some(false) => self.given_up += 1,
-            None if progress == Progress::Again => {
                 self.next = Some(io.now() + PAUSE);
                 return;
             }
-            None => {}
-        }
-        if ends.is_some() {
-            self.jobs.pop_front();
+            Progress::Done | Progress::Again | Progress::Stuck => {
+                self.given_up += u64::from(progress != Progress::Done);
+                self.jobs.pop_front();
+            }
         }
         // A list of keys is no step of its own.
         let sends = self.jobs.front().is_some_and(|job| matches!(job.transfer.stage, Stage::Send { .. }));
@@ -189,51 +159,35 @@ impl Mover {
             self.next = None;
         }
     }
+}
 
-    fn hang_up(&mut self, io: &mut Io<'_, '_>) {
-        if let Some(line) = self.line.take() {
-            io.close(line.conn);
+/// What a reply means for a transfer.
+fn outcome(reply: &Frame) -> Told {
+    match reply {
+        Frame::Error(text) => Told::error(text),
+        Frame::Array(keys) => {
+            Told::Keys(keys.iter().filter_map(|key| Some(key.as_bytes()?.to_vec().into())).collect())
         }
+        _ => Told::Ok,
     }
 }
 
 impl Host for Mover {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
-        let mine = |line: &Option<Line>, conn: Conn| line.as_ref().is_some_and(|line| line.conn == conn);
-        match input {
-            Input::Connected { conn } if mine(&self.line, conn) => {
-                if let Some(line) = &mut self.line {
-                    line.open = true;
-                }
+        match (input, &mut self.line) {
+            (Input::Connected { .. }, Some(line)) => {
+                line.is_open = true;
                 self.go_on(io);
             }
-            Input::Refused { conn, .. } | Input::Closed { conn } if mine(&self.line, conn) => {
-                self.line = None;
-                self.answered(io, Told::Lost);
-            }
-            Input::Received { conn, bytes } if mine(&self.line, conn) => {
-                let Some(line) = &mut self.line else { return };
-                line.received.extend_from_slice(bytes);
-                let reply = match line.decoder.decode(&mut line.received) {
-                    Ok(Some(Frame::Error(text))) => Told::error(&text),
-                    Ok(Some(Frame::Array(keys))) => Told::Keys(
-                        keys.into_iter()
-                            .filter_map(|key| key.as_bytes().map(<[u8]>::to_vec))
-                            .map(Into::into)
-                            .collect(),
-                    ),
-                    Ok(Some(_)) => Told::Ok,
-                    Ok(None) => return,
-                    Err(_) => Told::Lost,
-                };
-                self.answered(io, reply);
-            }
-            Input::Tick if self.next.is_some_and(|next| io.now() >= next) => {
-                match self.line.as_ref().map(|line| line.open && !line.waiting) {
-                    // The pause is over.
-                    None | Some(true) => self.go_on(io),
-                    Some(false) => self.answered(io, Told::Lost),
+            (Input::Refused { .. } | Input::Closed { .. }, _) => self.answered(io, Told::Lost),
+            (Input::Received { bytes, .. }, Some(line)) => {
+                for reply in line.receive(io, bytes) {
+                    self.answered(io, outcome(&reply));
                 }
+            }
+            (Input::Tick, line) if self.next.is_some_and(|next| io.now() >= next) => {
+                let is_pausing = line.as_ref().is_none_or(|line| line.is_open && !self.waiting);
+                if is_pausing { self.go_on(io) } else { self.answered(io, Told::Lost) }
             }
             _ => {}
         }
@@ -241,9 +195,5 @@ impl Host for Mover {
 
     fn next_deadline(&self) -> Option<Millis> {
         self.next
-    }
-
-    fn check_invariants(&self) -> Result<(), Broken> {
-        Ok(())
     }
 }

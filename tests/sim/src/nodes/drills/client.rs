@@ -34,7 +34,6 @@ pub struct ScriptedClient {
     said: Vec<Exchange>,
     /// Places in `said` of what waits for an answer; `None`: a write of the load.
     open: VecDeque<Option<usize>>,
-    read: u64,
     load: Option<(Millis, usize)>,
     written: u64,
 }
@@ -43,25 +42,12 @@ impl ScriptedClient {
     /// A client of `target` that says nothing by itself.
     pub fn new(target: Endpoint, boot: &Boot) -> ScriptedClient {
         let client = Client::new(target.clone(), boot);
-        ScriptedClient {
-            target,
-            client,
-            said: Vec::new(),
-            open: VecDeque::new(),
-            read: 0,
-            load: None,
-            written: 0,
-        }
+        ScriptedClient { target, client, said: Vec::new(), open: VecDeque::new(), load: None, written: 0 }
     }
 
     /// All that it was told to say, in order.
     pub fn said(&self) -> &[Exchange] {
         &self.said
-    }
-
-    /// True while it has a connection.
-    pub fn is_connected(&self) -> bool {
-        self.client.is_connected()
     }
 
     /// Says it, if there is a connection.
@@ -99,15 +85,10 @@ impl ScriptedClient {
         self.load = (length >= SHORTEST).then(|| (io.now() + LOAD_PACE, length));
     }
 
-    fn read_replies(&mut self, now: Millis) {
-        let news = (self.client.answered - self.read) as usize;
-        self.read = self.client.answered;
-        let replies = &self.client.replies;
-        let fresh: Vec<Frame> =
-            replies.iter().skip(replies.len().saturating_sub(news)).map(|(_, reply)| reply.clone()).collect();
-        for reply in fresh {
+    fn read_replies(&mut self, now: Millis, before: u64) {
+        for (_, reply) in self.client.replies_since(before) {
             if let Some(place) = self.open.pop_front().flatten() {
-                self.said[place].answer = Some((now, reply));
+                self.said[place].answer = Some((now, reply.clone()));
             }
         }
         if !self.client.is_connected() {
@@ -134,16 +115,13 @@ const SHORTEST: usize = 64;
 
 impl Host for ScriptedClient {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
+        let before = self.client.answered;
         self.client.handle(input, io);
-        self.read_replies(io.now());
+        self.read_replies(io.now(), before);
         self.write(io);
     }
 
     fn next_deadline(&self) -> Option<Millis> {
         self.load.map(|(next, _)| next).into_iter().chain(self.client.next_deadline()).min()
-    }
-
-    fn check_invariants(&self) -> Result<(), core_types::Broken> {
-        self.client.check_invariants()
     }
 }

@@ -11,7 +11,7 @@ use crate::nodes::rules;
 pub const LIMIT: Millis = Millis::from_secs(45);
 
 /// What the loss of a rack has done to a cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
     /// The rack.
     pub rack: usize,
@@ -101,14 +101,7 @@ pub fn lose(site: &Site, spots: &[Spot], rack: usize, seed: u64) -> Result<Loss,
     let mut cluster = Cluster::new(&Plan::new(map.clone()), rng.next_u64(), None)?;
     cluster.form()?;
     cluster.drill.world.run_for(Millis(rng.below(2000)))?;
-    let mut loss = Loss {
-        rack,
-        died: Vec::new(),
-        left: 0,
-        unserved: Vec::new(),
-        wiped_out: Vec::new(),
-        served: Vec::new(),
-    };
+    let mut loss = Loss { rack, ..Loss::default() };
     for (shard, spot) in map.shards.iter().zip(spots) {
         let names = std::iter::once(&shard.master).chain(&shard.replicas);
         for (name, place) in names.zip(spot.nodes()) {
@@ -147,7 +140,7 @@ impl Cluster<'_> {
     /// Every node that is up takes the cluster for one that serves.
     fn all_serve(&self) -> bool {
         let mut views =
-            self.drill.nodes.iter().filter_map(|host| rules::node(&self.drill.world, *host)?.cluster_view());
+            self.drill.nodes.iter().filter_map(|host| rules::cluster_view(&self.drill.world, *host));
         views.all(|view| view.serves())
     }
 }

@@ -243,7 +243,7 @@ impl Cluster<'_> {
         const ARRIVE: &str = "slots that are moved arrive (a fault of the workbook)";
         let idle = |world: &crate::World<'_>| world.get::<Mover>(mover).is_some_and(Mover::is_idle);
         world.run_to(Millis::from_secs(600), ARRIVE, idle)?;
-        let given_up = world.get::<Mover>(mover).map_or(0, |mover| mover.done().1);
+        let given_up = world.get::<Mover>(mover).map_or(0, Mover::given_up);
         if given_up > 0 {
             return Err(Broken::new(ARRIVE, format!("{given_up} did not")));
         }
