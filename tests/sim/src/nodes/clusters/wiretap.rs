@@ -4,35 +4,35 @@
 
 use std::collections::BTreeMap;
 
-use bus::{Body, Kind, Packet, message_flag, node_flag};
-use core_types::{Epoch, Millis, NodeId, Slot, SlotSet};
+use bus::{Arrival, Body, Decoder, Kind, Packet, message_flag, node_flag};
+use bytes::Bytes;
+use core_types::{Epoch, Millis, NodeId};
 use node::{ConnId, Node};
 
-use super::ballot_recorder::{Ballot, BallotRecorder};
 use crate::world::Conn;
 
 /// One packet that has left.
 #[derive(Clone, Debug)]
-pub struct SentPacket {
+pub(super) struct SentPacket {
     /// On which connection.
-    pub conn: Conn,
+    pub(super) conn: Conn,
     /// Who it says has sent it.
-    pub sender: NodeId,
+    pub(super) sender: NodeId,
     /// What kind of packet.
-    pub what: Message,
+    pub(super) what: Message,
     /// The greatest epoch that the sender has heard of.
-    pub current_epoch: Epoch,
+    pub(super) current_epoch: Epoch,
     /// The epoch of its slots, or of its master's.
-    pub config_epoch: Epoch,
+    pub(super) config_epoch: Epoch,
     /// It calls itself a master.
-    pub master: bool,
-    /// The slots that it, or its master, serves.
-    pub slots: SlotSet,
+    pub(super) master: bool,
+    /// How many slots it, or its master, serves.
+    pub(super) slots: u32,
 }
 
 /// What it is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Message {
+pub(super) enum Message {
     /// A heartbeat. One that says the same as the last one is not kept.
     Beat,
     /// This node is down, the cluster has agreed on it.
@@ -48,39 +48,51 @@ pub enum Message {
     Other,
 }
 
-/// What one process has told since it started.
-#[derive(Debug, Default)]
-pub struct Wiretap {
-    sent: Vec<SentPacket>,
-    /// Packets of which a part has left.
-    partial: BTreeMap<Conn, Vec<u8>>,
-    /// What the last heartbeat said of its sender.
-    last: Vec<u8>,
-    ballots_heard: BallotRecorder,
+/// What a voter saw when it decided to vote.
+#[derive(Clone, Debug)]
+pub(super) struct Ballot {
+    /// In which epoch.
+    pub(super) epoch: Epoch,
+    /// It was a master with slots.
+    pub(super) voter: bool,
+    /// Each replica, its master, and whether that had failed.
+    pub(super) replicas: Vec<(NodeId, NodeId, bool)>,
 }
 
-/// Where a packet's kind, the epochs, the slots with the master's id behind them, and the sender's flags are (`WIRE.md`).
-const LENGTH: std::ops::Range<usize> = 4..8;
-const KIND: std::ops::Range<usize> = 12..14;
-const EPOCHS: std::ops::Range<usize> = 16..32;
-const SLOTS: std::ops::Range<usize> = 80..2168;
-const FLAGS: std::ops::Range<usize> = 2250..2252;
-/// Heartbeats have the numbers below.
-const BEATS: u8 = 3;
+impl Ballot {
+    fn of(node: &Node) -> Option<Ballot> {
+        let view = node.cluster_view()?;
+        let replicas = view.members().filter_map(|member| {
+            let master = member.master()?;
+            Some((member.id(), master, view.member(master).is_some_and(|master| master.has_failed())))
+        });
+        let replicas = replicas.collect();
+        Some(Ballot { epoch: view.last_vote_epoch(), voter: view.myself().votes(), replicas })
+    }
+}
+
+/// What one process has told since it started.
+#[derive(Debug, Default)]
+pub(in crate::nodes) struct Wiretap {
+    /// Packets that have left, in order; of heartbeats those that told something else than the one before.
+    pub(super) sent: Vec<SentPacket>,
+    /// What it saw each time that it decided to vote, in order.
+    pub(super) ballots: Vec<Ballot>,
+    incoming: BTreeMap<Conn, Decoder>,
+    outgoing: BTreeMap<Conn, Decoder>,
+    last_heartbeat: Bytes,
+}
+
+/// Where a packet describes its sender: the epochs, the slots with the master's id after them, and the flags (`WIRE.md`).
+const SENDER: [std::ops::Range<usize>; 3] = [16..32, 80..2168, 2250..2252];
+
+/// No test publishes a longer message, in bytes.
+const LONGEST_MESSAGE: u64 = 1 << 20;
 
 impl Wiretap {
-    /// Packets that have left, in order; of heartbeats those that told something else than the one before.
-    pub fn sent(&self) -> &[SentPacket] {
-        &self.sent
-    }
-
-    /// What it saw each time that it decided to vote, in order.
-    pub fn ballots(&self) -> &[Ballot] {
-        &self.ballots_heard.ballots
-    }
-
-    /// Bytes arrive.
-    pub(in crate::nodes) fn hears(
+    /// Gives the node the bytes that arrive, one packet at a time: a packet after a request for a vote may change what the voter
+    /// sees. That makes no difference to the node, which takes packets out of a stream one by one.
+    pub(in crate::nodes) fn deliver(
         &mut self,
         node: &mut Node,
         now: Millis,
@@ -88,51 +100,47 @@ impl Wiretap {
         conn: Conn,
         bytes: &[u8],
     ) {
-        self.ballots_heard.hear(node, now, id, conn, bytes);
+        let last_vote = |node: &Node| node.cluster_view().map(|view| view.last_vote_epoch());
+        let decoder = self.incoming.entry(conn).or_insert_with(|| Decoder::new(LONGEST_MESSAGE));
+        decoder.feed(bytes);
+        let mut rest = bytes;
+        while !rest.is_empty() {
+            let after_packet = if let Ok(Some(_)) = decoder.next() { decoder.held() } else { 0 };
+            let (piece, after) = rest.split_at(rest.len() - after_packet);
+            let before = last_vote(node);
+            node.receive(now, id, piece);
+            if last_vote(node) > before {
+                self.ballots.extend(Ballot::of(node));
+            }
+            rest = after;
+        }
     }
 
     /// Bytes leave.
     pub(in crate::nodes) fn said(&mut self, conn: Conn, bytes: &[u8]) {
-        let kept = self.partial.remove(&conn);
-        let joined = kept.map(|mut kept| {
-            kept.extend_from_slice(bytes);
-            kept
-        });
-        let mut rest = joined.as_deref().unwrap_or(bytes);
-        while let Some(length) = rest.get(LENGTH) {
-            let length = u32::from_be_bytes(length.try_into().expect("four bytes")) as usize;
-            // What is no packet is somebody's tampering; it ends the connection.
-            if length < bus::HEADER_LEN || rest.len() < length {
-                break;
+        self.outgoing.entry(conn).or_insert_with(|| Decoder::new(LONGEST_MESSAGE)).feed(bytes);
+        // Only tampering makes bytes that are no packet.
+        while let Some(Ok(Some(arrival))) = self.outgoing.get_mut(&conn).map(Decoder::next) {
+            if let Arrival::Packet(packet) = arrival {
+                self.record(conn, &packet);
             }
-            let (packet, behind) = rest.split_at(length);
-            self.packet(conn, packet);
-            rest = behind;
-        }
-        if !rest.is_empty() {
-            self.partial.insert(conn, rest.to_vec());
         }
     }
 
     /// This connection is gone.
     pub(in crate::nodes) fn closed(&mut self, conn: Conn) {
-        self.partial.remove(&conn);
-        self.ballots_heard.closed(conn);
+        self.incoming.remove(&conn);
+        self.outgoing.remove(&conn);
     }
 
-    fn packet(&mut self, conn: Conn, bytes: &[u8]) {
-        let is_beat = bytes[KIND][0] == 0 && bytes[KIND][1] < BEATS;
-        if is_beat {
-            let says = [&bytes[EPOCHS], &bytes[SLOTS], &bytes[FLAGS]];
-            let lengths = says.map(<[u8]>::len);
-            let (epochs, behind) = self.last.split_at(lengths[0].min(self.last.len()));
-            let (slots, flags) = behind.split_at(lengths[1].min(behind.len()));
-            if [epochs, slots, flags] == says {
+    fn record(&mut self, conn: Conn, bytes: &Bytes) {
+        if bus::number_of_kind(bytes) <= Kind::Meet.number() {
+            let before = std::mem::replace(&mut self.last_heartbeat, bytes.clone());
+            if SENDER.into_iter().all(|part| before.get(part.clone()) == bytes.get(part)) {
                 return;
             }
-            self.last = says.concat();
         }
-        let Ok(packet) = Packet::parse(bytes) else { return };
+        let Ok(packet) = Packet::parse(&bytes[..]) else { return };
         let header = packet.header;
         let what = match (packet.kind, packet.body) {
             (_, Body::Beat(_)) => Message::Beat,
@@ -150,20 +158,9 @@ impl Wiretap {
             current_epoch: header.current_epoch,
             config_epoch: header.config_epoch,
             master: header.flags & node_flag::MASTER != 0,
-            slots: slots(header.slots),
+            slots: header.slots.iter().map(|byte| byte.count_ones()).sum(),
         });
     }
-}
-
-/// Bit n of byte n / 8, the least significant first.
-fn slots(bitmap: &bus::Bitmap) -> SlotSet {
-    let mut slots = SlotSet::new();
-    for (index, byte) in bitmap.iter().enumerate().filter(|(_, byte)| **byte != 0) {
-        for bit in (0..8).filter(|bit| byte >> bit & 1 == 1) {
-            slots.extend(Slot::new(index as u16 * 8 + bit));
-        }
-    }
-    slots
 }
 
 #[cfg(test)]
@@ -172,7 +169,6 @@ mod tests {
     use core_types::{Offset, Rng};
 
     use super::*;
-    use crate::{Profile, World};
 
     #[test]
     fn packets_are_told_apart_however_they_are_cut() {
@@ -202,17 +198,15 @@ mod tests {
         bus::encode::plain(&mut bytes, Kind::AuthRequest, &header(6, message_flag::FORCE_ACK));
         bus::encode::plain(&mut bytes, Kind::AuthAck, &header(6, 0));
         bus::encode::beat(&mut bytes, Kind::Ping, &header(6, 0), [], &[]);
-        let mut world = World::new(1, Profile::default(), None);
-        let conn = a_conn(&mut world);
         let mut tap = Wiretap::default();
         let mut rest = &bytes[..];
         while !rest.is_empty() {
             let (piece, behind) = rest.split_at(rng.between(1, rest.len().min(3000) as u64) as usize);
-            tap.said(conn, piece);
+            tap.said(Conn { link: 0, end: 0 }, piece);
             rest = behind;
         }
         let kinds: Vec<(Message, u64)> =
-            tap.sent().iter().map(|packet| (packet.what, packet.current_epoch.0)).collect();
+            tap.sent.iter().map(|packet| (packet.what, packet.current_epoch.0)).collect();
         let asked = Message::Ask { forced: true };
         let expected = [
             (Message::Beat, 5),
@@ -222,26 +216,6 @@ mod tests {
             (Message::Beat, 6),
         ];
         assert_eq!(kinds, expected);
-        let slots: Vec<u16> = tap.sent()[0].slots.iter().map(Slot::number).collect();
-        assert_eq!(slots, [0, 2, 16383]);
-        assert!(tap.sent()[0].master);
-    }
-
-    /// Some connection: they can't be made by hand.
-    fn a_conn(world: &mut World<'_>) -> Conn {
-        struct Caller(Option<Conn>);
-        impl crate::Host for Caller {
-            fn handle(&mut self, input: crate::Input<'_>, io: &mut crate::Io<'_, '_>) {
-                if matches!(input, crate::Input::Start) {
-                    self.0 = Some(io.connect(&core_types::Endpoint::new("nobody", 1)));
-                }
-            }
-            fn next_deadline(&self) -> Option<core_types::Millis> {
-                None
-            }
-        }
-        let id = world.add("caller", &[], |_| Caller(None));
-        world.start_all().expect("nothing can go wrong");
-        world.get::<Caller>(id).and_then(|caller| caller.0).expect("it has called")
+        assert!(tap.sent[0].master && tap.sent[0].slots == 3);
     }
 }
