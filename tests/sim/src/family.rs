@@ -4,18 +4,26 @@
 //! and not with 0, `SIM_SEED=17` runs only that one, and `SIM_TRACE=run.txt` writes the whole trace of a failure to that file. A
 //! family of long runs plays a fixed share of `SIM_SEEDS`, and has a variable of its own for more ([`check_share`]).
 //!
-//! Before them come the seeds in `kept.rs`, which have once failed.
+//! `SIM_SURVEY=1` goes on after a failure, and lists all failing seeds by their rule. That helps after a change of a rule or of
+//! the nodes. With `--features switch` and `HA_MISTAKES=9.3/votes-twice`, it shows how often that wrong answer is caught.
+//!
+//! The seeds in `kept.rs`, which have once failed, are played first.
 
+use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
 
 use core_types::Broken;
 
-use crate::Trace;
 use crate::kept::KEPT;
+use crate::{Tally, Trace};
+
+/// Plays the run of one seed, into a trace if there is one, and returns what it has shown.
+pub trait Play: Fn(u64, Option<&mut Trace>) -> Result<Tally, Broken> + Sync {}
+
+impl<F: Fn(u64, Option<&mut Trace>) -> Result<Tally, Broken> + Sync> Play for F {}
 
 /// A seed that breaks a rule.
 #[derive(Clone, Debug)]
@@ -49,91 +57,79 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// What a search has covered.
-#[derive(Clone, Copy, Debug, Default)]
+/// What a family has shown.
+#[derive(Debug)]
 pub struct Report {
-    /// Seeds run.
-    pub seeds: u64,
-    /// Events handled in all of them, as far as `run` counts them.
-    pub steps: u64,
-    /// Real time it took.
-    pub took: Duration,
+    /// All runs together.
+    pub tally: Tally,
+    /// The family's usual seeds are among those that were played. Only they are known to show enough.
+    has_usual_seeds: bool,
 }
 
 impl Report {
-    /// Seeds per second of real time.
-    pub fn seeds_per_second(&self) -> f64 {
-        self.seeds as f64 / self.took.as_secs_f64().max(0.001)
+    /// A family in which nothing happens proves nothing.
+    ///
+    /// # Panics
+    /// If this has happened fewer than `least` times.
+    pub fn require(&self, what: &str, least: u64) {
+        let count = self.tally.get(what);
+        assert!(count >= least || !self.has_usual_seeds, "{what}: {count}, not {least}\n{}", self.tally);
     }
 }
 
-/// Runs the seeds from `first` on, on all processors, and returns the lowest that breaks a rule. A panic breaks the
-/// rule that nobody panics. `run` plays one seed, into a trace if there is one, and returns how many steps it took.
+/// Plays seeds on all processors. A panic breaks the rule that nothing panics.
 ///
 /// # Errors
 /// The lowest failing seed, replayed with a trace.
-pub fn search(
-    title: &str,
-    first: u64,
-    seeds: u64,
-    run: impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> + Sync,
-) -> Result<Report, Box<Failure>> {
-    let next = AtomicU64::new(first);
-    let steps = AtomicU64::new(0);
-    let lowest: Mutex<Option<(u64, Broken)>> = Mutex::new(None);
-    let lock = || lowest.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-    let threads = std::thread::available_parallelism().map_or(1, usize::from).min(seeds as usize).max(1);
-    #[expect(clippy::disallowed_methods, reason = "tells how fast the simulator is; no run depends on it")]
-    let begin = std::time::Instant::now();
+pub fn search(title: &str, seeds: Range<u64>, play: impl Play) -> Result<Tally, Box<Failure>> {
+    let is_survey = number("SIM_SURVEY").is_some();
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    let (seeds, outcomes) = (Mutex::new(seeds), Mutex::new(BTreeMap::new()));
+    let seeds_left = || seeds.lock().unwrap_or_else(PoisonError::into_inner);
+    let next_seed = || seeds_left().next();
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    // Seeds are handed out in order: when one has failed, only lower ones matter.
-                    if seed - first >= seeds || lock().as_ref().is_some_and(|(failed, _)| *failed < seed) {
-                        return;
+                while let Some(seed) = next_seed() {
+                    let outcome = guarded(|| play(seed, None));
+                    if outcome.is_err() && !is_survey {
+                        // Seeds are handed out in order, so all lower ones have begun.
+                        *seeds_left() = 0..0;
                     }
-                    match guarded(|| run(seed, None)) {
-                        Ok(count) => {
-                            steps.fetch_add(count, Ordering::Relaxed);
-                        }
-                        Err(broken) => {
-                            let mut lowest = lock();
-                            if lowest.as_ref().is_none_or(|(failed, _)| seed < *failed) {
-                                *lowest = Some((seed, broken));
-                            }
-                        }
-                    }
+                    outcomes.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, outcome);
                 }
             });
         }
     });
-    let took = begin.elapsed();
-    let found = lock().take();
-    match found {
-        None => Ok(Report { seeds, steps: steps.into_inner(), took }),
-        Some((seed, broken)) => {
-            let mut trace = Trace::new(title);
-            let again = guarded(|| run(seed, Some(&mut trace)));
-            let broken = match again {
-                Err(again) if again == broken => broken,
-                other => Broken::new(
-                    "the same seed gives the same run",
-                    format!("first: {broken}; then, with a trace: {other:?}"),
-                ),
-            };
-            Err(Box::new(Failure { seed, broken, trace }))
+    let (mut tally, mut failures) = (Tally::default(), Vec::new());
+    for (seed, outcome) in outcomes.into_inner().unwrap_or_else(PoisonError::into_inner) {
+        match outcome {
+            Ok(shown) => tally = tally.and(&shown),
+            Err(broken) => failures.push((seed, broken)),
         }
     }
+    let Some((seed, broken)) = failures.first().cloned() else { return Ok(tally) };
+    if is_survey {
+        failures.sort_by(|one, other| one.1.rule.cmp(&other.1.rule));
+        failures.iter().for_each(|(seed, broken)| println!("{seed}: {:.300}", broken.to_string()));
+    }
+    let mut trace = Trace::new(title);
+    let broken = match guarded(|| play(seed, Some(&mut trace))) {
+        Err(again) if again == broken => broken,
+        other => Broken::new(
+            "the same seed gives the same run",
+            format!("first: {broken}; then, with a trace: {other:?}"),
+        ),
+    };
+    Err(Box::new(Failure { seed, broken, trace }))
 }
 
-/// [`search`] as a test: runs `seeds` seeds, or what the environment says, and prints how fast that was.
+/// [`search`] as a test: plays `seeds` seeds, or what the environment says, and prints what they have shown.
 ///
 /// # Panics
 /// With the lowest failing seed and the end of its trace.
-pub fn check(title: &str, seeds: u64, run: impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> + Sync) {
-    check_span(title, (number("SIM_SEED"), number("SIM_SEEDS")), seeds, run);
+pub fn check(title: &str, seeds: u64, play: impl Play) -> Report {
+    check_count(title, seeds, number("SIM_SEEDS"), play)
 }
 
 /// As [`check`], for a family whose runs take long: of `SIM_SEEDS` it plays one in `one_in`, but no fewer than `seeds`. The
@@ -141,14 +137,24 @@ pub fn check(title: &str, seeds: u64, run: impl Fn(u64, Option<&mut Trace>) -> R
 ///
 /// # Panics
 /// As [`check`] does.
-pub fn check_share(
-    title: &str,
-    seeds: u64,
-    (one_in, own): (u64, &str),
-    run: impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> + Sync,
-) {
+pub fn check_share(title: &str, seeds: u64, (one_in, own): (u64, &str), play: impl Play) -> Report {
     let share = number("SIM_SEEDS").map(|all| (all / one_in).max(seeds));
-    check_span(title, (number("SIM_SEED"), number(own).or(share)), seeds, run);
+    check_count(title, seeds, number(own).or(share), play)
+}
+
+/// A family proves something only if it catches nodes that are wrong. Searches for a seed with which hosts that make these
+/// `mistakes` break a rule.
+///
+/// # Panics
+/// If there is none, or the lowest one breaks none of these `rules`.
+#[cfg(feature = "switch")]
+pub fn check_caught(mistakes: &[&str], seeds: Range<u64>, rules: &[&str], play: impl Play) {
+    let set = switch::Mistakes::named(mistakes).expect("known wrong answers");
+    let wrong = |seed: u64, trace: Option<&mut Trace>| set.during(|| play(seed, trace));
+    let failure = search("known-bad nodes", seeds, wrong).expect_err("such a node must be caught");
+    println!("{mistakes:?}: seed {}, {}", failure.seed, failure.broken);
+    assert!(rules.contains(&failure.broken.rule.as_str()), "{failure}");
+    assert!(failure.trace.lines().len() > 10, "{failure}");
 }
 
 /// What the environment says.
@@ -156,36 +162,23 @@ fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.parse().ok()
 }
 
-fn check_span(
-    title: &str,
-    (only, wanted): (Option<u64>, Option<u64>),
-    seeds: u64,
-    run: impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> + Sync,
-) {
-    let (first, seeds) = match only {
-        Some(seed) => (seed, 1),
-        None => (number("SIM_FIRST").unwrap_or(0), wanted.unwrap_or(seeds)),
-    };
+fn check_count(title: &str, usual: u64, wanted: Option<u64>, play: impl Play) -> Report {
+    let (only, first) = (number("SIM_SEED"), number("SIM_FIRST").unwrap_or(0));
+    let seeds = only.map_or(first..first + wanted.unwrap_or(usual), |seed| seed..seed + 1);
     let mut kept = KEPT.iter().filter(|(family, ..)| only.is_none() && *family == title);
-    let kept = kept.try_for_each(|(_, seed, _)| search(title, *seed, 1, &run).map(drop));
-    match kept.and_then(|()| search(title, first, seeds, &run)) {
-        Ok(report) => println!(
-            "{title}: {} seeds from {first} on, {} steps, {:.0} seeds per second",
-            report.seeds,
-            report.steps,
-            report.seeds_per_second()
-        ),
-        Err(failure) => {
-            if let Some(path) = std::env::var_os("SIM_TRACE") {
-                let written = std::fs::write(&path, failure.trace.to_text());
-                println!("the whole trace: {} {written:?}", path.display());
-            }
-            panic!("{failure}")
+    let kept = kept.try_for_each(|(_, seed, _)| search(title, *seed..seed + 1, &play).map(drop));
+    let tally = kept.and_then(|()| search(title, seeds.clone(), &play)).unwrap_or_else(|failure| {
+        if let Some(path) = std::env::var_os("SIM_TRACE") {
+            let written = std::fs::write(&path, failure.trace.to_text());
+            println!("the whole trace: {} {written:?}", path.display());
         }
-    }
+        panic!("{failure}")
+    });
+    println!("{title}, seeds {seeds:?}:\n{tally}");
+    Report { tally, has_usual_seeds: seeds.start == 0 && seeds.end >= usual }
 }
 
-fn guarded(run: impl FnOnce() -> Result<u64, Broken>) -> Result<u64, Broken> {
+fn guarded(run: impl FnOnce() -> Result<Tally, Broken>) -> Result<Tally, Broken> {
     catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|payload| {
         let text = payload.downcast_ref::<&str>().map(|text| (*text).to_string());
         let text = text.or_else(|| payload.downcast_ref::<String>().cloned());
@@ -205,13 +198,15 @@ mod tests {
             if let Some(trace) = trace {
                 trace.note(Millis(1), None, format!("seed {seed} was here"));
             }
-            if seed >= 40 { Err(Broken::new("seeds stay below 40", seed.to_string())) } else { Ok(2) }
+            let mut tally = Tally::default();
+            tally.count("steps", 2);
+            if seed >= 40 { Err(Broken::new("seeds stay below 40", seed.to_string())) } else { Ok(tally) }
         };
-        let failure = search("low seeds", 0, 1000, run).expect_err("seed 40 breaks the rule");
+        let failure = search("low seeds", 0..1000, run).expect_err("seed 40 breaks the rule");
         assert_eq!((failure.seed, failure.broken.detail.as_str()), (40, "40"));
         let text = failure.to_string();
         assert!(text.starts_with("seed 40 ") && text.contains("seed 40 was here"), "{text}");
-        let report = search("low seeds", 0, 40, run).expect("all are below 40");
-        assert_eq!((report.seeds, report.steps), (40, 80));
+        let tally = search("low seeds", 0..40, run).expect("all are below 40");
+        assert_eq!(tally.get("steps"), 80);
     }
 }

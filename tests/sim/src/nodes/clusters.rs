@@ -1,6 +1,6 @@
 //! What must hold among the nodes of a cluster, whatever happens to them; written down once more, beside the program.
 //!
-//! An [`Audit`] looks at all nodes, after every step. It judges by what was *told* on the bus ([`Wiretap`]) and by what the
+//! An [`Audit`] looks at all nodes, after every step. It judges by what was *told* on the bus (`wiretap.rs`) and by what the
 //! nodes really are, and takes a node's own view only for what a node cannot know better.
 //!
 //! # What is guaranteed
@@ -12,12 +12,12 @@
 //! - [`RIGHT_TO_ASK`] and [`RIGHT_TO_VOTE`]: only the replica of a failed master stands, if no operator says otherwise.
 //! - [`ONE_FOR_EACH_MASTER`]: a voter helps one replica of a master, and gives it time to win.
 //! - [`RANK`] and [`BEST`]: a replica waits for those that have more of the data.
-//! - [`FAIL_BY_MAJORITY`]: nobody is called dead by fewer masters than a majority of those that own slots.
+//! - [`FAIL_BY_MAJORITY`]: a node is flagged `FAIL` only if a majority of the masters with slots consider it down.
 //! - [`ONE_OWNER`]: of two masters that have ever claimed slots in one epoch, one has taken that epoch without votes. There
 //!   are four ways to do so: `TAKEOVER`, `BUMPEPOCH`, the end of a slot's move, and the resolution of such a collision.
 //!   Where none of this was done, no two masters share an epoch, not even for a moment. [`COLLISIONS_END`] by
 //!   themselves, and with them the second owner of a slot.
-//! - [`NEW_EPOCH`]: whoever becomes the owner of another's slots does so in an epoch greater than any it has told of before.
+//! - [`NEW_EPOCH`]: a node that takes over slots uses an epoch greater than any it has announced before.
 //! - [`EPOCHS_GROW`] in a process, on each of its connections, and on its disk. Across a crash an epoch that was only
 //!   *heard of* may be forgotten, in Redis as here; one that was used may not (see above).
 //!
@@ -26,7 +26,7 @@
 //! A write that was acknowledged may be lost, and where is said here: a master that dies, or that is cut off and replaced,
 //! takes with it what its successor had not received; a process that begins without its data has lost them; and so has an owner
 //! that was overruled by `FORCE` or `TAKEOVER`. [`EXPLAINED`] says that there is no other way, and each lost write is traced
-//! to the event that lost it. [`SUCCESSOR`]: a successor lacks only what lies behind the offset at which it took over.
+//! to the event that lost it. [`SUCCESSOR`]: a successor lacks only the writes after the offset at which it took over.
 //!
 //! A slot may be nobody's once the machine of its new owner has died soon after a move: the end of a move is written and not
 //! synced, in Redis as here. The old owner has given it away, the new one has forgotten that it has it, and only an operator
@@ -35,7 +35,6 @@
 //! What holds only after everything is repaired ([`settled`]) is asked for by the scenario.
 
 mod audit;
-mod ballot_recorder;
 mod client;
 mod convergence;
 mod elections;
@@ -43,56 +42,54 @@ mod layout;
 mod losses;
 mod mover;
 mod node_record;
-mod stopwatch;
 mod wiretap;
 
 use node::Node;
 
 pub use audit::{Audit, Roster, Stage};
-pub use ballot_recorder::Ballot;
 pub use client::{Ack, ClusterClient};
 pub use convergence::{Shard, settled, unequal};
-pub use elections::Elections;
 pub use layout::{Layout, Member};
-pub use losses::Losses;
+pub use losses::{LOST, LOST_IN_RESTART};
 pub use mover::Mover;
-pub use stopwatch::Takeover;
-pub use wiretap::{Message, SentPacket, Wiretap};
+pub(super) use wiretap::Wiretap;
 
 /// See the [module](self).
-pub const ONE_VOTE: &str = "a voter votes once an epoch, also across a crash";
+pub const ONE_VOTE: &str = "a voter votes once per epoch, even across a crash";
 /// See the [module](self).
-pub const KEEPS_PROMISES: &str = "an epoch that a node has used is on its disk before anybody hears of it";
+pub const KEEPS_PROMISES: &str = "a node saves an epoch to its disk before it tells others that it uses it";
 /// See the [module](self).
-pub const ONE_WINNER: &str = "an epoch is won by one node among the same masters";
+pub const ONE_WINNER: &str = "the same masters elect at most one node per epoch";
 /// See the [module](self).
-pub const MAJORITY: &str = "whoever wins has the votes of a majority of the masters with slots";
+pub const MAJORITY: &str = "the winner of an election has the votes of a majority of the masters with slots";
 /// See the [module](self).
-pub const RIGHT_TO_ASK: &str = "only a replica whose master has failed asks for votes, once an epoch";
+pub const RIGHT_TO_ASK: &str =
+    "only a replica whose master has failed asks for votes, and only once per epoch";
 /// See the [module](self).
-pub const RIGHT_TO_VOTE: &str = "a master with slots votes, and for a replica whose master has failed";
+pub const RIGHT_TO_VOTE: &str =
+    "only a master with slots votes, and only for a replica whose master has failed";
 /// See the [module](self).
-pub const ONE_FOR_EACH_MASTER: &str = "a voter votes for one replica of a master within two node timeouts";
+pub const ONE_FOR_EACH_MASTER: &str =
+    "a voter votes for at most one replica of a master within two node timeouts";
 /// See the [module](self).
-pub const RANK: &str = "a replica waits half a second, and a second more for each that has more of the data";
+pub const RANK: &str = "before it asks for votes, a replica waits half a second, plus a second for each replica that is ahead of it";
 /// See the [module](self).
-pub const BEST: &str =
-    "with nothing else broken, the replica that has the most is the first to ask for votes";
+pub const BEST: &str = "with nothing else broken, the replica with the greatest offset asks for votes first";
 /// See the [module](self).
-pub const FAIL_BY_MAJORITY: &str = "a node has failed when a majority of the masters with slots say so";
+pub const FAIL_BY_MAJORITY: &str =
+    "a node is flagged FAIL only when a majority of the masters with slots consider it down";
 /// See the [module](self).
-pub const ONE_OWNER: &str = "of two masters with one epoch, one has taken it without votes";
+pub const ONE_OWNER: &str = "two masters share an epoch only if one of them took it without votes";
 /// See the [module](self).
-pub const COLLISIONS_END: &str = "masters with one epoch take different ones in the end";
+pub const COLLISIONS_END: &str = "masters that share an epoch end up with different epochs";
 /// See the [module](self).
-pub const NEW_EPOCH: &str = "whoever takes over slots does so in an epoch greater than all it knew";
+pub const NEW_EPOCH: &str = "a node that takes over slots uses an epoch greater than any it knew before";
 /// See the [module](self).
 pub const EPOCHS_GROW: &str = "a node's epochs never go back";
 /// See the [module](self).
-pub const SUCCESSOR: &str = "whoever takes over holds all that it had received of what was acknowledged";
+pub const SUCCESSOR: &str = "a promoted replica holds every acknowledged write that it had received";
 /// See the [module](self).
-pub const EXPLAINED: &str =
-    "an acknowledged write is lost in one event: a takeover, a new beginning, a slot's move";
+pub const EXPLAINED: &str = "an acknowledged write is lost only in a failover, a restart or a slot migration";
 
 /// What a node is about, in a few words, for the trace.
 pub(super) fn describe(node: &Node) -> Option<String> {

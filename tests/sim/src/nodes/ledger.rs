@@ -19,8 +19,10 @@ use core_types::{Broken, Offset, Position, ReplId, Role, write_command};
 use node::Node;
 use node::layers::one_replica::LinkState;
 
+use super::digest::digest;
 use super::resync::{self, Sync};
-use super::{NodeHost, WaitClient, digest, rules};
+use super::{NodeHost, WaitClient, rules};
+use crate::Tally;
 use crate::world::{HostId, World};
 
 /// What has been seen so far. Shared with the world, which checks it after every step.
@@ -44,20 +46,8 @@ pub struct Ledger {
     /// Where each mark of the [`WaitClient`] was written, and by whom.
     marks: BTreeMap<u64, (Position, HostId)>,
     confirmed: usize,
-    totals: Totals,
-}
-
-/// What a run has shown.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Totals {
-    /// Times that a data set was compared with what another node had held at the same position.
-    pub compared: u64,
-    /// Answers `+FULLRESYNC`.
-    pub full: u64,
-    /// Answers `+CONTINUE`.
-    pub partial: u64,
-    /// Confirmations of `WAIT`, not counting those for no replica.
-    pub confirmed: u64,
+    /// What the run has shown so far.
+    pub tally: Tally,
 }
 
 /// What was last seen of a host.
@@ -99,15 +89,7 @@ impl Ledger {
             seen: vec![Seen::default(); hosts.len()],
             ..Ledger::default()
         };
-        let ledger = Rc::new(RefCell::new(ledger));
-        let shared = Rc::clone(&ledger);
-        world.always(move |world| shared.borrow_mut().check(world));
-        ledger
-    }
-
-    /// What the run has shown so far.
-    pub fn totals(&self) -> Totals {
-        self.totals
+        world.always_with(ledger, Ledger::check)
     }
 
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
@@ -118,7 +100,6 @@ impl Ledger {
         let Some(index) = self.hosts.iter().position(|host| *host == id) else { return Ok(()) };
         let Some(host) = world.get::<NodeHost>(id) else { return Ok(()) };
         self.check_node(world, index, id, host)
-            .map_err(|broken| Broken::new(broken.rule, format!("{}: {}", world.name(id), broken.detail)))
     }
 
     fn check_node(
@@ -211,10 +192,10 @@ impl Ledger {
                     let Some((replica, wanted)) = self.asked.remove(&conn.number()) else { continue };
                     resync::check_answer(wanted, *partial, state)?;
                     if *partial {
-                        self.totals.partial += 1;
+                        self.tally.count("partial resynchronisations", 1);
                         continue;
                     }
-                    self.totals.full += 1;
+                    self.tally.count("full synchronisations", 1);
                     let known = self.hosts.iter().position(|host| *host == replica);
                     // A process that has died since is not the one that asked.
                     if let Some(replica) = known.filter(|_| world.is_open(*conn)) {
@@ -296,7 +277,7 @@ impl Ledger {
         let at = self.oldest(at);
         let (before, who) = *self.data.entry((at.id, at.offset)).or_insert((held, id));
         if before == held {
-            self.totals.compared += u64::from(who != id);
+            self.tally.count("data sets compared", u64::from(who != id));
             return Ok(());
         }
         let mut detail = format!("at {} it holds other data than {} held there", show(at), world.name(who));
@@ -347,7 +328,7 @@ impl Ledger {
                 // nothing yet counts as one that has acknowledged offset 0: so in Redis, and so here.
                 continue;
             }
-            self.totals.confirmed += 1;
+            self.tally.count("writes that WAIT confirmed", 1);
             let others = self.hosts.iter().filter(|host| **host != writer);
             let have = others.filter(|host| {
                 self.reached.get(&(**host, at.id)).is_some_and(|reached| *reached >= at.offset)

@@ -105,7 +105,7 @@ pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, state: &SyncSt
     Err(Broken::new(rule, format!("asked for {wanted:?}, it had {state:?}")))
 }
 
-/// Does a replica ask for the byte behind the last one that it has applied?
+/// Does a replica ask for the byte after the last one that it has applied?
 ///
 /// # Errors
 /// If it asks for another, or for nothing although it stands somewhere.
@@ -119,7 +119,7 @@ pub fn check_question(
         None if may_ask_for_all => Ok(()),
         Some(wanted) if wanted == due => Ok(()),
         other => Err(Broken::new(
-            "a replica asks for the byte behind the last one it has applied, in its own history",
+            "a replica asks for the byte after the last one it has applied, in its own history",
             format!("it stands at {stood:?} and asks for {other:?}"),
         )),
     }

@@ -1,8 +1,8 @@
 //! What must hold between a master and its replicas.
 
 use core_types::{Broken, Role};
-use node::Node;
 use node::layers::one_replica::LinkState;
+use node::{ClusterView, Node};
 
 use super::NodeHost;
 use crate::world::{HostId, World};
@@ -10,6 +10,11 @@ use crate::world::{HostId, World};
 /// The node on a host, if it is up.
 pub fn node<'w>(world: &'w World<'_>, id: HostId) -> Option<&'w Node> {
     world.get::<NodeHost>(id).map(NodeHost::node)
+}
+
+/// What the node on a host knows of its cluster, if it is up.
+pub fn cluster_view<'w>(world: &'w World<'_>, id: HostId) -> Option<ClusterView<'w>> {
+    node(world, id)?.cluster_view()
 }
 
 /// True if the node on `replica` has been told to follow the node on `master`, whatever became of it.
@@ -37,7 +42,7 @@ pub fn replica_equals_master_at_equal_offset(
     master: HostId,
     replica: HostId,
 ) -> Result<(), Broken> {
-    if ![master, replica].contains(&world.last_stepped()) {
+    if ![master, replica].contains(&world.last_stepped()) || !follows(world, replica, master) {
         return Ok(());
     }
     let (Some(upper), Some(lower)) = (node(world, master), node(world, replica)) else { return Ok(()) };

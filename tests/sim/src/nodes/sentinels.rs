@@ -8,11 +8,11 @@
 //! - [`ONE_LEADER`], and [`MAJORITY`] has voted for it, counted over all sentinels there are;
 //! - [`ONE_CLAIM`]: two sentinels with the same configuration epoch name the same master;
 //! - [`EPOCHS_GROW`];
-//! - [`QUORUM`]: so many sentinels have really held *that master* for down; [`ONLY_MASTERS`];
-//! - [`LEGAL`] and [`BEST`]: the replica that is chosen had a right to be, and there was no better one.
+//! - [`QUORUM`]: so many sentinels have really considered *that master* down; [`ONLY_MASTERS`];
+//! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one.
 //!
-//! What holds only after everything is repaired ([`settled`]) is asked for by the scenario. Times are collected on
-//! the way: see [`Takeover`].
+//! What holds only after everything is repaired ([`settled`]) is asked for by the scenario. Failovers are timed on
+//! the way, in [`Audit::tally`].
 
 mod audit;
 mod choice;
@@ -24,37 +24,36 @@ use node::Node;
 use node::layers::failover::Stage;
 use node::layers::one_replica::LinkState;
 
-use super::{NodeHost, rules};
+use super::rules;
 use crate::world::{HostId, World};
 
-pub use audit::{Audit, Elections, Roster};
-pub use takeover::Takeover;
+pub use audit::{Audit, Roster};
 pub use tap::SentinelTap;
 
 /// The name under which all sentinels of a scenario watch their master.
 pub const NAME: &str = "watched";
 
 /// See the [module](self).
-pub const ONE_VOTE: &str = "a sentinel votes once an epoch, also across a crash";
+pub const ONE_VOTE: &str = "a sentinel votes once per epoch, even across a crash";
 /// See the [module](self).
 pub const ONE_LEADER: &str = "an epoch has at most one leader";
 /// See the [module](self).
-pub const MAJORITY: &str = "a leader has the votes of the majority of all sentinels, and of the quorum";
+pub const MAJORITY: &str = "a leader has the votes of a majority of all sentinels, and at least the quorum";
 /// See the [module](self).
 pub const ONE_CLAIM: &str = "a configuration epoch names one master";
 /// See the [module](self).
 pub const EPOCHS_GROW: &str = "a sentinel's epochs never go back";
 /// See the [module](self).
-pub const QUORUM: &str = "a master is objectively down only if as many as the quorum hold it for down";
+pub const QUORUM: &str = "a master is objectively down only if a quorum of sentinels consider it down";
 /// See the [module](self).
 pub const ONLY_MASTERS: &str = "only masters are objectively down";
 /// See the [module](self).
-pub const LEGAL: &str = "a replica that is promoted has a right to be";
+pub const LEGAL: &str = "only an eligible replica is promoted";
 /// See the [module](self).
-pub const BEST: &str = "of all replicas that could be promoted, the best is";
+pub const BEST: &str = "the best eligible replica is promoted";
 
 /// The master that all sentinels agree on, if there is nothing left to do: everybody is up and hears everybody, no
-/// sentinel holds the master for down or is in a failover, all name the same address with the same epoch; the node there is a master, and
+/// sentinel considers the master down or is in a failover, all name the same address with the same epoch; the node there is a master, and
 /// all others follow it and are online.
 pub fn settled(world: &World<'_>, roster: &Roster) -> Option<HostId> {
     let mut agreed: Option<(Endpoint, core_types::Epoch)> = None;
@@ -101,8 +100,4 @@ pub(super) fn describe(node: &Node) -> String {
         (false, false) => "Watching".into(),
     });
     if node.is_tilted() { format!("{base} (TILT)") } else { base }
-}
-
-fn host<'w>(world: &'w World<'_>, id: HostId) -> Option<&'w NodeHost> {
-    world.get::<NodeHost>(id)
 }

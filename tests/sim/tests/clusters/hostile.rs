@@ -6,13 +6,13 @@
 //! - nobody panics, nobody's view of the cluster contradicts itself, nobody stops answering;
 //! - nobody else votes twice in an epoch, forgets across a crash what it has used, or goes back in its epochs.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use bus::{HEADER_LEN, Kind};
-use core_types::{Broken, Millis, NodeId, Rng};
+use core_types::{NodeId, Rng};
+use sim::family;
 use sim::nodes::NodeHost;
 use sim::nodes::tamper::{Passing, Way};
-use sim::{Trace, family};
 
 use crate::play;
 
@@ -21,20 +21,15 @@ const SEEDS: u64 = 3;
 /// A node that lies in one of so many packets.
 pub(crate) fn liar(host: NodeHost, seed: u64) -> NodeHost {
     let mut rng = Rng::new(seed ^ 0x11a7);
-    let mut known: BTreeMap<NodeId, ()> = BTreeMap::new();
+    let mut known = BTreeSet::new();
     host.with_tampering(move |passing: Passing<'_>| {
         if passing.way == Way::In || !passing.bytes.starts_with(b"RCmb") {
             return;
         }
-        known.extend(
-            passing
-                .node
-                .cluster_view()
-                .iter()
-                .flat_map(|view| view.members())
-                .map(|member| (member.id(), ())),
-        );
-        let ids: Vec<NodeId> = known.keys().copied().collect();
+        if let Some(view) = passing.node.cluster_view() {
+            known.extend(view.members().map(|member| member.id()));
+        }
+        let ids: Vec<NodeId> = known.iter().copied().collect();
         let mut extra = Vec::new();
         each_packet(passing.bytes, |packet| {
             for _ in 0..rng.below(3) {
@@ -170,12 +165,5 @@ fn another(rng: &mut Rng, packet: &[u8], ids: &[NodeId]) -> Vec<u8> {
 
 #[test]
 fn a_member_that_lies_breaks_nobody_else() {
-    family::check_share(
-        "clusters with a liar",
-        SEEDS,
-        (500, "SIM_CLUSTER_LIARS"),
-        |seed: u64, trace: Option<&mut Trace>| -> Result<u64, Broken> {
-            play::play_with_a_liar(seed, trace, Millis::from_secs(8))
-        },
-    );
+    family::check_share("clusters with a liar", SEEDS, (500, "SIM_CLUSTER_LIARS"), play::play_with_a_liar);
 }

@@ -1,7 +1,5 @@
 //! What happens between a cluster's beginning and its repair: one kind of run each.
 
-use std::rc::Rc;
-
 use core_types::{Broken, Millis};
 use sim::nodes::clusters::{ClusterClient, Shard, Stage};
 use sim::nodes::rules;
@@ -28,16 +26,27 @@ impl Run {
             }
         }
         world.run_for(Millis(self.rng.between(400, 1200)))?;
-        self.audit.borrow_mut().watch_death(shard.master, world.now(), shard.slots.clone());
+        let death = world.now();
         world.inflict(Fault::Kill(shard.master))?;
         // By then all that was on its way has arrived, and nobody has asked for votes.
         world.run_for(Millis(350))?;
         let candidates = self.candidates(&shard);
         let offset = |id: &HostId| rules::node(world, *id).map(|node| (*id, node.replication_offset()));
         let offsets: Vec<_> = candidates.iter().filter_map(offset).collect();
-        let audit = Rc::clone(&self.audit);
-        let replaced = |_: &World<'_>| !audit.borrow().takeovers().is_empty();
-        world.run_to(Millis::from_secs(60), REPLACED, replaced)?;
+        let dead = shard.master.ip();
+        let written = |world: &World<'_>| {
+            let client = world.get::<ClusterClient>(world.last_stepped());
+            let newest = client.and_then(|client| client.acknowledged().last());
+            newest.is_some_and(|ack| shard.slots.contains(ack.slot) && ack.by.host != dead)
+        };
+        world.run_to(Millis::from_secs(60), REPLACED, written)?;
+        let (took, timeout) = (world.now().since(death), self.setting.timeout);
+        self.tally.count("failovers measured", 1);
+        self.tally.sample("from a master's death to the next write, ms", took.0);
+        self.tally.sample(
+            "from a master's death to the next write, % of the node timeout",
+            took.0 * 100 / timeout.0,
+        );
         self.audit.borrow().check_best(world, &offsets)
     }
 
@@ -66,7 +75,11 @@ impl Run {
             let epoch = self.setting.profile.epoch;
             let by_it = client.acknowledged().iter().rev().find(|ack| ack.by.host == ip);
             let last = by_it.map_or(Millis::ZERO, |ack| ack.at.since(epoch).since(cut));
-            self.last_ack = Some(last);
+            self.tally.count("masters that took writes while cut off", u64::from(last > Millis::ZERO));
+            self.tally.sample(
+                "from a cut to the master's last write, % of the node timeout",
+                last.0 * 100 / self.setting.timeout.0,
+            );
             if last > limit {
                 return Err(Broken::new(
                     STOPS,
@@ -87,10 +100,10 @@ impl Run {
             let shards = self.converge(world, Millis::from_secs(60), AGREED)?;
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
             let Some(replica) = self.rng.pick(&able).copied() else { return Ok(()) };
-            self.operator.ordered += 1;
+            self.tally.count("manual failovers", 1);
             world.order(replica, "CLUSTER FAILOVER")?;
             let promoted = |world: &World<'_>| {
-                let view = rules::node(world, replica).and_then(|node| node.cluster_view());
+                let view = rules::cluster_view(world, replica);
                 view.is_some_and(|view| view.myself().votes())
             };
             world.run_to(Millis::from_secs(10), OBEYED, promoted)?;
@@ -110,11 +123,10 @@ impl Run {
         let kills_voters = self.rng.chance(50);
         let mut next_order = begin + Millis(self.rng.between(100, 3000));
         while world.now() < end {
-            let audit = Rc::clone(&self.audit);
             let event = |world: &World<'_>| {
                 world.now() >= end
                     || world.now() >= next_order
-                    || (kills_voters && audit.borrow().has_new_voter())
+                    || (kills_voters && self.audit.borrow().has_new_voter())
             };
             world.run_to(Millis::from_secs(60), "time passes", event)?;
             if world.now() >= next_order {
@@ -134,10 +146,8 @@ impl Run {
     /// A node dies in the very moment in which it has decided its vote, or in which the vote has left; and is back soon.
     fn kill_voter(&mut self, world: &mut World<'_>, voter: HostId, stage: Stage) -> Result<(), Broken> {
         world.inflict(Fault::Kill(voter))?;
-        match stage {
-            Stage::Decided => self.voters_killed.0 += 1,
-            Stage::Sent => self.voters_killed.1 += 1,
-        }
+        self.tally.count("voters killed", 1);
+        self.tally.count("voters killed before the vote was sent", u64::from(stage == Stage::Decided));
         let back = world.now() + Millis(self.rng.between(1, 400));
         world.plan(&FaultPlan::none().at(back, Fault::Restart(voter)));
         Ok(())

@@ -2,11 +2,8 @@
 //!
 //! A defect outside of all exercises has no wrong answer. For such a node, a file or the bytes on the wire are changed.
 
-#[path = "../common/caught.rs"]
-mod caught;
-
-use caught::caught;
-use core_types::{Broken, Rng};
+use core_types::Rng;
+use sim::family::{Play, check_caught};
 use sim::nodes::clusters::{
     BEST, FAIL_BY_MAJORITY, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER, ONE_VOTE, ONE_WINNER, RIGHT_TO_VOTE,
     SUCCESSOR,
@@ -19,51 +16,47 @@ use crate::hostile::each_packet;
 use crate::play::{Defect, play, play_changed};
 use crate::setting::{Kind, Setting};
 
-fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
-    play(seed, trace).map(|outcome| outcome.steps)
-}
-
 /// Runs in which a master dies and nothing else happens. Only then is it certain which replica must be promoted.
-fn one_death(defect: Defect) -> impl Fn(u64, Option<&mut Trace>) -> Result<u64, Broken> {
+fn one_death(defect: Defect) -> impl Play {
     let calm = |setting: &mut Setting| (setting.kind, setting.cut_off) = (Kind::Death, None);
-    move |seed, trace| play_changed(seed, trace, calm, defect).map(|outcome| outcome.steps)
+    move |seed, trace: Option<&mut Trace>| play_changed(seed, trace, calm, defect)
 }
 
 #[test]
 fn a_vote_that_is_not_in_the_file_is_caught() {
-    caught(&[], 400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], |seed, trace| {
-        play_changed(seed, trace, |_| (), forgets_its_vote).map(|outcome| outcome.steps)
+    check_caught(&[], 0..400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], |seed, trace| {
+        play_changed(seed, trace, |_| (), forgets_its_vote)
     });
 }
 
 #[test]
 fn a_vote_that_is_sent_before_it_is_in_the_file_is_caught() {
-    caught(&["9.4/sends-first"], 400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], any_run);
+    check_caught(&["9.4/sends-first"], 0..400, &[KEEPS_PROMISES, ONE_VOTE, ONE_WINNER], play);
 }
 
 #[test]
 fn a_vote_for_a_replica_of_a_living_master_is_caught() {
-    caught(&["9.3/living-master"], 2000, &[RIGHT_TO_VOTE], any_run);
+    check_caught(&["9.3/living-master"], 0..2000, &[RIGHT_TO_VOTE], play);
 }
 
 #[test]
 fn replicas_that_do_not_wait_for_better_ones_are_caught() {
-    caught(&[], 400, &[BEST], one_death(hides_its_offset));
+    check_caught(&[], 0..400, &[BEST], one_death(hides_its_offset));
 }
 
 #[test]
 fn a_failure_that_is_counted_among_all_nodes_is_caught() {
-    caught(&["7.5/everybody-reports", "7.7/everybody-votes"], 400, &[FAIL_BY_MAJORITY], any_run);
+    check_caught(&["7.5/everybody-reports", "7.7/everybody-votes"], 0..400, &[FAIL_BY_MAJORITY], play);
 }
 
 #[test]
 fn a_master_that_goes_on_with_the_old_epoch_is_caught() {
-    caught(&["9.6/old-epoch"], 100, &[NEW_EPOCH, ONE_OWNER], any_run);
+    check_caught(&["9.6/old-epoch"], 0..100, &[NEW_EPOCH, ONE_OWNER], play);
 }
 
 #[test]
-fn an_heir_without_what_it_had_received_is_caught() {
-    caught(&[], 20, &[SUCCESSOR], one_death(loses_writes));
+fn a_promoted_replica_without_what_it_had_received_is_caught() {
+    check_caught(&[], 0..20, &[SUCCESSOR], one_death(loses_writes));
 }
 
 /// A node whose file does not say in which epoch it has voted.

@@ -18,33 +18,32 @@ mod hostile;
 mod kinds;
 #[cfg(feature = "switch")]
 mod known_bad;
+mod meeting;
 mod operator;
 mod play;
-mod report;
 mod scenarios;
 mod setting;
-mod survey;
-
-use std::sync::Mutex;
 
 use sim::family;
-
-use report::Report;
+use sim::nodes::clusters::LOST;
 
 const SEEDS: u64 = 24;
 
 #[test]
 fn clusters_agree_once_faults_are_over() {
-    let report = Mutex::new(Report::default());
-    family::check_share("clusters", SEEDS, (10, "SIM_CLUSTER_SEEDS"), |seed, trace| {
-        let outcome = play::play(seed, trace)?;
-        report.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&outcome);
-        Ok(outcome.steps)
-    });
-    let report = report.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
-    println!("{report}");
-    // Of the seeds from 0 on it is known that they show enough.
-    if std::env::var_os("SIM_SEED").is_none() && std::env::var_os("SIM_FIRST").is_none() {
-        report.check_that_much_happened();
+    let report = family::check_share("clusters", SEEDS, (10, "SIM_CLUSTER_SEEDS"), play::play);
+    for (what, in_a_hundred_runs) in [
+        ("failovers measured", 15),
+        ("elections won", 80),
+        ("epochs with rivals", 3),
+        ("voters killed", 50),
+        ("manual failovers", 80),
+        ("slots moved", 20),
+        ("epochs with two masters", 25),
+        ("masters that took writes while cut off", 6),
+        (LOST, 300),
+    ] {
+        // Three fewer are allowed: with few runs, chance matters more.
+        report.require(what, (report.tally.get("runs") * in_a_hundred_runs / 100).saturating_sub(3));
     }
 }

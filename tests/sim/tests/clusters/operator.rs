@@ -25,12 +25,6 @@ const SLOTS_SETTLE: &str = "after all is repaired, slots on the move come to res
 pub(crate) struct Operator {
     /// Who moves slots.
     mover: HostId,
-    /// Manual failovers.
-    pub(crate) ordered: u64,
-    /// Slots whose move was begun.
-    pub(crate) moved: u64,
-    /// Replicas of replicas that did not find their way.
-    pub(crate) chained: u64,
     /// Until when each node may still do the manual failover that was last ordered of it, by its own clock.
     orders: BTreeMap<HostId, Millis>,
 }
@@ -47,7 +41,7 @@ impl Operator {
     pub(crate) fn new(world: &mut World<'_>, nodes: &[HostId]) -> Operator {
         let nodes: Vec<Endpoint> = nodes.iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
         let mover = world.add("operator", &[], move |boot| Mover::new(nodes.clone(), boot));
-        Operator { mover, ordered: 0, moved: 0, chained: 0, orders: BTreeMap::new() }
+        Operator { mover, orders: BTreeMap::new() }
     }
 }
 
@@ -73,14 +67,14 @@ impl Run {
     }
 
     fn order_failover(&mut self, world: &mut World<'_>, host: HostId, command: &str) -> Result<(), Broken> {
-        self.operator.ordered += 1;
+        self.tally.count("manual failovers", 1);
         self.operator.orders.insert(host, world.clock(host) + manual::TIMEOUT);
         world.order(host, command).map(drop)
     }
 
     /// A slot with some keys, from one master to another, as far as `host` knows who they are.
     fn move_a_slot(&mut self, world: &mut World<'_>, host: HostId) -> Result<(), Broken> {
-        let Some(view) = rules::node(world, host).and_then(|node| node.cluster_view()) else { return Ok(()) };
+        let Some(view) = rules::cluster_view(world, host) else { return Ok(()) };
         let masters: Vec<NodeId> = view
             .members()
             .filter(|member| member.is_master() && member.is_known())
@@ -110,7 +104,7 @@ impl Run {
         let (from, to) = (audit.host_of(source), audit.host_of(target));
         drop(audit);
         let (Some(from), Some(to)) = (from, to) else { return Ok(()) };
-        self.operator.moved += 1;
+        self.tally.count("slots moved", 1);
         let transfer = Transfer::new(slot, from.0, to.0, Vec::new());
         world.act(self.operator.mover, |mover: &mut Mover, io| {
             mover.give(io.now(), transfer, [source, target]);
@@ -134,7 +128,7 @@ impl Run {
             world.run_to(Millis::from_secs(60), OVER, over)?;
             world.run_for(Millis(500))?;
         }
-        if self.operator.moved == 0 && self.unowned(world).is_empty() {
+        if self.tally.get("slots moved") == 0 && self.unowned(world).is_empty() {
             return Ok(());
         }
         for _ in 0..20 {
@@ -174,7 +168,7 @@ impl Run {
     /// Replicas whose master has become a replica, and the master of that one.
     fn replicas_of_replicas(&self, world: &World<'_>) -> Vec<(HostId, NodeId)> {
         let of = |host: &HostId| {
-            let view = rules::node(world, *host)?.cluster_view()?;
+            let view = rules::cluster_view(world, *host)?;
             let top = view.member(view.myself().master()?)?.master()?;
             Some((*host, top))
         };
@@ -187,7 +181,7 @@ impl Run {
     /// called for nothing else), here as in Redis 7.0. It can come too early. A packet that was held back says that the
     /// successor is still a replica of the old master, which is not there and has not been told; the node follows the old
     /// master, and when that becomes the successor's replica nobody claims anything any more. `redis-server` 7.0.15 leaves such a
-    /// chain as it is, too: see `tests/cluster_bus.rs`.
+    /// chain as it is, too: see `meeting.rs`.
     pub(crate) fn cut_chains(&mut self, world: &mut World<'_>) -> Result<u64, Broken> {
         let chained = self.replicas_of_replicas(world);
         for (replica, master) in &chained {
@@ -198,7 +192,7 @@ impl Run {
 
     /// Slots that no node calls its own.
     fn unowned(&self, world: &World<'_>) -> Vec<Slot> {
-        let views = self.joined.iter().filter_map(|id| rules::node(world, *id)?.cluster_view());
+        let views = self.joined.iter().filter_map(|id| rules::cluster_view(world, *id));
         let own: Vec<SlotSet> = views.map(|view| view.myself().slots().clone()).collect();
         Slot::all().filter(|slot| !own.iter().any(|own| own.contains(*slot))).collect()
     }
@@ -206,8 +200,7 @@ impl Run {
     /// Gives a slot that is nobody's to the master that has most of its keys; of those that have as many, to the one that
     /// most nodes take for its owner.
     fn cover(&mut self, world: &mut World<'_>, slot: Slot) -> Result<(), Broken> {
-        let views: Vec<_> =
-            self.joined.iter().filter_map(|id| rules::node(world, *id)?.cluster_view()).collect();
+        let views: Vec<_> = self.joined.iter().filter_map(|id| rules::cluster_view(world, *id)).collect();
         let named = |id: NodeId| views.iter().filter(|view| view.owner(slot) == Some(id)).count();
         let masters = self.joined.iter().filter_map(|host| {
             let node = rules::node(world, *host)?;
@@ -226,7 +219,7 @@ impl Run {
     fn marks(&self, world: &World<'_>) -> Vec<Mark> {
         let mut marks = Vec::new();
         for at in &self.joined {
-            let view = rules::node(world, *at).and_then(|node| node.cluster_view());
+            let view = rules::cluster_view(world, *at);
             let found = view.iter().flat_map(|view| view.marks());
             marks.extend(found.map(|(slot, arrives)| Mark { at: *at, slot, arrives }));
         }
@@ -243,34 +236,27 @@ impl Run {
         all: &[Mark],
     ) -> Result<(), Broken> {
         let Mark { at, slot, arrives } = *mark;
-        let view = rules::node(world, at).and_then(|node| node.cluster_view());
+        let view = rules::cluster_view(world, at);
         let (me, known) = (view.map(|view| view.me()), view.and_then(|view| view.owner(slot)));
         let mut owners: BTreeMap<NodeId, usize> = BTreeMap::new();
         for other in self.joined.iter().filter(|other| **other != at) {
-            let view = rules::node(world, *other).and_then(|node| node.cluster_view());
+            let view = rules::cluster_view(world, *other);
             if let Some(owner) = view.and_then(|view| view.owner(slot)) {
                 *owners.entry(owner).or_default() += 1;
             }
         }
         let owner = owners.into_iter().max_by_key(|(_, count)| *count).map(|(owner, _)| owner);
-        match (owner, me) {
-            // Whom the others take for its owner does not know of it, and could not give it away: it is to be covered.
-            (Some(owner), Some(me)) if arrives && owner != me && is_unowned => {
-                world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
-            }
-            (Some(owner), Some(me)) if arrives && owner != me && known == Some(owner) => {
-                self.begin_move(world, slot, owner, me)
-            }
-            // As long as a slot is marked, a node hears nothing of whom it has gone to.
-            (Some(owner), Some(me)) if arrives && owner != me => {
-                world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop)
+        let order = match (owner, me) {
+            // The node that the others take for its owner must know of that, or it cannot give the slot away.
+            (Some(owner), Some(me)) if arrives && owner != me && !is_unowned && known == Some(owner) => {
+                return self.begin_move(world, slot, owner, me);
             }
             // The move was done, and the machine died before its disk had that: the others know who has got the slot.
-            (Some(_), Some(me)) if arrives => {
-                world.order(at, &format!("CLUSTER SETSLOT {slot} NODE {me}")).map(drop)
-            }
-            _ if !arrives && all.iter().any(|other| other.slot == slot && other.arrives) => Ok(()),
-            _ => world.order(at, &format!("CLUSTER SETSLOT {slot} STABLE")).map(drop),
-        }
+            (Some(owner), Some(me)) if arrives && owner == me => format!("NODE {me}"),
+            _ if !arrives && all.iter().any(|other| other.slot == slot && other.arrives) => return Ok(()),
+            // As long as a slot is marked, a node does not hear where it has gone, and the slot cannot be covered.
+            _ => "STABLE".into(),
+        };
+        world.order(at, &format!("CLUSTER SETSLOT {slot} {order}")).map(drop)
     }
 }

@@ -4,14 +4,14 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
-use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, Roster, Shard};
+use node::{ClusterView, MemberView};
+use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, LOST, Roster, Shard};
 use sim::nodes::{NODES_FILE, NodeHost, PORT, rules};
-use sim::{Boot, HostId, Trace, World};
+use sim::{Boot, HostId, Tally, Trace, World};
 
 use crate::chaos;
 use crate::hostile;
 use crate::operator::Operator;
-use crate::report::Outcome;
 use crate::setting::{Kind, Setting};
 
 const FORMED: &str = "with nothing broken, a cluster is formed";
@@ -29,7 +29,7 @@ const POLL: Millis = Millis(50);
 pub(crate) type Defect = fn(NodeHost, &Boot) -> NodeHost;
 
 /// Plays the run of a seed.
-pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Outcome, Broken> {
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play_changed(seed, trace, |_| (), |host, _| host)
 }
 
@@ -39,12 +39,11 @@ pub(crate) fn play_changed(
     trace: Option<&mut Trace>,
     change: fn(&mut Setting),
     defect: Defect,
-) -> Result<Outcome, Broken> {
+) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
     change(&mut setting);
-    let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let mut run = Run::stage(&mut world, setting, rng, defect, None);
+    let (mut world, mut run) = Run::stage(setting, rng, trace, defect);
     world.start_all()?;
     let shards = run.form(&mut world)?;
     run.audit.borrow_mut().allow_unvoted_epochs(run.setting.kind == Kind::FaultsAndOperator);
@@ -57,24 +56,22 @@ pub(crate) fn play_changed(
     run.settle(&mut world)
 }
 
-/// The run of a seed in which one member lies, from when there is a cluster, for so long. Returns the steps it took.
-pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Millis) -> Result<u64, Broken> {
+/// The run of a seed in which one member lies, from when there is a cluster.
+pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
-    (setting.kind, setting.from_files) = (Kind::FaultsAndOperator, true);
-    let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let liar = rng.below(setting.members() as u64) as usize;
-    let mut run = Run::stage(&mut world, setting, rng, |host, _| host, Some(liar));
+    (setting.kind, setting.from_files, setting.has_liar) = (Kind::FaultsAndOperator, true, true);
+    let (mut world, mut run) = Run::stage(setting, rng, trace, |host, _| host);
     let plan = chaos::random_faults(&mut run.rng, Millis::from_secs(1), &run.roster, &run.joined);
     world.plan(&plan);
     world.start_all()?;
-    while world.now() < time {
+    while world.now() < Millis::from_secs(8) {
         world.run_for(Millis(run.rng.between(300, 2000)))?;
         run.give_an_order(&mut world)?;
     }
     world.heal_all()?;
     world.run_for(Millis::from_secs(3))?;
-    for host in run.joined.iter().filter(|host| host.0 != liar) {
+    for host in run.joined.iter().filter(|host| run.roster.liar != Some(**host)) {
         // What another client has just written may be on its way to the disk, and then all answers wait for it.
         let mut said = String::new();
         for _ in 0..20 {
@@ -88,26 +85,7 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>, time: Milli
             return Err(Broken::new(ANSWERS, format!("{}: {said:?}", world.name(*host))));
         }
     }
-    Ok(world.steps())
-}
-
-impl Run {
-    /// Puts everybody into the world, under the eyes of an audit.
-    pub(crate) fn stage(
-        world: &mut World<'_>,
-        setting: Setting,
-        rng: Rng,
-        defect: Defect,
-        liar: Option<usize>,
-    ) -> Run {
-        let setting = Rc::new(setting);
-        let roster = stage(world, &setting, defect, liar);
-        // An operator who forms a cluster by hand gives all masters the same epoch, and a liar takes any.
-        let audit = Audit::watch(world, roster.clone(), !setting.from_files || liar.is_some());
-        let joined = roster.nodes[..setting.members()].to_vec();
-        let operator = Operator::new(world, &roster.nodes);
-        Run { setting, roster, audit, rng, joined, operator, voters_killed: (0, 0), last_ack: None }
-    }
+    Ok(Tally::of(&world))
 }
 
 fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Option<usize>) -> Roster {
@@ -125,13 +103,7 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Opt
                     }
                     _ => host,
                 };
-                // It joins as it should, and then begins to lie.
-                match liar {
-                    Some(liar) if liar == place && (boot.restarts > 0 || setting.from_files) => {
-                        hostile::liar(host, boot.seed)
-                    }
-                    _ => defect(host, boot),
-                }
+                if liar == Some(place) { hostile::liar(host, boot.seed) } else { defect(host, boot) }
             })
         })
         .collect();
@@ -162,11 +134,28 @@ pub(crate) struct Run {
     /// Nodes that are in the cluster, or will be.
     pub(crate) joined: Vec<HostId>,
     pub(crate) operator: Operator,
-    pub(crate) voters_killed: (u64, u64),
-    pub(crate) last_ack: Option<Millis>,
+    pub(crate) tally: Tally,
 }
 
 impl Run {
+    /// Puts everybody into a world, under the eyes of an audit.
+    pub(crate) fn stage(
+        setting: Setting,
+        mut rng: Rng,
+        trace: Option<&mut Trace>,
+        defect: Defect,
+    ) -> (World<'_>, Run) {
+        let setting = Rc::new(setting);
+        let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
+        let liar = setting.has_liar.then(|| rng.below(setting.members() as u64) as usize);
+        let roster = stage(&mut world, &setting, defect, liar);
+        // An operator who forms a cluster by hand gives all masters the same epoch, and a liar takes any.
+        let audit = Audit::watch(&mut world, roster.clone(), !setting.from_files || liar.is_some());
+        let joined = roster.nodes[..setting.members()].to_vec();
+        let operator = Operator::new(&mut world, &roster.nodes);
+        (world, Run { setting, roster, audit, rng, joined, operator, tally: Tally::default() })
+    }
+
     /// Until all nodes agree.
     pub(crate) fn converge(
         &self,
@@ -193,8 +182,8 @@ impl Run {
         let setting = Rc::clone(&self.setting);
         if !setting.from_files {
             // Before its files are read a node hears nothing, and a MEET is said once.
-            let nodes = self.joined.clone();
-            let awake = move |world: &World<'_>| {
+            let nodes = &self.joined;
+            let awake = |world: &World<'_>| {
                 nodes.iter().all(|id| rules::node(world, *id).is_some_and(|node| !node.is_loading()))
             };
             world.run_to(Millis::from_secs(10), FORMED, awake)?;
@@ -207,15 +196,10 @@ impl Run {
                     world.order(self.joined[place], &format!("CLUSTER ADDSLOTSRANGE {first} {last}"))?;
                 }
             }
-            let nodes = self.joined.clone();
-            let count = nodes.len();
-            let discovered = move |world: &World<'_>| {
-                nodes.iter().all(|id| {
-                    let view = rules::node(world, *id).and_then(|node| node.cluster_view());
-                    view.is_some_and(|view| {
-                        view.members().filter(|member| member.is_known()).count() == count
-                    })
-                })
+            let knows_all =
+                |view: ClusterView<'_>| view.members().filter(MemberView::is_known).count() == nodes.len();
+            let discovered = |world: &World<'_>| {
+                nodes.iter().all(|id| rules::cluster_view(world, *id).is_some_and(knows_all))
             };
             world.poll_to(POLL, Millis::from_secs(60), FORMED, discovered)?;
             for (place, node) in setting.layout.0.iter().enumerate() {
@@ -227,23 +211,23 @@ impl Run {
         let shards = self.converge(world, Millis::from_secs(60), FORMED)?;
         // Clients have found their way.
         let writes = self.rng.between(5, 40) as usize;
-        let clients = self.roster.clients.clone();
-        let busy =
-            move |world: &World<'_>| clients.iter().all(|client| acknowledged(world, *client) >= writes);
+        let clients = &self.roster.clients;
+        let busy = |world: &World<'_>| clients.iter().all(|client| acknowledged(world, *client) >= writes);
         world.run_to(Millis::from_secs(60), FORMED, busy)?;
         Ok(shards)
     }
 
     /// Safety first, then liveness.
-    pub(crate) fn settle(&mut self, world: &mut World<'_>) -> Result<Outcome, Broken> {
+    pub(crate) fn settle(&mut self, world: &mut World<'_>) -> Result<Tally, Broken> {
         world.heal_all()?;
         let begin = world.now();
         self.finish(world)?;
         let limit = Millis::from_secs(200);
         let mut converged = self.converge(world, limit, AGREED);
         if matches!(&converged, Err(broken) if broken.rule == AGREED) {
-            self.operator.chained = self.cut_chains(world)?;
-            if self.operator.chained > 0 {
+            let chained = self.cut_chains(world)?;
+            self.tally.count("replicas of replicas", chained);
+            if chained > 0 {
                 converged = self.converge(world, limit, AGREED);
             }
         }
@@ -255,7 +239,7 @@ impl Run {
                 broken
             }
         })?;
-        let settled_in = world.now().since(begin);
+        self.tally.sample("from the repair until all agree, ms", world.now().since(begin).0);
         let clients = self.roster.clients.clone();
         let before: Vec<usize> = clients.iter().map(|client| acknowledged(world, *client)).collect();
         let written = |world: &World<'_>| {
@@ -289,37 +273,21 @@ impl Run {
                 None => broken,
             },
         )?;
-        self.outcome(world, &migrated, settled_in)
+        self.outcome(world, &migrated)
     }
 
-    fn outcome(&self, world: &World<'_>, shards: &[Shard], settled_in: Millis) -> Result<Outcome, Broken> {
+    fn outcome(&self, world: &World<'_>, shards: &[Shard]) -> Result<Tally, Broken> {
         let audit = self.audit.borrow();
         let losses = audit.count_losses(world, shards)?;
-        if self.setting.kind == Kind::ManualFailovers && losses.lost() > 0 {
-            return Err(Broken::new(NOTHING_LOST, format!("{losses:?}")));
+        if self.setting.kind == Kind::ManualFailovers && losses.get(LOST) > 0 {
+            return Err(Broken::new(NOTHING_LOST, losses.to_string()));
         }
-        let clients = self.roster.clients.iter().filter_map(|client| world.get::<ClusterClient>(*client));
-        let reads =
-            clients.map(ClusterClient::reads).fold((0, 0), |sum, more| (sum.0 + more.0, sum.1 + more.1));
-        Ok(Outcome {
-            steps: world.steps(),
-            kind: self.setting.kind,
-            nodes: self.roster.nodes.len(),
-            timeout: self.setting.timeout,
-            takeovers: audit.takeovers().to_vec(),
-            elections: audit.elections(),
-            miscounted: audit.miscounted(),
-            collisions: audit.collisions(),
-            failures: audit.failures(),
-            voters_killed: self.voters_killed,
-            ordered: self.operator.ordered,
-            moved: self.operator.moved,
-            chained: self.operator.chained,
-            losses,
-            reads,
-            last_ack: self.last_ack,
-            settled_in,
-        })
+        let mut tally = Tally::of(world).and(&self.tally).and(&audit.tally).and(&losses);
+        for client in self.roster.clients.iter().filter_map(|client| world.get::<ClusterClient>(*client)) {
+            tally = tally.and(&client.reads);
+        }
+        // The one election after a death would hide that too little happens in the other runs.
+        Ok(if self.setting.kind == Kind::Death { tally } else { tally.and(&audit.elections()) })
     }
 }
 

@@ -1,7 +1,8 @@
 //! Runs that seeds have found, each played on purpose: what happens, and how it ends.
 
 use core_types::{Broken, Epoch, Frame, Millis, Rng};
-use sim::nodes::{Client, clusters, rules};
+use sim::nodes::clusters::{self, LOST, LOST_IN_RESTART};
+use sim::nodes::{Client, rules};
 use sim::{Fault, HostId, World};
 
 use crate::play::Run;
@@ -12,9 +13,7 @@ const TAKES_OVER: &str = "with a majority on its side, a replica replaces its ma
 /// A cluster of three masters with replicas of these, and clients that have written to it.
 fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken> {
     let mut rng = Rng::new(seed);
-    let setting = Setting::plain(&mut rng, replicas);
-    let mut world = World::new(rng.next_u64(), setting.profile.clone(), None);
-    let mut run = Run::stage(&mut world, setting, rng, |host, _| host, None);
+    let (mut world, mut run) = Run::stage(Setting::plain(&mut rng, replicas), rng, None, |host, _| host);
     world.start_all()?;
     run.form(&mut world)?;
     Ok((world, run))
@@ -22,7 +21,7 @@ fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken>
 
 /// The epoch of a node's slots, if it has some.
 fn slot_epoch(world: &World<'_>, host: HostId) -> Option<Epoch> {
-    let view = rules::node(world, host)?.cluster_view()?;
+    let view = rules::cluster_view(world, host)?;
     view.myself().votes().then(|| view.myself().config_epoch())
 }
 
@@ -51,8 +50,7 @@ fn each_half_elects_after_a_takeover_that_the_other_has_not_heard_of() -> Result
     let epochs = [takes_over(&mut world, left_replica)?, takes_over(&mut world, right_replica)?];
     assert_eq!(epochs, [Epoch(first.0 + 1); 2], "both halves have elected in the same epoch");
     // Afterwards all agree, and no two masters have one epoch.
-    let outcome = run.settle(&mut world)?;
-    assert_eq!(outcome.miscounted, 1);
+    assert_eq!(run.settle(&mut world)?.get("epochs with two winners"), 1);
     Ok(())
 }
 
@@ -100,12 +98,9 @@ fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> 
         world.inflict(Fault::Restart(first))?;
         world.run_for(Millis(100))?;
         world.inflict(Fault::Restart(second))?;
-        let outcome = run.settle(&mut world)?;
+        let tally = run.settle(&mut world)?;
         assert_eq!(slot_epoch(&world, master), before, "it has never been replaced");
-        assert!(
-            outcome.losses.restarted > 0 && outcome.losses.lost() == outcome.losses.restarted,
-            "{outcome:?}"
-        );
+        assert!(tally.get(LOST) > 0 && tally.get(LOST) == tally.get(LOST_IN_RESTART), "{tally}");
     }
     Ok(())
 }

@@ -32,6 +32,8 @@ pub(crate) struct Setting {
     pub(crate) timeout: Millis,
     /// The cluster is what files say; otherwise it is formed by orders.
     pub(crate) from_files: bool,
+    /// One member lies: see [`hostile`](crate::hostile).
+    pub(crate) has_liar: bool,
     pub(crate) clients: usize,
     /// In a run in which a master is cut off with the first client: that master's place, and what makes all of the client's
     /// keys its own.
@@ -106,6 +108,7 @@ impl Setting {
             layout,
             timeout: Millis(rng.between(400, 1500)),
             from_files: rng.chance(75),
+            has_liar: false,
             clients: rng.between(1, 2) as usize,
             cut_off,
             disk: Millis(*rng.pick(&[1, 4, 20, 60]).unwrap_or(&4)),
@@ -138,6 +141,7 @@ impl Setting {
             nodes,
             timeout: Millis(1000),
             from_files: true,
+            has_liar: false,
             clients: 1,
             cut_off: None,
             disk: Millis(20),

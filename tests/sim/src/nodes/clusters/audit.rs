@@ -10,11 +10,11 @@ use node::ClusterView;
 use super::elections::Ballots;
 use super::losses::Custody;
 use super::node_record::NodeRecord;
-use super::stopwatch::Stopwatch;
 use super::wiretap::{Message, SentPacket};
 use super::{EPOCHS_GROW, FAIL_BY_MAJORITY, KEEPS_PROMISES, NEW_EPOCH, ONE_OWNER};
+use crate::Tally;
 use crate::nodes::NodeHost;
-use crate::world::{Conn, HostId, World};
+use crate::world::{HostId, World};
 
 /// Who takes part, and what nodes were told to go by.
 #[derive(Clone, Debug)]
@@ -37,16 +37,13 @@ pub struct Audit {
     pub(super) roster: Roster,
     pub(super) records: Vec<NodeRecord>,
     pub(super) ballots: Ballots,
-    pub(super) stopwatch: Stopwatch,
     pub(super) custody: Custody,
     /// Somebody may take an epoch without votes: an operator is at work.
     unvoted_epochs: bool,
     /// Who has claimed slots in an epoch.
     claims: BTreeMap<Epoch, BTreeSet<NodeId>>,
-    /// Epochs that two masters have claimed.
-    collisions: BTreeSet<Epoch>,
-    /// How often somebody was called dead by somebody else who had found out.
-    failures: u64,
+    /// What has happened so far.
+    pub tally: Tally,
     newest_voter: Option<(HostId, Stage)>,
 }
 
@@ -63,23 +60,18 @@ impl Audit {
     /// Begins to look at these hosts, and makes what it sees a rule of the world. `unvoted_epochs`: epochs may be taken without
     /// votes.
     pub fn watch(world: &mut World<'_>, roster: Roster, unvoted_epochs: bool) -> Rc<RefCell<Audit>> {
-        let records = roster.nodes.iter().map(|host| NodeRecord::new(*host, world)).collect();
+        let records = roster.nodes.iter().map(|host| NodeRecord::new(*host)).collect();
         let audit = Audit {
             records,
             ballots: Ballots::default(),
-            stopwatch: Stopwatch::new(roster.clients.len()),
             custody: Custody::new(roster.clients.len()),
             roster,
             unvoted_epochs,
             claims: BTreeMap::new(),
-            collisions: BTreeSet::new(),
-            failures: 0,
+            tally: Tally::default(),
             newest_voter: None,
         };
-        let audit = Rc::new(RefCell::new(audit));
-        let shared = Rc::clone(&audit);
-        world.always(move |world| shared.borrow_mut().check(world));
-        audit
+        world.always_with(audit, Audit::check)
     }
 
     /// From now on epochs may be taken without votes, or may not.
@@ -97,16 +89,6 @@ impl Audit {
         self.newest_voter.is_some()
     }
 
-    /// How many epochs two masters have claimed.
-    pub fn collisions(&self) -> u64 {
-        self.collisions.len() as u64
-    }
-
-    /// How often a node has found out by counting that another one has failed.
-    pub fn failures(&self) -> u64 {
-        self.failures
-    }
-
     /// The node of this id.
     pub fn host_of(&self, id: NodeId) -> Option<HostId> {
         self.records.iter().find(|record| record.id == Some(id)).map(|record| record.host)
@@ -115,32 +97,22 @@ impl Audit {
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
         let id = world.last_stepped();
         if let Some(place) = self.roster.clients.iter().position(|client| *client == id) {
-            self.stopwatch.note_writes(world, place, id);
             self.custody.note_writes(world, &self.roster.nodes, place, id);
             return Ok(());
         }
-        if self.roster.liar == Some(id) {
-            return Ok(());
-        }
-        let Some(place) = self.records.iter().position(|record| record.host == id) else { return Ok(()) };
-        self.check_node(world, place)
-            .map_err(|broken| Broken::new(broken.rule, format!("{}: {}", world.name(id), broken.detail)))
-    }
-
-    fn check_node(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
-        let host = self.records[place].host;
-        let Some(node) = world.get::<NodeHost>(host) else { return Ok(()) };
+        let place = self.records.iter().position(|record| record.host == id);
+        let Some(place) = place.filter(|_| self.roster.liar != Some(id)) else { return Ok(()) };
+        let Some(node) = world.get::<NodeHost>(id) else { return Ok(()) };
         let Some(view) = node.node().cluster_view() else { return Ok(()) };
         self.begin_process(world, place, &view)?;
         self.look_into(world, place, &view)?;
-        let Some(wiretap) = node.wiretap() else { return Ok(()) };
+        let Some(wiretap) = &node.wiretap else { return Ok(()) };
         let record = &mut self.records[place];
-        record.note_ballots(world, wiretap.ballots());
-        let from = std::mem::replace(&mut record.packets_seen, wiretap.sent().len());
-        for packet in &wiretap.sent()[from..] {
+        record.note_ballots(world, &wiretap.ballots);
+        let from = std::mem::replace(&mut record.packets_seen, wiretap.sent.len());
+        for packet in &wiretap.sent[from..] {
             self.hear(world, place, &view, packet)?;
         }
-        self.records[place].looked_at = world.now();
         Ok(())
     }
 
@@ -157,7 +129,7 @@ impl Audit {
         }
         if record.starts > 0 {
             let died = world.died_at(record.host).unwrap_or(world.now());
-            self.custody.process_began_anew(record.host, died);
+            self.custody.note_end(record.host, died);
         }
         let record = &mut self.records[place];
         if record.id.is_some_and(|id| id != view.me()) {
@@ -211,9 +183,8 @@ impl Audit {
         match (was.0, record.is_master) {
             (false, true) if !myself.slots().is_empty() && self.roster.liar.is_none() => {
                 self.check_winner(world, place, view, was.1)?;
-                self.stopwatch.note_promotion(now, was.1.and_then(|id| self.host_of(id)));
             }
-            (true, false) => self.custody.left_office(self.records[place].host, now),
+            (true, false) => self.custody.note_end(self.records[place].host, now),
             _ => {}
         }
         let record = &mut self.records[place];
@@ -262,7 +233,7 @@ impl Audit {
         if !packet.master {
             record.followed = record.followed.max(packet.config_epoch);
         }
-        if !packet.master || packet.slots.is_empty() {
+        if !packet.master || packet.slots == 0 {
             return Ok(());
         }
         let epoch = packet.config_epoch;
@@ -273,7 +244,7 @@ impl Audit {
         // epoch than what it owned before.
         let known = record.owned.max(record.followed);
         if epoch <= known && !record.has_owned(epoch) {
-            let detail = format!("it claims {:?} in {epoch}, and knew of {known}", packet.slots);
+            let detail = format!("it claims {} slots in {epoch}, and knew of {known}", packet.slots);
             return Err(Broken::new(NEW_EPOCH, detail));
         }
         record.owned = record.owned.max(epoch);
@@ -283,7 +254,7 @@ impl Audit {
         if !is_new || claimants.len() < 2 {
             return Ok(());
         }
-        self.collisions.insert(epoch);
+        self.tally.count("epochs with two masters", u64::from(claimants.len() == 2));
         let elected = claimants.iter().filter(|id| self.ballots.has_asked(epoch, **id)).count();
         if (elected > 1 || !self.unvoted_epochs) && !self.ballots.is_miscounted(epoch) {
             let names: Vec<&str> = claimants.iter().map(|id| id.short()).collect();
@@ -306,7 +277,7 @@ impl Audit {
         let now = world.now();
         let record = &mut self.records[place];
         if record.announced.insert(about, now).is_none_or(|before| now.since(before) > Millis(100)) {
-            self.failures += 1;
+            self.tally.count("FAIL flags announced", 1);
         }
         let oldest = Millis(now.0.saturating_sub(self.roster.timeout.0 * 2 + self.roster.memory.0));
         let holds = |record: &&NodeRecord| record.held_down.get(&about).is_some_and(|at| *at >= oldest);
@@ -319,12 +290,9 @@ impl Audit {
         if agree < needed {
             let name = self.host_of(about).map_or("somebody", |host| world.name(host));
             let detail =
-                format!("{name} is called dead, and {agree} of {needed} masters have held it for that");
+                format!("{name} is flagged FAIL, but only {agree} of {needed} masters considered it down");
             return Err(Broken::new(FAIL_BY_MAJORITY, detail));
         }
         Ok(())
     }
 }
-
-/// What was told last on each connection.
-pub(super) type Said = BTreeMap<Conn, Epoch>;

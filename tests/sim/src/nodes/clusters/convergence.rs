@@ -4,7 +4,7 @@ use core_types::{Epoch, NodeId, Role, Slot, SlotSet};
 use node::ClusterView;
 use node::layers::one_replica::LinkState;
 
-use crate::nodes::{digest, rules};
+use crate::nodes::rules;
 use crate::world::{HostId, World};
 
 /// A master, its slots, and who follows it.
@@ -29,13 +29,11 @@ pub struct Shard {
 pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String> {
     let mut views: Vec<(HostId, ClusterView<'_>)> = Vec::new();
     for id in nodes {
-        let view = rules::node(world, *id).and_then(|node| node.cluster_view());
+        let view = rules::cluster_view(world, *id);
         views.push((*id, view.ok_or_else(|| format!("{} is not up", world.name(*id)))?));
     }
-    let name = |id: NodeId| {
-        let host = views.iter().find(|(_, view)| view.me() == id).map(|(host, _)| *host);
-        host.map_or_else(|| id.short().to_string(), |host| world.name(host).to_string())
-    };
+    let host_of = |id: NodeId| views.iter().find(|(_, view)| view.me() == id).map(|(host, _)| *host);
+    let name = |id: NodeId| host_of(id).map_or("an unknown node", |host| world.name(host));
     let (first, reference) = &views[0];
     for (host, view) in &views {
         let who = world.name(*host);
@@ -73,7 +71,6 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
     if reference.assigned() != usize::from(Slot::COUNT) {
         return Err(format!("{} slots have no owner", usize::from(Slot::COUNT) - reference.assigned()));
     }
-    let host_of = |id: NodeId| views.iter().find(|(_, view)| view.me() == id).map(|(host, _)| *host);
     let mut shards: Vec<Shard> = Vec::new();
     for master in reference.members().filter(|member| member.is_master()) {
         let epoch = master.config_epoch();
@@ -109,10 +106,7 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
 
 /// The first replica that does not hold its master's data, if all have arrived; to be asked once nobody writes.
 pub fn unequal(world: &World<'_>, shards: &[Shard]) -> Option<(HostId, HostId)> {
-    let held = |id: HostId| rules::node(world, id).map(|node| digest(node.keyspace()));
-    let pairs = shards.iter().flat_map(|shard| shard.replicas.iter().map(|replica| (shard.master, *replica)));
-    let mut odd = pairs.filter(|(master, replica)| {
-        !rules::is_level(world, *master, *replica) || held(*master) != held(*replica)
-    });
-    odd.next()
+    let mut pairs =
+        shards.iter().flat_map(|shard| shard.replicas.iter().map(|replica| (shard.master, *replica)));
+    pairs.find(|(master, replica)| !rules::in_sync(world, *master, *replica))
 }

@@ -9,6 +9,7 @@ use super::audit::Audit;
 use super::node_record::Stand;
 use super::wiretap::SentPacket;
 use super::{BEST, MAJORITY, ONE_FOR_EACH_MASTER, ONE_VOTE, ONE_WINNER, RANK, RIGHT_TO_ASK, RIGHT_TO_VOTE};
+use crate::Tally;
 use crate::world::{HostId, World};
 
 /// All elections there were.
@@ -31,23 +32,6 @@ struct Winner {
     electorate: BTreeSet<HostId>,
 }
 
-/// What elections there have been.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Elections {
-    /// Requests for votes: one for each node and epoch.
-    pub started: u64,
-    /// Of those, by order of an operator.
-    pub forced: u64,
-    /// Epochs in which more than one node stood.
-    pub contested: u64,
-    /// Of those, epochs that nobody won: the vote was split.
-    pub split: u64,
-    /// Epochs that somebody won.
-    pub won: u64,
-    /// Votes told.
-    pub votes: u64,
-}
-
 impl Ballots {
     /// Have two won this epoch, by votes of different electorates?
     pub(super) fn is_miscounted(&self, epoch: Epoch) -> bool {
@@ -68,22 +52,23 @@ impl Ballots {
 
 impl Audit {
     /// What elections there have been.
-    pub fn elections(&self) -> Elections {
+    pub fn elections(&self) -> Tally {
         let Ballots { asked, votes, winners, .. } = &self.ballots;
-        let contested = asked.iter().filter(|(_, candidates)| candidates.len() > 1);
-        Elections {
-            started: asked.values().map(|candidates| candidates.len() as u64).sum(),
-            forced: asked.values().flat_map(BTreeMap::values).filter(|forced| **forced).count() as u64,
-            contested: contested.clone().count() as u64,
-            split: contested.filter(|(epoch, _)| !winners.contains_key(epoch)).count() as u64,
-            won: winners.len() as u64,
-            votes: votes.len() as u64,
+        let mut tally = Tally::default();
+        for (epoch, candidates) in asked {
+            let (has_rivals, is_won) = (candidates.len() > 1, winners.contains_key(epoch));
+            tally.count("elections begun", candidates.len() as u64);
+            tally.count(
+                "elections begun by order",
+                candidates.values().filter(|forced| **forced).count() as u64,
+            );
+            tally.count("elections won", u64::from(is_won));
+            tally.count("epochs with rivals", u64::from(has_rivals));
+            tally.count("epochs with a split vote", u64::from(has_rivals && !is_won));
+            tally.count("epochs with two winners", u64::from(self.ballots.is_miscounted(*epoch)));
         }
-    }
-
-    /// Epochs that two have won, by votes of different electorates.
-    pub fn miscounted(&self) -> u64 {
-        self.ballots.miscounted.len() as u64
+        tally.count("votes", votes.len() as u64);
+        tally
     }
 
     /// It asks for votes.

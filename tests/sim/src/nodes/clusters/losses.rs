@@ -5,18 +5,18 @@
 //! the slot in a greater epoch): which of the writes that were acknowledged so far does it hold? Those that it holds are
 //! its own from now on; the others are lost there, and why is decided there:
 //!
-//! - [`unreceived`](Losses::unreceived): it was a replica and has taken over. Then the write must lie behind what it had
+//! - *unreceived*: it was a replica and has taken over. Then the write must come after what it had
 //!   received ([`SUCCESSOR`]): both positions are known, and compared where they are of one history.
-//! - [`overruled`](Losses::overruled): whoever acknowledged it did so when another one served the slot already, and it did
+//! - *overruled*: whoever acknowledged it did so when another one served the slot already, and it did
 //!   not know. Or an operator has given the slot to somebody else, or has said whose epoch is greater.
-//! - [`restarted`](Losses::restarted): it began anew, and had been alive when the write was sent.
+//! - *restarted*: it began anew, and had been alive when the write was sent.
 //!
 //! Nobody hears of a takeover before the disk has it. A process that dies before that has never served: when the node begins
 //! anew and does not know of it, all is as if there had been none.
 //!
 //! A write that was there when its present owner began, or that the present owner has acknowledged itself, can't be gone
 //! at the end ([`EXPLAINED`]). With one exception. The keys of a slot on the move are in two places, and nobody has them
-//! all; what is missed there is [`moved`](Losses::moved) if one of those who had a part in it has been replaced or has begun
+//! all; what is missed there is *moved* if one of those who had a part in it has been replaced or has begun
 //! anew since the write.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,45 +26,14 @@ use node::ClusterView;
 
 use super::convergence::Shard;
 use super::{Audit, ClusterClient, EXPLAINED, SUCCESSOR};
+use crate::Tally;
 use crate::nodes::rules;
 use crate::world::{HostId, World};
 
-/// Writes, as clients saw them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Losses {
-    /// Acknowledged writes.
-    pub acknowledged: u64,
-    /// Lost: when a replica took over it had not received them.
-    pub unreceived: u64,
-    /// Of those, how many were seen to lie behind what it had received. The others are of another history than its own.
-    pub behind: u64,
-    /// Lost: whoever acknowledged them had been replaced, and did not know; or an operator has decided so.
-    pub overruled: u64,
-    /// Lost: whoever acknowledged them began anew without them.
-    pub restarted: u64,
-    /// Lost: their slot was moved, and one of those who had a part in it was replaced or began anew.
-    pub moved: u64,
-}
-
-impl Losses {
-    /// All that were lost.
-    pub fn lost(&self) -> u64 {
-        self.unreceived + self.overruled + self.restarted + self.moved
-    }
-
-    /// Both together.
-    #[must_use]
-    pub fn plus(self, other: Losses) -> Losses {
-        Losses {
-            acknowledged: self.acknowledged + other.acknowledged,
-            unreceived: self.unreceived + other.unreceived,
-            behind: self.behind + other.behind,
-            overruled: self.overruled + other.overruled,
-            restarted: self.restarted + other.restarted,
-            moved: self.moved + other.moved,
-        }
-    }
-}
+/// In a [`Tally`]: acknowledged writes that are gone, whatever the reason.
+pub const LOST: &str = "writes lost";
+/// Those of them that a node acknowledged before it restarted without them.
+pub const LOST_IN_RESTART: &str = "writes lost in a restart";
 
 /// Who serves what, and what became of each write.
 #[derive(Debug, Default)]
@@ -153,12 +122,9 @@ impl Custody {
         }
     }
 
-    pub(super) fn process_began_anew(&mut self, host: HostId, died: Millis) {
-        self.ends.insert(host, died);
-    }
-
-    pub(super) fn left_office(&mut self, host: HostId, now: Millis) {
-        self.ends.insert(host, now);
+    /// A node has died or stopped being a master at this time.
+    pub(super) fn note_end(&mut self, host: HostId, at: Millis) {
+        self.ends.insert(host, at);
     }
 
     /// A client has had answers.
@@ -358,27 +324,27 @@ impl Audit {
     ///
     /// # Errors
     /// If one is gone and no event has lost it.
-    pub fn count_losses(&self, world: &World<'_>, shards: &[Shard]) -> Result<Losses, Broken> {
-        let mut losses = Losses::default();
+    pub fn count_losses(&self, world: &World<'_>, shards: &[Shard]) -> Result<Tally, Broken> {
+        let mut tally = Tally::default();
         for (id, writes) in self.roster.clients.iter().zip(&self.custody.writes) {
             let Some(client) = world.get::<ClusterClient>(*id) else { continue };
             for fate in writes {
-                losses.acknowledged += 1;
+                tally.count("writes acknowledged", 1);
                 let key = client.key(fate.number);
                 let owner = shards.iter().find(|shard| shard.slots.contains(fate.slot));
                 if owner.is_some_and(|shard| has(world, shard.master, &key)) {
                     continue;
                 }
-                match (self.custody.travels.get(&fate.slot), fate.lost) {
+                let reason = match (self.custody.travels.get(&fate.slot), fate.lost) {
                     (Some(travellers), _) if self.custody.has_any_ended(travellers, fate) => {
-                        losses.moved += 1;
+                        "writes lost while their slot moved"
                     }
-                    (_, Some(Loss::Unreceived { behind })) => {
-                        losses.unreceived += 1;
-                        losses.behind += u64::from(behind);
+                    (_, Some(Loss::Unreceived { behind: true })) => {
+                        "writes lost after the successor's offset"
                     }
-                    (_, Some(Loss::Overruled)) => losses.overruled += 1,
-                    (_, Some(Loss::Restarted)) => losses.restarted += 1,
+                    (_, Some(Loss::Unreceived { behind: false })) => "writes lost in another history",
+                    (_, Some(Loss::Overruled)) => "writes lost with an overruled owner",
+                    (_, Some(Loss::Restarted)) => LOST_IN_RESTART,
                     (travellers, None) => {
                         let server = self.custody.servers[fate.slot.index()];
                         let name = |host: Option<HostId>| host.map_or("nobody", |host| world.name(host));
@@ -392,10 +358,12 @@ impl Audit {
                         );
                         return Err(Broken::new(EXPLAINED, detail));
                     }
-                }
+                };
+                tally.count(LOST, 1);
+                tally.count(reason, 1);
             }
         }
-        Ok(losses)
+        Ok(tally)
     }
 }
 

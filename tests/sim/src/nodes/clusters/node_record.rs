@@ -6,24 +6,23 @@ use core_types::{Broken, Epoch, Millis, NodeId};
 use node::ClusterView;
 
 use super::NEW_EPOCH;
-use super::audit::Said;
-use super::ballot_recorder::Ballot;
+use super::wiretap::Ballot;
 use crate::nodes::NodeHost;
-use crate::world::{HostId, World};
+use crate::world::{Conn, HostId, World};
 
 /// A replica looks at its rank so often at least, and is late when it stands still.
 const LOOK: Millis = Millis(400);
 
 /// What was last seen of a node, and all that it has promised.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct NodeRecord {
     pub(super) host: HostId,
     pub(super) id: Option<NodeId>,
     pub(super) starts: u32,
     /// How much of what it has told was looked at.
     pub(super) packets_seen: usize,
-    pub(super) said: Said,
-    pub(super) looked_at: Millis,
+    /// The current epoch that it told last on each connection.
+    pub(super) said: BTreeMap<Conn, Epoch>,
     pub(super) current_epoch: Epoch,
     pub(super) last_vote: Epoch,
     /// The greatest epoch in which it has asked for votes or owned slots, and told it. Kept across crashes, as is what
@@ -63,7 +62,8 @@ pub(super) struct NodeRecord {
     pub(super) ballots: BTreeMap<Epoch, (Millis, Ballot)>,
     /// When it voted for a replica of a master, by its clock.
     pub(super) helped: BTreeMap<NodeId, Millis>,
-    clock: (Millis, Millis),
+    /// The error of its clock when the process began.
+    clock_error: i64,
 }
 
 /// A replica began to take its master for failed.
@@ -86,37 +86,8 @@ pub(super) struct Stand {
 }
 
 impl NodeRecord {
-    pub(super) fn new(host: HostId, world: &World<'_>) -> NodeRecord {
-        NodeRecord {
-            host,
-            id: None,
-            starts: 0,
-            packets_seen: 0,
-            said: Said::new(),
-            looked_at: world.now(),
-            current_epoch: Epoch(0),
-            last_vote: Epoch(0),
-            promised: Epoch(0),
-            voted: Epoch(0),
-            owned: Epoch(0),
-            owns: Vec::new(),
-            followed: Epoch(0),
-            is_master: false,
-            master: None,
-            size: 0,
-            held_down: BTreeMap::new(),
-            failed: BTreeMap::new(),
-            verdicts: BTreeMap::new(),
-            announced: BTreeMap::new(),
-            orphaned: None,
-            griefs: Vec::new(),
-            stood: BTreeMap::new(),
-            ranks: Vec::new(),
-            decided: 0,
-            ballots: BTreeMap::new(),
-            helped: BTreeMap::new(),
-            clock: (world.now(), world.clock(host)),
-        }
+    pub(super) fn new(host: HostId) -> NodeRecord {
+        NodeRecord { host, ..NodeRecord::default() }
     }
 
     /// A new process, as it is.
@@ -137,13 +108,12 @@ impl NodeRecord {
         self.griefs.clear();
         self.helped.clear();
         self.decided = 0;
-        self.clock = (world.now(), world.clock(self.host));
+        self.clock_error = world.clock_error(self.host);
     }
 
     /// True as long as nobody has set its clock since the process began.
     pub(super) fn clock_is_true(&self, world: &World<'_>) -> bool {
-        let (then, shown) = self.clock;
-        world.now().since(then) == world.clock(self.host).since(shown)
+        self.clock_error == world.clock_error(self.host)
     }
 
     /// Whom does it hold for down, whom for failed?

@@ -10,8 +10,15 @@ use node::layers::one_replica::LinkState;
 use node::{Node, Watched};
 
 use super::takeover::Stopwatch;
-use super::{EPOCHS_GROW, MAJORITY, NAME, ONE_CLAIM, ONE_LEADER, ONE_VOTE, ONLY_MASTERS, QUORUM, host};
+use super::{EPOCHS_GROW, MAJORITY, NAME, ONE_CLAIM, ONE_LEADER, ONE_VOTE, ONLY_MASTERS, QUORUM};
+use crate::Tally;
+use crate::nodes::{NodeHost, rules};
 use crate::world::{HostId, World};
+
+/// Nothing that was said takes longer than this to arrive.
+const MEMORY: Millis = Millis::from_secs(10);
+
+const SWITCHES: &str = "changes of master seen by a sentinel";
 
 /// Who takes part, and what a sentinel was told to go by.
 #[derive(Clone, Debug)]
@@ -23,20 +30,18 @@ pub struct Roster {
     /// The `replica-priority` of each of those.
     pub priorities: Vec<u32>,
     /// The client.
-    pub client: Option<HostId>,
+    pub client: HostId,
     /// The sentinels' rhythm.
     pub periods: Periods,
     /// `down-after-milliseconds`
     pub down_after: Millis,
-    /// Nothing that was said takes longer than this to arrive.
-    pub memory: Millis,
     /// How many sentinels must agree.
     pub quorum: usize,
 }
 
 /// What was last seen of a sentinel.
-#[derive(Debug)]
-pub(super) struct SentinelRecord {
+#[derive(Debug, Default)]
+struct SentinelRecord {
     host: HostId,
     id: Option<RunId>,
     starts: u32,
@@ -49,11 +54,10 @@ pub(super) struct SentinelRecord {
     current_epoch: Epoch,
     /// When it last held a master for down, by its address.
     held_down: BTreeMap<String, Millis>,
-    clock: Option<(Millis, Millis)>,
 }
 
 /// What was last seen of a node that is watched.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct NodeRecord {
     host: HostId,
     starts: u32,
@@ -62,22 +66,6 @@ pub(super) struct NodeRecord {
     /// Since when a replica that was once online has not been.
     pub(super) apart_since: Option<Millis>,
     was_online: bool,
-    clock: Option<(Millis, Millis)>,
-}
-
-/// What elections there have been.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Elections {
-    /// Epochs in which somebody stood.
-    pub epochs: u64,
-    /// Of those, epochs in which more than one did.
-    pub contested: u64,
-    /// Of those, epochs that had no leader: the vote was split.
-    pub split: u64,
-    /// Epochs that had a leader.
-    pub won: u64,
-    /// Votes told.
-    pub votes: u64,
 }
 
 /// What has been seen so far. Shared with the world, which checks it after every step.
@@ -90,52 +78,18 @@ pub struct Audit {
     candidates: BTreeMap<Epoch, BTreeSet<usize>>,
     leaders: BTreeMap<Epoch, usize>,
     claims: BTreeMap<Epoch, (Endpoint, usize)>,
-    switches: u64,
+    /// What has happened so far, except for the [`elections`](Audit::elections).
+    pub tally: Tally,
     pub(super) stopwatch: Stopwatch,
     newest_voter: Option<HostId>,
-}
-
-/// True as long as nobody has set the clock since it was first looked at.
-fn clock_is_true(clock: Option<(Millis, Millis)>, world: &World<'_>, host: HostId) -> bool {
-    clock.is_some_and(|(then, shown)| world.now().since(then) == world.clock(host).since(shown))
-}
-
-impl SentinelRecord {
-    pub(super) fn clock_is_true(&self, world: &World<'_>) -> bool {
-        clock_is_true(self.clock, world, self.host)
-    }
-}
-
-impl NodeRecord {
-    pub(super) fn clock_is_true(&self, world: &World<'_>) -> bool {
-        clock_is_true(self.clock, world, self.host)
-    }
 }
 
 impl Audit {
     /// Begins to look at these hosts, and makes what it sees a rule of the world.
     pub fn watch(world: &mut World<'_>, roster: Roster) -> Rc<RefCell<Audit>> {
-        let sentinels = roster.sentinels.iter().map(|host| SentinelRecord {
-            host: *host,
-            id: None,
-            starts: 0,
-            events: 0,
-            votes: 0,
-            attempt: None,
-            chosen: false,
-            config_epoch: Epoch(0),
-            current_epoch: Epoch(0),
-            held_down: BTreeMap::new(),
-            clock: Some((world.now(), world.clock(*host))),
-        });
-        let nodes = roster.nodes.iter().map(|host| NodeRecord {
-            host: *host,
-            starts: 0,
-            run_ids: BTreeSet::new(),
-            apart_since: None,
-            was_online: false,
-            clock: Some((world.now(), world.clock(*host))),
-        });
+        let sentinels =
+            roster.sentinels.iter().map(|&host| SentinelRecord { host, ..SentinelRecord::default() });
+        let nodes = roster.nodes.iter().map(|&host| NodeRecord { host, ..NodeRecord::default() });
         let audit = Audit {
             sentinels: sentinels.collect(),
             nodes: nodes.collect(),
@@ -144,14 +98,11 @@ impl Audit {
             candidates: BTreeMap::new(),
             leaders: BTreeMap::new(),
             claims: BTreeMap::new(),
-            switches: 0,
+            tally: Tally::default(),
             stopwatch: Stopwatch::default(),
             newest_voter: None,
         };
-        let audit = Rc::new(RefCell::new(audit));
-        let shared = Rc::clone(&audit);
-        world.always(move |world| shared.borrow_mut().check(world));
-        audit
+        world.always_with(audit, Audit::check)
     }
 
     /// The sentinel that has just told its vote in an epoch for the first time; asked for once.
@@ -166,29 +117,29 @@ impl Audit {
 
     /// How often a sentinel has switched to another master, whoever it was.
     pub fn switches(&self) -> u64 {
-        self.switches
+        self.tally.get(SWITCHES)
     }
 
     /// What elections there have been.
-    pub fn elections(&self) -> Elections {
-        let contested = self.candidates.iter().filter(|(_, candidates)| candidates.len() > 1);
-        Elections {
-            epochs: self.candidates.len() as u64,
-            contested: contested.clone().count() as u64,
-            split: contested.filter(|(epoch, _)| !self.leaders.contains_key(epoch)).count() as u64,
-            won: self.leaders.len() as u64,
-            votes: self.votes.len() as u64,
+    pub fn elections(&self) -> Tally {
+        let mut tally = Tally::default();
+        for (epoch, candidates) in &self.candidates {
+            let (has_rivals, is_won) = (candidates.len() > 1, self.leaders.contains_key(epoch));
+            tally.count("epochs with an election", 1);
+            tally.count("epochs with a leader", u64::from(is_won));
+            tally.count("epochs with rivals", u64::from(has_rivals));
+            tally.count("epochs with a split vote", u64::from(has_rivals && !is_won));
         }
+        tally.count("votes", self.votes.len() as u64);
+        tally
     }
 
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
         let id = world.last_stepped();
-        if self.roster.client == Some(id) {
+        if self.roster.client == id {
             self.note_writes(world, id);
         } else if let Some(place) = self.sentinels.iter().position(|record| record.host == id) {
-            self.check_sentinel(world, place).map_err(|broken| {
-                Broken::new(broken.rule, format!("{}: {}", world.name(id), broken.detail))
-            })?;
+            self.check_sentinel(world, place)?;
         } else if let Some(place) = self.nodes.iter().position(|node_record| node_record.host == id) {
             self.look_at_node(world, place);
         }
@@ -204,7 +155,7 @@ impl Audit {
 
     fn look_at_node(&mut self, world: &World<'_>, place: usize) {
         let node_record = &mut self.nodes[place];
-        let Some(node) = host(world, node_record.host).map(super::NodeHost::node) else { return };
+        let Some(node) = rules::node(world, node_record.host) else { return };
         if node_record.starts != world.starts(node_record.host) {
             node_record.starts = world.starts(node_record.host);
             node_record.run_ids.insert(node.run_id().to_string());
@@ -220,7 +171,7 @@ impl Audit {
     }
 
     fn check_sentinel(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
-        let Some(host) = host(world, self.sentinels[place].host) else { return Ok(()) };
+        let Some(host) = world.get::<NodeHost>(self.sentinels[place].host) else { return Ok(()) };
         let Some(sentinel_tap) = host.sentinel_tap() else { return Ok(()) };
         let node = host.node();
         self.begin_process(world, place, node)?;
@@ -292,8 +243,7 @@ impl Audit {
                 self.candidates.entry(epoch).or_default().insert(place);
             }
             if just_chosen {
-                let record = &self.sentinels[place];
-                self.check_choice(world, record.host, record, watched)?;
+                self.check_choice(world, self.sentinels[place].host, watched)?;
             }
         }
         let record = &mut self.sentinels[place];
@@ -312,18 +262,14 @@ impl Audit {
     }
 
     fn note_vote(&mut self, place: usize, epoch: Epoch, candidate: RunId) -> Result<(), Broken> {
-        let mut new = false;
-        let before = *self.votes.entry((epoch, place)).or_insert_with(|| {
-            new = true;
-            candidate
-        });
+        if !self.votes.contains_key(&(epoch, place)) {
+            self.newest_voter = Some(self.sentinels[place].host);
+        }
+        let before = *self.votes.entry((epoch, place)).or_insert(candidate);
         if before != candidate {
             let detail =
                 format!("in epoch {epoch} for {}, and then for {}", before.short(), candidate.short());
             return Err(Broken::new(ONE_VOTE, detail));
-        }
-        if new {
-            self.newest_voter = Some(self.sentinels[place].host);
         }
         Ok(())
     }
@@ -341,7 +287,7 @@ impl Audit {
             ["+odown", "master", _, ip, ..] => self.check_agreement(world, place, ip)?,
             ["+odown", ..] => return Err(Broken::new(ONLY_MASTERS, event)),
             ["+switch-master", _, from, ..] => {
-                self.switches += 1;
+                self.tally.count(SWITCHES, 1);
                 // Who leads has made this configuration; the others have been told of it.
                 let record = &self.sentinels[place];
                 if self.leaders.get(&record.config_epoch) == Some(&place) {
@@ -371,16 +317,16 @@ impl Audit {
     }
 
     /// It holds the master at `ip` for objectively down. Have enough others held it for down themselves? What they
-    /// said may be old by now, and may have been about an earlier master, but not by more than `memory`.
+    /// said may be old by now, and may have been about an earlier master, but not by more than [`MEMORY`].
     fn check_agreement(&self, world: &World<'_>, place: usize, ip: &str) -> Result<(), Broken> {
-        let oldest = Millis(world.now().0.saturating_sub(self.roster.memory.0));
+        let oldest = Millis(world.now().0.saturating_sub(MEMORY.0));
         let agrees = |record: &&SentinelRecord| {
             record.held_down.contains_key(ip) || record.held_down.values().any(|at| *at >= oldest)
         };
         let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
         let count = 1 + others.map(|(_, record)| record).filter(agrees).count();
         if count < self.roster.quorum || !self.sentinels[place].held_down.contains_key(ip) {
-            let detail = format!("{count} of {} have held {ip} for down", self.roster.quorum);
+            let detail = format!("{count} of {} have considered {ip} down", self.roster.quorum);
             return Err(Broken::new(QUORUM, detail));
         }
         Ok(())

@@ -5,8 +5,9 @@ use std::cmp::Reverse;
 use core_types::{Broken, Millis};
 use node::{Watched, WatchedReplica};
 
-use super::audit::{Audit, SentinelRecord};
-use super::{BEST, LEGAL, host};
+use super::audit::Audit;
+use super::{BEST, LEGAL};
+use crate::nodes::rules;
 use crate::world::{HostId, World};
 
 /// A node's clock counts a lost link in whole seconds, and its `INFO` is a little old when it is read.
@@ -18,7 +19,6 @@ impl Audit {
         &self,
         world: &World<'_>,
         sentinel: HostId,
-        record: &SentinelRecord,
         watched: &Watched<'_>,
     ) -> Result<(), Broken> {
         let Some(chosen) = watched.promoted() else { return Ok(()) };
@@ -27,10 +27,8 @@ impl Audit {
             return Err(Broken::new(LEGAL, format!("{chosen} is no replica")));
         };
         let now = world.clock(sentinel);
-        if let Some(why) = self.objection(now, watched, replica) {
-            return Err(Broken::new(LEGAL, format!("{chosen} was chosen: {why}")));
-        }
-        if let Some(why) = self.truth_against(world, now, watched, replica, record) {
+        let objection = self.objection(now, watched, replica);
+        if let Some(why) = objection.or_else(|| self.truth_against(world, sentinel, watched, replica)) {
             return Err(Broken::new(LEGAL, format!("{chosen} was chosen: {why}")));
         }
         let rank = |replica: &WatchedReplica| {
@@ -75,10 +73,9 @@ impl Audit {
     fn truth_against(
         &self,
         world: &World<'_>,
-        now: Millis,
+        sentinel: HostId,
         watched: &Watched<'_>,
         replica: &WatchedReplica,
-        record: &SentinelRecord,
     ) -> Option<String> {
         let place = self.roster.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
         // A master's `INFO` says nothing of its priority. An old one that is back counts as 100 until it is a replica,
@@ -87,10 +84,11 @@ impl Audit {
             return Some("its priority is 0, in truth".into());
         }
         let apart = world.now().since(self.nodes[place].apart_since?);
-        let down = watched.down_since().map_or(Millis::ZERO, |since| now.since(since));
+        let down = watched.down_since().map_or(Millis::ZERO, |since| world.clock(sentinel).since(since));
         let old = Millis(self.roster.periods.ping.0 * 5).max(Millis(self.roster.periods.info.0 * 3));
         let limit = down + Millis(self.roster.down_after.0 * 10) + old + SLACK;
-        let clocks_tell = record.clock_is_true(world) && self.nodes[place].clock_is_true(world);
+        let clocks_tell =
+            world.clock_error(sentinel) == 0 && world.clock_error(self.roster.nodes[place]) == 0;
         let lost = format!("it lost its master {apart} ago, in truth; the limit is {limit}");
         (clocks_tell && apart > limit).then_some(lost)
     }
@@ -103,6 +101,6 @@ impl Audit {
         if believed.as_ref().is_some_and(|id| known.contains(id)) {
             return believed;
         }
-        host(world, self.roster.nodes[place]).map(|host| host.node().run_id().to_string())
+        rules::node(world, self.roster.nodes[place]).map(|node| node.run_id().to_string())
     }
 }

@@ -6,15 +6,6 @@ use super::Audit;
 use crate::nodes::SentinelClient;
 use crate::world::{HostId, World};
 
-/// One change of master that a death has caused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Takeover {
-    /// From the death to the leader's `+switch-master`.
-    pub switched: Millis,
-    /// From the death to the first write that another master has accepted.
-    pub written: Millis,
-}
-
 /// A death that is being watched.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Death {
@@ -28,15 +19,14 @@ pub(super) struct Death {
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
     death: Option<Death>,
-    done: Vec<Takeover>,
     /// How many of the client's acknowledged writes have been looked at.
     read: usize,
 }
 
 impl Audit {
-    /// Times that were measured, in order.
-    pub fn takeovers(&self) -> &[Takeover] {
-        &self.stopwatch.done
+    /// How many deaths of a master have ended with a write to another master.
+    pub fn takeovers(&self) -> u64 {
+        self.tally.get("failovers")
     }
 
     /// Has the master died? `at`: where the newest configuration says it is.
@@ -81,7 +71,9 @@ impl Audit {
     fn close_watch(&mut self) {
         let watch = &mut self.stopwatch;
         if let Some(Death { at, switched: Some(switched), written: Some(written), .. }) = watch.death {
-            watch.done.push(Takeover { switched: switched.since(at), written: written.since(at) });
+            self.tally.count("failovers", 1);
+            self.tally.sample("from a master's death to +switch-master, ms", switched.since(at).0);
+            self.tally.sample("from a master's death to the next write, ms", written.since(at).0);
             watch.death = None;
         }
     }

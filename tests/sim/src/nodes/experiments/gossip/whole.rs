@@ -92,6 +92,6 @@ impl Mortal for Whole {
 
     fn views_of(&self, node: usize) -> impl Iterator<Item = MemberView<'_>> {
         let (world, id) = (&self.group.world, self.layout.0[node].id);
-        world.hosts().filter_map(move |host| rules::node(world, host)?.cluster_view()?.member(id))
+        world.hosts().filter_map(move |host| rules::cluster_view(world, host)?.member(id))
     }
 }

@@ -1,52 +1,52 @@
 //! Nodes with a known wrong answer, each of which the family must catch: `cargo test -p sim --features switch`.
 
-#[path = "../common/caught.rs"]
-mod caught;
-
 use std::collections::BTreeSet;
 
-use caught::caught;
 use core_types::{Broken, Role};
-use sim::Trace;
+use sim::family::check_caught;
 use sim::nodes::NodeHost;
 use sim::nodes::tamper::{Passing, Way};
+use sim::{Tally, Trace};
 
-use crate::play::play;
+use super::play::play;
 
 const SEEDS: u64 = 300;
 const ONE_DATA_SET: &str = "at one position in a history there is one data set";
 const NOT_AHEAD: &str = "a replica is never ahead of its master";
 const ONLY_WHAT_IT_HAS: &str =
     "a master continues a stream only from bytes it still has, in a history that is its own";
-const ASKS_BEHIND_APPLIED: &str =
-    "a replica asks for the byte behind the last one it has applied, in its own history";
+const ASKS_FOR_NEXT_BYTE: &str =
+    "a replica asks for the byte after the last one it has applied, in its own history";
 const WAIT_IS_TRUE: &str = "when WAIT says n, n replicas have applied the write";
 const LEVEL: &str = "after all is repaired, offsets become equal";
 
-fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
-    play(seed, trace, |_, node| node).map(|(steps, _)| steps)
+fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
+    play(seed, trace, |node| node)
 }
 
 #[test]
 fn a_promoted_replica_that_keeps_the_old_id_without_an_end_is_caught() {
-    caught(&["3.6/keeps-the-old-name"], SEEDS, &[ONLY_WHAT_IT_HAS, ONE_DATA_SET, NOT_AHEAD], any_run);
+    check_caught(
+        &["3.6/keeps-the-old-name"],
+        0..SEEDS,
+        &[ONLY_WHAT_IT_HAS, ONE_DATA_SET, NOT_AHEAD],
+        any_run,
+    );
 }
 
 #[test]
 fn a_replica_that_resumes_behind_what_it_received_is_caught() {
-    caught(
+    check_caught(
         &["2.4/asks-behind-what-it-received", "3.7/offers-what-it-has-received"],
-        SEEDS,
-        &[ASKS_BEHIND_APPLIED],
+        0..SEEDS,
+        &[ASKS_FOR_NEXT_BYTE],
         any_run,
     );
 }
 
 #[test]
 fn a_middle_node_that_adds_a_ping_of_its_own_is_caught() {
-    caught(&[], SEEDS, &[NOT_AHEAD, ONE_DATA_SET], |seed, trace| {
-        play(seed, trace, |_, node| adds_pings(node)).map(|(steps, _)| steps)
-    });
+    check_caught(&[], 0..SEEDS, &[NOT_AHEAD, ONE_DATA_SET], |seed, trace| play(seed, trace, adds_pings));
 }
 
 /// Adds them on the wire. With the wrong answer of 3.5, the node's own invariants would end the run before the ledger could.
@@ -67,15 +67,15 @@ fn adds_pings(node: NodeHost) -> NodeHost {
 
 #[test]
 fn a_hole_in_the_stream_is_caught() {
-    caught(&["1.4/lost-while-sending"], SEEDS, &[ONE_DATA_SET, LEVEL, ASKS_BEHIND_APPLIED], any_run);
+    check_caught(&["1.4/lost-while-sending"], 0..SEEDS, &[ONE_DATA_SET, LEVEL, ASKS_FOR_NEXT_BYTE], any_run);
 }
 
 #[test]
 fn a_master_that_continues_beyond_the_shared_history_is_caught() {
-    caught(&["2.3/earlier-name-has-no-end"], SEEDS, &[ONLY_WHAT_IT_HAS], any_run);
+    check_caught(&["2.3/earlier-name-has-no-end"], 0..SEEDS, &[ONLY_WHAT_IT_HAS], any_run);
 }
 
 #[test]
 fn a_wait_that_counts_replicas_without_the_write_is_caught() {
-    caught(&["2.7/attached-is-enough"], SEEDS, &[WAIT_IS_TRUE], any_run);
+    check_caught(&["2.7/attached-is-enough"], 0..SEEDS, &[WAIT_IS_TRUE], any_run);
 }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use core_types::{Broken, Millis, Rng, Slot};
 use node::config::Config;
 use sim::nodes::{BUS_PORT, NodeHost, PORT, config, rules};
-use sim::{FaultMix, FaultPlan, HostId, Profile, Trace, World, family};
+use sim::{FaultMix, FaultPlan, HostId, Profile, Tally, Trace, World, family};
 
 const NODES: usize = 6;
 const SEEDS: u64 = 60;
@@ -100,98 +100,91 @@ fn epochs_differ(view: &BTreeMap<String, String>) -> bool {
 }
 
 #[test]
-fn six_nodes_meet_by_one_and_agree_on_everything() {
-    let mut world = World::new(11, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
-    let hosts = add_nodes(&mut world, NODES, Millis::from_secs(5));
-    let run = |world: &mut World<'_>| -> Result<(), Broken> {
-        world.start_all()?;
-        meet_all(world, &hosts)?;
-        let view =
-            settle(world, &hosts, Millis::from_secs(10), |view| complete(view) && epochs_differ(view))?;
-        let addresses: BTreeSet<String> =
-            view.values().filter_map(|line| Some(line.split(' ').next()?.to_string())).collect();
-        let expected = hosts.iter().map(|host| format!("{}:{PORT}@{BUS_PORT}", host.ip())).collect();
-        assert_eq!(addresses, expected, "each has learned its own address from the others");
+fn six_nodes_meet_by_one_and_agree_on_everything() -> Result<(), Broken> {
+    let world = &mut World::new(11, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
+    let hosts = add_nodes(world, NODES, Millis::from_secs(5));
+    world.start_all()?;
+    meet_all(world, &hosts)?;
+    let view = settle(world, &hosts, Millis::from_secs(10), |view| complete(view) && epochs_differ(view))?;
+    let addresses: BTreeSet<String> =
+        view.values().filter_map(|line| Some(line.split(' ').next()?.to_string())).collect();
+    let expected = hosts.iter().map(|host| format!("{}:{PORT}@{BUS_PORT}", host.ip())).collect();
+    assert_eq!(addresses, expected, "each has learned its own address from the others");
 
-        // Slots spread, and roles.
-        for (index, range) in ["0 5460", "5461 10922", "10923 16383"].into_iter().enumerate() {
-            world.order(hosts[index], &format!("CLUSTER ADDSLOTSRANGE {range}"))?;
-        }
-        let ids: Vec<String> =
-            hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
-        settle(world, &hosts, Millis::from_secs(10), |view| view[&ids[2]].ends_with("10923-16383"))?;
-        for index in 3..6 {
-            world.order(hosts[index], &format!("CLUSTER REPLICATE {}", ids[index - 3]))?;
-        }
-        let view = settle(world, &hosts, Millis::from_secs(10), |view| {
-            (3..6).all(|index| view[&ids[index]].contains(&format!(" slave {} ", ids[index - 3])))
-        })?;
-        assert!(view[&ids[0]].ends_with(" 0-5460"));
-        for host in &hosts {
-            let info = world.query(*host, "CLUSTER INFO")?;
-            assert!(info.contains("cluster_slots_ok:16384") && info.contains("cluster_size:3"), "{info}");
-        }
+    // Slots spread, and roles.
+    for (index, range) in ["0 5460", "5461 10922", "10923 16383"].into_iter().enumerate() {
+        world.order(hosts[index], &format!("CLUSTER ADDSLOTSRANGE {range}"))?;
+    }
+    let ids: Vec<String> =
+        hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
+    settle(world, &hosts, Millis::from_secs(10), |view| view[&ids[2]].ends_with("10923-16383"))?;
+    for index in 3..6 {
+        world.order(hosts[index], &format!("CLUSTER REPLICATE {}", ids[index - 3]))?;
+    }
+    let view = settle(world, &hosts, Millis::from_secs(10), |view| {
+        (3..6).all(|index| view[&ids[index]].contains(&format!(" slave {} ", ids[index - 3])))
+    })?;
+    assert!(view[&ids[0]].ends_with(" 0-5460"));
+    for host in &hosts {
+        let info = world.query(*host, "CLUSTER INFO")?;
+        assert!(info.contains("cluster_slots_ok:16384") && info.contains("cluster_size:3"), "{info}");
+    }
 
-        // A replica follows its master's data.
-        world.order(hosts[0], "SET {slot-of-the-first-3} value")?;
-        world.order(hosts[1], "SET key value")?;
-        world.run_for(Millis::from_secs(10))?;
-        for index in 0..3 {
-            let (master, replica) = (hosts[index], hosts[index + 3]);
-            let size = world.order(master, "DBSIZE")?;
-            assert_eq!(size, world.order(replica, "DBSIZE")?);
-        }
+    // A replica follows its master's data.
+    world.order(hosts[0], "SET {slot-of-the-first-3} value")?;
+    world.order(hosts[1], "SET key value")?;
+    world.run_for(Millis::from_secs(10))?;
+    for index in 0..3 {
+        let (master, replica) = (hosts[index], hosts[index + 3]);
+        let size = world.order(master, "DBSIZE")?;
+        assert_eq!(size, world.order(replica, "DBSIZE")?);
+    }
 
-        // A restart loses nothing of it.
-        world.inflict(sim::Fault::Kill(hosts[1]))?;
-        world.inflict(sim::Fault::Restart(hosts[1]))?;
-        assert_eq!(settle(world, &hosts, Millis::from_secs(10), complete)?, view);
-        Ok(())
-    };
-    run(&mut world).unwrap_or_else(|broken| panic!("{broken}"));
+    // A restart loses nothing of it.
+    world.inflict(sim::Fault::Kill(hosts[1]))?;
+    world.inflict(sim::Fault::Restart(hosts[1]))?;
+    assert_eq!(settle(world, &hosts, Millis::from_secs(10), complete)?, view);
+    Ok(())
 }
 
 /// Four nodes know each other, and the first has a slot. The third follows the second, which follows the first then.
 #[test]
-fn the_replica_of_a_replica_is_shown_with_two_epochs_as_in_redis() {
-    let mut world = World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
-    let hosts = add_nodes(&mut world, 4, Millis::from_secs(3));
-    let run = |world: &mut World<'_>| -> Result<(), Broken> {
-        world.start_all()?;
-        meet_all(world, &hosts)?;
-        settle(world, &hosts, Millis::from_secs(10), |view| view.len() == 4 && epochs_differ(view))?;
-        world.order(hosts[0], "CLUSTER ADDSLOTS 0")?;
-        // The first one's epoch is to be greater than the second one's was.
-        world.order(hosts[3], "CLUSTER BUMPEPOCH")?;
-        world.run_for(Millis::from_secs(2))?;
-        world.order(hosts[0], "CLUSTER BUMPEPOCH")?;
-        world.run_for(Millis::from_secs(2))?;
-        let ids: Vec<String> =
-            hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
-        let shown = |world: &mut World<'_>, by: HostId, of: usize| -> Result<(String, u64), Broken> {
-            let text = world.query(by, "CLUSTER NODES")?;
-            let line = text.lines().find(|line| line.starts_with(&ids[of])).expect("it is known");
-            let words: Vec<&str> = line.split(' ').collect();
-            Ok((words[3].to_string(), words[6].parse().expect("an epoch")))
-        };
-        let before = [shown(world, hosts[0], 0)?.1, shown(world, hosts[0], 1)?.1];
-        assert!(before[0] > before[1], "{before:?}");
-        for (replica, master) in [(2, 1), (1, 0)] {
-            world.order(hosts[replica], &format!("CLUSTER REPLICATE {}", ids[master]))?;
-            world.run_for(Millis::from_secs(5))?;
-        }
-        world.run_for(Millis::from_secs(60))?;
-        let mut epochs = Vec::new();
-        for host in &hosts {
-            let (master, epoch) = shown(world, *host, 2)?;
-            assert_eq!(master, ids[1], "nobody claims a slot, so nothing makes it look whom it follows");
-            epochs.push(epoch);
-        }
-        assert_eq!(epochs, [before[0], before[1], before[0], before[0]]);
-        // Whatever else is told is the same.
-        settle(world, &hosts, Millis(500), |view| view.len() == 4).map(drop)
+fn the_replica_of_a_replica_is_shown_with_two_epochs_as_in_redis() -> Result<(), Broken> {
+    let world = &mut World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
+    let hosts = add_nodes(world, 4, Millis::from_secs(3));
+    world.start_all()?;
+    meet_all(world, &hosts)?;
+    settle(world, &hosts, Millis::from_secs(10), |view| view.len() == 4 && epochs_differ(view))?;
+    world.order(hosts[0], "CLUSTER ADDSLOTS 0")?;
+    // The first one's epoch is to be greater than the second one's was.
+    world.order(hosts[3], "CLUSTER BUMPEPOCH")?;
+    world.run_for(Millis::from_secs(2))?;
+    world.order(hosts[0], "CLUSTER BUMPEPOCH")?;
+    world.run_for(Millis::from_secs(2))?;
+    let ids: Vec<String> =
+        hosts.iter().map(|host| world.query(*host, "CLUSTER MYID")).collect::<Result<_, _>>()?;
+    let shown = |world: &mut World<'_>, by: HostId, of: usize| -> Result<(String, u64), Broken> {
+        let text = world.query(by, "CLUSTER NODES")?;
+        let line = text.lines().find(|line| line.starts_with(&ids[of])).expect("it is known");
+        let words: Vec<&str> = line.split(' ').collect();
+        Ok((words[3].to_string(), words[6].parse().expect("an epoch")))
     };
-    run(&mut world).unwrap_or_else(|broken| panic!("{broken}"));
+    let before = [shown(world, hosts[0], 0)?.1, shown(world, hosts[0], 1)?.1];
+    assert!(before[0] > before[1], "{before:?}");
+    for (replica, master) in [(2, 1), (1, 0)] {
+        world.order(hosts[replica], &format!("CLUSTER REPLICATE {}", ids[master]))?;
+        world.run_for(Millis::from_secs(5))?;
+    }
+    world.run_for(Millis::from_secs(60))?;
+    let mut epochs = Vec::new();
+    for host in &hosts {
+        let (master, epoch) = shown(world, *host, 2)?;
+        assert_eq!(master, ids[1], "nobody claims a slot, so nothing makes it look whom it follows");
+        epochs.push(epoch);
+    }
+    assert_eq!(epochs, [before[0], before[1], before[0], before[0]]);
+    // Whatever else is told is the same.
+    settle(world, &hosts, Millis(500), |view| view.len() == 4).map(drop)
 }
 
 /// Nodes meet in a random order, own random slots, follow one another, crash, pause, and are cut off from one another
@@ -200,7 +193,7 @@ fn the_replica_of_a_replica_is_shown_with_two_epochs_as_in_redis() {
 /// No slot is given to two nodes. When an operator does that, each of the two may learn from a third node that the slot is
 /// the other's, and then neither names it. Packets say what a node has and never what it has no more: all others go on
 /// naming one of the two, and which one is a matter of what they heard; in Redis as here, until somebody claims the slot.
-fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
+fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let profile = Profile {
         latency: (Millis(1), Millis(rng.between(1, 40))),
@@ -256,12 +249,12 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
         give_again(&mut world, *host, slots)?;
     }
     settle(&mut world, &hosts, Millis::from_secs(120), |view| complete(view) && epochs_differ(view))?;
-    Ok(world.steps())
+    Ok(Tally::of(&world))
 }
 
 /// Slots that were given to a master and that it has forgotten in a crash.
 fn give_again(world: &mut World<'_>, host: HostId, given: &BTreeSet<u16>) -> Result<(), Broken> {
-    let view = rules::node(world, host).and_then(|node| node.cluster_view());
+    let view = rules::cluster_view(world, host);
     let Some(myself) = view.as_ref().map(|view| view.myself()).filter(|myself| myself.is_master()) else {
         return Ok(());
     };

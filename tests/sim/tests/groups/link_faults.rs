@@ -4,7 +4,6 @@ use core_types::{Broken, Millis};
 use node::layers::one_replica::LinkState;
 use sim::nodes::stories::master_and_replica;
 use sim::nodes::{Group, NodeHost, config, rules};
-use sim::trace::SvgOptions;
 use sim::{Fault, HostId, Profile, Trace};
 
 /// Plays a script with client, master and replica, and returns its transcript. The book must be able to draw and store any such run.
@@ -14,13 +13,9 @@ fn play(script: impl FnOnce(&mut Group<'_>, [HostId; 3])) -> String {
     group.world.always(move |world| rules::replica_equals_master_at_equal_offset(world, master, replica));
     script(&mut group, hosts);
     drop(group);
-    assert!(!trace.to_svg(&SvgOptions::default()).contains("\n\n"));
+    assert!(!trace.to_svg().contains("\n\n"));
     assert_eq!(Trace::from_json(&trace.to_json()).as_ref(), Ok(&trace));
     trace.to_text()
-}
-
-fn keys(group: &Group<'_>, node: HostId) -> usize {
-    group.get(node).keyspace().len(0)
 }
 
 #[test]
@@ -34,7 +29,7 @@ fn short_partition_costs_no_resynchronisation() {
         assert!(!rules::in_sync(&group.world, master, replica));
         group.inflict(Fault::Heal(master, replica));
         group.wait(5);
-        assert!(rules::in_sync(&group.world, master, replica) && keys(group, replica) == 1);
+        assert!(rules::in_sync(&group.world, master, replica) && group.keys(replica) == 1);
     });
     assert_eq!(text.matches("+FULLRESYNC").count(), 1, "{text}");
 }
@@ -53,7 +48,7 @@ fn partition_longer_than_the_timeout_ends_the_link_and_costs_a_partial_one() {
             rules::in_sync(world, master, replica)
         });
         assert!(settled.is_ok(), "{settled:?}");
-        assert_eq!(keys(group, replica), 1);
+        assert_eq!(group.keys(replica), 1);
     });
     assert_eq!(text.matches("+FULLRESYNC").count(), 1, "{text}");
     assert_eq!(text.matches("+CONTINUE").count(), 1, "the backlog has all that was missed: {text}");
@@ -76,14 +71,14 @@ fn a_replica_keeps_its_data_until_a_whole_snapshot_has_come() {
         group.ask(client, "SET x 1");
         group.start(&[replica]);
         group.wait(2000);
-        assert_eq!(keys(group, replica), 1);
+        assert_eq!(group.keys(replica), 1);
         group.inflict(Fault::Kill(master));
         group.wait(5000);
-        assert_eq!(keys(group, replica), 1, "the master is gone, the copy is not");
+        assert_eq!(group.keys(replica), 1, "the master is gone, the copy is not");
         group.inflict(Fault::Restart(master));
         group.wait(5000);
         assert_eq!(
-            keys(group, replica),
+            group.keys(replica),
             0,
             "the master came back empty, and a replica is a copy of its master"
         );
@@ -122,8 +117,9 @@ fn master_that_dies_amid_the_snapshot_costs_the_replica_nothing() -> Result<(), 
     group.wait(2);
     group.inflict(Fault::Kill(master));
     group.wait(500);
-    assert_eq!(keys(&group, replica), 20, "half a snapshot replaces nothing");
-    group.world.heal_and_settle(Millis::from_secs(20), "master and replica agree", |world| {
+    assert_eq!(group.keys(replica), 20, "half a snapshot replaces nothing");
+    group.world.heal_all()?;
+    group.world.run_to(Millis::from_secs(20), "master and replica agree", |world| {
         rules::in_sync(world, master, replica)
     })?;
     Ok(())

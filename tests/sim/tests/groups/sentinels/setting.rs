@@ -2,7 +2,7 @@
 
 use core_types::{Millis, Periods, Rng};
 use sim::nodes::sentinels::NAME;
-use sim::nodes::{PORT, SENTINEL_PORT};
+use sim::nodes::{PORT, SENTINEL_PORT, run_id};
 use sim::{HostId, Profile};
 
 /// Everything that is drawn from the seed, the faults excepted.
@@ -10,7 +10,8 @@ use sim::{HostId, Profile};
 pub(crate) struct Setting {
     pub(crate) profile: Profile,
     pub(crate) nodes: Vec<NodeSetting>,
-    pub(crate) sentinels: Vec<SentinelSetting>,
+    /// The run id of each sentinel.
+    pub(crate) sentinels: Vec<String>,
     pub(crate) periods: Periods,
     pub(crate) quorum: usize,
     pub(crate) down_after: Millis,
@@ -29,18 +30,10 @@ pub(crate) struct Setting {
 /// A node that is watched.
 #[derive(Debug)]
 pub(crate) struct NodeSetting {
-    pub(crate) name: String,
     pub(crate) priority: u32,
     directives: Vec<String>,
     /// It comes back from a crash as it was installed: without its data, and with its first configuration.
     pub(crate) forgets: bool,
-}
-
-/// A sentinel.
-#[derive(Debug)]
-pub(crate) struct SentinelSetting {
-    pub(crate) name: String,
-    id: String,
 }
 
 impl Setting {
@@ -64,12 +57,8 @@ impl Setting {
             link_min_age: Millis(rng.between(500, 6000)),
             election_timeout: Millis(rng.between(1200, 3000)),
         };
-        let nodes = (0..nodes).map(|index| NodeSetting::draw(rng, index, calm)).collect();
-        let ids = (0..sentinels).map(|index| {
-            let id = String::from_utf8_lossy(&rng.hex40()).into_owned();
-            SentinelSetting { name: format!("s{index}"), id }
-        });
-        let ids = ids.collect();
+        let nodes = (0..nodes).map(|_| NodeSetting::draw(rng, calm)).collect();
+        let ids = (0..sentinels).map(|_| String::from_utf8_lossy(&rng.hex40()).into_owned()).collect();
         Setting {
             profile: Profile { split_percent: rng.below(30), ..Profile::lan(Millis(slow)) },
             nodes,
@@ -83,6 +72,22 @@ impl Setting {
             preconfigured: rng.chance(80),
             disk: Millis(*rng.pick(&[1, 4, 20, 60]).unwrap_or(&4)),
             pace: (Millis(50), Millis(rng.between(60, 300))),
+        }
+    }
+
+    /// For a scenario: a master, two replicas, and three sentinels with Redis's own rhythm, except for the length of TILT.
+    pub(crate) fn plain(rng: &mut Rng, tilt: Millis) -> Setting {
+        let directives = vec!["save \"\"".into(), "repl-diskless-sync-delay 0".into()];
+        let node = |_| NodeSetting { priority: 100, directives: directives.clone(), forgets: false };
+        Setting {
+            profile: Profile::lan(Millis(5)),
+            nodes: (0..3).map(node).collect(),
+            sentinels: (0..3).map(run_id).collect(),
+            periods: Periods { tilt, ..Periods::default() },
+            quorum: 2,
+            down_after: Millis(1000),
+            failover_timeout: Millis(10_000),
+            ..Setting::draw(rng)
         }
     }
 
@@ -107,7 +112,7 @@ impl Setting {
     pub(crate) fn sentinel_file(&self, place: usize) -> String {
         let mut lines = vec![
             format!("port {SENTINEL_PORT}"),
-            format!("sentinel myid {}", self.sentinels[place].id),
+            format!("sentinel myid {}", self.sentinels[place]),
             format!("sentinel monitor {NAME} {} {PORT} {}", HostId(0).ip(), self.quorum),
             format!("sentinel down-after-milliseconds {NAME} {}", self.down_after.0),
             format!("sentinel failover-timeout {NAME} {}", self.failover_timeout.0),
@@ -117,9 +122,9 @@ impl Setting {
             let replicas = (1..self.nodes.len()).map(|place| HostId(place).ip());
             lines.extend(replicas.map(|ip| format!("sentinel known-replica {NAME} {ip} {PORT}")));
             let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
-            lines.extend(others.map(|(other, sentinel)| {
+            lines.extend(others.map(|(other, id)| {
                 let ip = HostId(self.nodes.len() + other).ip();
-                format!("sentinel known-sentinel {NAME} {ip} {SENTINEL_PORT} {}", sentinel.id)
+                format!("sentinel known-sentinel {NAME} {ip} {SENTINEL_PORT} {id}")
             }));
         }
         lines.join("\n")
@@ -145,7 +150,7 @@ impl Setting {
 }
 
 impl NodeSetting {
-    fn draw(rng: &mut Rng, index: u64, calm: bool) -> NodeSetting {
+    fn draw(rng: &mut Rng, calm: bool) -> NodeSetting {
         let mut directives = vec![
             format!("repl-timeout {}", rng.between(3, 6)),
             "repl-ping-replica-period 1".into(),
@@ -160,6 +165,6 @@ impl NodeSetting {
         }
         // Mostly equal, so that offsets and run ids decide.
         let priority = if rng.chance(80) { 100 } else { *rng.pick(&[0, 10, 200]).unwrap_or(&100) };
-        NodeSetting { name: format!("n{index}"), priority, directives, forgets: !calm && rng.chance(20) }
+        NodeSetting { priority, directives, forgets: !calm && rng.chance(20) }
     }
 }

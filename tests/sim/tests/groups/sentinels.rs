@@ -21,29 +21,18 @@ mod chaos;
 mod known_bad;
 mod nervous;
 mod play;
-mod report;
 mod setting;
 mod stall;
 
-use std::sync::Mutex;
-
 use sim::family;
-
-use report::Report;
 
 const SEEDS: u64 = 40;
 
 #[test]
 fn sentinels_agree_on_one_master_once_faults_are_over() {
-    let report = Mutex::new(Report::default());
-    family::check("sentinels", SEEDS, |seed, trace| {
-        let outcome = play::play(seed, trace, |host, _| host)?;
-        report.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&outcome);
-        Ok(outcome.steps)
-    });
-    let report = report.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
-    println!("{report}");
-    if std::env::var_os("SIM_SEED").is_none() && std::env::var_os("SIM_SEEDS").is_none() {
-        report.check_that_much_happened();
-    }
+    let report = family::check("sentinels", SEEDS, |seed, trace| play::play(seed, trace, |host, _| host));
+    report.require("failovers with nothing else broken", 8);
+    report.require("failovers amid faults", 1);
+    report.require("epochs with rivals", 5);
+    report.require("voters killed", 5);
 }

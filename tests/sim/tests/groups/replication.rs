@@ -7,8 +7,9 @@
 use core_types::{ArgsBuf, Broken, Endpoint, Millis, Rng};
 use node::config::Config;
 use node::{Node, Peer};
+use sim::nodes::tamper::Way;
 use sim::nodes::{Client, Load, NodeHost, PORT, config, rules};
-use sim::{Boot, Fault, FaultMix, FaultPlan, HostId, Io, Profile, Trace, World, family};
+use sim::{Boot, Fault, FaultMix, FaultPlan, HostId, Io, Profile, Tally, Trace, World, family};
 
 const SEEDS: u64 = 300;
 
@@ -129,55 +130,50 @@ fn stage<'t>(
     (world, Roster { client, master, replicas }, setting)
 }
 
-fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
-    play_with(seed, trace, |node| node)
+/// After every step, compares the second node of each pair with the first, if it follows that node.
+fn check_pairs(world: &mut World<'_>, pairs: impl IntoIterator<Item = (HostId, HostId)>) {
+    for (upper, lower) in pairs {
+        world.always(move |world| rules::replica_equals_master_at_equal_offset(world, upper, lower));
+    }
 }
 
-fn play_with(
+fn play(
     seed: u64,
     trace: Option<&mut Trace>,
     change: impl Fn(NodeHost) -> NodeHost + Clone + 'static,
-) -> Result<u64, Broken> {
+) -> Result<Tally, Broken> {
     let (mut world, roster, setting) = stage(seed, trace, change);
     let Roster { client, master, replicas: [one, two] } = roster;
     let upstream = if setting.chained { one } else { master };
-    world.always(move |world| rules::replica_equals_master_at_equal_offset(world, master, one));
-    world.always(move |world| rules::replica_equals_master_at_equal_offset(world, upstream, two));
+    check_pairs(&mut world, [(master, one), (upstream, two)]);
     world.start_all()?;
     world.run_until(setting.busy)?;
     world.heal_all()?;
     world.run_for(Millis::from_secs(2))?;
     world.act(client, |client: &mut Client, _| client.stop_load())?;
-    world.run_to(Millis::from_secs(120), "after all is repaired, the data sets become equal", |world| {
-        rules::in_sync(world, master, one) && rules::in_sync(world, upstream, two)
-    })?;
+    let equal =
+        |world: &World<'_>| rules::in_sync(world, master, one) && rules::in_sync(world, upstream, two);
+    world.run_to(Millis::from_secs(120), "after all is repaired, the data sets become equal", equal)?;
     // And they stay so: expiry goes on, and nothing else.
     world.run_for(Millis::from_secs(4))?;
-    world.run_to(Millis::from_secs(10), "the data sets stay equal", |world| {
-        rules::in_sync(world, master, one) && rules::in_sync(world, upstream, two)
-    })?;
-    Ok(world.steps())
+    world.run_to(Millis::from_secs(10), "the data sets stay equal", equal)?;
+    Ok(Tally::of(&world))
 }
 
 #[test]
 fn replicas_equal_their_master_once_faults_are_over() {
-    family::check("replication under faults", SEEDS, play);
+    family::check("replication under faults", SEEDS, |seed, trace| play(seed, trace, |node| node));
 }
 
 /// Plays the same with replicas that operators order about: to be masters, and replicas again.
-fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
+fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed ^ 0x5eed);
     let (mut world, roster, setting) = stage(seed, trace, |node| node);
     let Roster { client, master, replicas: [one, two] } = roster;
     let password = setting.password;
     let operators = [(one, "replica-1"), (two, "replica-2")]
         .map(|(node, name)| (world.add_client(&format!("operator of {name}"), name), node));
-    for (upper, lower) in [(master, one), (master, two), (one, two), (two, one)] {
-        world.always(move |world| {
-            let follows = rules::follows(world, lower, upper);
-            if follows { rules::replica_equals_master_at_equal_offset(world, upper, lower) } else { Ok(()) }
-        });
-    }
+    check_pairs(&mut world, [(master, one), (master, two), (one, two), (two, one)]);
     world.start_all()?;
     let order = |world: &mut World<'_>, operator: HostId, command: &str| {
         world.act(operator, |client: &mut Client, io: &mut Io<'_, '_>| {
@@ -213,7 +209,7 @@ fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Brok
     world.run_to(Millis::from_secs(120), "after all is repaired, the data sets become equal", |world| {
         rules::in_sync(world, master, one) && rules::in_sync(world, master, two)
     })?;
-    Ok(world.steps())
+    Ok(Tally::of(&world))
 }
 
 #[test]
@@ -229,12 +225,7 @@ fn a_replica_in_a_ring_goes_back_and_ends_its_replicas_links() -> Result<(), Bro
     let [master, one, two] =
         [("master", None), ("replica-1", Some("master")), ("replica-2", Some("replica-1"))]
             .map(|(name, follows)| world.add_node(name, config(follows), NodeHost::new));
-    for (upper, lower) in [(master, one), (one, two), (two, one)] {
-        world.always(move |world| match rules::follows(world, lower, upper) {
-            true => rules::replica_equals_master_at_equal_offset(world, upper, lower),
-            false => Ok(()),
-        });
-    }
+    check_pairs(&mut world, [(master, one), (one, two), (two, one)]);
     let offset = |world: &World<'_>, id| rules::node(world, id).map(node::Node::replication_offset);
     let level = |world: &World<'_>| rules::in_sync(world, master, one) && rules::in_sync(world, one, two);
     world.start_all()?;
@@ -261,8 +252,15 @@ fn play_tampered(
     seed: u64,
     trace: Option<&mut Trace>,
     tamper: impl FnMut(&mut Vec<u8>) + Clone + 'static,
-) -> Result<u64, Broken> {
-    play_with(seed, trace, move |node| node.with_tampered_input(tamper.clone()))
+) -> Result<Tally, Broken> {
+    play(seed, trace, move |node| {
+        let mut tamper = tamper.clone();
+        node.with_tampering(move |passing| {
+            if passing.way == Way::In {
+                tamper(passing.bytes);
+            }
+        })
+    })
 }
 
 #[test]
@@ -274,7 +272,7 @@ fn a_replica_that_changes_a_value_is_caught() {
             }
         })
     };
-    let failure = family::search("a changed value", 0, 20, tampered).expect_err("the data differ");
+    let failure = family::search("a changed value", 0..20, tampered).expect_err("the data differ");
     assert_eq!(failure.broken.rule, "at equal offsets, master and replica hold the same data");
     assert!(failure.to_string().contains(&format!("SIM_SEED={}", failure.seed)));
     assert!(failure.trace.lines().len() > 10);
@@ -291,7 +289,7 @@ fn a_replica_that_misses_a_piece_of_the_stream_is_caught() {
             }
         })
     };
-    family::search("a missed piece", 0, 20, tampered).expect_err("a node that is half deaf cannot keep up");
+    family::search("a missed piece", 0..20, tampered).expect_err("a node that is half deaf cannot keep up");
 }
 
 /// The master drops a replica whose snapshot has not left yet, and the closing connection then takes the last bytes.

@@ -6,12 +6,11 @@
 mod host;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use core_types::{ArgsBuf, Broken, Millis, Rng};
 use host::Bare;
 use node::config::Config;
-use sim::{FaultMix, FaultPlan, HostId, Profile, Trace, World, family};
+use sim::{FaultMix, FaultPlan, HostId, Profile, Tally, Trace, World, family};
 
 /// Faults begin before this time, and are repaired before twice this time.
 const FAULTS: Millis = Millis::from_secs(10);
@@ -35,7 +34,7 @@ fn same_position_same_data() -> impl FnMut(&World<'_>) -> Result<(), Broken> {
             return Ok(());
         };
         let (history, offset) = (bare.replication.history().id, bare.replication.offset());
-        if *seen.entry((history.to_string(), offset)).or_insert(bare.data) == bare.data {
+        if *seen.entry((history, offset)).or_insert(bare.data) == bare.data {
             return Ok(());
         }
         Err(Broken::new(
@@ -45,8 +44,8 @@ fn same_position_same_data() -> impl FnMut(&World<'_>) -> Result<(), Broken> {
     }
 }
 
-/// `masters`: for each node but the root, the number of its master. Returns how many replicas continued from a backlog.
-fn play(masters: &[usize], seed: u64, trace: Option<&mut Trace>) -> Result<(u64, u64), Broken> {
+/// `masters`: for each node but the root, the number of its master.
+fn play(masters: &[usize], seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let mut world = World::new(seed, Profile::default(), trace);
     let masters = [None].into_iter().chain(masters.iter().copied().map(Some));
@@ -73,22 +72,16 @@ fn play(masters: &[usize], seed: u64, trace: Option<&mut Trace>) -> Result<(u64,
     world.run_to(Millis::from_secs(120), "every replica becomes equal to the root", |world| {
         hosts.iter().all(|id| data(world, id).is_some() && data(world, id) == data(world, &hosts[0]))
     })?;
-    let partial = hosts
-        .iter()
-        .filter_map(|id| world.get::<Bare>(*id))
-        .map(|bare| bare.replication.sync_counts().partial);
-    Ok((world.steps(), partial.sum()))
+    let mut tally = Tally::of(&world);
+    for bare in hosts.iter().filter_map(|id| world.get::<Bare>(*id)) {
+        tally.count("partial resynchronisations", bare.replication.sync_counts().partial);
+    }
+    Ok(tally)
 }
 
 fn check(title: &str, masters: &[usize]) {
-    let continued = AtomicU64::new(0);
-    family::check(title, 40, |seed, trace| {
-        let (steps, partial) = play(masters, seed, trace)?;
-        continued.fetch_add(partial, Ordering::Relaxed);
-        Ok(steps)
-    });
-    let replays_one = std::env::var_os("SIM_SEED").is_some();
-    assert!(replays_one || continued.into_inner() > 0, "no fault has led to a partial resynchronisation");
+    family::check(title, 40, |seed, trace| play(masters, seed, trace))
+        .require("partial resynchronisations", 1);
 }
 
 #[test]

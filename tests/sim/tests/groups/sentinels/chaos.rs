@@ -9,15 +9,10 @@ pub(crate) const BUSY: Millis = Millis(5000);
 /// No fault lasts longer.
 const LONGEST: u64 = 3500;
 
-/// Nothing but the end of the master, soon; it comes back when everything is repaired.
-pub(crate) fn only_the_master_dies(rng: &mut Rng, begin: Millis, roster: &Roster) -> FaultPlan {
-    FaultPlan::none().at(begin + Millis(rng.between(200, 1500)), Fault::Kill(roster.nodes[0]))
-}
-
 /// A plan of random faults from the time `begin`.
 pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster) -> FaultPlan {
     let all: Vec<HostId> =
-        roster.nodes.iter().chain(&roster.sentinels).chain(&roster.client).copied().collect();
+        roster.nodes.iter().chain(&roster.sentinels).chain([&roster.client]).copied().collect();
     let mut plan = FaultPlan::none();
     // Without a master's end there is little to see.
     if rng.chance(75) {
@@ -38,7 +33,7 @@ pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster) -> Fa
 fn add_fault(plan: &mut FaultPlan, rng: &mut Rng, span: (Millis, Millis), roster: &Roster, all: &[HostId]) {
     let sentinel = *rng.pick(&roster.sentinels).expect("there are sentinels");
     // The client is not worth a fault of its own.
-    let servers = all.len() as u64 - u64::from(roster.client.is_some());
+    let servers = all.len() as u64 - 1;
     let (one, other) = (all[rng.below(servers) as usize], all[rng.below(servers) as usize]);
     match rng.below(20) {
         0..=3 => {

@@ -1,26 +1,21 @@
 //! One run: a tree, its clients and operators, faults; then the repair, and one root.
 
-use std::rc::Rc;
-
-use core_types::{Broken, Endpoint, Millis, Rng, Role};
-use sim::nodes::ledger::Totals;
+use core_types::{Broken, Endpoint, Millis, Rng};
 use sim::nodes::load::Mixture;
 use sim::nodes::{Client, Ledger, NodeHost, PORT, WaitClient, rules};
-use sim::{FaultPlan, HostId, Trace, World};
+use sim::{FaultPlan, HostId, Tally, Trace, World};
 
-use crate::setting::Setting;
+use super::setting::Setting;
 
-/// Plays the run of a seed. `change` may spoil nodes; it is told which one it is. Returns the number of steps and
-/// what was seen.
-pub(crate) fn play(
-    seed: u64,
-    trace: Option<&mut Trace>,
-    change: impl Fn(usize, NodeHost) -> NodeHost + Clone + 'static,
-) -> Result<(u64, Totals), Broken> {
+/// Changes a node as it starts.
+type Defect = fn(NodeHost) -> NodeHost;
+
+/// Plays the run of a seed.
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
-    let setting = Rc::new(Setting::draw(&mut rng));
+    let setting = Setting::draw(&mut rng);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
-    let mut run = Run::stage(&mut world, &setting, change);
+    let mut run = Run::stage(&mut world, &setting, defect);
     let ledger = Ledger::watch(&mut world, &run.nodes, Some(run.wait_client));
     world.plan(&FaultPlan::random(&mut rng, &run.nodes, &setting.faults));
     world.start_all()?;
@@ -30,36 +25,28 @@ pub(crate) fn play(
         run.rearrange(&mut world, &mut rng)?;
     }
     run.settle(&mut world, &mut rng)?;
-    let totals = ledger.borrow().totals();
-    Ok((world.steps(), totals))
+    Ok(Tally::of(&world).and(&ledger.borrow().tally))
 }
 
 /// Who takes part.
 struct Run {
-    setting: Rc<Setting>,
     nodes: Vec<HostId>,
     clients: [HostId; 2],
     wait_client: HostId,
 }
 
 impl Run {
-    fn stage(
-        world: &mut World<'_>,
-        setting: &Rc<Setting>,
-        change: impl Fn(usize, NodeHost) -> NodeHost + Clone + 'static,
-    ) -> Run {
+    fn stage(world: &mut World<'_>, setting: &Setting, defect: Defect) -> Run {
         let nodes = (0..setting.nodes.len()).map(|index| {
-            let (change, config) = (change.clone(), setting.config(index));
-            let name = &setting.nodes[index].name;
-            world
-                .add_node(name, config, move |config, boot| change(index, NodeHost::with_files(config, boot)))
+            let (name, config) = (&setting.nodes[index].name, setting.config(index));
+            world.add_node(name, config, move |config, boot| defect(NodeHost::with_files(config, boot)))
         });
         let nodes = nodes.collect();
         let root = Endpoint::new(setting.nodes[0].name.clone(), PORT);
         let clients = ["client-1", "client-2"].map(|name| {
             let (root, value) = (root.clone(), setting.value);
             world.add(name, &[], move |boot| {
-                let mixture = Mixture { value, ..Mixture::default() };
+                let mixture = Mixture { value };
                 Client::new(root.clone(), boot)
                     .with_password("secret")
                     .with_load(mixture.load((Millis(5), Millis(120))))
@@ -69,11 +56,7 @@ impl Run {
         let wait_client = world.add("witness", &[], move |boot| {
             WaitClient::new(root.clone(), replicas, Millis(800), "secret", boot)
         });
-        Run { setting: Rc::clone(setting), nodes, clients, wait_client }
-    }
-
-    fn name(&self, index: usize) -> &str {
-        &self.setting.nodes[index].name
+        Run { nodes, clients, wait_client }
     }
 
     /// An operator on the machine of a node gives it an order, if its process is there to hear it.
@@ -86,7 +69,8 @@ impl Run {
     }
 
     fn follow(&self, world: &mut World<'_>, index: usize, master: usize) -> Result<(), Broken> {
-        self.order(world, index, &format!("REPLICAOF {} {PORT}", self.name(master)))
+        let command = format!("REPLICAOF {} {PORT}", world.name(self.nodes[master]));
+        self.order(world, index, &command)
     }
 
     /// Something that operators do.
@@ -113,10 +97,7 @@ impl Run {
 
     /// A replica of `master` takes its place, and the others are told.
     fn fail_over(&mut self, world: &mut World<'_>, rng: &mut Rng, master: usize) -> Result<(), Broken> {
-        let follows = |index: &usize| {
-            let role = rules::node(world, self.nodes[*index]).map(node::Node::role);
-            matches!(role, Some(Role::Replica { of }) if of.host == self.name(master))
-        };
+        let follows = |index: &usize| rules::follows(world, self.nodes[*index], self.nodes[master]);
         let replicas: Vec<usize> = (0..self.nodes.len()).filter(follows).collect();
         let Some(&successor) = rng.pick(&replicas) else { return Ok(()) };
         self.order(world, successor, "REPLICAOF NO ONE")?;
@@ -133,7 +114,7 @@ impl Run {
 
     /// Some of the clients turn to a node.
     fn send_clients(&self, world: &mut World<'_>, rng: &mut Rng, index: usize) -> Result<(), Broken> {
-        let target = Endpoint::new(self.name(index), PORT);
+        let target = Endpoint::new(world.name(self.nodes[index]), PORT);
         for client in self.clients {
             if rng.chance(60) {
                 let target = target.clone();

@@ -42,10 +42,6 @@ fn in_sync(group: &Group<'_>) -> bool {
     rules::in_sync(&group.world, MASTER, REPLICA)
 }
 
-fn keys(group: &Group<'_>, node: HostId) -> usize {
-    group.get(node).keyspace().len(0)
-}
-
 #[test]
 fn a_replica_that_comes_back_with_its_rdb_file_continues() {
     let text = play("", |group| {
@@ -55,9 +51,9 @@ fn a_replica_that_comes_back_with_its_rdb_file_continues() {
         group.inflict(Fault::Kill(REPLICA));
         write(group, "SET c 3");
         group.inflict(Fault::Restart(REPLICA));
-        assert_eq!(keys(group, REPLICA), 1, "the file is older than the crash");
+        assert_eq!(group.keys(REPLICA), 1, "the file is older than the crash");
         group.wait(3000);
-        assert!(in_sync(group) && keys(group, REPLICA) == 3);
+        assert!(in_sync(group) && group.keys(REPLICA) == 3);
     });
     assert_eq!(text.matches("+FULLRESYNC").count(), 1, "{text}");
     assert_eq!(text.matches("+CONTINUE").count(), 1, "{text}");
@@ -72,7 +68,7 @@ fn a_master_that_comes_back_with_its_rdb_file_is_continued_under_a_new_id() {
         group.inflict(Fault::Kill(MASTER));
         group.inflict(Fault::Restart(MASTER));
         group.wait(3000);
-        assert!(in_sync(group) && keys(group, REPLICA) == 1);
+        assert!(in_sync(group) && group.keys(REPLICA) == 1);
         assert_ne!(group.get(REPLICA).replication_id(), before);
     });
     assert_eq!(text.matches("+CONTINUE").count(), 1, "{text}");
@@ -84,12 +80,12 @@ fn a_master_whose_file_is_too_old_gives_a_snapshot_and_the_newer_writes_are_lost
         write(group, "SET a 1");
         order(group, MASTER, "BGSAVE");
         write(group, "SET b 2");
-        assert_eq!(keys(group, REPLICA), 2);
+        assert_eq!(group.keys(REPLICA), 2);
         group.inflict(Fault::Kill(MASTER));
         group.inflict(Fault::Restart(MASTER));
         group.wait(3000);
         assert!(in_sync(group));
-        assert_eq!(keys(group, REPLICA), 1, "a replica is a copy of its master, not a keeper of its past");
+        assert_eq!(group.keys(REPLICA), 1, "a replica is a copy of its master, not a keeper of its past");
     });
     assert_eq!(text.matches("+FULLRESYNC").count(), 2, "{text}");
 }
@@ -103,7 +99,7 @@ fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
         group.inflict(Fault::Cut(MASTER, REPLICA));
         group.inflict(Fault::Restart(REPLICA));
         group.wait(1000);
-        assert_eq!(keys(group, REPLICA), 2, "without its master it has its file");
+        assert_eq!(group.keys(REPLICA), 2, "without its master it has its file");
         group.inflict(Fault::Heal(MASTER, REPLICA));
         group.wait(5000);
         assert!(in_sync(group));
@@ -111,7 +107,7 @@ fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
         group.inflict(Fault::Kill(REPLICA));
         group.inflict(Fault::Cut(MASTER, REPLICA));
         group.inflict(Fault::Restart(REPLICA));
-        assert_eq!(keys(group, REPLICA), 3, "and after a full synchronisation it is the new data's file");
+        assert_eq!(group.keys(REPLICA), 3, "and after a full synchronisation it is the new data's file");
     });
     // An append-only file tells no place in a history.
     assert_eq!(text.matches("+FULLRESYNC").count(), 2, "{text}");
@@ -124,11 +120,11 @@ fn the_replicas_file_saves_the_data_if_it_is_promoted_before_the_master_is_back(
         group.inflict(Fault::Kill(MASTER));
         order(group, REPLICA, "REPLICAOF NO ONE");
         group.inflict(Fault::Restart(MASTER));
-        assert_eq!(keys(group, MASTER), 0);
+        assert_eq!(group.keys(MASTER), 0);
         order(group, MASTER, &format!("REPLICAOF replica {PORT}"));
         group.wait(3000);
         assert!(rules::in_sync(&group.world, REPLICA, MASTER));
-        assert_eq!(keys(group, MASTER), 1);
+        assert_eq!(group.keys(MASTER), 1);
     });
 }
 

@@ -8,7 +8,7 @@
 use core_types::{ArgsBuf, Broken, Millis, Rng};
 use node::config::Config;
 use sim::nodes::NodeHost;
-use sim::{Fault, HostId, Profile, Trace, World, family};
+use sim::{Fault, HostId, Profile, Tally, Trace, World, family};
 
 const SEEDS: u64 = 300;
 const SETTINGS: &str = "port 7000\nappendonly yes\nappendfsync everysec\naof-load-truncated no\n\
@@ -47,10 +47,7 @@ impl Play<'_, '_> {
     }
 
     fn disk(&mut self) -> Result<(), Broken> {
-        let size: usize = {
-            let disk = self.world.disk(self.node);
-            disk.names().filter_map(|name| disk.read(name)).map(<[u8]>::len).sum()
-        };
+        let size = self.world.disk(self.node).size();
         let room = Some(size + self.rng.below(400) as usize).filter(|_| self.rng.chance(50));
         let read_only = room.is_none() && self.rng.chance(40);
         self.world.act(self.node, |host: &mut NodeHost, io| {
@@ -104,7 +101,7 @@ impl Play<'_, '_> {
     }
 }
 
-fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
+fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut world = World::new(seed, Profile::calm(), trace);
     let text = format!("{SETTINGS}enable-debug-command yes\n");
     let config = Config::from_text(&text).expect("a sound configuration");
@@ -135,7 +132,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<u64, Broken> {
     }
     play.world.run_for(Millis(2000))?;
     play.kill()?;
-    Ok(world.steps())
+    Ok(Tally::of(&world))
 }
 
 #[test]
