@@ -1,4 +1,4 @@
-//! What is said to have happened to keys. Real Redis says the same: `tests/system/tests/generated.rs` compares them.
+//! What is said to have happened to keys. Real Redis says the same: `tests/system/tests/conformance/generated.rs` compares them.
 
 use crate::support::Shell;
 use core_types::ExpiredKey;

@@ -1,4 +1,4 @@
-//! What the table of commands says about a call. `tests/system/tests/conformance.rs` compares its rows with Redis's.
+//! What the table of commands says about a call. `tests/system/tests/conformance/main.rs` compares its rows with Redis's.
 
 use crate::support::{lookup, words};
 

@@ -1,6 +1,6 @@
 //! Thousands of commands made up from a seed, on `ha-server` and on a real Redis; every reply is compared, every
 //! event that is published, whether a transaction that watches a key still runs, and now and then all data. What is not compared is marked and reasoned in `system::grammar` and in
-//! `conformance.rs`.
+//! `main.rs`.
 //!
 //! `HA_SEED=…` runs one seed again, `HA_COMMANDS=…` changes how many commands there are.
 
@@ -157,7 +157,7 @@ fn every_command_on_data_is_generated() {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
             let family = name.split('|').next().expect("a name");
             // These take all data with them, and the scripts have them; or they need a second server, or say of
-            // themselves what `RESTORE` does, and are in `cluster_commands.rs`.
+            // themselves what `RESTORE` does, and are in `cluster/commands.rs`.
             let elsewhere = ["FLUSHALL", "FLUSHDB", "MIGRATE", "RESTORE-ASKING"].contains(&family);
             let made = PATTERNS.iter().any(|(_, pattern)| {
                 let first = pattern.split(' ').next().expect("a word");

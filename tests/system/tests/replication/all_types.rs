@@ -7,9 +7,7 @@
 //! - `HA_LOAD_SEED`: where the randomness comes from. With two writers a run does not replay exactly, but
 //!   the kinds of commands are the same.
 
-#[path = "all_types/contents.rs"]
 mod contents;
-#[path = "all_types/load.rs"]
 mod load;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -116,13 +116,13 @@ fn mask_ages(text: &str) -> String {
 #[test]
 fn questions_are_answered_alike() {
     let Some(group) = group("questions_are_answered_alike") else { return };
-    compare(&group, include_str!("../scripts/sentinel.txt"));
+    compare(&group, include_str!("../../scripts/sentinel.txt"));
 }
 
 #[test]
 fn orders_are_carried_out_alike() {
     let Some(group) = group("orders_are_carried_out_alike") else { return };
-    compare(&group, include_str!("../scripts/sentinel_changes.txt"));
+    compare(&group, include_str!("../../scripts/sentinel_changes.txt"));
     // After a reset all is found anew.
     let [ours, real] = group.sentinels.each_ref();
     for sentinel in [ours, real] {

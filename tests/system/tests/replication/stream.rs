@@ -8,7 +8,7 @@ use system::{Kind, Server, redis_or_skip, wait};
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Commands that come to the replicas in another form than they were sent in, and what is kept together.
-const SCRIPT: &str = include_str!("../scripts/replicated.txt");
+const SCRIPT: &str = include_str!("../../scripts/replicated.txt");
 
 #[test]
 fn replicas_are_sent_the_same_stream() {
@@ -34,7 +34,7 @@ fn renamed_commands_are_propagated_as_by_redis() {
         ["ZUNION", "merge"],
     ];
     let flags: Vec<&str> = names.iter().flat_map(|[own, other]| ["--rename-command", own, other]).collect();
-    compare("renamed_commands_are_propagated_as_by_redis", &flags, include_str!("../scripts/renamed.txt"));
+    compare("renamed_commands_are_propagated_as_by_redis", &flags, include_str!("../../scripts/renamed.txt"));
 }
 
 /// Runs the script on both, and compares replies, streams and append-only files.

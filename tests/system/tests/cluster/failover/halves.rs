@@ -3,7 +3,7 @@
 use system::cluster::nodes;
 use system::{Cluster, Server, both, wait};
 
-use crate::FLAGS;
+use super::FLAGS;
 
 /// Each half has a majority of the masters that it knows, since only one of them has heard of the last takeover. The halves run
 /// one after the other, so that they cannot hear each other.

@@ -17,6 +17,16 @@
 //! - `CLIENT TRACKING` is refused; `LATENCY` has samples of commands, expiry and eviction only.
 //! - Byte counts (`MEMORY USAGE`, `CLIENT LIST`, `INFO memory`), which depend on how things are kept.
 
+mod bad_input;
+mod command_docs;
+mod config_defaults;
+mod eviction;
+mod generated;
+mod info_fields;
+mod limits;
+mod standing_still;
+mod transcripts;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -38,7 +48,7 @@ macro_rules! scripts {
     ($($name:ident)*) => {
         $(#[test]
         fn $name() {
-            run_script(stringify!($name), include_str!(concat!("../scripts/", stringify!($name), ".txt")));
+            run_script(stringify!($name), include_str!(concat!("../../scripts/", stringify!($name), ".txt")));
         })*
     };
 }

@@ -3,9 +3,9 @@
 use system::topology::each_newer;
 use system::{Cluster, Kind, redis_tool_or_skip};
 
-use crate::agreement::{check, wait_until_all_follow, wait_until_replica, wait_until_well};
-use crate::load::{list_of, numbers, under_load};
-use crate::{FLAGS, MASTERS};
+use super::agreement::{check, wait_until_all_follow, wait_until_replica, wait_until_well};
+use super::load::{list_of, numbers, under_load};
+use super::{FLAGS, MASTERS};
 
 use Kind::{Ours, Redis};
 

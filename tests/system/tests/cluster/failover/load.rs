@@ -13,7 +13,7 @@ use redis::cluster::{ClusterClient, ClusterConnection};
 use solution_6::key_slot;
 use system::{Cluster, Server, wait};
 
-use crate::MASTERS;
+use super::MASTERS;
 
 /// Who has a list that lies in the slots of the `index`th of three masters.
 pub(crate) fn list_of(index: usize) -> String {

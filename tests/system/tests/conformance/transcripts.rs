@@ -5,7 +5,7 @@ use std::fs;
 use core_types::Protocol;
 use system::redis_or_skip;
 
-#[path = "../../../solutions/keyspace/tests/behaviour/transcript.rs"]
+#[path = "../../../../solutions/keyspace/tests/behaviour/transcript.rs"]
 mod transcript;
 
 #[test]

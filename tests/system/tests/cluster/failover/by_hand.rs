@@ -6,9 +6,9 @@ use core_types::Frame;
 use system::topology::each_newer;
 use system::{Client, Cluster, Kind, both, redis_tool_or_skip, wait};
 
-use crate::agreement::{as_seen_by, check, wait_until_all_follow, wait_until_replica, wait_until_well};
-use crate::load::{list_of, under_load};
-use crate::{FLAGS, MASTERS};
+use super::agreement::{as_seen_by, check, wait_until_all_follow, wait_until_replica, wait_until_well};
+use super::load::{list_of, under_load};
+use super::{FLAGS, MASTERS};
 
 use Kind::{Ours, Redis};
 

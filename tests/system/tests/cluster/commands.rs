@@ -32,7 +32,8 @@ fn is_well(server: &Server) -> bool {
 #[test]
 fn an_empty_node_says_what_redis_says() {
     let Some((ours, real)) = pair("an_empty_node_says_what_redis_says") else { return };
-    let found = differences(ours.port(), real.port(), include_str!("../scripts/cluster_empty.txt"), PATIENCE);
+    let found =
+        differences(ours.port(), real.port(), include_str!("../../scripts/cluster_empty.txt"), PATIENCE);
     assert!(found.is_empty(), "{found}");
 }
 
@@ -43,7 +44,7 @@ fn a_node_with_all_slots_says_what_redis_says() {
         assert_eq!(server.run("CLUSTER ADDSLOTSRANGE 0 16383"), Frame::Simple("OK".into()));
         wait::until("the cluster is well", || is_well(server));
     }
-    let script = include_str!("../scripts/cluster_serving.txt");
+    let script = include_str!("../../scripts/cluster_serving.txt");
     let found = differences(ours.port(), real.port(), script, PATIENCE);
     assert!(found.is_empty(), "{found}");
 }

@@ -5,9 +5,9 @@ use std::process::Command;
 use core_types::Frame;
 use system::{Cluster, Kind, Server, redis_tool_or_skip};
 
-use crate::FLAGS;
-use crate::agreement::{wait_until_all_follow, wait_until_replica, wait_until_replica_of, wait_until_well};
-use crate::load::list_of;
+use super::FLAGS;
+use super::agreement::{wait_until_all_follow, wait_until_replica, wait_until_replica_of, wait_until_well};
+use super::load::list_of;
 
 use Kind::{Ours, Redis};
 

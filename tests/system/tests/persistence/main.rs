@@ -1,0 +1,8 @@
+//! What servers keep in files, through restarts, crashes and full disks.
+
+mod aof_life;
+mod crashes;
+mod full_disk;
+mod saving_together;
+mod snapshots;
+mod users_file;

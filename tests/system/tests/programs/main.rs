@@ -1,0 +1,11 @@
+//! `ha-server`, `ha-cli` and `ha-proxy` as operators use them, beside the programs of Redis and Twemproxy.
+
+mod cli;
+mod cli_cluster;
+mod distribution;
+mod lifecycle;
+mod ordinary_files;
+mod proxy;
+mod stop;
+mod survey;
+mod twemproxy_files;

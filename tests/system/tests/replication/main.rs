@@ -1,0 +1,16 @@
+//! Masters and replicas, ours and real Redis on either side.
+
+mod acknowledged;
+mod all_types;
+mod bad_masters;
+mod bad_replicas;
+mod failover;
+mod info;
+mod many_replicas;
+mod partial_sync;
+mod partition;
+mod real_redis_master;
+mod real_redis_replica;
+mod roles;
+mod stream;
+mod trees;
