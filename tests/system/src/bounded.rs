@@ -1,6 +1,7 @@
 //! Ends that come in time, or are made: of programs that a test waits for, and of threads that go on until they are told.
 
 use std::io::Read;
+use std::path::Path;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
@@ -18,6 +19,27 @@ const PROGRAM: Duration = Duration::from_secs(300);
 pub fn output(command: &mut Command) -> Output {
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     end_of(command.spawn().expect("it runs"))
+}
+
+/// Runs a program without input: what it printed, on both outputs, and whether it succeeded.
+pub fn run(program: &Path, args: &[&str]) -> (String, bool) {
+    printed(&output(Command::new(program).args(args).stdin(Stdio::null())))
+}
+
+/// What a program has printed, on both outputs, and whether it succeeded.
+pub fn printed(output: &Output) -> (String, bool) {
+    let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
+    (text.into_owned(), output.status.success())
+}
+
+/// Starts a program with pipes for its input and both outputs.
+pub fn spawn(command: &mut Command) -> Child {
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it runs")
+}
+
+/// Sends a signal, as `kill` takes it, to a process that the test has started.
+pub fn signal(pid: u32, signal: &str) {
+    assert!(output(Command::new("kill").args([signal, &pid.to_string()])).status.success(), "kill {signal}");
 }
 
 /// Waits until a program ends, with what it prints on those outputs that are pipes. Its input ends now.

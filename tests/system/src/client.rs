@@ -3,10 +3,21 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use core_types::{Frame, write_command};
+use core_types::{Frame, show_bytes, write_command};
 use solution_0::FrameDecoder;
 
+use crate::reply::{info_field, ok, text_of};
 use crate::wait::Deadline;
+
+/// Sends one command to a port of this machine, on a connection of its own. `None`: nobody answers.
+pub fn ask(port: u16, command: &str) -> Option<Frame> {
+    Client::connect(port).ok()?.try_call(&words(command)).ok()
+}
+
+/// The words of a command, split at spaces.
+pub fn words(command: &str) -> Vec<Vec<u8>> {
+    command.split(' ').map(|word| word.as_bytes().to_vec()).collect()
+}
 
 /// A client that can also send nonsense, and show the very bytes of an answer.
 #[derive(Debug)]
@@ -25,7 +36,11 @@ impl Client {
 
     /// Connects to a server of this machine.
     pub fn connect(port: u16) -> io::Result<Client> {
-        let stream = TcpStream::connect(("127.0.0.1", port))?;
+        Client::over(TcpStream::connect(("127.0.0.1", port))?)
+    }
+
+    /// Talks over a connection that is there already, for example one that the test has accepted.
+    pub fn over(stream: TcpStream) -> io::Result<Client> {
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(Client::PATIENCE))?;
         stream.set_write_timeout(Some(Client::PATIENCE))?;
@@ -47,13 +62,46 @@ impl Client {
 
     /// The same with words split at blanks.
     pub fn run(&mut self, command: &str) -> Frame {
-        self.call(&command.split(' ').collect::<Vec<_>>())
+        self.call(&words(command))
+    }
+
+    /// Runs a command that must answer `OK`.
+    pub fn ok(&mut self, command: &str) {
+        assert_eq!(self.run(command), ok(), "{command}");
+    }
+
+    /// Runs a command that must answer with text.
+    pub fn text(&mut self, command: &str) -> String {
+        text_of(&self.run(command)).trim_end().to_owned()
+    }
+
+    /// Runs a command that must answer with a number.
+    pub fn integer(&mut self, command: &str) -> i64 {
+        match self.run(command) {
+            Frame::Integer(number) => number,
+            other => panic!("{command}: {other:?}"),
+        }
+    }
+
+    /// Sets a key to any bytes; the reply.
+    pub fn set(&mut self, key: &str, value: &[u8]) -> Frame {
+        self.call(&[b"SET", key.as_bytes(), value])
     }
 
     /// Sends a command and waits for its reply, or for the connection's end.
     pub fn try_call<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<Frame> {
-        self.send(&encode(command))?;
+        self.send_command(command)?;
         self.next_reply()
+    }
+
+    /// Sends a command, and leaves its reply for later.
+    pub fn send_command<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<()> {
+        self.send(&encode(command))
+    }
+
+    /// Sends lines of words at once, then reads all their replies.
+    pub fn run_all(&mut self, commands: impl IntoIterator<Item = String>) -> Vec<Frame> {
+        self.pipeline(&commands.into_iter().map(|command| words(&command)).collect::<Vec<_>>())
     }
 
     /// Sends many commands at once, then reads all their replies.
@@ -86,6 +134,41 @@ impl Client {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
         }
+    }
+
+    /// The bytes of the next reply. `<closed>` stands for the connection's end, and `<no reply…` for a long silence.
+    ///
+    /// # Panics
+    /// If what comes is no RESP.
+    pub fn next_bytes(&mut self) -> Vec<u8> {
+        loop {
+            self.drop_newlines();
+            let mut rest = self.received.clone();
+            let frame = FrameDecoder::new().decode(&mut rest);
+            if frame.unwrap_or_else(|error| panic!("{error}: {}", show_bytes(&self.received))).is_some() {
+                return self.received.split_to(self.received.len() - rest.len()).to_vec();
+            }
+            match self.read_more() {
+                Ok(1..) => {}
+                Err(error) if !is_reset(&error) => {
+                    return format!("<no reply: {error}; so far: {}>", show_bytes(&self.received)).into();
+                }
+                _ => return b"<closed>".to_vec(),
+            }
+        }
+    }
+
+    /// While a snapshot is made or loaded, master and replica send each other bare newlines: how many, is a matter of time.
+    fn drop_newlines(&mut self) {
+        let count = self.received.iter().take_while(|byte| **byte == b'\n').count();
+        let _ = self.received.split_to(count);
+    }
+
+    /// The next command that a server sends to the test, with spaces between its words. `None`: the connection has ended.
+    pub fn next_command(&mut self) -> Option<String> {
+        let command = FrameDecoder::new().decode(&mut BytesMut::from(&self.next_bytes()[..])).ok()??;
+        let Frame::Array(words) = command else { return None };
+        Some(words.iter().map(text_of).collect::<Vec<_>>().join(" "))
     }
 
     /// All bytes up to and including `end`, or up to the connection's end.
@@ -145,10 +228,12 @@ impl Client {
 
     /// One field of `INFO`, all sections; empty if there is none.
     pub fn info(&mut self, field: &str) -> String {
-        let reply = self.call(&["INFO"]);
-        let text = String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned();
-        let found = text.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'));
-        found.unwrap_or_default().to_owned()
+        info_field(&self.run("INFO"), field)
+    }
+
+    /// One field of `INFO` that must be a number.
+    pub fn number(&mut self, field: &str) -> u64 {
+        self.info(field).parse().unwrap_or_else(|_| panic!("{field} is no number"))
     }
 
     fn read_more(&mut self) -> io::Result<usize> {

@@ -1,19 +1,30 @@
 //! Servers that form a cluster.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
 
 use core_types::Frame;
+use solution_6::key_slot;
 
-use crate::{Client, Kind, Server, bounded, free_port, ha_cli, wait};
+use crate::bounded::run;
+use crate::{Kind, Server, ask, ha_cli, redis_tool, wait};
 
-/// Flags of a node that may join a cluster, with a port of its own for the bus.
-pub fn cluster_flags() -> Vec<String> {
-    // Not the usual port of the bus, which could be some connection's port already.
-    let bus = free_port().to_string();
-    ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--cluster-port", &bus]
-        .map(str::to_owned)
-        .into()
+/// The name of a list in the slots of the `index`th of three masters.
+pub fn list_of(index: usize) -> String {
+    let first = [100, 5600, 11_100][index];
+    let owned = |name: &String| (first..first + 5000).contains(&key_slot(name.as_bytes()).number());
+    (0..).map(|number| format!("log:{number}")).find(owned).expect("a name")
+}
+
+/// Runs `--cluster` of `ha-cli` or its like with these words, and with yes to all questions: what it printed, and whether it succeeded.
+pub fn try_manage(program: &Path, line: &str) -> (String, bool) {
+    run(program, &format!("--cluster {line} --cluster-yes").split(' ').collect::<Vec<_>>())
+}
+
+/// The same where it must succeed.
+pub fn manage(program: &Path, line: &str) -> String {
+    let (text, well) = try_manage(program, line);
+    assert!(well, "`{} --cluster {line}` fails:\n{text}", program.display());
+    text
 }
 
 /// Servers that form a cluster.
@@ -24,21 +35,18 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// Starts a server of each kind, with `flags`. They do not know each other yet.
+    pub fn apart(kinds: &[Kind], flags: &[&str]) -> Cluster {
+        Cluster { servers: kinds.iter().map(|kind| Server::start_member(*kind, flags)).collect() }
+    }
+
     /// Starts a server of each kind, with `flags`, and makes masters of all of them, with even shares of the slots.
     ///
     /// # Panics
     /// If that does not succeed.
     pub fn masters(kinds: &[Kind], flags: &[&str]) -> Cluster {
-        let start = |kind: &Kind| {
-            let own = cluster_flags();
-            let own: Vec<&str> = own.iter().map(String::as_str).collect();
-            Server::start(*kind, &[&own[..], flags].concat())
-        };
-        let cluster = Cluster { servers: kinds.iter().map(start).collect() };
-        let places: Vec<String> = (0..kinds.len()).map(|index| cluster.place(index)).collect();
-        let mut create = vec!["create"];
-        create.extend(places.iter().map(String::as_str));
-        cluster.manage(&create);
+        let cluster = Cluster::apart(kinds, flags);
+        manage(&ha_cli(), &format!("create {}", cluster.places()));
         cluster.wait_until_up();
         cluster
     }
@@ -51,28 +59,18 @@ impl Cluster {
     pub fn with_replicas(masters: &[Kind], replicas: &[Kind], flags: &[&str]) -> Cluster {
         let mut cluster = Cluster::masters(masters, flags);
         for kind in replicas {
-            let own = cluster_flags();
-            let own: Vec<&str> = own.iter().map(String::as_str).collect();
-            let replica = Server::start(*kind, &[&own[..], flags].concat());
-            let bus = own.last().expect("the port of the bus");
-            let meet = format!("CLUSTER MEET 127.0.0.1 {} {bus}", replica.port());
-            assert_eq!(cluster.servers[0].run(&meet), Frame::Simple("OK".into()));
+            let replica = Server::start_member(*kind, flags);
+            cluster.servers[0].meet(&replica);
             cluster.servers.push(replica);
         }
         cluster.wait_until_up();
         for (index, replica) in cluster.servers[masters.len()..].iter().enumerate() {
-            let follow = format!("CLUSTER REPLICATE {}", cluster.id(index % masters.len()));
-            assert_eq!(replica.run(&follow), Frame::Simple("OK".into()));
+            replica.ok(&format!("CLUSTER REPLICATE {}", cluster.id(index % masters.len())));
         }
         for (index, replica) in cluster.servers[masters.len()..].iter().enumerate() {
             replica.wait_for_link();
-            let master = cluster.id(index % masters.len());
-            let knows_replica = |server: &Server| {
-                nodes(server)
-                    .iter()
-                    .any(|node| node.port == replica.port() && node.master.as_ref() == Some(&master))
-            };
-            wait::until("all to know the replica", || cluster.servers.iter().all(knows_replica));
+            let master = Some(cluster.id(index % masters.len()));
+            cluster.wait_until_all_report(masters.len() + index, |node| node.master == master);
         }
         cluster
     }
@@ -82,25 +80,33 @@ impl Cluster {
         format!("127.0.0.1:{}", self.servers[index].port())
     }
 
+    /// The places of all servers, with spaces between them.
+    pub fn places(&self) -> String {
+        (0..self.servers.len()).map(|index| self.place(index)).collect::<Vec<_>>().join(" ")
+    }
+
     /// The node id of a server.
     pub fn id(&self, index: usize) -> String {
-        match self.servers[index].run("CLUSTER MYID") {
-            Frame::Bulk(id) => String::from_utf8_lossy(&id).into_owned(),
-            other => panic!("no id: {other:?}"),
-        }
+        self.servers[index].member_id()
     }
 
     /// Waits until every server serves, and knows all others.
     pub fn wait_until_up(&self) {
-        let size = format!("cluster_known_nodes:{}", self.servers.len());
-        let is_up = |server: &Server| match server.run("CLUSTER INFO") {
-            Frame::Bulk(text) => {
-                let text = String::from_utf8_lossy(&text);
-                text.contains("cluster_state:ok") && text.contains(&size)
-            }
-            _ => false,
+        let size = self.servers.len().to_string();
+        let is_up = |server: &Server| {
+            server.cluster_info("cluster_known_nodes") == size && server.cluster_info("cluster_state") == "ok"
         };
         wait::until("all nodes to be up", || self.servers.iter().all(is_up));
+    }
+
+    /// Waits until each server that is alive says of server `about` what `holds` wants.
+    pub fn wait_until_all_report(&self, about: usize, holds: impl Fn(&NodeLine) -> bool) {
+        let port = self.servers[about].port();
+        wait::for_success(&format!("all to agree about server {about}"), || {
+            let mut views = self.servers.iter().map(nodes).filter(|all| !all.is_empty());
+            let other = views.find(|all| !all.iter().any(|node| node.port == port && holds(node)));
+            other.map_or(Ok(()), |all| Err(format!("{all:#?}")))
+        });
     }
 
     /// Waits until all tell the same of all: tools that look at one node after the other demand that.
@@ -111,30 +117,20 @@ impl Cluster {
         });
     }
 
-    /// Runs `ha-cli --cluster …`, with yes to all questions; what it printed.
-    ///
-    /// # Panics
-    /// If it fails.
-    pub fn manage(&self, args: &[&str]) -> String {
-        let (text, well) = run(&ha_cli(), &[&["--cluster"], args, &["--cluster-yes"]].concat());
-        assert!(well, "`--cluster {}` fails:\n{text}", args.join(" "));
-        text
+    /// The words for `--cluster` that move so many slots from one server to another.
+    pub fn reshard(&self, from: usize, to: usize, slots: u32) -> String {
+        let (place, from, to) = (self.place(0), self.id(from), self.id(to));
+        format!("reshard {place} --cluster-from {from} --cluster-to {to} --cluster-slots {slots}")
     }
 
-    /// Moves so many slots from one server to another.
-    pub fn reshard(&self, from: usize, to: usize, slots: u32) {
-        let (from, to, slots) = (self.id(from), self.id(to), slots.to_string());
-        let place = self.place(0);
-        let args =
-            ["reshard", &place, "--cluster-from", &from, "--cluster-to", &to, "--cluster-slots", &slots];
-        self.manage(&args);
-    }
-
-    /// How many keys a server has.
-    pub fn size(&self, index: usize) -> i64 {
-        match self.servers[index].run("DBSIZE") {
-            Frame::Integer(size) => size,
-            other => panic!("no size: {other:?}"),
+    /// Waits until `ha-cli`, and `redis-cli` where it is installed, find nothing wrong: gossip may take a moment.
+    pub fn check(&self) {
+        for program in [Some(ha_cli()), redis_tool("redis-cli")].into_iter().flatten() {
+            wait::for_success("a cluster in order", || {
+                let (text, well) = try_manage(&program, &format!("check {}", self.place(0)));
+                let agreed = text.contains("All nodes agree") && text.contains("All 16384 slots covered");
+                (well && agreed && !text.contains("[WARNING]")).then_some(()).ok_or(text)
+            });
         }
     }
 }
@@ -167,14 +163,16 @@ impl NodeLine {
 
 /// What a server says of everybody, by id; empty if it does not answer.
 pub fn nodes(server: &Server) -> Vec<NodeLine> {
-    let answer = Client::connect(server.port())
-        .ok()
-        .and_then(|mut client| client.try_call(&["CLUSTER", "NODES"]).ok());
-    let Some(Frame::Bulk(text)) = answer else { return Vec::new() };
+    let Some(Frame::Bulk(text)) = ask(server.port(), "CLUSTER NODES") else { return Vec::new() };
     let text = String::from_utf8_lossy(&text).into_owned();
     let mut nodes: Vec<NodeLine> = text.lines().filter_map(node_line).collect();
     nodes.sort_by(|one, other| one.id.cmp(&other.id));
     nodes
+}
+
+/// What a server says of one member; `None` if it does not answer, or does not know it.
+pub fn as_seen_by(server: &Server, member: &Server) -> Option<NodeLine> {
+    nodes(server).into_iter().find(|node| node.port == member.port())
 }
 
 fn node_line(line: &str) -> Option<NodeLine> {
@@ -190,11 +188,4 @@ fn node_line(line: &str) -> Option<NodeLine> {
         connected: *link == "connected",
         slots: slots.iter().map(|range| (*range).to_owned()).collect(),
     })
-}
-
-/// Runs a program without input: what it printed, on both outputs, and whether it succeeded.
-pub fn run(program: &Path, args: &[&str]) -> (String, bool) {
-    let output = bounded::output(Command::new(program).args(args).stdin(Stdio::null()));
-    let text = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
-    (text.into_owned(), output.status.success())
 }

@@ -13,130 +13,46 @@
 //! Words are split and quoted as in an inline command.
 
 use std::collections::BTreeMap;
-use std::io::{Read, Write};
-use std::net::TcpStream;
-use std::time::Duration;
+use std::fmt::Debug;
 
-use bytes::BytesMut;
-use core_types::{show_bytes, write_command};
-use solution_0::{FrameDecoder, split_inline};
+use core_types::show_bytes;
+use solution_0::split_inline;
 
-use crate::wait::find;
+use crate::topology::together;
+use crate::{Client, Kind, both, wait};
 
-/// A connection that shows replies as the bytes they are.
-#[derive(Debug)]
-pub struct RawClient {
-    stream: TcpStream,
-    received: BytesMut,
-    /// What `CLIENT ID` said.
-    id: String,
+/// Does the same with ours and, where it is installed, with real Redis, and returns what was seen with ours.
+///
+/// # Panics
+/// If that differs from what was seen with Redis.
+pub fn alike<T: PartialEq + Debug + Send>(see: impl Fn(Kind) -> Vec<T> + Sync) -> Vec<T> {
+    let mut seen = together(both(), |kind| see(*kind));
+    let ours = seen.remove(0);
+    seen.iter().for_each(|real| assert_alike("ours and Redis", &ours, real));
+    ours
 }
 
-/// What stands for the end of a connection where a reply was to come.
-const CLOSED: &[u8] = b"<closed>";
+/// Compares two lists, item by item.
+///
+/// # Panics
+/// With the first items that differ.
+pub fn assert_alike<T: PartialEq + Debug>(what: &str, ours: &[T], real: &[T]) {
+    let differing = (0..ours.len().max(real.len())).filter(|nth| ours.get(*nth) != real.get(*nth));
+    let show = |nth| format!("\n{nth}\n   ours:  {:?}\n   redis: {:?}", ours.get(nth), real.get(nth));
+    let differences: String = differing.take(20).map(show).collect();
+    assert!(differences.is_empty(), "{what}:{differences}");
+}
 
-impl RawClient {
-    /// Connects to a server of this machine; a reply that takes longer than `patience` counts as missing.
-    ///
-    /// # Panics
-    /// If nobody listens there.
-    pub fn connect(port: u16, patience: Duration) -> RawClient {
-        let stream = TcpStream::connect(("127.0.0.1", port)).expect("the server listens");
-        stream.set_nodelay(true).expect("an option that is always there");
-        stream.set_read_timeout(Some(patience)).expect("a timeout can be set");
-        RawClient { stream, received: BytesMut::new(), id: String::new() }
-    }
-
-    /// Sends a command.
-    pub fn send<A: AsRef<[u8]>>(&mut self, words: impl ExactSizeIterator<Item = A> + Clone) {
-        let words: Vec<Vec<u8>> = words.map(|word| word.as_ref().to_vec()).collect();
-        let mut bytes = BytesMut::new();
-        write_command(&mut bytes, words.iter().map(Vec::as_slice));
-        // A server that has hung up shows that when we read.
-        let _ = self.stream.write_all(&bytes);
-    }
-
-    /// Waits until the server has read all that was sent. Where no reply says so, that alone puts a command before what
-    /// another connection sends next: on a busy machine the kernel may bring the later one first.
-    ///
-    /// Linux tells how much waits at both ends. Elsewhere nothing is waited for.
-    ///
-    /// # Panics
-    /// If the server does not read for a long time.
-    fn wait_until_read(&self) {
-        let ends = [self.stream.local_addr(), self.stream.peer_addr()].map(|end| end.map(|end| end.port()));
-        let [Ok(here), Ok(there)] = ends else { return };
-        find("a server that reads what was sent", || {
-            let Ok(table) = std::fs::read_to_string("/proc/net/tcp") else { return Some(()) };
-            let waiting = |from, to, queue: fn(Queues) -> u32| queues(&table, from, to).map_or(0, queue);
-            let unread =
-                waiting(here, there, |queues| queues.sent) + waiting(there, here, |queues| queues.received);
-            (unread == 0).then_some(())
-        });
-    }
-
-    /// The bytes of the next reply.
-    ///
-    /// # Panics
-    /// If none comes in a long time, or what comes is no RESP.
-    pub fn reply(&mut self) -> Vec<u8> {
-        loop {
-            // A master that prepares a snapshot says so by bare line ends; how many, is a matter of time.
-            while self.received.first() == Some(&b'\n') {
-                let _ = self.received.split_to(1);
-            }
-            let mut rest = self.received.clone();
-            let frame = FrameDecoder::new().decode(&mut rest);
-            if frame.unwrap_or_else(|error| panic!("{error}: {}", show_bytes(&self.received))).is_some() {
-                return self.received.split_to(self.received.len() - rest.len()).to_vec();
-            }
-            let mut piece = [0; 16 * 1024];
-            match self.stream.read(&mut piece) {
-                Ok(0) => return CLOSED.to_vec(),
-                Ok(count) => self.received.extend_from_slice(&piece[..count]),
-                Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset => return CLOSED.to_vec(),
-                Err(error) => {
-                    return format!("<no reply: {error}; so far: {}>", show_bytes(&self.received)).into();
-                }
-            }
-        }
-    }
-
-    /// Passes by a snapshot that is sent with its length in front.
-    ///
-    /// # Panics
-    /// If something else comes.
-    pub fn skip_snapshot(&mut self) {
-        let mut piece = [0; 16 * 1024];
-        loop {
-            // Bare newlines are signs of life while the snapshot is being made.
-            while self.received.first() == Some(&b'\n') {
-                let _ = self.received.split_to(1);
-            }
-            if let Some(end) = self.received.iter().position(|byte| *byte == b'\n') {
-                let header = String::from_utf8_lossy(&self.received[..end]).trim().to_owned();
-                let length = header.strip_prefix('$').and_then(|length| length.parse::<usize>().ok());
-                let length = length.unwrap_or_else(|| panic!("no snapshot: {header}"));
-                if self.received.len() > end + length {
-                    let _ = self.received.split_to(end + 1 + length);
-                    return;
-                }
-            }
-            let count = self.stream.read(&mut piece).expect("a snapshot");
-            assert!(count > 0, "the connection ended before the snapshot");
-            self.received.extend_from_slice(&piece[..count]);
-        }
-    }
-
-    /// Sends a line's words and reads its one reply.
-    ///
-    /// # Panics
-    /// As [`reply`](RawClient::reply), and if the quotes of the line are not balanced.
-    pub fn call(&mut self, line: &str) -> Vec<u8> {
-        let words = split_inline(line.as_bytes()).expect("balanced quotes");
-        self.send(words.as_args().iter());
-        self.reply()
-    }
+/// Waits until the server on the port `there` has read all that was sent from `here`. Where no reply says so, that alone puts a
+/// command before what another connection sends next: on a busy machine the kernel may bring the later one first.
+///
+/// Linux tells how much waits at both ends. Elsewhere nothing is waited for.
+fn wait_until_read(here: u16, there: u16) {
+    wait::until("a server that reads what was sent", || {
+        let Ok(table) = std::fs::read_to_string("/proc/net/tcp") else { return true };
+        queues(&table, here, there).is_none_or(|queues| queues.sent == 0)
+            && queues(&table, there, here).is_none_or(|queues| queues.received == 0)
+    });
 }
 
 /// Bytes that wait at one end of a connection: sent and not confirmed, received and not read.
@@ -164,17 +80,17 @@ fn queues(table: &str, from: u16, to: u16) -> Option<Queues> {
 #[derive(Debug)]
 struct Side {
     port: u16,
-    patience: Duration,
-    clients: BTreeMap<String, RawClient>,
+    /// By name, with what `CLIENT ID` has said.
+    clients: BTreeMap<String, (Client, String)>,
 }
 
 impl Side {
-    fn client(&mut self, name: &str) -> &mut RawClient {
+    fn client(&mut self, name: &str) -> &mut (Client, String) {
         self.clients.entry(name.to_owned()).or_insert_with(|| {
-            let mut client = RawClient::connect(self.port, self.patience);
-            let id = client.call("CLIENT ID");
-            client.id = String::from_utf8_lossy(&id).trim_matches([':', '\r', '\n']).to_owned();
-            client
+            let mut client = Client::connect(self.port).expect("the server listens");
+            let _ = client.send_command(&["CLIENT", "ID"]);
+            let id = String::from_utf8_lossy(&client.next_bytes()).trim_matches([':', '\r', '\n']).to_owned();
+            (client, id)
         })
     }
 
@@ -187,10 +103,10 @@ impl Side {
             .and_then(|(before, (kind, rest))| Some((before, (kind, rest.split_once('}')?))))
             .filter(|(_, (kind, _))| matches!(*kind, "id" | "addr"))
         {
-            let client = self.client(name);
+            let (client, id) = self.client(name);
             let value = match kind {
-                "id" => client.id.clone(),
-                _ => client.stream.local_addr().expect("it is connected").to_string(),
+                "id" => id.clone(),
+                _ => format!("127.0.0.1:{}", client.local_port()),
             };
             filled = format!("{before}{value}{after}");
         }
@@ -199,15 +115,17 @@ impl Side {
 
     fn step(&mut self, step: &Step<'_>) -> Vec<Vec<u8>> {
         let line = self.fill_in(step.command);
-        let client = self.client(step.connection);
+        let port = self.port;
+        let (client, _) = self.client(step.connection);
         if !line.is_empty() {
             let words = split_inline(line.as_bytes()).expect("balanced quotes");
-            client.send(words.as_args().iter());
+            // A server that has hung up shows that when we read.
+            let _ = client.send_command(&words.as_args().iter().collect::<Vec<_>>());
         }
         if step.replies == 0 {
-            client.wait_until_read();
+            wait_until_read(client.local_port(), port);
         }
-        (0..step.replies).map(|_| client.reply()).collect()
+        (0..step.replies).map(|_| client.next_bytes()).collect()
     }
 }
 
@@ -235,26 +153,18 @@ fn parse(line: &str) -> Option<Step<'_>> {
     step(count.parse().ok()?, true, command)
 }
 
-/// Runs a script on both servers. Returns every step whose replies differ, ready to be printed.
+/// Runs a script on the servers with these ports, ours and a real one.
 ///
 /// # Panics
-/// If a line is no step.
-pub fn differences(ours: u16, real: u16, script: &str, patience: Duration) -> String {
-    differences_but([ours, real], [script, script], patience, |_, reply| mask_monitor(reply))
+/// With every step whose replies differ; or if a line is no step.
+pub fn play(ours: u16, real: u16, script: &str) {
+    play_masked([ours, real], [script, script], |_, reply| mask_monitor(reply));
 }
 
 /// The same with a script for each of them, of as many lines, and with a mask: what it makes of the replies to both
 /// is compared. It is told whose reply it is: 0, ours, or 1, the real one's.
-///
-/// # Panics
-/// If a line is no step.
-pub fn differences_but(
-    ports: [u16; 2],
-    scripts: [&str; 2],
-    patience: Duration,
-    mask: impl Fn(usize, Vec<u8>) -> Vec<u8>,
-) -> String {
-    let mut sides = ports.map(|port| Side { port, patience, clients: BTreeMap::new() });
+pub fn play_masked(ports: [u16; 2], scripts: [&str; 2], mask: impl Fn(usize, Vec<u8>) -> Vec<u8>) {
+    let mut sides = ports.map(|port| Side { port, clients: BTreeMap::new() });
     let mut found = String::new();
     for (number, lines) in scripts[0].lines().zip(scripts[1].lines()).enumerate() {
         let lines: [&str; 2] = lines.into();
@@ -283,7 +193,7 @@ pub fn differences_but(
             );
         }
     }
-    found
+    assert!(found.is_empty(), "\n{found}");
 }
 
 /// A line of `MONITOR` begins with the time, and names the client's address.
@@ -300,6 +210,8 @@ fn mask_monitor(reply: Vec<u8>) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use std::io::Read;
+
     use super::*;
 
     #[test]
@@ -320,18 +232,18 @@ mod tests {
     fn what_was_sent_is_waited_for_until_it_is_read() {
         let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
         let port = listener.local_addr().expect("it is bound").port();
-        let mut client = RawClient::connect(port, Duration::from_secs(30));
+        let mut client = Client::connect(port).expect("it listens");
         let (mut server, _) = listener.accept().expect("it has connected");
-        client.send([b"PING"].iter());
-        let here = client.stream.local_addr().expect("it is connected").port();
+        client.send_command(&["PING"]).expect("it is sent");
+        let here = client.local_port();
         // It arrives, and nobody reads it.
-        find("what was sent", || {
+        wait::find("what was sent", || {
             let Ok(table) = std::fs::read_to_string("/proc/net/tcp") else { return Some(()) };
             queues(&table, port, here).filter(|queues| queues.received == 14).map(drop)
         });
         std::thread::scope(|scope| {
             scope.spawn(|| server.read_exact(&mut [0; 14]).expect("what was sent"));
-            client.wait_until_read();
+            wait_until_read(here, port);
         });
     }
 }

@@ -2,15 +2,27 @@
 
 use std::collections::BTreeMap;
 
-use core_types::{Frame, Rng};
+use core_types::{Frame, Rng, show_bytes};
 
-use crate::{Client, Server, wait};
+use crate::reply::elements;
+use crate::{Client, Server, wait, words};
 
 /// The databases that are written to.
-pub const DATABASES: [usize; 4] = [0, 1, 7, 15];
+const DATABASES: [usize; 4] = [0, 1, 7, 15];
 
-/// Everything a server holds: by database and key, the value and when it expires (-1: never).
-pub type Contents = BTreeMap<(usize, Vec<u8>), (Vec<u8>, i64)>;
+/// Everything a server holds, by database and key. Bytes that are no text are escaped.
+pub type Contents = BTreeMap<(usize, String), Content>;
+
+/// A value as clients see it.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Content {
+    /// What `TYPE` says.
+    pub kind: String,
+    /// When it expires, in milliseconds since 1970; -1: never.
+    pub expires: i64,
+    /// Its elements, sorted where they have no order.
+    parts: Vec<String>,
+}
 
 /// Writes `count` string keys, a third of them with an expiry far away, in several databases, and a
 /// few changes to keys that exist already. The same `seed` writes the same.
@@ -18,25 +30,25 @@ pub fn write(client: &mut Client, seed: u64, count: usize) {
     let mut rng = Rng::new(seed);
     let per_database = count / DATABASES.len();
     for db in DATABASES {
-        let mut commands = vec![words(&["SELECT", &db.to_string()])];
+        let mut commands = vec![words(&format!("SELECT {db}"))];
         for number in 0..per_database {
             let key = format!("key:{seed}:{number}");
             let mut set = vec![b"SET".to_vec(), key.clone().into_bytes(), value(&mut rng)];
             match rng.below(6) {
-                0 => set.extend(words(&["EX", &(10_000 + rng.below(1000)).to_string()])),
-                1 => set.extend(words(&["PX", &(10_000_000 + rng.below(1000)).to_string()])),
+                0 => set.extend(words(&format!("EX {}", 10_000 + rng.below(1000)))),
+                1 => set.extend(words(&format!("PX {}", 10_000_000 + rng.below(1000)))),
                 _ => {}
             }
             commands.push(set);
             match rng.below(20) {
-                0 => commands.push(words(&["APPEND", &key, "+"])),
-                1 => commands.push(words(&["EXPIRE", &key, "5000"])),
-                2 => commands.push(words(&["PERSIST", &key])),
-                3 => commands.push(words(&["INCR", &format!("counter:{seed}")])),
-                4 => commands.push(words(&["DEL", &format!("counter:{seed}")])),
-                5 => commands.push(words(&["GETDEL", &format!("absent:{seed}")])),
-                6 => commands.push(words(&["SETRANGE", &key, "3", "changed"])),
-                7 => commands.push(words(&["MSET", &format!("{key}:a"), "1", &format!("{key}:b"), "2"])),
+                0 => commands.push(words(&format!("APPEND {key} +"))),
+                1 => commands.push(words(&format!("EXPIRE {key} 5000"))),
+                2 => commands.push(words(&format!("PERSIST {key}"))),
+                3 => commands.push(words(&format!("INCR counter:{seed}"))),
+                4 => commands.push(words(&format!("DEL counter:{seed}"))),
+                5 => commands.push(words(&format!("GETDEL absent:{seed}"))),
+                6 => commands.push(words(&format!("SETRANGE {key} 3 changed"))),
+                7 => commands.push(words(&format!("MSET {key}:a 1 {key}:b 2"))),
                 _ => {}
             }
         }
@@ -58,28 +70,63 @@ fn value(rng: &mut Rng) -> Vec<u8> {
     }
 }
 
-fn words(words: &[&str]) -> Vec<Vec<u8>> {
-    words.iter().map(|word| word.as_bytes().to_vec()).collect()
-}
-
-/// Reads everything by `SCAN`, `GET` and `PEXPIRETIME`.
+/// Reads everything by `SCAN` and the commands of each type, without `DUMP`.
 pub fn read(server: &Server) -> Contents {
     let mut client = server.client();
     let mut contents = Contents::new();
     for db in 0..16 {
-        client.run(&format!("SELECT {db}"));
+        client.ok(&format!("SELECT {db}"));
         let keys = scan(&mut client);
-        let commands: Vec<_> = keys
-            .iter()
-            .flat_map(|key| [b"GET".as_slice(), b"PEXPIRETIME"].map(|name| vec![name.to_vec(), key.clone()]))
-            .collect();
-        let replies = client.pipeline(&commands);
-        for (key, reply) in keys.into_iter().zip(replies.chunks(2)) {
-            let [Frame::Bulk(value), Frame::Integer(expires)] = reply else { panic!("{key:?}: {reply:?}") };
-            contents.insert((db, key), (value.to_vec(), *expires));
+        let about = |command: &str, key: &Vec<u8>| {
+            let mut command = words(command);
+            command.insert(1, key.clone());
+            command
+        };
+        let [kinds, times] = ["TYPE", "PEXPIRETIME"]
+            .map(|command| client.pipeline(&keys.iter().map(|key| about(command, key)).collect::<Vec<_>>()));
+        let kinds: Vec<String> = kinds.iter().map(shown).collect();
+        let reads: Vec<_> =
+            keys.iter().zip(&kinds).map(|(key, kind)| about(read_command(kind), key)).collect();
+        for (nth, (kind, value)) in kinds.into_iter().zip(client.pipeline(&reads)).enumerate() {
+            let Frame::Integer(expires) = times[nth] else { panic!("no time: {:?}", times[nth]) };
+            let parts = parts(&kind, &value);
+            // It may have expired since we saw it.
+            if !parts.is_empty() {
+                contents.insert((db, show_bytes(&keys[nth])), Content { kind, expires, parts });
+            }
         }
     }
     contents
+}
+
+/// The command that reads all of a value, without its key.
+fn read_command(kind: &str) -> &'static str {
+    match kind {
+        "list" => "LRANGE 0 -1",
+        "hash" => "HGETALL",
+        "set" => "SMEMBERS",
+        "zset" => "ZRANGE 0 -1 WITHSCORES",
+        _ => "GET",
+    }
+}
+
+fn parts(kind: &str, value: &Frame) -> Vec<String> {
+    let mut parts: Vec<String> = match value {
+        Frame::Null => Vec::new(),
+        Frame::Array(all) if kind == "hash" => {
+            all.chunks(2).map(|pair| format!("{:?}: {}", shown(&pair[0]), shown(&pair[1]))).collect()
+        }
+        Frame::Array(all) => all.iter().map(shown).collect(),
+        string => vec![shown(string)],
+    };
+    if matches!(kind, "hash" | "set") {
+        parts.sort();
+    }
+    parts
+}
+
+fn shown(reply: &Frame) -> String {
+    show_bytes(reply.as_bytes().unwrap_or_else(|| panic!("no text: {reply:?}")))
 }
 
 fn scan(client: &mut Client) -> Vec<Vec<u8>> {
@@ -89,8 +136,7 @@ fn scan(client: &mut Client) -> Vec<Vec<u8>> {
     loop {
         deadline.check("cursors of SCAN");
         let reply = client.call(&[b"SCAN".as_slice(), &cursor, b"COUNT", b"1000"]);
-        let Frame::Array(parts) = reply else { panic!("{reply:?}") };
-        let [next, Frame::Array(found)] = parts.as_slice() else { panic!("{parts:?}") };
+        let [next, Frame::Array(found)] = elements(&reply) else { panic!("{reply:?}") };
         keys.extend(found.iter().filter_map(|key| key.as_bytes()).map(<[u8]>::to_vec));
         cursor = next.as_bytes().unwrap_or_default().to_vec();
         if cursor == b"0" {
@@ -110,10 +156,27 @@ pub fn assert_equal(left: &Contents, right: &Contents) {
         return;
     }
     let mut text = format!("{} keys differ ({} and {} in all):", differing.len(), left.len(), right.len());
-    for (db, key) in differing.iter().take(5) {
-        let at = (*db, key.clone());
-        let (left, right) = (left.get(&at), right.get(&at));
-        text += &format!("\n  db {db} {}: {left:?} and {right:?}", String::from_utf8_lossy(key));
+    for at in differing.into_iter().take(5) {
+        let [left, right] = [left, right].map(|side| format!("{:?}", side.get(at)));
+        text += &format!("\n  {at:?}\n    {left:.600}\n    {right:.600}");
     }
     panic!("{text}");
+}
+
+/// Gives `master` twice `count` keys, half of them while `attach` starts a replica: writes go on from before the replica's first
+/// word until after its link is up.
+pub fn write_around(master: &Server, count: usize, attach: impl FnOnce() -> Server) -> Server {
+    write(&mut master.client(), 1, count);
+    std::thread::scope(|scope| {
+        scope.spawn(|| write(&mut master.client(), 2, count));
+        attach()
+    })
+}
+
+/// Waits until a replica has caught up, and compares its contents with its master's, which has at least so many keys.
+pub fn assert_copy(master: &Server, replica: &Server, keys: usize) {
+    replica.wait_for_offset_of(master);
+    let contents = read(master);
+    assert!(contents.len() >= keys, "{} keys", contents.len());
+    assert_equal(&contents, &read(replica));
 }

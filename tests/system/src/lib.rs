@@ -3,7 +3,7 @@
 //! This library holds what the tests in `tests/` share: programs to start ([`Server`], [`Sentinel`]), a client
 //! that shows bytes and replies ([`Client`]), a master that follows a script ([`scripted`]), a replica that
 //! does what a test wants ([`raw_replica()`]), data sets to write and to compare ([`data`]), scripts for both
-//! kinds of server ([`mod@compare`]) and commands made up at random ([`grammar`]), a load of writes ([`load`]),
+//! kinds of server ([`mod@compare`]) and commands made up at random ([`grammar`]), loads of writes ([`load`], [`writers`]),
 //! cables that can be cut ([`Cable`]), a node of a cluster that is played by a test ([`FakePeer`]), what trees of servers have in common ([`topology`]), and waiting for a
 //! condition ([`wait`]) or for the end of a program ([`bounded`]).
 //!
@@ -28,47 +28,57 @@ mod client;
 pub mod cluster;
 pub mod compare;
 pub mod data;
-#[cfg(target_os = "linux")]
-mod fenced;
 pub mod grammar;
 pub mod load;
 mod member;
 pub mod peer;
 mod ports;
+mod process;
 mod programs;
 mod proxy;
 mod raw_replica;
+pub mod reply;
 pub mod scripted;
 mod sentinel;
 mod server;
 pub mod topology;
 pub mod wait;
+pub mod writers;
 
 pub use cable::Cable;
-pub use client::Client;
+pub use client::{Client, ask, words};
 pub use cluster::Cluster;
-#[cfg(target_os = "linux")]
-pub use fenced::Fenced;
 pub use peer::FakePeer;
 pub use ports::free_port;
-pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip};
+pub use programs::{ha_cli, newer_or_skip, redis_tool, redis_tool_or_skip, skipped};
 pub use proxy::{Proxy, ProxyKind};
 pub use raw_replica::{raw_replica, skip_snapshot};
-pub use sentinel::{Refusal, Sentinel, WATCHED, pair_value, watching};
+pub use sentinel::{Refusal, Sentinel, WATCHED, watching};
 pub use server::{Kind, Server};
 
-/// Starts a real `redis-server` with these flags, or says that the test that calls this is skipped.
-///
-/// ```no_run
-/// let Some(redis) = system::redis_or_skip("the_name_of_the_test", &["--port", "0"]) else { return };
-/// ```
-pub fn redis_or_skip(test: &str, flags: &[&str]) -> Option<Server> {
-    redis_tool_or_skip(test, "redis-server")?;
-    Some(Server::start(Kind::Redis, flags))
+/// True if `redis-server` is installed. If not, it says that the running test is skipped.
+pub fn has_redis() -> bool {
+    redis_tool_or_skip("redis-server").is_some()
+}
+
+/// Runs a test that needs `redis-server`, or says that it is skipped.
+pub fn with_redis(test: impl FnOnce()) {
+    if has_redis() {
+        test();
+    }
+}
+
+/// Starts a real `redis-server` with these flags, or says that the running test is skipped.
+pub fn redis_or_skip(flags: &[&str]) -> Option<Server> {
+    has_redis().then(|| Server::start(Kind::Redis, flags))
 }
 
 /// Ours, and a real one too where it is installed.
-pub fn both(test: &str) -> Vec<Kind> {
-    let real = redis_tool_or_skip(test, "redis-server").map(|_| Kind::Redis);
-    std::iter::once(Kind::Ours).chain(real).collect()
+pub fn both() -> Vec<Kind> {
+    if has_redis() { vec![Kind::Ours, Kind::Redis] } else { vec![Kind::Ours] }
+}
+
+/// The number in an environment variable by which a test is made longer, or played again.
+pub fn setting(name: &str, default: u64) -> u64 {
+    std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
 }

@@ -8,7 +8,8 @@ use std::time::Duration;
 use core_types::{Frame, Rng};
 
 use crate::grammar::{PATTERNS, make};
-use crate::{Client, Server, bounded, wait};
+use crate::reply::ok;
+use crate::{Server, bounded, wait, words};
 
 /// Commands in one go.
 const AT_ONCE: usize = 20;
@@ -69,7 +70,6 @@ impl Drop for Load {
 
 /// A few commands on several types, in several databases, some of them in a transaction.
 fn commands(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
-    let words = |line: &str| line.split(' ').map(|word| word.as_bytes().to_vec()).collect::<Vec<_>>();
     let mut list = vec![words(&format!("SELECT {}", rng.below(3)))];
     let transaction = rng.chance(20);
     if transaction {
@@ -93,16 +93,15 @@ fn commands(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
 
 /// Writes until the server's stream is longer by at least `bytes`.
 pub fn grow(server: &Server, bytes: u64) {
-    let mut client: Client = server.client();
-    let offset = |client: &mut Client| client.info("master_repl_offset").parse::<u64>().expect("an offset");
-    let end = offset(&mut client) + bytes;
+    let mut client = server.client();
+    let end = client.number("master_repl_offset") + bytes;
     let piece = vec![b"SET".to_vec(), b"growing".to_vec(), vec![b'g'; 4000]];
     let part = vec![piece; 100];
     let deadline = wait::Deadline::after(wait::PATIENCE);
-    while offset(&mut client) < end {
+    while client.number("master_repl_offset") < end {
         deadline.check("writes that do not get into the stream");
         for reply in client.pipeline(&part) {
-            assert_eq!(reply, Frame::Simple("OK".into()));
+            assert_eq!(reply, ok());
         }
     }
 }

@@ -2,37 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use core_types::Frame;
-
-use crate::cluster::cluster_flags;
-use crate::{Kind, Server};
+use crate::reply::info_field;
+use crate::{Kind, Server, free_port, wait};
 
 impl Server {
     /// Starts a node of a cluster that knows nobody yet. `flags` win over those that it gets anyway.
     pub fn start_member(kind: Kind, flags: &[&str]) -> Server {
-        let own = cluster_flags();
-        let own: Vec<&str> = own.iter().map(String::as_str).collect();
+        // Not the usual port of the bus, which could be another test's, or some connection's.
+        let bus = free_port().to_string();
+        let own = ["--cluster-enabled", "yes", "--cluster-node-timeout", "5000", "--cluster-port", &bus];
         Server::start(kind, &[&own[..], flags].concat())
-    }
-
-    /// The answer to a command that answers with text.
-    ///
-    /// # Panics
-    /// If it does not.
-    pub fn text(&self, command: &str) -> String {
-        let answer = self.run(command);
-        match answer.as_bytes() {
-            Some(bytes) => String::from_utf8_lossy(bytes).trim_end().to_string(),
-            None => panic!("{command}: {answer:?}"),
-        }
-    }
-
-    /// Runs a command that succeeds.
-    ///
-    /// # Panics
-    /// If it does not.
-    pub fn ok(&self, command: &str) {
-        assert_eq!(self.run(command), Frame::Simple("OK".into()), "{command}");
     }
 
     /// Its id in the cluster.
@@ -65,9 +44,13 @@ impl Server {
         lines.collect()
     }
 
-    /// One field of `CLUSTER INFO`.
-    pub fn cluster_info(&self, field: &str) -> Option<String> {
-        let info = self.text("CLUSTER INFO");
-        info.lines().find_map(|line| Some(line.strip_prefix(field)?.strip_prefix(':')?.to_string()))
+    /// One field of `CLUSTER INFO`; empty if there is none.
+    pub fn cluster_info(&self, field: &str) -> String {
+        info_field(&self.run("CLUSTER INFO"), field)
+    }
+
+    /// Waits until its `cluster_state` is `ok`, or `fail`.
+    pub fn wait_for_state(&self, state: &str) {
+        wait::until(&format!("cluster_state:{state}"), || self.cluster_info("cluster_state") == state);
     }
 }

@@ -44,7 +44,8 @@ impl Reserved {
         let lock = |first| Some((first, UdpSocket::bind(("127.0.0.1", first)).ok()?));
         let (first, lock) = blocks.into_iter().find_map(lock).expect("a block of ports is free");
         self.locks.push(lock);
-        self.unused = first..first + BLOCK;
+        // Tests mask ports in replies, where round numbers stand for other things, too.
+        self.unused = first + 1..first + BLOCK;
     }
 }
 

@@ -5,22 +5,13 @@ use std::sync::OnceLock;
 
 use crate::Kind;
 
-/// The path of `ha-server`, up to date.
-pub(crate) fn ha_server() -> PathBuf {
-    ours("ha-server")
-}
-
 /// The path of `ha-cli`, up to date.
 pub fn ha_cli() -> PathBuf {
     ours("ha-cli")
 }
 
-/// The path of `ha-proxy`, up to date.
-pub(crate) fn ha_proxy() -> PathBuf {
-    ours("ha-proxy")
-}
-
-fn ours(name: &str) -> PathBuf {
+/// The path of one of our programs, up to date.
+pub(crate) fn ours(name: &str) -> PathBuf {
     static DIR: OnceLock<PathBuf> = OnceLock::new();
     let dir = DIR.get_or_init(|| match std::env::var_os("HA_BIN_DIR") {
         Some(dir) => dir.into(),
@@ -74,14 +65,14 @@ pub(crate) fn valkey_server() -> Option<PathBuf> {
 
 /// The kinds of servers newer than Redis 7.0 that are installed. A test is skipped by name for each that is not, whatever
 /// `HA_REQUIRE_REDIS` says, since some systems that have a package of Redis have none of these.
-pub fn newer_or_skip(test: &str) -> Vec<Kind> {
+pub fn newer_or_skip() -> Vec<Kind> {
     let found = [
         (Kind::NewRedis, new_redis_server(), "a redis-server newer than 7.0 (HA_NEW_REDIS_SERVER)"),
         (Kind::Valkey, valkey_server(), "valkey-server (HA_VALKEY_SERVER)"),
     ];
     let installed = found.into_iter().filter_map(|(kind, path, name)| {
         if path.is_none() {
-            skipped(test, name);
+            skipped(name);
         }
         path.map(|_| kind)
     });
@@ -98,17 +89,19 @@ pub fn redis_tool(name: &str) -> Option<PathBuf> {
 ///
 /// # Panics
 /// If the program is missing and `HA_REQUIRE_REDIS=1` is set.
-pub fn redis_tool_or_skip(test: &str, name: &str) -> Option<PathBuf> {
+pub fn redis_tool_or_skip(name: &str) -> Option<PathBuf> {
     let found = redis_tool(name);
     if found.is_none() {
         let required = std::env::var("HA_REQUIRE_REDIS").is_ok_and(|value| value == "1");
-        assert!(!required, "{test} needs {name}, which was not found, and HA_REQUIRE_REDIS=1 is set");
-        skipped(test, name);
+        assert!(!required, "{name} was not found, and HA_REQUIRE_REDIS=1 is set");
+        skipped(name);
     }
     found
 }
 
-/// Says so past the test harness, which would keep it to itself.
-fn skipped(test: &str, name: &str) {
-    let _ = writeln!(std::io::stderr(), "SKIPPED {test}: {name} not found");
+/// Says that the running test is skipped for want of something, past the test harness, which would keep it to itself.
+pub fn skipped(missing: &str) {
+    // The harness names each test's thread after the test.
+    let thread = std::thread::current();
+    let _ = writeln!(std::io::stderr(), "SKIPPED {}: {missing} not found", thread.name().unwrap_or("a test"));
 }

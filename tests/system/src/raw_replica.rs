@@ -19,8 +19,7 @@ pub fn raw_replica(master: &Server, port: u16) -> Client {
     skip_snapshot(&mut replica);
     let (mut client, port) = (master.client(), format!(",port={port},"));
     wait::until("the replica to be online", || {
-        let info = client.run("INFO replication");
-        let text = String::from_utf8_lossy(info.as_bytes().unwrap_or_default()).into_owned();
+        let text = client.text("INFO replication");
         text.lines().any(|line| line.contains(&port) && line.contains("state=online"))
     });
     replica

@@ -1,9 +1,10 @@
 //! A master that follows a script: it says what the test wants, right or wrong.
 
-use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+
+use crate::Client;
 
 /// What to answer to one line that a replica sent. A command arrives as its words, in one string.
 pub type Answer = Vec<u8>;
@@ -65,44 +66,13 @@ impl ScriptedMaster {
     }
 }
 
-fn serve(mut stream: TcpStream, script: &dyn Fn(&str) -> Option<Answer>, last: &str) -> Option<()> {
-    let mut received = Vec::new();
+fn serve(stream: TcpStream, script: &dyn Fn(&str) -> Option<Answer>, last: &str) -> Option<()> {
+    let mut peer = Client::over(stream).ok()?;
     loop {
-        while let Some((command, length)) = first_command(&received) {
-            received.drain(..length);
-            stream.write_all(&script(&command)?).ok()?;
-            if command.starts_with(last) {
-                return None;
-            }
-        }
-        if read_some(&mut stream, &mut received).ok()? == 0 {
+        let command = peer.next_command()?;
+        peer.send(&script(&command)?).ok()?;
+        if command.starts_with(last) {
             return None;
         }
     }
-}
-
-fn read_some(stream: &mut TcpStream, received: &mut Vec<u8>) -> io::Result<usize> {
-    let mut piece = [0; 4096];
-    let count = stream.read(&mut piece)?;
-    received.extend_from_slice(&piece[..count]);
-    Ok(count)
-}
-
-/// The first command in `bytes` and its length, if it is complete. Replicas send well-formed arrays;
-/// anything else (a bare line feed) is skipped.
-fn first_command(bytes: &[u8]) -> Option<(String, usize)> {
-    let text = std::str::from_utf8(bytes).ok()?;
-    let start = text.find('*')?;
-    let mut lines = text[start..].split_inclusive("\r\n");
-    let head = lines.next()?;
-    let count: usize = head.trim_end().strip_prefix('*')?.parse().ok()?;
-    let mut length = start + head.len();
-    let mut words = Vec::new();
-    for _ in 0..count {
-        let size = lines.next()?;
-        let word = lines.next()?.strip_suffix("\r\n")?;
-        length += size.len() + word.len() + 2;
-        words.push(word);
-    }
-    Some((words.join(" "), length))
 }

@@ -1,11 +1,14 @@
-use std::fs::OpenOptions;
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::path::Path;
+use std::process::Command;
 
 use core_types::Frame;
-use tempfile::TempDir;
 
-use crate::{Client, Kind, free_port, wait};
+use crate::process::Process;
+use crate::reply::{elements, pair_value, text_of};
+use crate::{Client, Kind, ask, bounded, free_port, wait};
+
+/// The file in which a sentinel keeps its state.
+const FILE: &str = "sentinel.conf";
 
 /// The name under which the tests' sentinels watch their master.
 pub const WATCHED: &str = "watched";
@@ -14,9 +17,7 @@ pub const WATCHED: &str = "watched";
 #[derive(Debug)]
 pub struct Sentinel {
     kind: Kind,
-    port: u16,
-    child: Child,
-    dir: TempDir,
+    process: Process,
 }
 
 /// What came of the start of a sentinel that does not start.
@@ -59,12 +60,11 @@ impl Sentinel {
     pub fn try_with_lines(kind: Kind, lines: &str) -> Result<Sentinel, Refusal> {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let port = free_port();
-        std::fs::write(file_in(dir.path()), format!("port {port}\n{lines}")).expect("a file");
-        let child = spawn(kind, dir.path());
-        let mut sentinel = Sentinel { kind, port, child, dir };
-        match sentinel.answer_or_end() {
-            None => Ok(sentinel),
-            Some(code) => Err(Refusal { code, text: refusal_in(&sentinel.log()) }),
+        std::fs::write(dir.path().join(FILE), format!("port {port}\n{lines}")).expect("a file");
+        let mut process = Process::spawn(command(kind, dir.path()), port, dir);
+        match process.wait_for_answer() {
+            Ok(()) => Ok(Sentinel { kind, process }),
+            Err(status) => Err(Refusal { code: status.code(), text: refusal_in(&process.log()) }),
         }
     }
 
@@ -73,13 +73,12 @@ impl Sentinel {
     /// # Panics
     /// If it refuses.
     pub fn hurry(&self) {
-        let rhythm = "SENTINEL DEBUG ping-period 300 info-period 300 ask-period 100 publish-period 600";
-        assert_eq!(self.run(rhythm), Frame::Simple("OK".into()));
+        self.ok("SENTINEL DEBUG ping-period 300 info-period 300 ask-period 100 publish-period 600");
     }
 
     /// Its port.
     pub fn port(&self) -> u16 {
-        self.port
+        self.process.port
     }
 
     /// Whose it is.
@@ -87,9 +86,19 @@ impl Sentinel {
         self.kind
     }
 
-    /// Sends one command on a connection of its own. Words are split at blanks.
+    /// A new connection to it.
+    pub fn client(&self) -> Client {
+        Client::connect(self.port()).expect("the sentinel takes connections")
+    }
+
+    /// [`Client::run`] on a connection of its own.
     pub fn run(&self, command: &str) -> Frame {
-        Client::connect(self.port).expect("the sentinel takes connections").run(command)
+        self.client().run(command)
+    }
+
+    /// [`Client::ok`] on a connection of its own.
+    pub fn ok(&self, command: &str) {
+        self.client().ok(command);
     }
 
     /// The port of the master, as it believes.
@@ -102,25 +111,41 @@ impl Sentinel {
 
     /// One field of what it knows of its master.
     pub fn master_field(&self, name: &str) -> String {
-        pair_value(&self.run(&format!("SENTINEL MASTER {WATCHED}")), name)
+        text_of(pair_value(&self.run(&format!("SENTINEL MASTER {WATCHED}")), name))
     }
 
     /// One field of what it knows of each replica, or of each other sentinel, in order.
     pub fn fields_of(&self, which: &str, name: &str) -> Vec<String> {
-        let Frame::Array(list) = self.run(&format!("SENTINEL {which} {WATCHED}")) else { return Vec::new() };
-        let mut values: Vec<String> = list.iter().map(|one| pair_value(one, name)).collect();
+        let list = self.run(&format!("SENTINEL {which} {WATCHED}"));
+        let mut values: Vec<String> =
+            elements(&list).iter().map(|one| text_of(pair_value(one, name))).collect();
         values.sort();
         values
     }
 
+    /// Waits until it knows so many other sentinels and so many replicas, reaches them all, and has each replica's `INFO`.
+    pub fn wait_until_it_knows(&self, others: usize, replicas: usize) {
+        wait::until(&format!("{others} other sentinels and {replicas} replicas to be known"), || {
+            self.master_field("flags") == "master"
+                && self.fields_of("SENTINELS", "flags") == vec!["sentinel"; others]
+                && self.fields_of("REPLICAS", "flags") == vec!["slave"; replicas]
+                && self.fields_of("REPLICAS", "master-link-status") == vec!["ok"; replicas]
+        });
+    }
+
+    /// Waits until it names the server on this port as the master.
+    pub fn wait_until_it_names(&self, master: u16) {
+        wait::until(&format!("a sentinel to name {master}"), || self.master_port() == Some(master));
+    }
+
     /// Everything it has logged so far.
     pub fn log(&self) -> String {
-        log_of(self.dir.path())
+        self.process.log()
     }
 
     /// The file in which it keeps its state.
     pub fn file(&self) -> String {
-        std::fs::read_to_string(file_in(self.dir.path())).unwrap_or_default()
+        std::fs::read_to_string(self.process.dir.path().join(FILE)).unwrap_or_default()
     }
 
     /// Asks it to end, by a command or by a signal as `kill` takes it, and waits for its exit code.
@@ -128,49 +153,17 @@ impl Sentinel {
     /// # Panics
     /// If it goes on.
     pub fn end(&mut self, how: &str) -> Option<i32> {
-        match how.strip_prefix('-') {
-            Some(_) => drop(Command::new("kill").args([how, &self.child.id().to_string()]).status()),
-            // It has no answer.
-            None => drop(
-                Client::connect(self.port)
-                    .expect("the sentinel takes connections")
-                    .try_call(&how.split(' ').collect::<Vec<_>>()),
-            ),
+        if how.starts_with('-') {
+            bounded::signal(self.process.child.id(), how);
+        } else {
+            ask(self.port(), how);
         }
-        wait::find("the sentinel's end", || self.child.try_wait().ok().flatten()).code()
+        bounded::status_of(&mut self.process.child).code()
     }
 
     /// Ends it without warning.
     pub fn kill(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-
-    /// Starts it again, with the file that it has left.
-    pub fn restart(&mut self) {
-        self.kill();
-        self.child = spawn(self.kind, self.dir.path());
-        assert_eq!(self.answer_or_end(), None, "the sentinel does not start again:\n{}", self.log());
-    }
-
-    /// Waits until it answers (`None`), or has ended: then its exit code.
-    fn answer_or_end(&mut self) -> Option<Option<i32>> {
-        let port = self.port;
-        wait::find("the sentinel's start", || {
-            if let Ok(Some(status)) = self.child.try_wait() {
-                return Some(Some(status.code()));
-            }
-            Client::connect(port).ok()?.try_call(&["PING"]).ok().map(|_| None)
-        })
-    }
-}
-
-impl Drop for Sentinel {
-    fn drop(&mut self) {
-        self.kill();
-        if std::thread::panicking() {
-            eprintln!("--- log of the sentinel on port {} ---\n{}", self.port, self.log());
-        }
+        self.process.kill();
     }
 }
 
@@ -182,32 +175,14 @@ pub fn watching(master: u16, quorum: usize) -> String {
     )
 }
 
-/// One value of a flat list of names and values; empty if it is not there.
-pub fn pair_value(list: &Frame, name: &str) -> String {
-    let Frame::Array(parts) = list else { return String::new() };
-    let found = parts.chunks(2).find(|pair| pair[0].as_bytes() == Some(name.as_bytes()));
-    let bytes = found.and_then(|pair| pair.get(1)?.as_bytes());
-    String::from_utf8_lossy(bytes.unwrap_or_default()).into_owned()
-}
-
-fn file_in(dir: &Path) -> PathBuf {
-    dir.join("sentinel.conf")
-}
-
 /// What it printed when it refused its file, without lines of the log and without its name.
 fn refusal_in(log: &str) -> String {
     let Some((_, text)) = log.split_once("*** FATAL CONFIG FILE ERROR (") else { return log.to_owned() };
     text.split_once(") ***\n").map_or(text, |(_, text)| text).to_owned()
 }
 
-fn spawn(kind: Kind, dir: &Path) -> Child {
-    let log = OpenOptions::new().create(true).append(true).open(dir.join("log")).expect("a log file");
+fn command(kind: Kind, dir: &Path) -> Command {
     let mut command = Command::new(kind.program());
-    command.arg(file_in(dir)).arg("--sentinel").env("HA_EXIT_WITH_PARENT", "1").stdin(Stdio::piped());
-    command.current_dir(dir).stdout(log.try_clone().expect("a second handle")).stderr(log);
-    command.spawn().expect("the sentinel's program runs")
-}
-
-fn log_of(dir: &Path) -> String {
-    String::from_utf8_lossy(&std::fs::read(dir.join("log")).unwrap_or_default()).into_owned()
+    command.arg(dir.join(FILE)).arg("--sentinel").current_dir(dir);
+    command
 }

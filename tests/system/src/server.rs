@@ -1,11 +1,11 @@
-use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, ExitStatus};
 
 use core_types::Frame;
-use tempfile::TempDir;
 
-use crate::{Client, free_port, programs, wait};
+use crate::process::Process;
+use crate::reply::info_field;
+use crate::{Client, ask, bounded, free_port, programs, wait};
 
 /// Whose server it is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -28,7 +28,7 @@ impl Kind {
     /// [`newer_or_skip`](crate::newer_or_skip).
     pub fn program(self) -> PathBuf {
         match self {
-            Kind::Ours => programs::ha_server(),
+            Kind::Ours => programs::ours("ha-server"),
             Kind::Redis => programs::redis_tool("redis-server").expect("redis-server is installed"),
             Kind::NewRedis => programs::new_redis_server().expect("HA_NEW_REDIS_SERVER names it"),
             Kind::Valkey => programs::valkey_server().expect("valkey-server is installed"),
@@ -40,34 +40,67 @@ impl Kind {
 #[derive(Debug)]
 pub struct Server {
     kind: Kind,
-    port: u16,
     flags: Vec<String>,
-    child: Child,
-    dir: TempDir,
+    /// What a shell does before it becomes the server.
+    prelude: Option<String>,
+    process: Process,
 }
 
 impl Server {
-    /// Starts a server on a free port and waits until it answers. Flags of ours come first (port,
-    /// directory, no persistence, no delay before a snapshot), so that `flags` win.
+    /// Starts a server on a free port and waits until it serves. Flags of ours come first (port, directory, no persistence, no
+    /// delay before a snapshot, `DEBUG` allowed), so that `flags` win.
     ///
     /// # Panics
     /// If it does not answer; with its log.
     pub fn start(kind: Kind, flags: &[&str]) -> Server {
-        let dir = tempfile::tempdir().expect("a temporary directory");
+        Server::launch(kind, None, flags).started()
+    }
+
+    /// The same through a shell, which runs `prelude` first. This server ignores the signal for files that have reached their
+    /// limit, and sees an error instead, as on a disk that is full.
+    pub fn start_in_shell(kind: Kind, prelude: &str, flags: &[&str]) -> Server {
+        Server::launch(kind, Some(prelude), flags).started()
+    }
+
+    /// Starts a replica of `master`, and waits until its link is up.
+    pub fn start_replica(kind: Kind, master: &Server, flags: &[&str]) -> Server {
+        let replica =
+            Server::start(kind, &[&["--replicaof", "127.0.0.1", &master.port_text()], flags].concat());
+        replica.wait_for_link();
+        replica
+    }
+
+    /// Starts a server without waiting for it, through a shell if there is a `prelude`.
+    pub fn launch(kind: Kind, prelude: Option<&str>, flags: &[&str]) -> Server {
+        let (dir, port) = (tempfile::tempdir().expect("a temporary directory"), free_port());
         let flags: Vec<String> = flags.iter().map(|flag| (*flag).to_owned()).collect();
-        let mut port = free_port();
-        let mut child = spawn(kind, port, &flags, dir.path());
+        let process = Process::spawn(command(kind, prelude, port, dir.path(), &flags), port, dir);
+        Server { kind, flags, prelude: prelude.map(str::to_owned), process }
+    }
+
+    fn started(mut self) -> Server {
         for _ in 0..5 {
-            if wait::find("the server's start", || answer_or_end(&mut child, port)) {
-                return Server { kind, port, flags, child, dir };
+            if self.answers() {
+                return self;
             }
             // A port that was free a moment ago may be taken now: then try another.
-            let log = log_of(dir.path());
-            assert!(log.contains("Address already in use"), "the server does not start:\n{log}");
-            port = free_port();
-            child = spawn(kind, port, &flags, dir.path());
+            assert!(self.log().contains("Address already in use"), "the server does not start");
+            self.process.port = free_port();
+            self.relaunch();
         }
         panic!("no free port");
+    }
+
+    /// True once it answers, false once it has ended.
+    fn answers(&mut self) -> bool {
+        wait::find("the server's start", || {
+            if self.process.wait_for_answer().is_err() {
+                return Some(false);
+            }
+            // Another server may have been faster at this port; ours then ends in a moment. One that wants a password tells no id.
+            let pid = info_field(&ask(self.port(), "INFO server")?, "process_id");
+            (pid.is_empty() || pid == self.pid().to_string()).then_some(true)
+        })
     }
 
     /// Whose it is.
@@ -77,62 +110,86 @@ impl Server {
 
     /// Its port.
     pub fn port(&self) -> u16 {
-        self.port
+        self.process.port
     }
 
     /// Its port as a word for a command.
     pub fn port_text(&self) -> String {
-        self.port.to_string()
+        self.port().to_string()
     }
 
     /// Its process id.
     pub fn pid(&self) -> u32 {
-        self.child.id()
+        self.process.child.id()
     }
 
     /// Its directory.
     pub fn dir(&self) -> &Path {
-        self.dir.path()
+        self.process.dir.path()
     }
 
     /// A new connection to it.
     pub fn client(&self) -> Client {
-        Client::connect(self.port).expect("the server takes connections")
+        Client::connect(self.port()).expect("the server takes connections")
     }
 
-    /// Sends one command on a connection of its own. Words are split at blanks.
+    /// [`Client::run`] on a connection of its own.
     pub fn run(&self, command: &str) -> Frame {
         self.client().run(command)
     }
 
-    /// Waits until it has loaded its files and serves commands. Right after its start it may not yet.
-    pub fn wait_until_loaded(&self) {
-        let mut client = self.client();
-        wait::until(
-            "the end of loading",
-            || !matches!(client.run("PING"), Frame::Error(text) if text.starts_with("LOADING")),
-        );
+    /// [`Client::ok`] on a connection of its own.
+    pub fn ok(&self, command: &str) {
+        self.client().ok(command);
     }
 
-    /// One field of `INFO replication`; empty if there is none.
+    /// [`Client::text`] on a connection of its own.
+    pub fn text(&self, command: &str) -> String {
+        self.client().text(command)
+    }
+
+    /// [`Client::info`] on a connection of its own.
     pub fn info(&self, field: &str) -> String {
         self.client().info(field)
     }
 
+    /// Sets a directive to a value that may be empty, or have spaces.
+    pub fn configure(&self, name: &str, value: &str) {
+        assert_eq!(self.client().call(&["CONFIG", "SET", name, value]), crate::reply::ok(), "{name}");
+    }
+
+    /// How many keys it has in database 0.
+    pub fn size(&self) -> i64 {
+        self.client().integer("DBSIZE")
+    }
+
     /// Everything it has logged so far.
     pub fn log(&self) -> String {
-        log_of(self.dir.path())
+        self.process.log()
     }
 
     /// Waits until a text is in its log.
     pub fn wait_for_log(&self, text: &str) {
-        wait::until(&format!("`{text}` in the log:\n{}", self.log()), || self.log().contains(text));
+        wait::until(&format!("`{text}` in the log"), || self.log().contains(text));
+    }
+
+    /// Waits until a field of `INFO` has this value. A sentinel that changes a server's role sends its clients away, so each
+    /// question has a connection of its own, and may go without an answer.
+    pub fn wait_for_info(&self, field: &str, value: &str) {
+        wait::until(&format!("{field}:{value} at port {}", self.port()), || {
+            ask(self.port(), "INFO").is_some_and(|info| info_field(&info, field) == value)
+        });
     }
 
     /// Waits until it is a replica whose link is up.
     pub fn wait_for_link(&self) {
-        let mut client = self.client();
-        wait::until("master_link_status:up", || client.info("master_link_status") == "up");
+        self.wait_for_info("master_link_status", "up");
+    }
+
+    /// Waits until it is a replica of `master`, and its link is up.
+    pub fn wait_until_it_follows(&self, master: &Server) {
+        self.wait_for_info("master_port", &master.port_text());
+        self.wait_for_link();
     }
 
     /// Waits until everything that `master` has said up to now is applied here, and the other way round:
@@ -148,79 +205,70 @@ impl Server {
 
     /// True while the process lives.
     pub fn is_alive(&mut self) -> bool {
-        matches!(self.child.try_wait(), Ok(None))
+        self.process.status().is_none()
+    }
+
+    /// Waits until the process has ended by itself.
+    pub fn wait_for_its_end(&mut self) -> ExitStatus {
+        bounded::status_of(&mut self.process.child)
+    }
+
+    /// Ends it by `SHUTDOWN` with this option.
+    pub fn shut_down(&mut self, option: &str) {
+        // The answer is the end of the connection.
+        ask(self.port(), &format!("SHUTDOWN {option}"));
+        self.wait_for_its_end();
     }
 
     /// Kills it without warning, as a crash would.
     pub fn kill(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        self.process.kill();
+    }
+
+    /// From now on no file of it may grow beyond so many bytes; `None`: as long as there is room. See [`Server::start_in_shell`].
+    #[cfg(target_os = "linux")]
+    pub fn limit_files(&self, bytes: Option<u64>) {
+        use rustix::process::{Pid, Resource, Rlimit, prlimit};
+
+        let (pid, limit) = (Pid::from_child(&self.process.child), Rlimit { current: bytes, maximum: None });
+        prlimit(Some(pid), Resource::Fsize, limit).expect("limits of a child can be set");
     }
 
     /// Starts it again with a file of these bytes in its directory.
     pub fn restart_with_file(&mut self, name: &str, bytes: &[u8]) {
         self.kill();
-        std::fs::write(self.dir.path().join(name), bytes).expect("its directory takes a file");
+        std::fs::write(self.dir().join(name), bytes).expect("its directory takes a file");
         self.restart();
     }
 
     /// Starts it again on another port, and with more flags, which win.
     pub fn restart_at(&mut self, port: u16, flags: &[&str]) {
-        self.port = port;
+        self.process.port = port;
         self.flags.extend(flags.iter().map(|flag| (*flag).to_owned()));
         self.restart();
     }
 
-    /// Starts it again on the same port, with the same flags.
+    /// Kills it and starts it again on the same port, with the same flags.
     pub fn restart(&mut self) {
-        self.kill();
-        self.child = spawn(self.kind, self.port, &self.flags, self.dir.path());
-        let answers = wait::find("the server's second start", || answer_or_end(&mut self.child, self.port));
-        assert!(answers, "the server does not start again:\n{}", self.log());
+        self.relaunch();
+        assert!(self.answers(), "the server does not start again");
+    }
+
+    /// The same without waiting for it.
+    pub fn relaunch(&mut self) {
+        let command = command(self.kind, self.prelude.as_deref(), self.port(), self.dir(), &self.flags);
+        self.process.respawn(command);
     }
 }
 
-impl Drop for Server {
-    fn drop(&mut self) {
-        self.kill();
-        if std::thread::panicking() {
-            eprintln!("--- log of {:?} on port {} ---\n{}", self.kind, self.port, self.log());
-        }
-    }
-}
-
-fn spawn(kind: Kind, port: u16, flags: &[String], dir: &Path) -> Child {
-    let log = OpenOptions::new().create(true).append(true).open(dir.join("log")).expect("a log file");
+fn command(kind: Kind, prelude: Option<&str>, port: u16, dir: &Path, flags: &[String]) -> Command {
     let mut command = Command::new(kind.program());
+    if let Some(prelude) = prelude {
+        command = Command::new("sh");
+        command.arg("-c").arg(format!("trap '' XFSZ\n{prelude}\nexec \"$0\" \"$@\"")).arg(kind.program());
+    }
     command.args(["--port", &port.to_string(), "--save", "", "--dir"]).arg(dir);
-    command.args(["--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0"]).args(flags);
-    // The pipe ends with us, however we end, and ours with it.
-    command.env("HA_EXIT_WITH_PARENT", "1").stdin(Stdio::piped());
-    command.stdout(log.try_clone().expect("a second handle")).stderr(log);
-    command.spawn().expect("the server's program runs")
-}
-
-fn log_of(dir: &Path) -> String {
-    String::from_utf8_lossy(&std::fs::read(dir.join("log")).unwrap_or_default()).into_owned()
-}
-
-/// `Some(true)` once it answers a `PING` (an error is an answer), `Some(false)` once it has ended.
-fn answer_or_end(child: &mut Child, port: u16) -> Option<bool> {
-    if !matches!(child.try_wait(), Ok(None)) {
-        return Some(false);
-    }
-    let mut client = Client::connect(port).ok()?;
-    match client.try_call(&["PING"]).ok()? {
-        Frame::Error(text) if text.starts_with("LOADING") => return None,
-        _ => {}
-    }
-    // Somebody else's server may have been faster at this port; ours then ends in a moment.
-    match client.try_call(&["INFO", "server"]).ok()? {
-        Frame::Bulk(text) => {
-            let itself = format!("process_id:{}\r\n", child.id());
-            String::from_utf8_lossy(&text).contains(&itself).then_some(true)
-        }
-        // It wants a password.
-        _ => Some(true),
-    }
+    command.args(["--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes"]);
+    command.args(flags);
+    command
 }

@@ -1,16 +1,13 @@
 //! What tests of several servers share: who follows whom, when all is equal, which way it came about.
 
-use std::collections::BTreeSet;
-use std::fmt::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use core_types::Frame;
 
-use crate::{Cable, Client, Kind, Server, newer_or_skip, redis_tool_or_skip, wait};
+use crate::{Cable, Client, Kind, Server, data, has_redis, newer_or_skip, wait};
 
-/// Flags for servers whose data and offsets are compared: `DEBUG DIGEST` works, and nothing gets into the
-/// stream just because time goes by.
-pub const QUIET: [&str; 4] = ["--enable-debug-command", "yes", "--repl-ping-replica-period", "3600"];
+/// Flags for servers whose offsets are compared: nothing gets into the stream just because time goes by.
+pub const QUIET: [&str; 2] = ["--repl-ping-replica-period", "3600"];
 
 /// How many synchronisations a master has done: full ones, partial ones, and partial ones it was asked for
 /// and could not do.
@@ -28,12 +25,9 @@ impl Syncs {
     /// As `server` counts them.
     pub fn of(server: &Server) -> Syncs {
         let mut client = server.client();
-        let mut count = |field: &str| client.info(field).parse().expect("a number");
-        Syncs {
-            full: count("sync_full"),
-            partial: count("sync_partial_ok"),
-            refused: count("sync_partial_err"),
-        }
+        let [full, partial, refused] =
+            ["sync_full", "sync_partial_ok", "sync_partial_err"].map(|field| client.number(field));
+        Syncs { full, partial, refused }
     }
 }
 
@@ -42,8 +36,7 @@ impl Syncs {
 /// # Panics
 /// If it does not say `OK`.
 pub fn follow(replica: &Server, port: u16) {
-    let reply = replica.run(&format!("REPLICAOF 127.0.0.1 {port}"));
-    assert_eq!(reply, Frame::Simple("OK".into()));
+    replica.ok(&format!("REPLICAOF 127.0.0.1 {port}"));
 }
 
 /// The same over a new cable; waits until the link is up.
@@ -57,8 +50,7 @@ pub fn follow_by_cable(replica: &Server, master: &Server) -> Cable {
 /// Cuts a replica's cable and waits until the replica knows.
 pub fn cut_off(replica: &Server, cable: &Cable) {
     cable.cut();
-    let mut client = replica.client();
-    wait::until("the link to go down", || client.info("master_link_status") == "down");
+    replica.wait_for_info("master_link_status", "down");
 }
 
 /// What one server holds, and how far it is.
@@ -80,8 +72,8 @@ fn standing(client: &mut Client) -> Standing {
 /// True if a master counts all replicas that are attached to it as online: only then do they take part in
 /// `WAIT`, and in a failover.
 pub fn all_online(master: &mut Client) -> bool {
-    let attached: usize = master.info("connected_slaves").parse().expect("a number");
-    (0..attached).all(|index| master.info(&format!("slave{index}")).contains("state=online"))
+    (0..master.number("connected_slaves"))
+        .all(|index| master.info(&format!("slave{index}")).contains("state=online"))
 }
 
 /// Waits until all these servers have equal data at equal offsets of the same history, nothing being written,
@@ -92,7 +84,7 @@ pub fn all_online(master: &mut Client) -> bool {
 pub fn settle(servers: &[&Server]) {
     let mut clients: Vec<Client> = servers.iter().map(|server| server.client()).collect();
     let mut last = Vec::new();
-    let settled = wait::find_within(wait::PATIENCE, || {
+    let settled = wait::poll(wait::PATIENCE, wait::LONG_PAUSE, || {
         last = clients.iter_mut().map(standing).collect();
         let equal = last.iter().all(|standing| *standing == last[0]);
         // A replica says all this also while its link is down.
@@ -100,45 +92,14 @@ pub fn settle(servers: &[&Server]) {
         (equal && linked && clients.iter_mut().all(all_online)).then_some(())
     });
     if settled.is_none() {
-        let mut text = String::from("the servers do not become equal:");
         for (server, standing) in servers.iter().zip(&last) {
             let link = server.info("master_link_status");
-            let _ = write!(text, "\n  {:?} {} link {link:?}: {standing:?}", server.kind(), server.port());
+            eprintln!("{:?} {} link {link:?}: {standing:?}", server.kind(), server.port());
         }
-        let other = last.iter().position(|standing| standing.digest != last[0].digest);
-        if let Some(other) = other {
-            text += &differing_keys(servers[0], servers[other]);
-        }
-        panic!("{text}");
+        // If keys differ, this names them.
+        servers.iter().for_each(|server| data::assert_equal(&data::read(servers[0]), &data::read(server)));
+        panic!("the servers do not become equal");
     }
-}
-
-/// The first keys that two servers hold different values of, or until different times.
-fn differing_keys(left: &Server, right: &Server) -> String {
-    let mut text = String::new();
-    let mut sides = [left.client(), right.client()];
-    for db in 0..16 {
-        let mut keys = BTreeSet::new();
-        for side in &mut sides {
-            side.run(&format!("SELECT {db}"));
-            let Frame::Array(found) = side.run("KEYS *") else { continue };
-            keys.extend(found.iter().filter_map(Frame::as_bytes).map(<[u8]>::to_vec));
-        }
-        for key in keys {
-            let [left, right] = sides.each_mut().map(|side| {
-                let mut ask = |command: &[&str]| {
-                    let words = command.iter().map(|word| word.as_bytes()).chain([key.as_slice()]);
-                    side.call(&words.collect::<Vec<_>>())
-                };
-                [ask(&["DEBUG", "DIGEST-VALUE"]), ask(&["PEXPIRETIME"]), ask(&["TYPE"]), ask(&["DUMP"])]
-            });
-            if left[..3] != right[..3] {
-                let key = core_types::show_bytes(&key);
-                let _ = write!(text, "\n  db {db} {key}:\n    {left:?}\n    {right:?}");
-            }
-        }
-    }
-    text
 }
 
 /// Runs a scenario with each combination of master and replica that has one of ours in it, all at the same
@@ -146,9 +107,9 @@ fn differing_keys(left: &Server, right: &Server) -> String {
 ///
 /// # Panics
 /// If one of them does; with who was who.
-pub fn each_pair(test: &str, scenario: impl Fn(Kind, Kind) + Sync) {
+pub fn each_pair(scenario: impl Fn(Kind, Kind) + Sync) {
     let mut pairs = vec![(Kind::Ours, Kind::Ours)];
-    if redis_tool_or_skip(test, "redis-server").is_some() {
+    if has_redis() {
         pairs.extend([(Kind::Ours, Kind::Redis), (Kind::Redis, Kind::Ours)]);
     }
     together(pairs, |(master, replica)| scenario(*master, *replica));
@@ -159,8 +120,8 @@ pub fn each_pair(test: &str, scenario: impl Fn(Kind, Kind) + Sync) {
 ///
 /// # Panics
 /// If one of them does; with which.
-pub fn each_newer(test: &str, scenario: impl Fn(Kind) + Sync) {
-    together(newer_or_skip(test), |newer| scenario(*newer));
+pub fn each_newer(scenario: impl Fn(Kind) + Sync) {
+    together(newer_or_skip(), |newer| scenario(*newer));
 }
 
 /// Runs a scenario for each of these at the same time.
@@ -174,10 +135,13 @@ pub fn together<T: std::fmt::Debug + Send, R: Send>(
     let scenario = &scenario;
     std::thread::scope(|scope| {
         let run = |case: T| {
-            scope.spawn(move || {
-                let result = catch_unwind(AssertUnwindSafe(|| scenario(&case)));
-                result.map_err(|panic| (format!("{case:?}"), panic))
-            })
+            // A thread's name tells which test skips something.
+            let name = std::thread::current().name().unwrap_or_default().to_owned();
+            let run = move || {
+                catch_unwind(AssertUnwindSafe(|| scenario(&case)))
+                    .map_err(|panic| (format!("{case:?}"), panic))
+            };
+            std::thread::Builder::new().name(name).spawn_scoped(scope, run).expect("a thread")
         };
         let handles: Vec<_> = cases.into_iter().map(run).collect();
         let results: Vec<_> =

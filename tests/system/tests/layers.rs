@@ -7,29 +7,20 @@
 //! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and `HA_WORKBOOK` the
 //! program behind `cargo workbook`.
 
-use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use system::{Client, bounded, free_port, wait};
+use system::{ask, bounded, free_port, skipped, wait};
 
 #[test]
 fn an_unwritten_exercise_ends_the_node_with_one_line_that_names_it() {
     let Some(dir) = named("HA_UNWRITTEN_DIR") else { return };
     let port = free_port();
     let program = dir.join(format!("ha-server{}", std::env::consts::EXE_SUFFIX));
-    let child = Command::new(&program)
-        .args(["--port", &port.to_string()])
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap_or_else(|error| panic!("{}: {error}", program.display()));
+    let child = bounded::spawn(Command::new(program).args(["--port", &port.to_string()]));
     // What needs no exercise works as ever; the first command on data asks what to do with expired keys.
-    wait::until("an answer", || {
-        Client::connect(port).is_ok_and(|mut client| client.try_call(&["PING"]).is_ok())
-    });
-    let _ = Client::connect(port).expect("it listens").try_call(&["SET", "k", "v"]);
+    wait::for_answer(port);
+    ask(port, "SET k v");
 
     let output = bounded::end_of(child);
     let printed = String::from_utf8_lossy(&output.stderr);
@@ -81,9 +72,7 @@ fn the_reference_stands_in_and_the_log_tells_which_decisions_were_the_learners()
 fn named(variable: &str) -> Option<PathBuf> {
     let path = std::env::var_os(variable).map(PathBuf::from);
     if path.is_none() {
-        let test = std::thread::current().name().unwrap_or("a test").to_owned();
-        // Past the test harness, which would keep it to itself.
-        let _ = writeln!(std::io::stderr(), "SKIPPED {test}: {variable} is not set");
+        skipped(variable);
     }
     path
 }

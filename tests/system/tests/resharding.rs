@@ -9,18 +9,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use core_types::{Frame, Rng};
 use redis::cluster::{ClusterClient, ClusterConnection};
 use solution_6::key_slot;
-use system::cluster::run;
+use system::bounded::StopAtEnd;
+use system::cluster::{manage, try_manage};
+use system::reply::{bulk, ok};
 use system::wait::PATIENCE;
-use system::{Cluster, Kind, ha_cli, redis_tool_or_skip};
+use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, setting, with_redis};
 
 use Kind::{Ours, Redis};
 
 /// Clients that write meanwhile.
 const WRITERS: usize = 2;
-
-fn setting(name: &str, default: u32) -> u32 {
-    std::env::var(name).ok().and_then(|count| count.parse().ok()).unwrap_or(default)
-}
 
 /// Keys of the lowest slots: a reshard takes the lowest slots of its source first, and the source has them from 0 on.
 fn keys_below(slots: u32, count: u32) -> Vec<String> {
@@ -60,74 +58,36 @@ fn write(cluster: &Cluster, keys: &[String], seed: u64, stop: &AtomicBool) -> (B
     (last, writes)
 }
 
-/// Every key with its value, from all masters.
-fn everything(cluster: &Cluster) -> BTreeMap<String, String> {
-    let mut all = BTreeMap::new();
-    for server in &cluster.servers {
-        let mut client = server.client();
-        let Frame::Array(names) = client.run("KEYS *") else { panic!("no keys") };
-        let names: Vec<Vec<u8>> =
-            names.iter().map(|name| name.as_bytes().expect("a name").to_vec()).collect();
-        let commands: Vec<Vec<Vec<u8>>> =
-            names.iter().map(|name| vec![b"GET".to_vec(), name.clone()]).collect();
-        for (name, value) in names.into_iter().zip(client.pipeline(&commands)) {
-            let name = String::from_utf8(name).expect("text");
-            let value = String::from_utf8(value.as_bytes().expect("a value").to_vec()).expect("text");
-            assert_eq!(all.insert(name.clone(), value), None, "{name} is in two places");
-        }
-    }
-    all
-}
-
 fn slots_move_away_and_back(kinds: [Kind; 3]) {
     let cluster = Cluster::masters(&kinds, &[]);
-    let slots = setting("HA_RESHARD_SLOTS", 256);
-    let keys = keys_below(slots, setting("HA_RESHARD_KEYS", 4000));
-    let mut client = cluster.servers[0].client();
-    let mut expected = BTreeMap::new();
-    for part in keys.chunks(1000) {
-        let commands: Vec<Vec<Vec<u8>>> =
-            part.iter().map(|key| vec![b"SET".to_vec(), key.clone().into(), b"0".to_vec()]).collect();
-        client
-            .pipeline(&commands)
-            .iter()
-            .for_each(|reply| assert_eq!(*reply, Frame::Simple("OK".to_owned())));
-        expected.extend(part.iter().map(|key| (key.clone(), "0".to_owned())));
-    }
+    let slots = setting("HA_RESHARD_SLOTS", 256) as u32;
+    let keys = keys_below(slots, setting("HA_RESHARD_KEYS", 4000) as u32);
+    let replies = cluster.servers[0].client().run_all(keys.iter().map(|key| format!("SET {key} 0")));
+    assert!(replies.iter().all(|reply| *reply == ok()));
+    let mut expected: BTreeMap<String, u64> = keys.iter().map(|key| (key.clone(), 0)).collect();
     let stop = AtomicBool::new(false);
-    let shares: Vec<&[String]> = keys.chunks(keys.len().div_ceil(WRITERS)).collect();
-    let writers = std::thread::scope(|scope| {
-        let writers: Vec<_> = shares
-            .iter()
-            .zip(1..)
-            .map(|(share, seed)| {
-                scope.spawn({
-                    let (cluster, stop) = (&cluster, &stop);
-                    move || write(cluster, share, seed, stop)
-                })
-            })
-            .collect();
-        let moved = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            cluster.reshard(0, 1, slots);
-            assert!(cluster.size(1) >= keys.len() as i64, "the keys have moved");
-            cluster.reshard(1, 0, slots);
-        }));
-        stop.store(true, Ordering::Relaxed);
-        let ended: Vec<_> = writers.into_iter().map(|writer| writer.join()).collect();
-        moved.expect("both moves succeed");
-        ended.into_iter().map(|ended| ended.expect("no error reaches a client")).collect::<Vec<_>>()
+    std::thread::scope(|scope| {
+        let (cluster, stop, stop_at_end) = (&cluster, &stop, StopAtEnd(&stop));
+        let shares = keys.chunks(keys.len().div_ceil(WRITERS)).zip(1..);
+        let writers: Vec<_> =
+            shares.map(|(share, seed)| scope.spawn(move || write(cluster, share, seed, stop))).collect();
+        manage(&ha_cli(), &cluster.reshard(0, 1, slots));
+        assert!(cluster.servers[1].size() >= keys.len() as i64, "the keys have moved");
+        manage(&ha_cli(), &cluster.reshard(1, 0, slots));
+        drop(stop_at_end);
+        for writer in writers {
+            let (last, writes) = writer.join().expect("no error reaches a client");
+            assert!(writes > 10, "there was a load: {writes}");
+            expected.extend(last);
+        }
     });
-    for (last, writes) in writers {
-        assert!(writes > 10, "there was a load: {writes}");
-        expected.extend(last.into_iter().map(|(key, value)| (key, value.to_string())));
+    // All keys are back at the first master, and nowhere else.
+    let sizes: Vec<i64> = cluster.servers.iter().map(Server::size).collect();
+    assert_eq!(sizes, [expected.len() as i64, 0, 0]);
+    let found = cluster.servers[0].client().run_all(expected.keys().map(|key| format!("GET {key}")));
+    for ((key, last), found) in expected.iter().zip(found) {
+        assert_eq!(found, bulk(&last.to_string()), "{key}");
     }
-    let found = everything(&cluster);
-    let missing: Vec<&String> = expected.keys().filter(|key| !found.contains_key(*key)).take(5).collect();
-    assert!(missing.is_empty(), "lost: {missing:?}");
-    let wrong: Vec<_> =
-        expected.iter().filter(|(key, value)| found.get(*key) != Some(value)).take(5).collect();
-    assert!(wrong.is_empty(), "not what was written last: {wrong:?}");
-    assert_eq!(found.len(), expected.len());
 }
 
 #[test]
@@ -137,23 +97,18 @@ fn slots_move_between_ours() {
 
 #[test]
 fn slots_move_from_ours_to_redis_and_back() {
-    if redis_tool_or_skip("slots_move_from_ours_to_redis_and_back", "redis-server").is_some() {
-        slots_move_away_and_back([Ours, Redis, Ours]);
-    }
+    with_redis(|| slots_move_away_and_back([Ours, Redis, Ours]));
 }
 
 #[test]
 fn slots_move_from_redis_to_ours_and_back() {
-    if redis_tool_or_skip("slots_move_from_redis_to_ours_and_back", "redis-server").is_some() {
-        slots_move_away_and_back([Redis, Ours, Redis]);
-    }
+    with_redis(|| slots_move_away_and_back([Redis, Ours, Redis]));
 }
 
 /// With a password that every node wants, by either program, and between either kind of node.
 #[test]
 fn slots_move_between_nodes_that_want_a_password() {
-    let Some(redis_cli) = redis_tool_or_skip("slots_move_between_nodes_that_want_a_password", "redis-cli")
-    else {
+    let Some(redis_cli) = redis_tool_or_skip("redis-cli") else {
         return;
     };
     const SLOTS: u32 = 20;
@@ -161,28 +116,23 @@ fn slots_move_between_nodes_that_want_a_password() {
     let keys = keys_below(SLOTS, 200);
     let mut first = cluster.servers[0].client();
     for key in &keys {
-        assert_eq!(first.call(&["SET", key, "value"]), Frame::Simple("OK".into()));
+        assert_eq!(first.call(&["SET", key, "value"]), ok());
     }
-    let ids = [0, 1].map(|index| cluster.id(index));
+    let (first_id, reshards) = (cluster.id(0), [cluster.reshard(0, 1, SLOTS), cluster.reshard(1, 0, SLOTS)]);
     for server in &cluster.servers {
         server.run("CONFIG SET requirepass secret masterauth secret");
     }
     let mut clients = [0, 1].map(|index| {
         let mut client = cluster.servers[index].client();
-        assert_eq!(client.run("AUTH secret"), Frame::Simple("OK".into()));
+        client.ok("AUTH secret");
         client
     });
     let size = |client: &mut system::Client| client.run("DBSIZE");
     let all = Frame::Integer(keys.len() as i64);
     for program in [&ha_cli(), &redis_cli] {
         for (from, to) in [(0, 1), (1, 0)] {
-            let (place, slots) = (cluster.place(0), SLOTS.to_string());
-            let reshard =
-                ["--cluster", "reshard", &place, "--cluster-from", &ids[from], "--cluster-to", &ids[to]];
-            let rest = ["--cluster-slots", &slots, "--cluster-yes"];
             for (password, succeeds) in [("wrong", false), ("secret", true)] {
-                let args = [&["-a", password][..], &reshard, &rest].concat();
-                let (output, well) = run(program, &args);
+                let (output, well) = try_manage(program, &format!("{} -a {password}", reshards[from]));
                 assert_eq!(well, succeeds, "{} with {password}:\n{output}", program.display());
             }
             assert_eq!(size(&mut clients[to]), all);
@@ -193,8 +143,8 @@ fn slots_move_between_nodes_that_want_a_password() {
     // and with them who we are.)
     let port = cluster.servers[1].port_text();
     let key = keys[0].as_str();
-    let importing = format!("CLUSTER SETSLOT {} IMPORTING {}", key_slot(key.as_bytes()).number(), ids[0]);
-    assert_eq!(clients[1].run(&importing), Frame::Simple("OK".into()));
+    let importing = format!("CLUSTER SETSLOT {} IMPORTING {}", key_slot(key.as_bytes()).number(), first_id);
+    clients[1].ok(&importing);
     let mut migrate = |auth: &[&str]| {
         clients[0]
             .call(&[&["MIGRATE", "127.0.0.1", &port, key, "0", "5000", "COPY", "REPLACE"][..], auth].concat())

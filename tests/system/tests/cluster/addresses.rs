@@ -1,9 +1,10 @@
 //! Where a node is, and what it is called: announced to the others, changed while it runs, changed by a restart; in
 //! clusters of ours and of Redis.
 
-use system::{Cluster, Kind, Server, both, free_port, redis_tool_or_skip, wait};
+use system::compare::alike;
+use system::{Cluster, Server, both, free_port, wait};
 
-use Kind::{Ours, Redis};
+use crate::mixtures;
 
 /// What a server says of another's place: `ip:port@bus-port,name`.
 fn place(server: &Server, of: &str) -> String {
@@ -17,26 +18,16 @@ fn wait_for_place(cluster: &Cluster, of: &str, expected: &str) {
     });
 }
 
-fn mixtures(test: &str) -> Vec<[Kind; 3]> {
-    match redis_tool_or_skip(test, "redis-server") {
-        Some(_) => vec![[Ours, Redis, Ours], [Redis, Ours, Redis]],
-        None => vec![[Ours; 3]],
-    }
-}
-
 /// The first node announces something else than what it is; all the others tell so, and clients are sent there.
 #[test]
 fn what_a_node_announces_is_shown_by_all() {
-    for kinds in mixtures("what_a_node_announces_is_shown_by_all") {
+    for kinds in mixtures() {
         // Two addresses of this machine, so that the node can be reached at both.
         let cluster = Cluster::masters(&kinds, &["--bind", "127.0.0.1", "127.0.0.2"]);
         let (first, id) = (&cluster.servers[0], cluster.id(0));
         let (port, bus_port) = (first.port(), first.bus_port());
-        let set = |name: &str, value: &str| {
-            let answer = first.client().call(&["CONFIG", "SET", name, value]);
-            assert_eq!(answer, core_types::Frame::Simple("OK".into()), "{name}");
-        };
-        set("cluster-announce-hostname", "one.example.org");
+
+        first.configure("cluster-announce-hostname", "one.example.org");
         wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port},one.example.org"));
         for server in &cluster.servers[1..] {
             server.ok("CONFIG SET cluster-preferred-endpoint-type hostname");
@@ -48,25 +39,23 @@ fn what_a_node_announces_is_shown_by_all() {
             assert_eq!(server.run("GET {b}1"), core_types::Frame::Error(format!("MOVED 3300 :{port}")));
             server.ok("CONFIG SET cluster-preferred-endpoint-type ip");
         }
-        set("cluster-announce-hostname", "");
+        first.configure("cluster-announce-hostname", "");
         wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
 
-        set("cluster-announce-port", "7777");
+        first.configure("cluster-announce-port", "7777");
         wait_for_place(&cluster, &id, &format!("127.0.0.1:7777@{bus_port}"));
-        set("cluster-announce-port", "0");
+        first.configure("cluster-announce-port", "0");
         wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port}"));
 
-        set("cluster-announce-ip", "127.0.0.2");
+        first.configure("cluster-announce-ip", "127.0.0.2");
         wait_for_place(&cluster, &id, &format!("127.0.0.2:{port}@{bus_port}"));
         assert_eq!(
             cluster.servers[1].run("GET {b}1"),
             core_types::Frame::Error(format!("MOVED 3300 127.0.0.2:{port}"))
         );
-        wait::until("everybody to be well", || {
-            cluster.servers.iter().all(|server| server.cluster_info("cluster_state").as_deref() == Some("ok"))
-        });
+        cluster.wait_until_up();
         // Without an announced address it is where its packets come from.
-        set("cluster-announce-ip", "");
+        first.configure("cluster-announce-ip", "");
         wait::until("its own address again", || {
             cluster.servers[1..]
                 .iter()
@@ -78,7 +67,7 @@ fn what_a_node_announces_is_shown_by_all() {
 /// A node is started again elsewhere, with the same file: the others follow it, and so does its replica.
 #[test]
 fn a_node_that_moves_is_found_again() {
-    for kinds in mixtures("a_node_that_moves_is_found_again") {
+    for kinds in mixtures() {
         let mut cluster =
             Cluster::with_replicas(&kinds, &[kinds[1]], &["--cluster-replica-no-failover", "yes"]);
         let id = cluster.id(0);
@@ -98,55 +87,50 @@ fn a_node_that_moves_is_found_again() {
 /// What a node says of itself at once, beside what a real one says.
 #[test]
 fn a_node_shows_what_it_announces_as_redis_does() {
-    let views: Vec<Vec<String>> = both("a_node_shows_what_it_announces_as_redis_does")
-        .into_iter()
-        .map(|kind| {
-            let server = Server::start_member(kind, &[]);
-            let (id, port, bus_port) = (server.member_id(), server.port(), server.bus_port());
-            let settings = [
-                ("cluster-announce-ip", "10.1.1.1"),
-                ("cluster-announce-port", "7777"),
-                ("cluster-announce-bus-port", "17777"),
-                ("cluster-announce-hostname", "one.example.org"),
-                ("cluster-announce-hostname", "not_a_name"),
-                ("cluster-announce-hostname", "two.example.org"),
-                ("cluster-replica-no-failover", "yes"),
-                ("cluster-announce-tls-port", "5"),
-                ("cluster-announce-ip", ""),
-                ("cluster-announce-port", "0"),
-                ("cluster-announce-bus-port", "0"),
-                ("cluster-announce-hostname", ""),
-                ("cluster-replica-no-failover", "no"),
-                ("cluster-announce-port", "65536"),
-                ("cluster-link-sendbuf-limit", "-1"),
-                ("cluster-link-sendbuf-limit", "1mb"),
-                ("cluster-node-timeout", "-1"),
-                ("cluster-node-timeout", "100"),
-            ];
-            let view_with = |(name, value): (&str, &str)| {
-                let answer = server.client().call(&["CONFIG", "SET", name, value]);
-                let line = server.text("CLUSTER NODES").replace(&id, "me");
-                let line =
-                    line.replace(&format!(":{port}@"), ":port@").replace(&format!("@{bus_port}"), "@bus");
-                format!("{name} {value}: {answer:?} {line}")
-            };
-            settings.map(view_with).into()
-        })
-        .collect();
-    assert!(views.iter().all(|entry| *entry == views[0]), "{views:#?}");
+    alike(|kind| {
+        let server = Server::start_member(kind, &[]);
+        let (id, port, bus_port) = (server.member_id(), server.port(), server.bus_port());
+        let settings = [
+            ("cluster-announce-ip", "10.1.1.1"),
+            ("cluster-announce-port", "7777"),
+            ("cluster-announce-bus-port", "17777"),
+            ("cluster-announce-hostname", "one.example.org"),
+            ("cluster-announce-hostname", "not_a_name"),
+            ("cluster-announce-hostname", "two.example.org"),
+            ("cluster-replica-no-failover", "yes"),
+            ("cluster-announce-tls-port", "5"),
+            ("cluster-announce-ip", ""),
+            ("cluster-announce-port", "0"),
+            ("cluster-announce-bus-port", "0"),
+            ("cluster-announce-hostname", ""),
+            ("cluster-replica-no-failover", "no"),
+            ("cluster-announce-port", "65536"),
+            ("cluster-link-sendbuf-limit", "-1"),
+            ("cluster-link-sendbuf-limit", "1mb"),
+            ("cluster-node-timeout", "-1"),
+            ("cluster-node-timeout", "100"),
+        ];
+        let view_with = |(name, value): (&str, &str)| {
+            let answer = server.client().call(&["CONFIG", "SET", name, value]);
+            let line = server.text("CLUSTER NODES").replace(&id, "me");
+            let line = line.replace(&format!(":{port}@"), ":port@").replace(&format!("@{bus_port}"), "@bus");
+            format!("{name} {value}: {answer:?} {line}")
+        };
+        settings.map(view_with).into()
+    });
 }
 
 /// What `INFO` says of the bus.
 #[test]
 fn the_bus_is_in_info() {
-    for kind in both("the_bus_is_in_info") {
+    for kind in both() {
         let cluster = Cluster::masters(&[kind; 3], &[]);
         let server = &cluster.servers[0];
-        assert_eq!(server.info("cluster_connections"), "4", "one to each other, and one from it");
-        let memory: u64 = server.info("mem_cluster_links").parse().expect("bytes");
-        assert!(memory > 0, "buffers take memory");
+        // One to each other, and one from it.
+        server.wait_for_info("cluster_connections", "4");
+        assert!(server.client().number("mem_cluster_links") > 0, "buffers take memory");
         for field in ["cluster_stats_messages_ping_sent", "cluster_stats_messages_pong_received"] {
-            assert!(server.cluster_info(field).is_some(), "{field}");
+            wait::until(field, || !server.cluster_info(field).is_empty());
         }
         let total = |way: &str| -> u64 {
             let text = server.text("CLUSTER INFO");
@@ -160,6 +144,6 @@ fn the_bus_is_in_info() {
             parts
         };
         assert!(total("sent") > 0 && total("received") > 0);
-        assert_eq!(server.cluster_info("total_cluster_links_buffer_limit_exceeded").as_deref(), Some("0"));
+        assert_eq!(server.cluster_info("total_cluster_links_buffer_limit_exceeded"), "0");
     }
 }

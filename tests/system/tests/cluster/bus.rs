@@ -8,7 +8,7 @@ use bus::{Bitmap, Gossip, Header, encode, node_flag};
 use bytes::BytesMut;
 use core_types::{Epoch, NodeId, Offset, Rng};
 use system::peer::NO_SLOTS;
-use system::{Cluster, FakePeer, Kind, Server, both, bounded, free_port, redis_tool_or_skip, wait};
+use system::{Cluster, FakePeer, Kind, Server, both, bounded, free_port, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
@@ -27,7 +27,7 @@ fn agree(members: &[Server], also: impl Fn(&BTreeMap<String, String>) -> bool) -
 
 /// Six nodes: the first three become masters, each other one a replica of the master beside it.
 fn life_of_a_cluster(kinds: [Kind; 6]) {
-    let cluster = Cluster { servers: kinds.map(|kind| Server::start_member(kind, &[])).into() };
+    let cluster = Cluster::apart(&kinds, &[]);
     let members = &cluster.servers;
     for other in &members[1..] {
         members[0].meet(other);
@@ -51,9 +51,7 @@ fn life_of_a_cluster(kinds: [Kind; 6]) {
     for (index, member) in members.iter().enumerate() {
         let address = format!("127.0.0.1:{}@{} ", member.port(), member.bus_port());
         assert!(view[&ids[index]].starts_with(&address), "{view:#?}");
-        wait::until("the cluster to be well", || {
-            member.cluster_info("cluster_state").as_deref() == Some("ok")
-        });
+        member.wait_for_state("ok");
     }
 
     // Whatever is written at the masters arrives at their replicas.
@@ -68,15 +66,7 @@ fn life_of_a_cluster(kinds: [Kind; 6]) {
         wait::until("a replica's data", || members[index].run("DBSIZE") == master.run("DBSIZE"));
     }
 
-    if redis_tool_or_skip("life_of_a_cluster", "redis-cli").is_some() {
-        for member in [&members[0], &members[5]] {
-            let at = format!("127.0.0.1:{}", member.port());
-            let check = bounded::output(Command::new("redis-cli").args(["--cluster", "check", &at]));
-            let said = String::from_utf8_lossy(&check.stdout).into_owned();
-            assert!(check.status.success() && said.contains("All 16384 slots covered"), "{said}");
-            assert!(said.contains("All nodes agree about slots configuration"), "{said}");
-        }
-    }
+    cluster.check();
 }
 
 #[test]
@@ -86,7 +76,7 @@ fn six_of_ours_become_a_cluster() {
 
 #[test]
 fn masters_of_ours_and_replicas_of_redis_and_the_other_way_round() {
-    if redis_tool_or_skip("masters_of_ours_and_replicas_of_redis", "redis-server").is_some() {
+    if has_redis() {
         life_of_a_cluster([Ours, Ours, Ours, Redis, Redis, Redis]);
         life_of_a_cluster([Redis, Redis, Redis, Ours, Ours, Ours]);
     }
@@ -94,7 +84,7 @@ fn masters_of_ours_and_replicas_of_redis_and_the_other_way_round() {
 
 #[test]
 fn ours_and_redis_in_turn() {
-    if redis_tool_or_skip("ours_and_redis_in_turn", "redis-server").is_some() {
+    if has_redis() {
         life_of_a_cluster([Ours, Redis, Ours, Redis, Ours, Redis]);
         life_of_a_cluster([Redis, Ours, Redis, Ours, Redis, Ours]);
     }
@@ -201,7 +191,7 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
         ("news of somebody", build(&gossip)),
         ("two good pings", [build(&ping), build(&ping)].concat()),
     ];
-    let kinds = both("bad_packets_and_strangers_are_taken_as_redis_takes_them");
+    let kinds = both();
     let members: Vec<Server> = kinds.into_iter().map(|kind| Server::start_member(kind, &[])).collect();
     for (what, bytes) in &cases {
         let effects: Vec<_> = members.iter().map(|member| effect(member, bytes)).collect();
@@ -214,14 +204,14 @@ fn bad_packets_and_strangers_are_taken_as_redis_takes_them() {
                 view.values().all(|line| line.contains(" master - ") && line.ends_with("connected")),
                 "{view:?}"
             );
-            assert_eq!(member.cluster_info("cluster_current_epoch").as_deref(), Some("0"), "{what}");
+            assert_eq!(member.cluster_info("cluster_current_epoch"), "0", "{what}");
         }
     }
 }
 
 #[test]
 fn two_nodes_never_share_one_file() {
-    for kind in both("two_nodes_never_share_one_file") {
+    for kind in both() {
         let mut first = Server::start_member(kind, &[]);
         let (port, bus_port) = (free_port().to_string(), free_port().to_string());
         let path = first.dir().to_string_lossy().into_owned();
@@ -245,16 +235,12 @@ fn ended(kind: Kind, flags: &[&str]) -> String {
 
 #[test]
 fn a_port_that_is_taken_ends_the_start_as_with_redis() {
-    for kind in both("a_port_that_is_taken_ends_the_start_as_with_redis") {
+    for kind in both() {
         let taken = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let bus_port = taken.local_addr().expect("its address").port().to_string();
         let dir = tempfile::tempdir().expect("a directory");
-        let (port, path) = (free_port().to_string(), dir.path().to_string_lossy().into_owned());
-        let flags = ["--bind", "127.0.0.1", "--cluster-enabled", "yes", "--save", "", "--dir", &path];
-        let args = ["--port", &port, "--cluster-port", &bus_port];
-        let ended = bounded::output(Command::new(kind.program()).args(args).args(flags));
-        let said = String::from_utf8_lossy(&ended.stdout).into_owned();
-        assert_eq!(ended.status.code(), Some(1), "{said}");
+        let (port, path) = (free_port().to_string(), dir.path().to_string_lossy());
+        let said = ended(kind, &["--port", &port, "--cluster-port", &bus_port, "--dir", &path]);
         assert!(
             said.contains(&format!("Failed listening on port {bus_port} (cluster), aborting.")),
             "{said}"

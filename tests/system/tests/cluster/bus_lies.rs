@@ -12,7 +12,7 @@ use bus::{Bitmap, Extension, Gossip, Header, Kind as Packet, encode, message_fla
 use bytes::BytesMut;
 use core_types::{Epoch, NodeId};
 use system::peer::NO_SLOTS;
-use system::{FakePeer, Kind, Server, redis_tool_or_skip};
+use system::{FakePeer, Kind, Server, has_redis};
 
 /// Its name is the greatest: in a collision of epochs a real node yields to it.
 const LIAR: &str = "ffffffffffffffffffffffffffffffffffffffff";
@@ -71,7 +71,7 @@ impl Setup {
         for field in
             ["cluster_current_epoch", "cluster_my_epoch", "cluster_known_nodes", "cluster_slots_fail"]
         {
-            state.insert(field.into(), self.node.cluster_info(field).unwrap_or_default());
+            state.insert(field.into(), self.node.cluster_info(field));
         }
         for (name, member) in [("reports about the bystander", BYSTANDER), ("reports about the liar", LIAR)] {
             let reports = self.node.run(&format!("CLUSTER COUNT-FAILURE-REPORTS {member}"));
@@ -88,7 +88,7 @@ impl Setup {
         let vote = file.split("lastVoteEpoch ").nth(1).and_then(|rest| rest.split_whitespace().next());
         state.insert("last vote".into(), vote.expect("an epoch").into());
         let votes = self.node.cluster_info("cluster_stats_messages_auth-ack_sent");
-        state.insert("votes given".into(), votes.unwrap_or_default());
+        state.insert("votes given".into(), votes);
         state
     }
 
@@ -143,6 +143,11 @@ impl Setup {
         out.to_vec()
     }
 
+    /// The liar's usual heartbeat, with gossip and extensions.
+    fn telling(&self, gossip: &[Gossip<'_>], extensions: &[Extension<'_>]) -> Vec<u8> {
+        self.heartbeat_with(|_| {}, 200..300, 7, gossip, extensions)
+    }
+
     fn fail(&self, about: NodeId) -> Vec<u8> {
         self.liar.packet(|header, out| encode::fail(out, header, about))
     }
@@ -190,36 +195,16 @@ const LIES: &[Lie] = &[
     }),
     ("it is a master again", |s| s.beat(|_| {}, 200..300, 7)),
     ("the bystander fails, says gossip", |s| {
-        s.heartbeat_with(
-            |_| {},
-            200..300,
-            7,
-            &[gossip_about(id(BYSTANDER), MASTER | node_flag::MAYBE_FAIL)],
-            &[],
-        )
+        s.telling(&[gossip_about(id(BYSTANDER), MASTER | node_flag::MAYBE_FAIL)], &[])
     }),
-    ("the bystander is well again", |s| {
-        s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(id(BYSTANDER), MASTER)], &[])
-    }),
-    ("the node itself fails", |s| {
-        s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(s.me, MASTER | node_flag::FAIL)], &[])
-    }),
-    ("the liar itself fails", |s| {
-        s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(id(LIAR), MASTER | node_flag::FAIL)], &[])
-    }),
+    ("the bystander is well again", |s| s.telling(&[gossip_about(id(BYSTANDER), MASTER)], &[])),
+    ("the node itself fails", |s| s.telling(&[gossip_about(s.me, MASTER | node_flag::FAIL)], &[])),
+    ("the liar itself fails", |s| s.telling(&[gossip_about(id(LIAR), MASTER | node_flag::FAIL)], &[])),
     ("somebody without an address", |s| {
-        s.heartbeat_with(
-            |_| {},
-            200..300,
-            7,
-            &[gossip_about(id(UNKNOWN), MASTER | node_flag::NO_ADDRESS)],
-            &[],
-        )
+        s.telling(&[gossip_about(id(UNKNOWN), MASTER | node_flag::NO_ADDRESS)], &[])
     }),
-    ("somebody new", |s| s.heartbeat_with(|_| {}, 200..300, 7, &[gossip_about(id(THIRD), MASTER)], &[])),
-    ("the same a thousand times", |s| {
-        s.heartbeat_with(|_| {}, 200..300, 7, &vec![gossip_about(id(THIRD), MASTER); 1000], &[])
-    }),
+    ("somebody new", |s| s.telling(&[gossip_about(id(THIRD), MASTER)], &[])),
+    ("the same a thousand times", |s| s.telling(&vec![gossip_about(id(THIRD), MASTER); 1000], &[])),
     ("FAIL about somebody unknown", |s| s.fail(id(UNKNOWN))),
     ("FAIL about the node itself", |s| s.fail(s.me)),
     ("FAIL about the liar", |s| s.fail(id(LIAR))),
@@ -232,22 +217,22 @@ const LIES: &[Lie] = &[
     ("UPDATE about the node itself, new", |s| s.update(s.me, 0..16384, 21)),
     ("another port", |s| s.beat(|header| header.port = 4, 200..300, 7)),
     ("the old port", |s| s.beat(|_| {}, 200..300, 7)),
-    ("a name", |s| s.heartbeat_with(|_| {}, 200..300, 7, &[], &[Extension::Hostname("liar.example.org")])),
-    ("no name", |s| s.heartbeat_with(|_| {}, 200..300, 7, &[], &[])),
+    ("a name", |s| s.telling(&[], &[Extension::Hostname("liar.example.org")])),
+    ("no name", |s| s.telling(&[], &[])),
     ("what only newer nodes know", |s| {
         let more = [
             Extension::HumanName("a name"),
             Extension::Hostname("new.example.org"),
             Extension::ShardId(id(UNKNOWN)),
         ];
-        s.heartbeat_with(|_| {}, 200..300, 7, &[], &more)
+        s.telling(&[], &more)
     }),
     ("it does not want to be a master", |s| {
         s.beat(|header| header.flags |= node_flag::NO_FAILOVER, 200..300, 7)
     }),
     ("it does", |s| s.beat(|_| {}, 200..300, 7)),
     ("the node's own epoch: a collision", |s| {
-        let epoch = s.node.cluster_info("cluster_my_epoch").and_then(|epoch| epoch.parse().ok());
+        let epoch = s.node.cluster_info("cluster_my_epoch").parse();
         s.beat(|_| {}, 200..300, epoch.expect("a number"))
     }),
     ("a vote for the node, which has not asked", |s| {
@@ -270,8 +255,7 @@ const LIES: &[Lie] = &[
 
 #[test]
 fn a_members_lies_have_the_effect_that_they_have_on_redis() {
-    if redis_tool_or_skip("a_members_lies_have_the_effect_that_they_have_on_redis", "redis-server").is_none()
-    {
+    if !has_redis() {
         return;
     }
     let mut setups = [Kind::Ours, Kind::Redis].map(Setup::new);
@@ -292,59 +276,32 @@ type Action = (&'static str, fn(&mut Setup));
 /// One after the other, as above.
 const FORGERIES: &[Action] = &[
     ("a name that nobody has", |s| {
-        let packet = s.beat(|header| header.sender = id(UNKNOWN), 300..310, 9);
-        s.deliver_on_new_link(&packet);
+        s.deliver_on_new_link(&s.beat(|header| header.sender = id(UNKNOWN), 300..310, 9));
     }),
-    ("the bystander's name, and slots of nobody", |s| {
-        let packet = s.forged(200..300, 6);
-        s.deliver_on_new_link(&packet);
-    }),
+    ("the bystander's name, and slots of nobody", |s| s.deliver_on_new_link(&s.forged(200..300, 6))),
     ("the same name on one more connection, and fewer slots", |s| {
-        let packet = s.forged(200..250, 7);
-        s.deliver_on_new_link(&packet);
+        s.deliver_on_new_link(&s.forged(200..250, 7));
     }),
     ("the bystander itself, from where it always spoke", |s| {
         // It has been hung up on: whoever spoke last has its name.
         s.bystander.settle();
     }),
     ("the liar is the bystander's replica", |s| {
-        let packet = s.beat(|header| header.master = Some(id(BYSTANDER)), 200..250, 7);
-        s.liar.deliver(&s.node, &packet);
+        s.liar.deliver(&s.node, &s.beat(|header| header.master = Some(id(BYSTANDER)), 200..250, 7));
     }),
-    ("it wants a vote, and its master is well", |s| {
-        let packet = s.request(30, 0);
-        s.liar.deliver(&s.node, &packet);
-    }),
-    ("the same with force", |s| {
-        let packet = s.request(31, message_flag::FORCE_ACK);
-        s.liar.deliver(&s.node, &packet);
-    }),
-    ("once more in the same epoch", |s| {
-        let packet = s.request(31, message_flag::FORCE_ACK);
-        s.liar.deliver(&s.node, &packet);
-    }),
-    ("and in the next one, too soon", |s| {
-        let packet = s.request(32, message_flag::FORCE_ACK);
-        s.liar.deliver(&s.node, &packet);
-    }),
-    ("in its name on another connection", |s| {
-        let packet = s.request(33, message_flag::FORCE_ACK);
-        s.deliver_on_new_link(&packet);
-    }),
+    ("it wants a vote, and its master is well", |s| s.liar.deliver(&s.node, &s.request(30, 0))),
+    ("the same with force", |s| s.liar.deliver(&s.node, &s.request(31, message_flag::FORCE_ACK))),
+    ("once more in the same epoch", |s| s.liar.deliver(&s.node, &s.request(31, message_flag::FORCE_ACK))),
+    ("and in the next one, too soon", |s| s.liar.deliver(&s.node, &s.request(32, message_flag::FORCE_ACK))),
+    ("in its name on another connection", |s| s.deliver_on_new_link(&s.request(33, message_flag::FORCE_ACK))),
     ("FAIL about the liar, in the bystander's name", |s| {
-        let (port, bus_port) = s.bystander.ports();
-        let mut header = s.bystander.header(&NO_SLOTS);
-        (header.port, header.bus_port) = (port, bus_port);
-        let mut packet = BytesMut::new();
-        encode::fail(&mut packet, &header, id(LIAR));
-        s.deliver_on_new_link(&packet);
+        s.deliver_on_new_link(&s.bystander.packet(|header, out| encode::fail(out, header, id(LIAR))));
     }),
 ];
 
 #[test]
 fn forged_names_and_votes_by_force_have_the_effect_that_they_have_on_redis() {
-    let test = "forged_names_and_votes_by_force_have_the_effect_that_they_have_on_redis";
-    if redis_tool_or_skip(test, "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let mut setups = [Kind::Ours, Kind::Redis].map(Setup::new);

@@ -3,58 +3,42 @@
 //! What has no counterpart is not compared: ids, the order of keys in a slot, `HELP`. `MIGRATE` inside a transaction is
 //! refused by ours alone.
 
-use std::time::Duration;
-
 use core_types::Frame;
-use system::compare::differences;
-use system::{Kind, Server, both, free_port, redis_tool_or_skip, wait};
-
-const PATIENCE: Duration = Duration::from_secs(30);
+use system::compare::play;
+use system::reply::{elements, ok};
+use system::{Cluster, Kind, Server, both, has_redis, wait};
 
 fn start(kind: Kind) -> Server {
-    let bus_port = free_port().to_string();
-    let flags = ["--cluster-enabled", "yes", "--cluster-node-timeout", "500", "--cluster-port", &bus_port];
-    let server = Server::start(kind, &flags);
-    server.wait_until_loaded();
-    server
+    Server::start_member(kind, &["--cluster-node-timeout", "500"])
 }
 
-fn pair(test: &str) -> Option<(Server, Server)> {
-    redis_tool_or_skip(test, "redis-server")?;
-    Some((start(Kind::Ours), start(Kind::Redis)))
-}
-
-fn is_well(server: &Server) -> bool {
-    let info = server.run("CLUSTER INFO");
-    String::from_utf8_lossy(info.as_bytes().unwrap_or_default()).contains("cluster_state:ok")
+fn pair() -> Option<(Server, Server)> {
+    has_redis().then(|| (start(Kind::Ours), start(Kind::Redis)))
 }
 
 #[test]
 fn an_empty_node_says_what_redis_says() {
-    let Some((ours, real)) = pair("an_empty_node_says_what_redis_says") else { return };
-    let found =
-        differences(ours.port(), real.port(), include_str!("../../scripts/cluster_empty.txt"), PATIENCE);
-    assert!(found.is_empty(), "{found}");
+    let Some((ours, real)) = pair() else { return };
+    play(ours.port(), real.port(), include_str!("../../scripts/cluster_empty.txt"));
 }
 
 #[test]
 fn a_node_with_all_slots_says_what_redis_says() {
-    let Some((ours, real)) = pair("a_node_with_all_slots_says_what_redis_says") else { return };
+    let Some((ours, real)) = pair() else { return };
     for server in [&ours, &real] {
-        assert_eq!(server.run("CLUSTER ADDSLOTSRANGE 0 16383"), Frame::Simple("OK".into()));
-        wait::until("the cluster is well", || is_well(server));
+        server.ok("CLUSTER ADDSLOTSRANGE 0 16383");
+        server.wait_for_state("ok");
     }
     let script = include_str!("../../scripts/cluster_serving.txt");
-    let found = differences(ours.port(), real.port(), script, PATIENCE);
-    assert!(found.is_empty(), "{found}");
+    play(ours.port(), real.port(), script);
 }
 
 #[test]
 fn keys_travel_between_ours_and_redis_in_both_directions() {
-    let Some((ours, real)) = pair("keys_travel_between_ours_and_redis_in_both_directions") else { return };
+    let Some((ours, real)) = pair() else { return };
     for server in [&ours, &real] {
         server.run("CLUSTER ADDSLOTSRANGE 0 16383");
-        wait::until("the cluster is well", || is_well(server));
+        server.wait_for_state("ok");
     }
     for (from, to) in [(&ours, &real), (&real, &ours), (&ours, &real)] {
         if from.run("DBSIZE") == Frame::Integer(0) {
@@ -79,7 +63,7 @@ fn keys_travel_between_ours_and_redis_in_both_directions() {
         let port = to.port_text();
         let head = ["MIGRATE", "127.0.0.1", &port, "", "0", "5000", "KEYS"];
         let moved = from.client().call(&[&head[..], &keys].concat());
-        assert_eq!(moved, Frame::Simple("OK".into()));
+        assert_eq!(moved, ok());
         assert_eq!(from.run("DBSIZE"), Frame::Integer(0));
         assert_eq!(digest(to), before);
     }
@@ -87,7 +71,7 @@ fn keys_travel_between_ours_and_redis_in_both_directions() {
 
 #[test]
 fn a_nodes_file_of_redis_is_ours_and_the_other_way_round() {
-    let Some((mut ours, mut real)) = pair("a_nodes_file_of_redis_is_ours_and_the_other_way_round") else {
+    let Some((mut ours, mut real)) = pair() else {
         return;
     };
     for server in [&ours, &real] {
@@ -114,8 +98,7 @@ fn a_nodes_file_of_redis_is_ours_and_the_other_way_round() {
         let id =
             written.lines().find(|line| line.contains("myself")).expect("its own line")[..40].to_string();
         assert_eq!(server.run("CLUSTER MYID"), Frame::Bulk(id.into_bytes().into()));
-        let nodes = server.run("CLUSTER NODES");
-        let nodes = String::from_utf8_lossy(nodes.as_bytes().unwrap_or_default()).into_owned();
+        let nodes = server.text("CLUSTER NODES");
         assert!(nodes.contains("7 connected 0-100 200-300 5000"), "{nodes}");
     }
 }
@@ -123,23 +106,14 @@ fn a_nodes_file_of_redis_is_ours_and_the_other_way_round() {
 /// What was answered with OK outlives the process.
 #[test]
 fn slots_that_were_given_are_still_there_after_a_crash() {
-    for kind in both("slots_that_were_given_are_still_there_after_a_crash") {
+    for kind in both() {
         let mut server = start(kind);
         for round in 0..4 {
-            let mut client = server.client();
-            let commands: Vec<Vec<Vec<u8>>> = (0..16)
-                .map(|nth| {
-                    vec![b"CLUSTER".to_vec(), b"ADDSLOTS".to_vec(), (round * 16 + nth).to_string().into()]
-                })
-                .collect();
-            for reply in client.pipeline(&commands) {
-                assert_eq!(reply, Frame::Simple("OK".to_owned()));
-            }
+            let commands = (0..16).map(|nth| format!("CLUSTER ADDSLOTS {}", round * 16 + nth));
+            assert_eq!(server.client().run_all(commands), vec![ok(); 16]);
             server.restart();
-            let assigned = format!("cluster_slots_assigned:{}\r\n", (round + 1) * 16);
-            let Frame::Bulk(info) = server.run("CLUSTER INFO") else { panic!("no info") };
-            let info = String::from_utf8_lossy(&info).into_owned();
-            assert!(info.contains(&assigned), "{kind:?}, round {round}:\n{info}");
+            let assigned = server.cluster_info("cluster_slots_assigned");
+            assert_eq!(assigned, ((round + 1) * 16).to_string(), "{kind:?}");
         }
     }
 }
@@ -147,21 +121,15 @@ fn slots_that_were_given_are_still_there_after_a_crash() {
 /// The connections of the bus are nobody's clients.
 #[test]
 fn the_bus_is_not_among_the_clients() {
-    for kind in both("the_bus_is_not_among_the_clients") {
-        let servers = [start(kind), start(kind)];
-        let meet = |port: u16, bus: &str| format!("CLUSTER MEET 127.0.0.1 {port} {bus}");
-        let Frame::Array(config) = servers[1].run("CONFIG GET cluster-port") else { panic!("no port") };
-        let bus = String::from_utf8_lossy(config[1].as_bytes().expect("a port")).into_owned();
-        let bus = if bus == "0" { (servers[1].port() + 10_000).to_string() } else { bus };
-        assert_eq!(servers[0].run(&meet(servers[1].port(), &bus)), Frame::Simple("OK".to_owned()));
+    for kind in both() {
+        let servers = Cluster::apart(&[kind; 2], &[]).servers;
+        servers[0].meet(&servers[1]);
         let mut client = servers[0].client();
-        wait::until("links to the other", || match client.run("CLUSTER LINKS") {
-            Frame::Array(links) => links.len() == 2,
-            _ => false,
+        // The test's earlier connections may still be on their way out.
+        wait::until("two links, and one client", || {
+            elements(&client.run("CLUSTER LINKS")).len() == 2
+                && client.text("CLIENT LIST").lines().count() == 1
+                && client.info("connected_clients") == "1"
         });
-        let Frame::Bulk(list) = client.run("CLIENT LIST") else { panic!("no list") };
-        let list = String::from_utf8_lossy(&list).into_owned();
-        assert_eq!(list.lines().count(), 1, "{kind:?}: {list}");
-        assert_eq!(client.info("connected_clients"), "1", "{kind:?}");
     }
 }

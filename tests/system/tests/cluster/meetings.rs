@@ -6,9 +6,13 @@ use std::net::TcpListener;
 
 use core_types::Frame;
 use system::cluster::{NodeLine, nodes};
-use system::{Cluster, FakePeer, Kind, Server, both, free_port, redis_tool_or_skip, topology, wait};
+use system::reply::{bulk, ok};
+use system::topology::together;
+use system::{Cluster, FakePeer, Kind, Server, both, free_port, wait};
 
-use Kind::{Ours, Redis};
+use crate::mixtures;
+
+use Kind::Ours;
 
 /// How many members it knows that have not told their name.
 fn handshakes(server: &Server) -> usize {
@@ -17,7 +21,7 @@ fn handshakes(server: &Server) -> usize {
 
 #[test]
 fn meeting_oneself_a_dead_host_or_a_client_port_comes_to_nothing() {
-    for kind in both("meeting_oneself_a_dead_host_or_a_client_port_comes_to_nothing") {
+    for kind in both() {
         let node = Server::start_member(kind, &["--cluster-node-timeout", "1000"]);
         // Somebody who is no node at all, and talks without being asked.
         let chatter = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -59,11 +63,7 @@ fn meeting_oneself_a_dead_host_or_a_client_port_comes_to_nothing() {
 /// is gone, everybody is well again.
 #[test]
 fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
-    let kinds = match redis_tool_or_skip("two_nodes_of_one_name", "redis-server") {
-        Some(_) => vec![[Ours, Redis, Ours], [Redis, Ours, Redis]],
-        None => vec![[Ours; 3]],
-    };
-    for kinds in kinds {
+    for kinds in mixtures() {
         let mut cluster = Cluster::masters(&kinds, &["--cluster-node-timeout", "3000"]);
         let (id, place) = (cluster.id(0), cluster.servers[0].cluster_view());
         let address = place[&id].split(' ').next().unwrap_or_default().to_string();
@@ -93,12 +93,8 @@ fn two_nodes_of_one_name_confuse_a_cluster_until_one_of_them_is_gone() {
 /// Two nodes that meet at once, twice, are one cluster of two.
 #[test]
 fn meetings_that_cross_each_other_end_well() {
-    let pairs = match redis_tool_or_skip("meetings_that_cross_each_other_end_well", "redis-server") {
-        Some(_) => vec![[Ours, Ours], [Ours, Redis]],
-        None => vec![[Ours, Ours]],
-    };
-    for kinds in pairs {
-        let [one, other] = kinds.map(|kind| Server::start_member(kind, &[]));
+    for kind in both() {
+        let [one, other] = [Ours, kind].map(|kind| Server::start_member(kind, &[]));
         for _ in 0..2 {
             one.meet(&other);
             other.meet(&one);
@@ -116,7 +112,7 @@ fn meetings_that_cross_each_other_end_well() {
 /// A member that was forgotten does not come back by itself, whatever it says.
 #[test]
 fn who_was_forgotten_is_a_stranger() {
-    for kind in both("who_was_forgotten_is_a_stranger") {
+    for kind in both() {
         let node = Server::start_member(kind, &[]);
         let name = "ffffffffffffffffffffffffffffffffffffffff";
         let mut peer = FakePeer::member(&node, name.parse().expect("an id"));
@@ -159,17 +155,15 @@ type Case = ([u64; 2], [&'static str; 2], &'static str, [&'static str; 2]);
 /// smaller name takes a new one. The other one gives the slot up, with its keys; who has nothing else left follows.
 #[test]
 fn one_slot_given_to_two_nodes_is_one_nodes_in_the_end() {
-    let pairs = match redis_tool_or_skip("one_slot_given_to_two_nodes", "redis-server") {
-        Some(_) => vec![[Ours, Ours], [Redis, Redis], [Ours, Redis], [Redis, Ours]],
-        None => vec![[Ours, Ours]],
-    };
+    let kinds = both();
+    let pairs = kinds.iter().flat_map(|one| kinds.iter().map(|other| [*one, *other]));
     let cases: [Case; 4] = [
         ([0, 0], ["5 7", "5 9"], "5 7 | 9, the first's is newer", ["first", ""]),
         ([1, 2], ["5 7", "5 9"], "7 | 5 9, the second's is newer", ["", "second"]),
         ([2, 1], ["5 7", "5 9"], "5 7 | 9, the first's is newer", ["first", ""]),
         ([1, 2], ["5", "5 9"], "replica | 5 9", ["second", "second"]),
     ];
-    topology::together(pairs, |kinds| {
+    together(pairs, |kinds| {
         for (epochs, slots, wanted, values) in &cases {
             let flags = ["--cluster-node-timeout", "5000", "--cluster-require-full-coverage", "no"];
             let mut servers = kinds.map(|kind| Server::start_member(kind, &flags));
@@ -191,28 +185,20 @@ fn one_slot_given_to_two_nodes_is_one_nodes_in_the_end() {
             servers[0].meet(&servers[1]);
             let case = format!("{kinds:?}, epochs {epochs:?}, slots {slots:?}");
             for server in &servers {
-                let mut last = String::new();
-                let settled = wait::find_within(wait::PATIENCE, || {
-                    last = outcome(server, &ids);
-                    (last == *wanted).then_some(())
+                wait::for_success(&format!("{case} in the eyes of {:?}", server.kind()), || {
+                    let found = outcome(server, &ids);
+                    (found == *wanted).then_some(()).ok_or(found)
                 });
-                assert!(settled.is_some(), "{case}: {last:?} in the eyes of {:?}", server.kind());
             }
             for (server, value) in servers.iter_mut().zip(values) {
                 let mut client = server.client();
                 client.run("READONLY");
                 let held = || match value.is_empty() {
                     true => client.run("DBSIZE") == Frame::Integer(0),
-                    false => {
-                        client.run(&format!("GET {KEY_OF_SLOT_5}")) == Frame::Bulk(value.to_string().into())
-                    }
+                    false => client.run(&format!("GET {KEY_OF_SLOT_5}")) == bulk(value),
                 };
                 wait::until(&format!("{case}: what {:?} holds to be {value:?}", server.kind()), held);
             }
         }
     });
-}
-
-fn ok() -> Frame {
-    Frame::Simple("OK".into())
 }

@@ -2,18 +2,16 @@
 //! serve its slot, and a listener is told when that slot goes elsewhere.
 
 use core_types::Frame;
+use system::compare::alike;
+use system::reply::bulk;
 use system::topology::each_newer;
-use system::{Client, Cluster, Kind, Server, both, redis_tool_or_skip, wait};
+use system::{Client, Cluster, Kind, Server, both, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
 /// The names of channels in slot 3300, of the first of three masters, and 15495, of the last.
 const LOW: &str = "{b}news";
 const HIGH: &str = "{a}news";
-
-fn bulk(text: &str) -> Frame {
-    Frame::Bulk(text.as_bytes().to_vec().into())
-}
 
 fn message(word: &str, channel: &str, text: &str) -> Frame {
     Frame::Array(vec![bulk(word), bulk(channel), bulk(text)])
@@ -67,11 +65,11 @@ fn messages_through(masters: [Kind; 3], replicas: [Kind; 3]) {
         // Who does not serve the slot has not been told.
         let receivers =
             |index: usize| servers[index].cluster_info("cluster_stats_messages_publishshard_received");
-        assert_eq!(receivers(replica).as_deref(), Some("1"));
-        assert_eq!(receivers(1), None);
+        assert_eq!(receivers(replica), "1");
+        assert_eq!(receivers(1), "");
     }
     let sent = servers[0].cluster_info("cluster_stats_messages_publish_sent");
-    assert_eq!(sent.as_deref(), Some("15"), "three messages to five others");
+    assert_eq!(sent, "15", "three messages to five others");
 }
 
 #[test]
@@ -81,7 +79,7 @@ fn messages_reach_all_of_ours() {
 
 #[test]
 fn messages_reach_ours_and_redis() {
-    if redis_tool_or_skip("messages_reach_ours_and_redis", "redis-server").is_some() {
+    if has_redis() {
         messages_through([Ours, Redis, Redis], [Redis, Ours, Ours]);
         messages_through([Redis, Ours, Ours], [Ours, Redis, Redis]);
     }
@@ -90,7 +88,7 @@ fn messages_reach_ours_and_redis() {
 /// Among themselves nodes of Valkey would use light headers.
 #[test]
 fn messages_reach_ours_and_newer_ones() {
-    each_newer("messages_reach_ours_and_newer_ones", |newer| {
+    each_newer(|newer| {
         messages_through([Ours, newer, newer], [newer, Ours, Ours]);
     });
 }
@@ -99,7 +97,7 @@ fn messages_reach_ours_and_newer_ones() {
 /// if it is the one that gives the slot away.
 #[test]
 fn a_slot_that_goes_takes_its_listeners_along() {
-    for kind in both("a_slot_that_goes_takes_its_listeners_along") {
+    for kind in both() {
         let cluster = Cluster::with_replicas(&[kind; 3], &[kind], &[]);
         let [first, second, _, replica] = &cluster.servers[..] else { panic!("four") };
         let gone = Frame::Array(vec![bulk("sunsubscribe"), bulk(LOW), Frame::Integer(0)]);
@@ -134,12 +132,10 @@ fn a_slot_that_goes_takes_its_listeners_along() {
 /// while the cluster is down.
 #[test]
 fn what_is_allowed_while_the_cluster_is_down_is_what_redis_allows() {
-    let answers = both("what_is_allowed_while_the_cluster_is_down").into_iter().map(|kind| {
+    alike(|kind| {
         let server = Server::start_member(kind, &[]);
         server.ok("CLUSTER ADDSLOTSRANGE 0 16382");
-        let state = |state: &str| {
-            wait::until("the state", || server.cluster_info("cluster_state").as_deref() == Some(state));
-        };
+
         let mut answers = Vec::new();
         let mut client = server.client();
         let mut ask = |client: &mut Client| {
@@ -155,16 +151,13 @@ fn what_is_allowed_while_the_cluster_is_down_is_what_redis_allows() {
         client.run("CONFIG SET cluster-allow-reads-when-down yes");
         ask(&mut client);
         client.run("CONFIG SET cluster-require-full-coverage no");
-        state("ok");
+        server.wait_for_state("ok");
         ask(&mut client);
         client.run("CONFIG SET cluster-require-full-coverage yes");
         // Noticed when something happens.
         client.run("CLUSTER DELSLOTS 0");
-        state("fail");
+        server.wait_for_state("fail");
         ask(&mut client);
         answers
     });
-    let answers: Vec<Vec<String>> = answers.collect();
-    println!("{:#?}", answers[0]);
-    assert!(answers.iter().all(|received| *received == answers[0]), "{answers:#?}");
 }

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use core_types::Frame;
-use system::{Client, Cluster, Kind, redis_tool_or_skip};
+use system::{Client, Cluster, Kind, has_redis};
 
 /// Commands that end, block or change a connection, or a server: not to be sent here. Most of them have no keys.
 const LEFT_OUT: [&str; 34] = [
@@ -145,7 +145,7 @@ fn keys_of(client: &mut Client, command: &[String]) -> Frame {
 
 #[test]
 fn every_command_is_routed_as_redis_routes_it() {
-    if redis_tool_or_skip("every_command_is_routed_as_redis_routes_it", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let [ours, redis] = [Kind::Ours, Kind::Redis].map(|kind| Cluster::masters(&[kind; 3], &[]));

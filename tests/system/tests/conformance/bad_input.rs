@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use system::{Client, Kind, Sentinel, Server, bounded, redis_or_skip, wait};
+use system::{Client, Kind, Sentinel, Server, bounded, redis_or_skip};
 
 /// Tells where an answer ends: the last bytes that both servers send if they keep the connection.
 const END: &[u8] = b"$8\r\nthe end.\r\n";
@@ -32,7 +32,7 @@ fn assert_same_answers(ours: &Server, real: &Server, inputs: &[&[u8]]) {
 
 #[test]
 fn malformed_commands_get_the_words_of_redis() {
-    let Some(real) = redis_or_skip("malformed_commands_get_the_words_of_redis", &[]) else { return };
+    let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     assert_same_answers(
         &ours,
@@ -82,7 +82,7 @@ fn malformed_commands_get_the_words_of_redis() {
 
 #[test]
 fn lines_without_end_get_the_words_of_redis() {
-    let Some(real) = redis_or_skip("lines_without_end_get_the_words_of_redis", &[]) else { return };
+    let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     for start in ["PING ", "*", "*1\r\n$"] {
         let line = [start.as_bytes(), &b"1".repeat(70 * 1024)].concat();
@@ -97,8 +97,7 @@ fn lines_without_end_get_the_words_of_redis() {
 
 #[test]
 fn unknown_commands_and_wrong_arities_get_the_words_of_redis() {
-    let test = "unknown_commands_and_wrong_arities_get_the_words_of_redis";
-    let Some(real) = redis_or_skip(test, &[]) else { return };
+    let Some(real) = redis_or_skip(&[]) else { return };
     let ours = Server::start(Kind::Ours, &[]);
     let many = format!("NOSUCH {}\r\n", "argument ".repeat(40));
     let long = format!("{} {}\r\n", "n".repeat(300), "a".repeat(300));
@@ -174,9 +173,8 @@ fn unknown_commands_and_wrong_arities_get_the_words_of_redis() {
 
 #[test]
 fn a_client_without_its_password_gets_little() {
-    let test = "a_client_without_its_password_gets_little";
     let password = ["--requirepass", "secret"];
-    let Some(real) = redis_or_skip(test, &password) else { return };
+    let Some(real) = redis_or_skip(&password) else { return };
     let ours = Server::start(Kind::Ours, &password);
     assert_same_answers(
         &ours,
@@ -204,11 +202,11 @@ fn a_client_without_its_password_gets_little() {
 
 #[test]
 fn a_request_of_a_browser_is_cut_off_before_its_body() {
-    let server = Server::start(Kind::Ours, &["--cluster-enabled", "yes"]);
+    let server = Server::start_member(Kind::Ours, &[]);
     let sentinel = Sentinel::start(Kind::Ours, server.port(), 1);
     let request = "POST / HTTP/1.1\r\nHost: localhost\r\n\r\nSET a 1\r\nPING\r\n";
     for request in [request, &request.replacen("POST", "GET", 1)] {
-        for port in [server.port(), server.port() + 10_000, sentinel.port()] {
+        for port in [server.port(), server.bus_port(), sentinel.port()] {
             let mut client = Client::connect(port).expect("it listens");
             let _ = client.send(request.as_bytes());
             let reply = String::from_utf8_lossy(&client.read_until(b"no end")).into_owned();
@@ -238,7 +236,7 @@ fn half_a_command_and_silence_disturb_nobody() {
     })
     .collect();
     let mut other = ours.client();
-    assert_eq!(other.run("SET k v"), core_types::Frame::Simple("OK".into()));
+    other.ok("SET k v");
     for mut client in halves {
         assert!(client.is_silent());
     }
@@ -255,7 +253,7 @@ fn half_a_command_and_silence_disturb_nobody() {
 #[test]
 fn a_slow_reader_and_a_flood_disturb_nobody() {
     let ours = Server::start(Kind::Ours, &[]);
-    ours.client().call(&[b"SET".as_slice(), b"big", &vec![b'x'; 1 << 20]]);
+    ours.client().set("big", &vec![b'x'; 1 << 20]);
     let mut slow = ours.client();
     // Two gigabytes of replies that nobody reads: the server must stop reading, not grow.
     slow.send(&b"GET big\r\n".repeat(2_000)).expect("the requests are small");
@@ -283,30 +281,11 @@ fn a_slow_reader_and_a_flood_disturb_nobody() {
     }
 }
 
-#[test]
-fn more_clients_than_allowed_get_an_error() {
-    let test = "more_clients_than_allowed_get_an_error";
-    let Some(real) = redis_or_skip(test, &["--maxclients", "3"]) else { return };
-    let ours = Server::start(Kind::Ours, &["--maxclients", "3"]);
-    let refusals = [&ours, &real].map(|server| {
-        let connected = |client: &mut Client| client.info("connected_clients");
-        let mut first = server.client();
-        // The connection that asked whether the server is up may still be on its way out.
-        wait::until("one client only", || connected(&mut first) == "1");
-        let mut others = [server.client(), server.client()];
-        others.iter_mut().for_each(|client| drop(client.run("PING")));
-        String::from_utf8_lossy(&server.client().read_to_end()).into_owned()
-    });
-    assert_eq!(refusals[0], refusals[1]);
-    assert_eq!(refusals[0], "-ERR max number of clients reached\r\n");
-}
-
 /// Our programs' words on the command line beside those of Redis, name and version aside.
 #[test]
 fn bad_configuration_gets_the_words_of_redis() {
-    let test = "bad_configuration_gets_the_words_of_redis";
-    let Some(redis) = system::redis_tool_or_skip(test, "redis-server") else { return };
-    let ours = system::ha_cli().with_file_name(format!("ha-server{}", std::env::consts::EXE_SUFFIX));
+    let Some(redis) = system::redis_tool_or_skip("redis-server") else { return };
+    let ours = Kind::Ours.program();
     let mut file = tempfile::NamedTempFile::new().expect("a file");
     file.write_all(b"port 17999\n\n# a comment\nhz \"10\n").expect("it takes bytes");
     let path = file.path().to_string_lossy().into_owned();

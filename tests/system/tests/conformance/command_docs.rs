@@ -11,14 +11,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::Frame;
+use system::reply::text_of;
 use system::{Client, Kind, Sentinel, Server, redis_or_skip, watching};
 
 /// The fields of each command and subcommand by its full name, in the order in which they are sent.
 type Docs = BTreeMap<String, Vec<(String, Frame)>>;
-
-fn text(frame: &Frame) -> String {
-    String::from_utf8_lossy(frame.as_bytes().unwrap_or_else(|| panic!("no text: {frame:?}"))).into_owned()
-}
 
 fn docs(mut client: Client) -> Docs {
     fn add(answer: Frame, docs: &mut Docs) {
@@ -27,12 +24,12 @@ fn docs(mut client: Client) -> Docs {
             let Frame::Map(fields) = fields else { panic!("no map: {fields:?}") };
             let mut kept = Vec::new();
             for (field, value) in fields {
-                match &*text(&field) {
+                match &*text_of(&field) {
                     "subcommands" => add(value, docs),
                     field => kept.push((field.to_owned(), value)),
                 }
             }
-            docs.insert(text(&name), kept);
+            docs.insert(text_of(&name), kept);
         }
     }
     client.run("HELLO 3");
@@ -55,7 +52,7 @@ fn formula(complexity: &str) -> Option<String> {
 fn versions(history: &Frame) -> BTreeSet<String> {
     let Frame::Set(entries) = history else { panic!("no set: {history:?}") };
     let version = |entry: &Frame| match entry {
-        Frame::Array(entry) => text(&entry[0]),
+        Frame::Array(entry) => text_of(&entry[0]),
         other => panic!("no entry: {other:?}"),
     };
     entries.iter().map(version).collect()
@@ -65,9 +62,9 @@ fn versions(history: &Frame) -> BTreeSet<String> {
 fn fact(field: &str, value: &Frame) -> Option<Frame> {
     match field {
         "summary" | "history" => None,
-        "complexity" => formula(&text(value)).map(Frame::Simple),
+        "complexity" => formula(&text_of(value)).map(Frame::Simple),
         "replaced_by" => {
-            let instead = text(value);
+            let instead = text_of(value);
             let command = instead.trim_start_matches('`').split(['`', ' ']).next().unwrap_or_default();
             Some(Frame::Simple(command.to_owned()))
         }
@@ -89,21 +86,20 @@ fn compare(ours: Docs, mut real: Docs) {
             history.map(|(_, value)| versions(value)).unwrap_or_default()
         };
         assert!(history(&ours).is_subset(&history(&real)), "{name}: {ours:?}\n{real:?}");
-        assert!(ours.iter().any(|(field, value)| field == "summary" && !text(value).is_empty()), "{name}");
+        assert!(ours.iter().any(|(field, value)| field == "summary" && !text_of(value).is_empty()), "{name}");
     }
 }
 
 #[test]
 fn a_node_documents_commands_as_redis_does() {
-    let Some(real) = redis_or_skip("a_node_documents_commands_as_redis_does", &[]) else { return };
+    let Some(real) = redis_or_skip(&[]) else { return };
     compare(docs(Server::start(Kind::Ours, &[]).client()), docs(real.client()));
 }
 
 #[test]
 fn a_sentinel_documents_commands_as_redis_does() {
-    let Some(master) = redis_or_skip("a_sentinel_documents_commands_as_redis_does", &[]) else { return };
+    let Some(master) = redis_or_skip(&[]) else { return };
     let [ours, real] =
         [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &watching(master.port(), 1)));
-    let [ours, real] = [&ours, &real].map(|sentinel| Client::connect(sentinel.port()).expect("a connection"));
-    compare(docs(ours), docs(real));
+    compare(docs(ours.client()), docs(real.client()));
 }

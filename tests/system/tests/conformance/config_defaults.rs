@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 
 use core_types::Frame;
+use system::reply::text_of;
 use system::{Kind, Server, redis_or_skip};
 
 /// Set by the harness or by the place where a server runs.
@@ -15,13 +16,13 @@ const OWN: [&str; 7] = ["bind", "port", "dir", "save", "logfile", "pidfile", "en
 
 fn directives(server: &Server) -> BTreeMap<String, String> {
     let Frame::Array(words) = server.run("CONFIG GET *") else { panic!("a list") };
-    let text = |frame: &Frame| String::from_utf8_lossy(frame.as_bytes().expect("a text")).into_owned();
-    words.chunks(2).map(|pair| (text(&pair[0]), text(&pair[1]))).collect()
+
+    words.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1]))).collect()
 }
 
 #[test]
 fn defaults_are_those_of_redis() {
-    let Some(real) = redis_or_skip("defaults_are_those_of_redis", &[]) else { return };
+    let Some(real) = redis_or_skip(&[]) else { return };
     let theirs = directives(&real);
     let ours = directives(&Server::start(Kind::Ours, &[]));
     let different: Vec<_> = ours

@@ -2,6 +2,7 @@
 //! tried on both kinds of server.
 
 use core_types::Frame;
+use system::reply::{error, ok};
 use system::{Client, Kind, Server, both, wait};
 
 const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -14,10 +15,6 @@ fn value() -> Vec<u8> {
     vec![b'x'; VALUE]
 }
 
-fn ok(client: &mut Client, command: &str) {
-    assert_eq!(client.run(command), Frame::Simple("OK".into()), "{command}");
-}
-
 /// Draws as many samples as there are, so that the choice is as good as can be.
 fn start(kind: Kind) -> Server {
     Server::start(kind, &["--maxmemory-samples", "64"])
@@ -25,43 +22,34 @@ fn start(kind: Kind) -> Server {
 
 /// Writes `KEYS` keys `name:0` and so on, which expire in so many seconds.
 fn fill(client: &mut Client, name: &str, expire: Option<u64>) {
-    let commands: Vec<_> = (0..KEYS)
-        .map(|number| {
-            let mut command = vec![b"SET".to_vec(), format!("{name}:{number}").into_bytes(), value()];
-            if let Some(seconds) = expire {
-                command.extend([b"EX".to_vec(), seconds.to_string().into_bytes()]);
-            }
-            command
-        })
-        .collect();
-    assert!(client.pipeline(&commands).iter().all(|reply| *reply == Frame::Simple("OK".into())));
+    let (value, expiry) =
+        ("x".repeat(VALUE), expire.map(|seconds| format!(" EX {seconds}")).unwrap_or_default());
+    let replies = client.run_all((0..KEYS).map(|number| format!("SET {name}:{number} {value}{expiry}")));
+    assert!(replies.iter().all(|reply| *reply == ok()));
+}
+
+/// The keys of a group, with spaces between them.
+fn keys(name: &str) -> String {
+    (0..KEYS).map(|number| format!("{name}:{number}")).collect::<Vec<_>>().join(" ")
 }
 
 /// How many keys of a group are left. `EXISTS` is no use of a key, in either server.
 fn left(client: &mut Client, name: &str) -> usize {
-    let mut command = vec!["EXISTS".to_owned()];
-    command.extend((0..KEYS).map(|number| format!("{name}:{number}")));
-    let Frame::Integer(count) = client.call(&command) else { panic!("a number") };
-    count as usize
-}
-
-fn used(client: &mut Client) -> u64 {
-    client.info("used_memory").parse().expect("a number")
+    client.integer(&format!("EXISTS {}", keys(name))) as usize
 }
 
 /// Sets the limit just above what is used now.
 fn limit_to_now(client: &mut Client, policy: &str) -> u64 {
-    ok(client, &format!("CONFIG SET maxmemory-policy {policy}"));
-    let limit = used(client) + 20 * VALUE as u64;
-    ok(client, &format!("CONFIG SET maxmemory {limit}"));
+    client.ok(&format!("CONFIG SET maxmemory-policy {policy}"));
+    let limit = client.number("used_memory") + 20 * VALUE as u64;
+    client.ok(&format!("CONFIG SET maxmemory {limit}"));
     limit
 }
 
 /// Writes new keys until `enough` says so. Every write must pass.
 fn press(client: &mut Client, mut enough: impl FnMut(&mut Client) -> bool) {
     for number in 0..100 * KEYS {
-        let key = format!("new:{number}").into_bytes();
-        assert_eq!(client.call(&[b"SET".to_vec(), key, value()]), Frame::Simple("OK".into()));
+        assert_eq!(client.set(&format!("new:{number}"), &value()), ok());
         if number % 10 == 9 && enough(client) {
             return;
         }
@@ -71,9 +59,7 @@ fn press(client: &mut Client, mut enough: impl FnMut(&mut Client) -> bool) {
 
 /// Uses every key of a group. `GET` would do, but its replies would count as used memory.
 fn touch(client: &mut Client, name: &str) {
-    let mut command = vec!["TOUCH".to_owned()];
-    command.extend((0..KEYS).map(|number| format!("{name}:{number}")));
-    assert_eq!(client.call(&command), Frame::Integer(KEYS as i64), "keys of {name} have gone");
+    assert_eq!(client.integer(&format!("TOUCH {}", keys(name))), KEYS as i64, "keys of {name} have gone");
 }
 
 /// Uses the hot keys until the cold ones have been idle for some seconds: both servers count in seconds.
@@ -86,12 +72,12 @@ fn let_cool_down(client: &mut Client, cold: &str, hot: &str) {
 
 #[test]
 fn without_eviction_writes_are_refused_and_what_frees_memory_passes() {
-    for kind in both("without_eviction_writes_are_refused_and_what_frees_memory_passes") {
+    for kind in both() {
         let server = start(kind);
         let mut client = server.client();
         fill(&mut client, "k", None);
-        ok(&mut client, "CONFIG SET maxmemory-policy noeviction");
-        ok(&mut client, "CONFIG SET maxmemory 100kb");
+        client.ok("CONFIG SET maxmemory-policy noeviction");
+        client.ok("CONFIG SET maxmemory 100kb");
         let refused = Frame::Error(OOM.into());
         for command in ["SET k v", "LPUSH l x", "INCR n", "HSET h f v", "SETRANGE k:0 1 x", "COPY k:0 k"] {
             assert_eq!(client.run(command), refused, "{kind:?}: {command}");
@@ -100,26 +86,23 @@ fn without_eviction_writes_are_refused_and_what_frees_memory_passes() {
         assert_eq!(client.run("EXPIRE k:0 1000"), Frame::Integer(1), "{kind:?}");
         assert_eq!(client.run("DEL k:0"), Frame::Integer(1), "{kind:?}");
         // In a transaction, what would need memory is refused when it is queued.
-        ok(&mut client, "MULTI");
+        client.ok("MULTI");
         assert_eq!(client.run("SET k v"), refused, "{kind:?}");
-        let aborted = Frame::Error("EXECABORT Transaction discarded because of previous errors.".into());
+        let aborted = error("EXECABORT Transaction discarded because of previous errors.");
         assert_eq!(client.run("EXEC"), aborted, "{kind:?}");
         assert_eq!(client.info("evicted_keys"), "0", "{kind:?}");
-        ok(&mut client, "FLUSHALL");
-        ok(&mut client, "CONFIG SET maxmemory 100mb");
-        assert_eq!(client.run("SET k v"), Frame::Simple("OK".into()), "{kind:?}");
+        client.ok("FLUSHALL");
+        client.ok("CONFIG SET maxmemory 100mb");
+        assert_eq!(client.run("SET k v"), ok(), "{kind:?}");
     }
 }
 
 #[test]
 fn allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction() {
-    for kind in both("allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction") {
+    for kind in both() {
         let master = start(kind);
-        let replicas = both("its replicas")
-            .into_iter()
-            .map(|kind| Server::start(kind, &["--replicaof", "127.0.0.1", &master.port_text()]));
-        let replicas: Vec<Server> = replicas.collect();
-        replicas.iter().for_each(Server::wait_for_link);
+        let replicas: Vec<Server> =
+            both().into_iter().map(|kind| Server::start_replica(kind, &master, &[])).collect();
         let mut client = master.client();
         fill(&mut client, "cold", None);
         fill(&mut client, "hot", None);
@@ -130,9 +113,13 @@ fn allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction() {
             left(client, "cold") < KEYS / 2
         });
         assert_eq!(left(&mut client, "hot"), KEYS, "{kind:?}: no key that is used has gone");
-        let evicted: usize = client.info("evicted_keys").parse().expect("a number");
-        assert!(evicted >= KEYS / 2, "{kind:?}: {evicted}");
-        assert!(used(&mut client) <= limit + 20 * VALUE as u64, "{kind:?}: {} of {limit}", used(&mut client));
+        let evicted = client.number("evicted_keys");
+        assert!(evicted >= KEYS as u64 / 2, "{kind:?}: {evicted}");
+        assert!(
+            client.number("used_memory") <= limit + 20 * VALUE as u64,
+            "{kind:?}: {} of {limit}",
+            client.number("used_memory")
+        );
         for replica in &replicas {
             replica.wait_for_offset_of(&master);
             let digests = [&master, replica].map(|server| server.run("DEBUG DIGEST"));
@@ -143,7 +130,7 @@ fn allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction() {
 
 #[test]
 fn volatile_lru_takes_only_keys_that_expire_and_then_refuses() {
-    for kind in both("volatile_lru_takes_only_keys_that_expire_and_then_refuses") {
+    for kind in both() {
         let server = start(kind);
         let mut client = server.client();
         fill(&mut client, "stays", None);
@@ -157,15 +144,8 @@ fn volatile_lru_takes_only_keys_that_expire_and_then_refuses() {
         });
         assert_eq!(left(&mut client, "hot"), KEYS, "{kind:?}: they expire sooner, and are used");
         // All of them go if it must be, and then there is nothing left to take.
-        let mut number = 0;
-        let refused = wait::find("a refusal", || {
-            number += 1;
-            match client.call(&[b"SET".to_vec(), format!("more:{number}").into_bytes(), value()]) {
-                Frame::Error(text) => Some(text),
-                _ => None,
-            }
-        });
-        assert_eq!(refused, OOM, "{kind:?}");
+        let mut replies = (0..100 * KEYS).map(|number| client.set(&format!("more:{number}"), &value()));
+        assert_eq!(replies.find(|reply| *reply != ok()), Some(error(OOM)), "{kind:?}");
         assert_eq!(left(&mut client, "hot") + left(&mut client, "cold"), 0, "{kind:?}");
         assert_eq!(left(&mut client, "stays"), KEYS, "{kind:?}");
     }
@@ -173,13 +153,13 @@ fn volatile_lru_takes_only_keys_that_expire_and_then_refuses() {
 
 #[test]
 fn lfu_policies_spare_what_is_used_often() {
-    for kind in both("lfu_policies_spare_what_is_used_often") {
+    for kind in both() {
         for (policy, expire) in [("allkeys-lfu", None), ("volatile-lfu", Some(10_000))] {
             let server = start(kind);
             let mut client = server.client();
-            ok(&mut client, &format!("CONFIG SET maxmemory-policy {policy}"));
+            client.ok(&format!("CONFIG SET maxmemory-policy {policy}"));
             // No count falls because a minute has turned meanwhile.
-            ok(&mut client, "CONFIG SET lfu-decay-time 0");
+            client.ok("CONFIG SET lfu-decay-time 0");
             fill(&mut client, "hot", expire);
             fill(&mut client, "stays", None);
             // Each use counts by chance, and a few dozen of them always do.
@@ -202,7 +182,7 @@ fn lfu_policies_spare_what_is_used_often() {
 
 #[test]
 fn volatile_ttl_takes_what_expires_first() {
-    for kind in both("volatile_ttl_takes_what_expires_first") {
+    for kind in both() {
         let server = start(kind);
         let mut client = server.client();
         fill(&mut client, "stays", None);
@@ -217,7 +197,7 @@ fn volatile_ttl_takes_what_expires_first() {
 
 #[test]
 fn random_policies_keep_to_the_limit() {
-    for kind in both("random_policies_keep_to_the_limit") {
+    for kind in both() {
         let server = start(kind);
         let mut client = server.client();
         fill(&mut client, "k", None);
@@ -225,8 +205,12 @@ fn random_policies_keep_to_the_limit() {
         let limit = limit_to_now(&mut client, "volatile-random");
         press(&mut client, |client| left(client, "volatile") < KEYS / 2);
         assert_eq!(left(&mut client, "k"), KEYS, "{kind:?}: these do not expire");
-        ok(&mut client, "CONFIG SET maxmemory-policy allkeys-random");
+        client.ok("CONFIG SET maxmemory-policy allkeys-random");
         press(&mut client, |client| left(client, "k") < KEYS / 2);
-        assert!(used(&mut client) <= limit + 20 * VALUE as u64, "{kind:?}: {} of {limit}", used(&mut client));
+        assert!(
+            client.number("used_memory") <= limit + 20 * VALUE as u64,
+            "{kind:?}: {} of {limit}",
+            client.number("used_memory")
+        );
     }
 }

@@ -5,83 +5,75 @@
 //! `HA_SEED=…` runs one seed again, `HA_COMMANDS=…` changes how many commands there are.
 
 use std::fmt::Write;
-use std::time::Duration;
 
 use bytes::BytesMut;
 use core_types::{Frame, Rng, show_bytes, show_command};
 use solution_0::FrameDecoder;
-use system::compare::RawClient;
 use system::grammar::{Compare, PATTERNS, make};
-use system::{Kind, Server, redis_or_skip};
+use system::{Client, Kind, Server, redis_or_skip, setting};
 
-const FLAGS: [&str; 4] = ["--enable-debug-command", "yes", "--notify-keyspace-events", "AKEmn"];
+const FLAGS: [&str; 2] = ["--notify-keyspace-events", "AKEmn"];
 
 /// After so many commands all data are compared.
 const BETWEEN_DIGESTS: usize = 20 * BETWEEN_EVENTS;
-
-fn number(name: &str, default: u64) -> u64 {
-    std::env::var(name).ok().and_then(|value| value.parse().ok()).unwrap_or(default)
-}
 
 /// After so many commands their consequences are compared.
 const BETWEEN_EVENTS: usize = 5;
 
 /// Connections to one server.
 struct Side {
-    client: RawClient,
+    client: Client,
     /// Hears of everything that happens to keys.
-    listener: RawClient,
+    listener: Client,
     /// Watches a key while the client's commands run.
-    watcher: RawClient,
+    watcher: Client,
 }
 
 impl Side {
     fn new(server: &Server, protocol: &str) -> Side {
-        let connect = || RawClient::connect(server.port(), Duration::from_secs(30));
-        let mut side = Side { client: connect(), listener: connect(), watcher: connect() };
-        side.client.call(&format!("HELLO {protocol}"));
-        side.listener.call("PSUBSCRIBE __key*");
-        side.listener.call("SUBSCRIBE end");
+        let mut side = Side { client: server.client(), listener: server.client(), watcher: server.client() };
+        side.client.run(&format!("HELLO {protocol}"));
+        side.listener.run("PSUBSCRIBE __key*");
+        side.listener.run("SUBSCRIBE end");
         side
     }
 
     /// The events since the last call, and what becomes of a transaction that has watched a key.
     fn consequences(&mut self) -> Vec<String> {
-        self.client.call("PUBLISH end end");
+        self.client.run("PUBLISH end end");
         let mut events = Vec::new();
         loop {
-            let message = show_bytes(&self.listener.reply());
+            let message = show_bytes(&self.listener.next_bytes());
             if !message.starts_with(r"*4\r\n$8\r\npmessage") {
                 break;
             }
             events.push(message);
         }
-        self.watcher.call("MULTI");
-        events.push(show_bytes(&self.watcher.call("EXEC")));
+        self.watcher.run("MULTI");
+        events.push(format!("{:?}", self.watcher.run("EXEC")));
         events
     }
 }
 
-fn run(test: &str, seed: u64, protocol: &str) {
-    let Some(real) = redis_or_skip(test, &FLAGS) else { return };
+fn run(seed: u64, protocol: &str) {
+    let Some(real) = redis_or_skip(&FLAGS) else { return };
     let ours = Server::start(Kind::Ours, &FLAGS);
-    ours.wait_until_loaded();
     let mut sides = [&ours, &real].map(|server| Side::new(server, protocol));
     let mut rng = Rng::new(seed);
     let mut found = String::new();
     let mut since_digest = Vec::new();
     let mut unordered = false;
-    for nth in 0..number("HA_COMMANDS", 3000) as usize {
+    for nth in 0..setting("HA_COMMANDS", 3000) as usize {
         let (compare, pattern) = rng.pick(PATTERNS).expect("there are patterns");
         let command = make(pattern, &mut rng);
         let shown = show_command(command.iter().map(Vec::as_slice));
         if nth % BETWEEN_EVENTS == 0 {
             let key = String::from_utf8(make("{k}", &mut rng).concat()).expect("a plain name");
-            sides.iter_mut().for_each(|side| drop(side.watcher.call(&format!("WATCH {key}"))));
+            sides.iter_mut().for_each(|side| drop(side.watcher.run(&format!("WATCH {key}"))));
         }
         let [left, right] = sides.each_mut().map(|side| {
-            side.client.send(command.iter());
-            side.client.reply()
+            side.client.send_command(&command).expect("the server reads");
+            side.client.next_bytes()
         });
         let same = match compare {
             Compare::Exactly => left == right,
@@ -108,7 +100,7 @@ fn run(test: &str, seed: u64, protocol: &str) {
             }
         }
         if nth % BETWEEN_DIGESTS == BETWEEN_DIGESTS - 1 {
-            let [left, right] = sides.each_mut().map(|side| side.client.call("DEBUG DIGEST"));
+            let [left, right] = sides.each_mut().map(|side| side.client.run("DEBUG DIGEST"));
             if left != right {
                 let last = since_digest.join("\n   ");
                 let _ = write!(found, "\n{nth}: the data differ since one of\n   {last}");
@@ -135,19 +127,18 @@ fn sorted(reply: &[u8]) -> Vec<String> {
 
 #[test]
 fn generated_commands_are_answered_as_by_redis() {
-    run("generated_commands_are_answered_as_by_redis", number("HA_SEED", 1), "2");
+    run(setting("HA_SEED", 1), "2");
 }
 
 #[test]
 fn generated_commands_are_answered_as_by_redis_in_resp3() {
-    run("generated_commands_are_answered_as_by_redis_in_resp3", number("HA_SEED", 2), "3");
+    run(setting("HA_SEED", 2), "3");
 }
 
 /// A command that is new in the table must come into the patterns, too.
 #[test]
 fn every_command_on_data_is_generated() {
     let ours = Server::start(Kind::Ours, &[]);
-    ours.wait_until_loaded();
     let mut client = ours.client();
     for category in ["string", "list", "hash", "set", "sortedset", "bitmap", "keyspace"] {
         let Frame::Array(names) = client.run(&format!("COMMAND LIST FILTERBY ACLCAT {category}")) else {

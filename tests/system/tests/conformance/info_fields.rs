@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 
-use system::{Kind, Server, redis_tool_or_skip};
+use system::{Kind, Server, has_redis};
 
 /// What the head of this file says is missing.
 const MISSING: [&str; 17] = [
@@ -35,8 +35,8 @@ const MISSING: [&str; 17] = [
 ];
 
 fn fields(kind: Kind, flags: &[&str]) -> BTreeSet<String> {
-    let info = Server::start(kind, flags).run("INFO everything");
-    let info = String::from_utf8_lossy(info.as_bytes().expect("a text")).into_owned();
+    let start = if flags.contains(&"--cluster-enabled") { Server::start_member } else { Server::start };
+    let info = start(kind, flags).text("INFO everything");
     let names = info.lines().filter_map(|line| line.split_once(':')).map(|(name, _)| name);
     // How often a command ran, and with which errors, is what the test has done.
     let counted = ["cmdstat_", "errorstat_", "latency_percentiles_"];
@@ -45,7 +45,7 @@ fn fields(kind: Kind, flags: &[&str]) -> BTreeSet<String> {
 
 #[test]
 fn info_has_the_fields_of_redis() {
-    if redis_tool_or_skip("info_has_the_fields_of_redis", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let mut seen = BTreeSet::new();

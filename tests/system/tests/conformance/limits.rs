@@ -2,22 +2,13 @@
 //! Each is tried on both kinds of server.
 
 use core_types::Frame;
+use system::reply::{bulk, ok};
 use system::{Client, Server, both, wait};
 
 const MIB: usize = 1 << 20;
 
-fn ok(client: &mut Client, command: &str) {
-    assert_eq!(client.run(command), Frame::Simple("OK".into()), "{command}");
-}
-
-fn set_output_limit(server: &Server, limit: &str) {
-    let reply = server.client().call(&["CONFIG", "SET", "client-output-buffer-limit", limit]);
-    assert_eq!(reply, Frame::Simple("OK".into()));
-}
-
 fn store(server: &Server, key: &str, bytes: usize) {
-    let reply = server.client().call(&[b"SET", key.as_bytes(), &vec![b'x'; bytes]]);
-    assert_eq!(reply, Frame::Simple("OK".into()));
+    assert_eq!(server.client().set(key, &vec![b'x'; bytes]), ok());
 }
 
 /// Asks for a value again and again and takes no answer.
@@ -31,26 +22,26 @@ const CLOSED: &str = "for overcoming of output buffer limits";
 
 #[test]
 fn a_normal_client_over_the_hard_limit_is_closed_at_once() {
-    for kind in both("a_normal_client_over_the_hard_limit_is_closed_at_once") {
+    for kind in both() {
         let server = Server::start(kind, &[]);
         store(&server, "big", MIB);
-        set_output_limit(&server, "normal 2mb 0 0");
+        server.configure("client-output-buffer-limit", "normal 2mb 0 0");
         let mut greedy = server.client();
         ask(&mut greedy, "big", 200);
         server.wait_for_log(CLOSED);
         let got = greedy.read_to_end().len();
         assert!(got < 100 * MIB, "{kind:?}: {got} bytes came");
         // Others are served, and a large answer below the limit is no offence.
-        let Frame::Bulk(value) = server.client().run("GET big") else { panic!("{kind:?}: no value") };
+        let Frame::Bulk(value) = server.run("GET big") else { panic!("{kind:?}: no value") };
         assert_eq!(value.len(), MIB);
     }
 }
 
 #[test]
 fn a_subscriber_over_the_hard_limit_is_closed_and_the_others_are_not() {
-    for kind in both("a_subscriber_over_the_hard_limit_is_closed_and_the_others_are_not") {
+    for kind in both() {
         let server = Server::start(kind, &[]);
-        set_output_limit(&server, "pubsub 1mb 0 0");
+        server.configure("client-output-buffer-limit", "pubsub 1mb 0 0");
         let (mut loud, mut quiet) = (server.client(), server.client());
         loud.run("SUBSCRIBE loud");
         quiet.run("SUBSCRIBE quiet");
@@ -72,11 +63,11 @@ const ASKED: usize = 256;
 
 #[test]
 fn the_soft_limit_closes_only_who_stays_above_it() {
-    for kind in both("the_soft_limit_closes_only_who_stays_above_it") {
+    for kind in both() {
         let server = Server::start(kind, &[]);
         store(&server, "big", MIB / 4);
         // Long enough to read all of it on a machine that is busy.
-        set_output_limit(&server, "normal 0 100kb 4");
+        server.configure("client-output-buffer-limit", "normal 0 100kb 4");
         let (mut stays, mut recovers) = (server.client(), server.client());
         // Above it at the same time, one of them only until it has read everything.
         ask(&mut recovers, "big", ASKED);
@@ -93,7 +84,7 @@ fn the_soft_limit_closes_only_who_stays_above_it() {
 
 #[test]
 fn a_command_beyond_the_query_buffer_limit_ends_the_connection() {
-    for kind in both("a_command_beyond_the_query_buffer_limit_ends_the_connection") {
+    for kind in both() {
         let server = Server::start(kind, &["--client-query-buffer-limit", "1mb"]);
         let mut client = server.client();
         let _ = client.send(b"*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$4000000\r\n");
@@ -103,22 +94,20 @@ fn a_command_beyond_the_query_buffer_limit_ends_the_connection() {
         assert_eq!(server.run("EXISTS key"), Frame::Integer(0), "{kind:?}");
         // Many small commands are not one large one.
         let mut client = server.client();
-        let commands: Vec<_> = (0..3000)
-            .map(|number| vec![b"SET".to_vec(), format!("k:{number}").into_bytes(), vec![b'x'; 1000]])
-            .collect();
-        assert!(client.pipeline(&commands).iter().all(|reply| *reply == Frame::Simple("OK".into())));
+        let commands = (0..3000).map(|number| format!("SET k:{number} {}", "x".repeat(1000)));
+        assert!(client.run_all(commands).iter().all(|reply| *reply == ok()));
     }
 }
 
 #[test]
 fn one_client_too_many_hears_it_and_a_place_that_is_free_is_given_away() {
-    for kind in both("one_client_too_many_hears_it_and_a_place_that_is_free_is_given_away") {
+    for kind in both() {
         let server = Server::start(kind, &[]);
         let mut first = server.client();
         wait::until("the client that looked whether it is there has gone", || {
             first.info("connected_clients") == "1"
         });
-        ok(&mut first, "CONFIG SET maxclients 2");
+        first.ok("CONFIG SET maxclients 2");
         let mut second = server.client();
         assert_eq!(second.run("PING"), Frame::Simple("PONG".into()));
         let mut third = server.client();
@@ -126,20 +115,20 @@ fn one_client_too_many_hears_it_and_a_place_that_is_free_is_given_away() {
         assert_eq!(first.info("rejected_connections"), "1", "{kind:?}");
         drop(second);
         wait::until("a free place", || first.info("connected_clients") == "1");
-        assert_eq!(server.client().run("PING"), Frame::Simple("PONG".into()), "{kind:?}");
+        assert_eq!(server.run("PING"), Frame::Simple("PONG".into()), "{kind:?}");
     }
 }
 
 #[test]
 fn an_idle_client_is_closed_but_one_that_waits_or_listens_is_not() {
-    for kind in both("an_idle_client_is_closed_but_one_that_waits_or_listens_is_not") {
+    for kind in both() {
         let server = Server::start(kind, &[]);
         let (mut idle, mut waits, mut listens) = (server.client(), server.client(), server.client());
         assert_eq!(idle.run("PING"), Frame::Simple("PONG".into()));
         waits.send(b"BLPOP queue 0\r\n").expect("the server reads");
         listens.run("SUBSCRIBE news");
         let mut busy = server.client();
-        ok(&mut busy, "CONFIG SET timeout 1");
+        busy.ok("CONFIG SET timeout 1");
         // It ends by itself; nothing is sent to it.
         assert_eq!(idle.read_to_end(), b"", "{kind:?}");
         // The others were there for longer. Two more idle ones end before they do, too.
@@ -185,17 +174,17 @@ fn wait_for_keepalive(client: &Client, server: &Server, expected: Option<u64>) {
 #[test]
 #[cfg(target_os = "linux")]
 fn keepalive_is_for_connections_that_come_after_it_was_set() {
-    for kind in both("keepalive_is_for_connections_that_come_after_it_was_set") {
+    for kind in both() {
         let server = Server::start(kind, &[]);
         let mut early = server.client();
         assert_eq!(early.run("PING"), Frame::Simple("PONG".into()));
         wait_for_keepalive(&early, &server, Some(300));
-        ok(&mut early, "CONFIG SET tcp-keepalive 100");
+        early.ok("CONFIG SET tcp-keepalive 100");
         let mut later = server.client();
         assert_eq!(later.run("PING"), Frame::Simple("PONG".into()));
         wait_for_keepalive(&later, &server, Some(100));
         wait_for_keepalive(&early, &server, Some(300));
-        ok(&mut early, "CONFIG SET tcp-keepalive 0");
+        early.ok("CONFIG SET tcp-keepalive 0");
         let mut last = server.client();
         assert_eq!(last.run("PING"), Frame::Simple("PONG".into()));
         wait_for_keepalive(&last, &server, None);
@@ -221,24 +210,13 @@ fn with_limit(files: u32) -> String {
 #[test]
 #[cfg(target_os = "linux")]
 fn the_limit_on_open_files_lowers_maxclients_or_forbids_the_start() {
-    let test = "the_limit_on_open_files_lowers_maxclients_or_forbids_the_start";
-    let Some(_) = system::redis_tool_or_skip(test, "setpriv") else { return };
-    let mut results = Vec::new();
-    for kind in both(test) {
-        let mut server = system::Fenced::start(kind, &with_limit(100), &[]);
-        server.wait_until_it_serves();
-        let Frame::Array(found) = server.client().run("CONFIG GET maxclients") else { panic!("{kind:?}") };
-        assert_eq!(found[1], Frame::Bulk("68".into()), "{kind:?}: 32 files are for other purposes");
-        let enough = log_lines_about_files(&server.log());
-        let mut server = system::Fenced::start(kind, &with_limit(30), &[]);
-        let status = server.wait_for_its_end();
-        assert_eq!(status.code(), Some(1), "{kind:?}");
-        results.push((kind, enough, log_lines_about_files(&server.log())));
-    }
-    if let [(system::Kind::Ours, ours, ours_ended), (system::Kind::Redis, real, real_ended)] =
-        results.as_slice()
-    {
-        assert_eq!(ours, real);
-        assert_eq!(ours_ended, real_ended);
-    }
+    let Some(_) = system::redis_tool_or_skip("setpriv") else { return };
+    system::compare::alike(|kind| {
+        let enough = Server::start_in_shell(kind, &with_limit(100), &[]);
+        let Frame::Array(found) = enough.run("CONFIG GET maxclients") else { panic!("{kind:?}") };
+        assert_eq!(found[1], bulk("68"), "{kind:?}: 32 files are for other purposes");
+        let mut too_few = Server::launch(kind, Some(&with_limit(30)), &[]);
+        assert_eq!(too_few.wait_for_its_end().code(), Some(1), "{kind:?}");
+        [enough, too_few].map(|server| log_lines_about_files(&server.log())).into()
+    });
 }

@@ -28,27 +28,22 @@ mod standing_still;
 mod transcripts;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use core_types::Frame;
-use system::compare::differences;
+use system::compare::play;
 use system::{Kind, Server, redis_or_skip};
 
-const FLAGS: [&str; 2] = ["--enable-debug-command", "yes"];
-
-fn run_script(name: &str, script: &str) {
-    let Some(real) = redis_or_skip(name, &FLAGS) else { return };
-    let ours = Server::start(Kind::Ours, &FLAGS);
-    ours.wait_until_loaded();
-    let found = differences(ours.port(), real.port(), script, Duration::from_secs(30));
-    assert!(found.is_empty(), "{name}:\n{found}");
+fn run_script(script: &str) {
+    let Some(real) = redis_or_skip(&[]) else { return };
+    let ours = Server::start(Kind::Ours, &[]);
+    play(ours.port(), real.port(), script);
 }
 
 macro_rules! scripts {
     ($($name:ident)*) => {
         $(#[test]
         fn $name() {
-            run_script(stringify!($name), include_str!(concat!("../../scripts/", stringify!($name), ".txt")));
+            run_script( include_str!(concat!("../../scripts/", stringify!($name), ".txt")));
         })*
     };
 }
@@ -75,9 +70,8 @@ fn command_table(server: &Server) -> BTreeMap<String, Vec<Frame>> {
 
 #[test]
 fn every_command_is_declared_as_redis_declares_it() {
-    let Some(real) = redis_or_skip("every_command_is_declared_as_redis_declares_it", &FLAGS) else { return };
-    let ours = Server::start(Kind::Ours, &FLAGS);
-    ours.wait_until_loaded();
+    let Some(real) = redis_or_skip(&[]) else { return };
+    let ours = Server::start(Kind::Ours, &[]);
     let (ours, real) = (command_table(&ours), command_table(&real));
     assert!(ours.len() > 300);
     let differences: String = ours

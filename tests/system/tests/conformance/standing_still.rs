@@ -1,22 +1,22 @@
 //! `MIGRATE` and those who come meanwhile: ours serves on where Redis stands still, and nobody can tell by the answers.
 
-use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 
 use core_types::Frame;
+use system::reply::{bulk, ok};
 use system::{Client, Server, both, wait};
 
 /// Somebody who takes keys, and says so only when told to.
 struct Taker {
     listener: TcpListener,
-    stream: Option<TcpStream>,
+    node: Option<Client>,
 }
 
 impl Taker {
     fn new() -> Taker {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         listener.set_nonblocking(true).expect("an option that is always there");
-        Taker { listener, stream: None }
+        Taker { listener, node: None }
     }
 
     fn port(&self) -> u16 {
@@ -25,31 +25,19 @@ impl Taker {
 
     /// Waits until a key has been sent here.
     fn wait_for_key(&mut self) {
-        let mut stream = match self.stream.take() {
-            Some(stream) => stream,
-            None => wait::find("the node to connect", || self.listener.accept().ok()).0,
-        };
-        stream.set_nonblocking(false).expect("an option that is always there");
-        stream.set_read_timeout(Some(wait::PATIENCE)).expect("a timeout");
-        let (mut received, mut piece) = (Vec::new(), [0; 1024]);
-        // The value stands behind the key's name, and nothing behind that.
-        while !received.windows(7).any(|window| window == b"RESTORE") || !received.ends_with(b"\r\n") {
-            let count = stream.read(&mut piece).expect("the node sends a key");
-            assert!(count > 0, "the node hung up");
-            received.extend_from_slice(&piece[..count]);
-        }
-        self.stream = Some(stream);
+        let node = self.node.get_or_insert_with(|| {
+            let (stream, _) = wait::find("the node to connect", || self.listener.accept().ok());
+            stream.set_nonblocking(false).expect("an option that is always there");
+            Client::over(stream).expect("a connection")
+        });
+        while !node.next_command().expect("the node sends a key").starts_with("RESTORE") {}
     }
 
     /// Says yes so many times: to `SELECT`, the first time, and to each key.
     fn take(&mut self, answers: usize) {
-        let stream = self.stream.as_mut().expect("somebody has asked");
-        stream.write_all("+OK\r\n".repeat(answers).as_bytes()).expect("the node listens");
+        let node = self.node.as_mut().expect("somebody has asked");
+        node.send("+OK\r\n".repeat(answers).as_bytes()).expect("the node listens");
     }
-}
-
-fn ok() -> Frame {
-    Frame::Simple("OK".into())
 }
 
 fn queued(client: &mut Client, commands: &[&str]) {
@@ -61,16 +49,15 @@ fn queued(client: &mut Client, commands: &[&str]) {
 /// A transaction that sends two keys away, one after the other, is one step to everybody else.
 #[test]
 fn a_transaction_that_sends_keys_away_is_one_step() {
-    for kind in both("a_transaction_that_sends_keys_away_is_one_step") {
+    for kind in both() {
         let node = Server::start(kind, &[]);
-        let replica = Server::start(kind, &["--replicaof", &format!("127.0.0.1 {}", node.port())]);
-        replica.wait_for_link();
+        let replica = Server::start_replica(kind, &node, &[]);
         node.run("MSET a 1 b 1 c 1");
         let mut taker = Taker::new();
         let [mut one, mut other] = [node.client(), node.client()];
         let migrate = |key: &str| format!("MIGRATE 127.0.0.1 {} {key} 0 60000", taker.port());
         let commands = ["INCR c", &migrate("a"), "EXISTS a", "INCR c", &migrate("b"), "EXISTS b", "GET c"];
-        assert_eq!(one.run("MULTI"), ok());
+        one.ok("MULTI");
         queued(&mut one, &commands);
         one.send(b"EXEC\r\n").expect("it is taken");
         taker.wait_for_key();
@@ -81,10 +68,9 @@ fn a_transaction_that_sends_keys_away_is_one_step() {
         assert!(other.is_silent(), "{kind:?}: in the middle of a transaction");
         taker.take(1);
         let integer = Frame::Integer;
-        let wanted =
-            vec![integer(2), ok(), integer(0), integer(3), ok(), integer(0), Frame::Bulk("3".into())];
+        let wanted = vec![integer(2), ok(), integer(0), integer(3), ok(), integer(0), bulk("3")];
         assert_eq!(one.next_reply().expect("the end of it"), Frame::Array(wanted), "{kind:?}");
-        assert_eq!(other.next_reply().expect("its turn"), Frame::Bulk("3".into()), "{kind:?}");
+        assert_eq!(other.next_reply().expect("its turn"), bulk("3"), "{kind:?}");
         replica.wait_for_offset_of(&node);
         assert_eq!(replica.run("MGET a b c"), node.run("MGET a b c"), "{kind:?}");
         assert_eq!(replica.run("DBSIZE"), integer(1), "{kind:?}");
@@ -94,7 +80,7 @@ fn a_transaction_that_sends_keys_away_is_one_step() {
 /// What changes whose data these are comes after a key that is under way; who sent it away is not sent away himself.
 #[test]
 fn who_wants_another_master_waits_for_the_keys_under_way() {
-    for kind in both("who_wants_another_master_waits_for_the_keys_under_way") {
+    for kind in both() {
         let node = Server::start(kind, &[]);
         node.run("MSET a 1 b 1");
         let mut taker = Taker::new();

@@ -10,7 +10,7 @@ mod transcript;
 
 #[test]
 fn transcripts_hold_the_replies_of_redis() {
-    let Some(redis) = redis_or_skip("transcripts_hold_the_replies_of_redis", &[]) else { return };
+    let Some(redis) = redis_or_skip(&[]) else { return };
     let (mut resp2, mut resp3) = (redis.client(), redis.client());
     resp3.run("HELLO 3");
     for path in transcript::files(concat!(env!("CARGO_MANIFEST_DIR"), "/../../solutions/keyspace")) {

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use redis::cluster::{ClusterClient, ClusterConnection};
-use solution_6::key_slot;
-use system::cluster::{NodeLine, nodes, run};
-use system::topology::each_newer;
-use system::{Cluster, Kind, Server, ha_cli, redis_tool_or_skip, wait};
 
-use crate::load::{Account, Load, Outcome, figures};
-use crate::{each_run, shut_down, values, wait_for_small_lag};
+use system::cluster::{NodeLine, list_of, nodes};
+use system::topology::each_newer;
+use system::writers::{Account, Writers, figures};
+use system::{Cluster, Kind, Server, wait, with_redis};
+
+use crate::{each_run, outcome, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
 
@@ -21,13 +21,6 @@ const SHARDS: usize = 3;
 
 /// Servers 0 to 5 are ours, 6 to 11 the other engine's. Of each six the first three are, or will be, masters.
 const OURS: usize = 2 * SHARDS;
-
-/// A list in the slots of the `shard`th master.
-fn list_of(shard: usize) -> String {
-    let first = [100, 5600, 11_100][shard];
-    let owned = |name: &String| (first..first + 5000).contains(&key_slot(name.as_bytes()).number());
-    (0..).map(|number| format!("log:{number}")).find(owned).expect("a name")
-}
 
 /// A client that is told of these servers. How often it follows a redirection is left to it.
 fn client(servers: &[Server]) -> ClusterClient {
@@ -42,17 +35,8 @@ fn connect(client: &ClusterClient) -> ClusterConnection {
     wait::find("a connection to the cluster", || client.get_connection().ok())
 }
 
-/// Waits until these servers agree on a condition about the cluster's nodes.
-fn until_all_report(what: &str, servers: &[Server], holds: impl Fn(&[NodeLine]) -> bool) {
-    wait::until(what, || servers.iter().all(|server| holds(&nodes(server))));
-}
-
-fn is_master_with_slots(all: &[NodeLine], port: u16) -> bool {
-    all.iter().any(|node| node.port == port && node.is("master") && !node.slots.is_empty())
-}
-
-fn is_replica_of(all: &[NodeLine], port: u16, master: &str) -> bool {
-    all.iter().any(|node| node.port == port && node.master.as_deref() == Some(master))
+fn is_master_with_slots(node: &NodeLine) -> bool {
+    node.is("master") && !node.slots.is_empty()
 }
 
 /// A real server for each of ours: they meet, and follow our masters, two to each.
@@ -68,11 +52,9 @@ fn join(cluster: &mut Cluster, engine: Kind) {
         cluster.servers[index].ok(&format!("CLUSTER REPLICATE {master}"));
     }
     for index in OURS..2 * OURS {
-        let (port, master) = (cluster.servers[index].port(), cluster.id(index % SHARDS));
+        let master = Some(cluster.id(index % SHARDS));
         wait_for_small_lag(&cluster.servers[index], &cluster.servers[index % SHARDS]);
-        until_all_report("all to know a real replica", &cluster.servers, |all| {
-            is_replica_of(all, port, &master)
-        });
+        cluster.wait_until_all_report(index, |node| node.master == master);
     }
 }
 
@@ -86,11 +68,10 @@ fn take_over(cluster: &Cluster, shard: usize) {
         let done = || (cluster.servers[winner].info("role") == "master").then_some(());
         wait::find_within(Duration::from_secs(6), done).is_some()
     });
-    let (port, id) = (cluster.servers[winner].port(), cluster.id(winner));
-    until_all_report("all to know the new master", &cluster.servers, |all| is_master_with_slots(all, port));
+    let id = Some(cluster.id(winner));
+    cluster.wait_until_all_report(winner, is_master_with_slots);
     for follower in [shard, shard + SHARDS, winner + SHARDS] {
-        let port = cluster.servers[follower].port();
-        until_all_report("all to know who follows", &cluster.servers, |all| is_replica_of(all, port, &id));
+        cluster.wait_until_all_report(follower, |node| node.master == id);
         wait_for_small_lag(&cluster.servers[follower], &cluster.servers[winner]);
     }
 }
@@ -102,22 +83,12 @@ fn leave(cluster: &mut Cluster) {
     for other in &cluster.servers {
         other.ok(&format!("CLUSTER FORGET {id}"));
     }
-    shut_down(&mut leaving);
+    leaving.shut_down("NOSAVE");
     let left = cluster.servers.len();
-    until_all_report("all to have forgotten it", &cluster.servers, |all| {
+    let has_forgotten = |all: Vec<NodeLine>| {
         all.len() == left && all.iter().all(|node| node.id != id && node.flags.len() == 1)
-    });
-}
-
-/// What the tools say of a cluster that is in order.
-fn check(cluster: &Cluster) {
-    let redis_cli = system::redis_tool("redis-cli");
-    for program in [Some(ha_cli()), redis_cli].into_iter().flatten() {
-        let (output, well) = run(&program, &["--cluster", "check", &cluster.place(0)]);
-        assert!(well && output.contains("All 16384 slots covered"), "{output}");
-        assert!(output.contains("All nodes agree about slots configuration"), "{output}");
-        assert!(!output.contains("[WARNING]"), "{output}");
-    }
+    };
+    wait::until("all to have forgotten it", || cluster.servers.iter().map(nodes).all(has_forgotten));
 }
 
 /// The numbers in a list.
@@ -142,25 +113,23 @@ fn graduate(engine: Kind) -> String {
     let values = values::read(&mut connect(&ours));
     let writer = |shard: usize| {
         let (list, mut connection) = (list_of(shard), connect(&ours));
-        move |number: u64, _: u64| {
-            Outcome::by(redis::cmd("RPUSH").arg(&list).arg(number).exec(&mut connection))
-        }
+        move |number: u64, _: u64| outcome(redis::cmd("RPUSH").arg(&list).arg(number).exec(&mut connection))
     };
-    let accounts = Load::during((0..SHARDS).map(writer).collect(), |load| {
+    let accounts = Writers::during((0..SHARDS).map(writer).collect(), |load| {
         join(&mut cluster, engine);
         load.wait_for_more();
         for shard in 0..SHARDS {
             take_over(&cluster, shard);
             load.wait_for_more();
         }
-        check(&cluster);
+        cluster.check();
         for _ in 0..OURS {
             leave(&mut cluster);
             load.wait_for_more();
         }
     });
     assert!(cluster.servers.iter().all(|server| server.kind() == engine));
-    check(&cluster);
+    cluster.check();
     settle(&accounts, &cluster);
     assert_eq!(values::read(&mut connect(&client(&cluster.servers))), values);
     // Everybody continued where it was: nobody asked a real master for all of its data.
@@ -174,26 +143,20 @@ fn graduate(engine: Kind) -> String {
 
 /// What is left stands by itself: a real replica follows a real master that dies.
 fn survives(cluster: &mut Cluster) {
-    let promoted = cluster.servers[SHARDS].port();
     for (replica, master) in cluster.servers[SHARDS..].iter().zip(&cluster.servers[..SHARDS]) {
         replica.wait_for_offset_of(master);
     }
     drop(cluster.servers.remove(0));
-    until_all_report("the heir", &cluster.servers, |all| is_master_with_slots(all, promoted));
-    let ok = |server: &Server| server.cluster_info("cluster_state").as_deref() == Some("ok");
-    wait::until("the cluster to serve", || cluster.servers.iter().all(ok));
+    cluster.wait_until_all_report(SHARDS - 1, is_master_with_slots);
+    cluster.servers.iter().for_each(|server| server.wait_for_state("ok"));
 }
 
 #[test]
 fn a_cluster_of_ours_becomes_one_of_redis() {
-    let test = "a_cluster_of_ours_becomes_one_of_redis";
-    if redis_tool_or_skip(test, "redis-server").is_some() {
-        each_run(test, || graduate(Redis));
-    }
+    with_redis(|| each_run(|| graduate(Redis)));
 }
 
 #[test]
 fn a_cluster_of_ours_becomes_a_newer_one() {
-    let test = "a_cluster_of_ours_becomes_a_newer_one";
-    each_newer(test, |newer| each_run(test, || graduate(newer)));
+    each_newer(|newer| each_run(|| graduate(newer)));
 }

@@ -1,23 +1,24 @@
 //! From our servers to Redis's or Valkey's, with nobody stopped: real servers join as replicas and take over, and ours leave
-//! ([`cluster`], [`sentinel`]). redis-rs clients write all the while, and every write is accounted for ([`load`]).
+//! ([`cluster`], [`sentinel`]). redis-rs clients write all the while, and every write is accounted for ([`system::writers`]).
 //!
 //! The book walks through the same steps in `book/src/graduation.md`, and accounts with `ha-cli --tally` ([`tally`]).
 //! `HA_GRADUATION_RUNS` sets how many times each of them is gone through (once if it is not set).
 
 mod cluster;
-mod load;
+
 mod sentinel;
 mod tally;
 mod values;
 
-use system::{Server, wait};
+use system::writers::Outcome;
+use system::{Server, setting, wait};
 
 /// Goes through it as often as was asked for.
-fn each_run(what: &str, mut once: impl FnMut() -> String) {
-    let runs = std::env::var("HA_GRADUATION_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(1);
+fn each_run(mut once: impl FnMut() -> String) {
+    let runs = setting("HA_GRADUATION_RUNS", 1);
     for run in 1..=runs {
         let figures = once();
-        eprintln!("{what}, run {run} of {runs}: {figures}");
+        eprintln!("{}, run {run} of {runs}: {figures}", std::thread::current().name().unwrap_or_default());
     }
 }
 
@@ -34,9 +35,12 @@ fn wait_for_small_lag(replica: &Server, master: &Server) {
     });
 }
 
-/// Ends a server in an orderly way.
-fn shut_down(server: &mut Server) {
-    // Its answer is the end of the connection.
-    let _ = server.client().try_call(&["SHUTDOWN", "NOSAVE"]);
-    wait::until("its end", || !server.is_alive());
+/// What came of a write that was sent.
+fn outcome(result: redis::RedisResult<()>) -> Outcome {
+    match result {
+        Ok(()) => Outcome::Done,
+        // It has a code only if a server has said so.
+        Err(failure) if failure.code().is_some() => Outcome::Refused(failure.to_string()),
+        Err(failure) => Outcome::Nothing(failure.to_string()),
+    }
 }

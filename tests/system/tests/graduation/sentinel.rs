@@ -11,10 +11,10 @@ use core_types::Frame;
 use redis::sentinel::{SentinelClient, SentinelServerType};
 use redis::{Connection, RedisResult};
 use system::topology::each_newer;
-use system::{Kind, Sentinel, Server, WATCHED, redis_tool_or_skip, wait};
+use system::writers::{Account, Outcome, Writers, figures};
+use system::{Kind, Sentinel, Server, WATCHED, has_redis, wait, with_redis};
 
-use crate::load::{Account, Load, Outcome, figures};
-use crate::{each_run, shut_down, values, wait_for_small_lag};
+use crate::{each_run, outcome, values, wait_for_small_lag};
 
 use Kind::{Ours, Redis};
 
@@ -46,7 +46,7 @@ impl Setup {
         for _ in 0..replicas {
             ours.push(replica(Ours, &ours[0], 0));
         }
-        ours.iter().skip(1).for_each(Server::wait_for_link);
+
         let watch = |_| Sentinel::start(Ours, ours[0].port(), QUORUM);
         let sentinels: Vec<Sentinel> = (0..3).map(watch).collect();
         let signpost = Signpost(Arc::default());
@@ -60,23 +60,9 @@ impl Setup {
     /// failover authorised.
     fn until_all_see(&self, replicas: usize) {
         for sentinel in &self.sentinels {
-            let others = (self.sentinels.len() - 1).to_string();
-            wait::until(&format!("{replicas} replicas and {others} others to be known"), || {
-                let links = sentinel.fields_of("REPLICAS", "master-link-status");
-                sentinel.master_field("num-other-sentinels") == others
-                    && links.len() == replicas
-                    && links.iter().all(|link| link == "ok")
-                    && sentinel.fields_of("REPLICAS", "flags").iter().all(|flags| flags == "slave")
-            });
+            sentinel.wait_until_it_knows(self.sentinels.len() - 1, replicas);
             let quorum = sentinel.run(&format!("SENTINEL CKQUORUM {WATCHED}"));
             assert!(matches!(&quorum, Frame::Simple(text) if text.starts_with("OK")), "{quorum:?}");
-        }
-    }
-
-    /// Waits until each sentinel names this server as the master.
-    fn until_all_name(&self, master: &Server) {
-        for sentinel in &self.sentinels {
-            wait::until("all to name the master", || sentinel.master_port() == Some(master.port()));
         }
     }
 
@@ -118,7 +104,7 @@ impl Signpost {
                     Err(error) => return Outcome::Unsent(error.to_string()),
                 },
             };
-            let outcome = Outcome::by(redis::cmd("RPUSH").arg(&list).arg(number).exec(open));
+            let outcome = outcome(redis::cmd("RPUSH").arg(&list).arg(number).exec(open));
             if !matches!(outcome, Outcome::Done) {
                 connection = None;
             }
@@ -133,17 +119,7 @@ fn list_of(index: usize) -> String {
 
 /// A replica of a server. The lower its priority the better, but one of 0 is never promoted.
 fn replica(kind: Kind, of: &Server, priority: u32) -> Server {
-    let (port, priority) = (of.port_text(), priority.to_string());
-    Server::start(kind, &["--replicaof", "127.0.0.1", &port, "--replica-priority", &priority])
-}
-
-/// Whether a server follows another, and is in step. Sentinels cut the connections of those whose role they change, also
-/// the test's: then it is asked again.
-fn follows(server: &Server, master: &Server) -> bool {
-    let answer = system::Client::connect(server.port()).ok();
-    let answer = answer.and_then(|mut client| client.try_call(&["INFO", "replication"]).ok());
-    let text = answer.as_ref().and_then(Frame::as_bytes).map(String::from_utf8_lossy).unwrap_or_default();
-    text.contains(&format!("master_port:{}\r\n", master.port())) && text.contains("master_link_status:up")
+    Server::start_replica(kind, of, &["--replica-priority", &priority.to_string()])
 }
 
 /// Real replicas join. Of all replicas only the first of them may be promoted.
@@ -159,16 +135,12 @@ fn join(setup: &mut Setup) {
 /// The master hands its place to the first real replica, and the sentinels are told to find out.
 fn take_over(setup: &Setup) {
     let (old, new) = (&setup.ours[0], &setup.theirs[0]);
-    assert_eq!(
-        old.run(&format!("FAILOVER TO 127.0.0.1 {} TIMEOUT 5000", new.port())),
-        Frame::Simple("OK".into())
-    );
-    wait::until("the handover", || new.info("role") == "master");
-    let asked = setup.sentinels[0].run(&format!("SENTINEL FAILOVER {WATCHED}"));
-    assert_eq!(asked, Frame::Simple("OK".into()));
-    setup.until_all_name(new);
+    old.ok(&format!("FAILOVER TO 127.0.0.1 {} TIMEOUT 5000", new.port()));
+    new.wait_for_info("role", "master");
+    setup.sentinels[0].ok(&format!("SENTINEL FAILOVER {WATCHED}"));
+    setup.sentinels.iter().for_each(|sentinel| sentinel.wait_until_it_names(new.port()));
     for server in setup.ours.iter().chain(&setup.theirs[1..]) {
-        wait::until("all to follow the new master", || follows(server, new));
+        server.wait_until_it_follows(new);
     }
     // From now on they may be promoted, and ours are not.
     for server in &setup.theirs {
@@ -183,11 +155,7 @@ fn take_over(setup: &Setup) {
 fn reset_all(setup: &Setup, replicas: usize) {
     for sentinel in &setup.sentinels {
         assert_eq!(sentinel.run(&format!("SENTINEL RESET {WATCHED}")), Frame::Integer(1));
-        let others = (setup.sentinels.len() - 1).to_string();
-        wait::until("it to know the others again", || {
-            sentinel.master_field("num-other-sentinels") == others
-                && sentinel.fields_of("REPLICAS", "flags").len() == replicas
-        });
+        sentinel.wait_until_it_knows(setup.sentinels.len() - 1, replicas);
     }
     setup.until_all_see(replicas);
 }
@@ -215,9 +183,9 @@ fn settle(accounts: &[Account], setup: &Setup) {
 }
 
 /// Runs something that changes the setup while clients use it.
-fn during(setup: &mut Setup, act: impl FnOnce(&mut Setup, &Load)) -> Vec<Account> {
+fn during(setup: &mut Setup, act: impl FnOnce(&mut Setup, &Writers)) -> Vec<Account> {
     let writers = (0..WRITERS).map(|index| setup.signpost.clone().writer(index)).collect();
-    Load::during(writers, |load| act(setup, load))
+    Writers::during(writers, |load| act(setup, load))
 }
 
 fn graduate(engine: Kind) -> String {
@@ -234,7 +202,7 @@ fn graduate(engine: Kind) -> String {
             load.connect_anew();
         }
         for mut server in setup.ours.drain(..) {
-            shut_down(&mut server);
+            server.shut_down("NOSAVE");
         }
         reset_all(setup, 2);
         load.connect_anew();
@@ -264,22 +232,18 @@ fn survives(setup: &mut Setup) {
 
 #[test]
 fn a_sentinel_setup_of_ours_becomes_one_of_redis() {
-    let test = "a_sentinel_setup_of_ours_becomes_one_of_redis";
-    if redis_tool_or_skip(test, "redis-server").is_some() {
-        each_run(test, || graduate(Redis));
-    }
+    with_redis(|| each_run(|| graduate(Redis)));
 }
 
 #[test]
 fn a_sentinel_setup_of_ours_becomes_a_newer_one() {
-    let test = "a_sentinel_setup_of_ours_becomes_a_newer_one";
-    each_newer(test, |newer| each_run(test, || graduate(newer)));
+    each_newer(|newer| each_run(|| graduate(newer)));
 }
 
 /// The same without `FAILOVER` at the master: what it acknowledges after the promotion is lost.
 #[test]
 fn a_failover_by_sentinel_alone_loses_writes() {
-    if redis_tool_or_skip("a_failover_by_sentinel_alone_loses_writes", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let mut setup = Setup::new(Redis, 0);
@@ -288,17 +252,12 @@ fn a_failover_by_sentinel_alone_loses_writes() {
         wait_for_small_lag(&setup.theirs[0], &setup.ours[0]);
         setup.until_all_see(1);
         setup.until_all_know_priorities(&["10"]);
-        let asked = setup.sentinels[0].run(&format!("SENTINEL FAILOVER {WATCHED}"));
-        assert_eq!(asked, Frame::Simple("OK".into()));
-        wait::until("the old master to follow", || follows(&setup.ours[0], &setup.theirs[0]));
+        setup.sentinels[0].ok(&format!("SENTINEL FAILOVER {WATCHED}"));
+        setup.ours[0].wait_until_it_follows(&setup.theirs[0]);
     });
     let mut connection = setup.signpost.connect().expect("a connection");
-    let lost: usize = (0..WRITERS)
-        .map(|index| {
-            let there = numbers(&mut connection, index);
-            accounts[index].done.iter().filter(|number| !there.contains(number)).count()
-        })
-        .sum();
+    let lost: usize =
+        (0..WRITERS).map(|index| accounts[index].lost(&numbers(&mut connection, index)).len()).sum();
     let done: usize = accounts.iter().map(|account| account.done.len()).sum();
     eprintln!("by SENTINEL FAILOVER alone, {lost} of {done} acknowledged writes are lost");
     assert!(lost > 0, "the old master went on, and nobody ever heard of it");

@@ -18,7 +18,7 @@ fn copy(from: &Path, to: &Path) {
 
 #[test]
 fn ours_starts_with_the_files_of_newer_ones() {
-    each_newer("ours_starts_with_the_files_of_newer_ones", |newer| {
+    each_newer(|newer| {
         for aof in ["no", "yes"] {
             let flags = ["--appendonly", aof];
             let wrote = Server::start(newer, &flags);
@@ -39,7 +39,6 @@ fn ours_starts_with_the_files_of_newer_ones() {
             let _ = fs::remove_dir_all(reads.dir().join("appendonlydir"));
             copy(&wrote.dir().join(folder), &reads.dir().join(folder));
             reads.restart();
-            reads.wait_until_loaded();
             data::assert_equal(&contents, &data::read(&reads));
         }
     });

@@ -1,8 +1,8 @@
 //! Masters and replicas.
 
 use core_types::Frame;
-use system::topology::{each_newer, settle};
-use system::{Client, Kind, Server, data, wait};
+use system::topology::{each_newer, follow, settle};
+use system::{Client, Kind, Server, data};
 
 use Kind::Ours;
 
@@ -18,27 +18,22 @@ fn offer_second_connection(server: &Server) {
 fn follows(master: Kind, master_flags: &[&str], follower: Kind, follower_flags: &[&str]) {
     let master = Server::start(master, master_flags);
     offer_second_connection(&master);
-    data::write(&mut master.client(), 1, 4000);
-    let replica = std::thread::scope(|scope| {
-        let writer = scope.spawn(|| data::write(&mut master.client(), 2, 4000));
+    let replica = data::write_around(&master, 4000, || {
         let replica = Server::start(follower, follower_flags);
         offer_second_connection(&replica);
-        replica.ok(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
+        follow(&replica, master.port());
         replica.wait_for_link();
-        writer.join().expect("the writer ends");
         replica
     });
     assert_eq!(master.run("CLIENT KILL TYPE replica"), Frame::Integer(1));
     data::write(&mut master.client(), 3, 400);
-    wait::until("a second attempt", || master.info("sync_partial_ok") == "1");
+    master.wait_for_info("sync_partial_ok", "1");
     replica.wait_for_offset_of(&master);
     assert_eq!(master.info("sync_full"), "1");
     let mut client = master.client();
     client.run("SET k v");
     assert_eq!(client.run("WAIT 1 60000"), Frame::Integer(1));
-    let contents = data::read(&master);
-    assert!(contents.len() > 7000, "{} keys", contents.len());
-    data::assert_equal(&contents, &data::read(&replica));
+    data::assert_copy(&master, &replica, 7000);
 }
 
 /// Writes collections of every type in their small and their large forms.
@@ -65,14 +60,11 @@ fn write_collections(client: &mut Client) {
 
 #[test]
 fn collections_are_the_same_at_ours_and_newer_ones() {
-    each_newer("collections_are_the_same_at_ours_and_newer_ones", |newer| {
+    each_newer(|newer| {
         for (master, follower) in [(newer, Ours), (Ours, newer)] {
-            let debug = ["--enable-debug-command", "yes"];
-            let master = Server::start(master, &debug);
+            let master = Server::start(master, &[]);
             write_collections(&mut master.client());
-            let of = ["--replicaof", "127.0.0.1", &master.port_text()];
-            let replica = Server::start(follower, &[&debug[..], &of].concat());
-            replica.wait_for_link();
+            let replica = Server::start_replica(follower, &master, &[]);
             settle(&[&master, &replica]);
             // The same once more, by the stream.
             master.ok("FLUSHALL");
@@ -85,7 +77,7 @@ fn collections_are_the_same_at_ours_and_newer_ones() {
 
 #[test]
 fn ours_follows_newer_ones() {
-    each_newer("ours_follows_newer_ones", |newer| {
+    each_newer(|newer| {
         for diskless in ["yes", "no"] {
             follows(newer, &["--repl-diskless-sync", diskless], Ours, &[]);
         }
@@ -95,7 +87,7 @@ fn ours_follows_newer_ones() {
 /// A replica that keeps an append-only file tells, since Redis 7.2, in the same `REPLCONF ACK` how much of it is on the disk.
 #[test]
 fn newer_ones_follow_ours() {
-    each_newer("newer_ones_follow_ours", |newer| {
+    each_newer(|newer| {
         for (diskless, aof) in [("yes", "yes"), ("no", "no")] {
             follows(Ours, &["--repl-diskless-sync", diskless], newer, &["--appendonly", aof]);
         }
@@ -104,15 +96,14 @@ fn newer_ones_follow_ours() {
 
 #[test]
 fn ours_and_newer_ones_hand_a_masters_place_to_each_other() {
-    each_newer("ours_and_newer_ones_hand_a_masters_place_to_each_other", |newer| {
+    each_newer(|newer| {
         let ours = Server::start(Ours, &[]);
-        let theirs = Server::start(newer, &["--replicaof", "127.0.0.1", &ours.port_text()]);
-        theirs.wait_for_link();
+        let theirs = Server::start_replica(newer, &ours, &[]);
         let turns = [(&ours, &theirs), (&theirs, &ours), (&ours, &theirs)];
         for (number, (from, to)) in turns.into_iter().enumerate() {
             from.run(&format!("SET k {number}"));
             from.ok(&format!("FAILOVER TO 127.0.0.1 {} TIMEOUT 20000", to.port()));
-            wait::until("the handover", || to.info("role") == "master");
+            to.wait_for_info("role", "master");
             from.wait_for_offset_of(to);
             assert_eq!(to.text("GET k"), number.to_string());
         }

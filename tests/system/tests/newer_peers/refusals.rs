@@ -19,7 +19,7 @@ const VALUES: [(&[&str], &str); 3] = [
 /// the operator has it copy everything.
 #[test]
 fn a_value_of_a_newer_type_stops_a_synchronisation_by_name() {
-    each_newer("a_value_of_a_newer_type_stops_a_synchronisation_by_name", |newer| {
+    each_newer(|newer| {
         for (commands, named) in VALUES {
             let master = Server::start(newer, &[]);
             let mut client = master.client();
@@ -44,7 +44,7 @@ fn a_value_of_a_newer_type_stops_a_synchronisation_by_name() {
             );
             assert_eq!(replica.run("DBSIZE"), core_types::Frame::Integer(1));
             let asked = master.info("sync_full");
-            let seconds = || replica.info("uptime_in_seconds").parse::<u64>().expect("a number");
+            let seconds = || replica.client().number("uptime_in_seconds");
             let begun = seconds();
             wait::until("time to ask again", || seconds() > begun + 3);
             assert_eq!(master.info("sync_full"), asked, "{}", replica.log());
@@ -61,12 +61,12 @@ fn a_value_of_a_newer_type_stops_a_synchronisation_by_name() {
 /// The last field that would have expired is one that stays: the hash is one like any other again, in whatever form it is sent.
 #[test]
 fn a_hash_whose_fields_stay_again_is_taken_from_newer_ones() {
-    each_newer("a_hash_whose_fields_stay_again_is_taken_from_newer_ones", |newer| {
+    each_newer(|newer| {
         let master = Server::start(newer, &[]);
         for line in ["HSET h f v g w", "HEXPIRE h 10000 FIELDS 1 f", "HPERSIST h FIELDS 1 f"] {
             master.run(line);
         }
-        let replica = Server::start(Ours, &["--replicaof", "127.0.0.1", &master.port_text()]);
+        let replica = Server::start_replica(Ours, &master, &[]);
         replica.wait_for_offset_of(&master);
         assert_eq!((replica.text("HGET h f"), replica.text("HGET h g")), ("v".into(), "w".into()));
     });

@@ -2,9 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use system::cluster::run;
 use system::topology::each_newer;
-use system::{Kind, Server, data, redis_tool_or_skip};
+use system::{Kind, Server, bounded, data, redis_tool_or_skip};
 
 /// The client that comes with a newer server.
 pub(crate) fn cli_of(newer: Kind) -> PathBuf {
@@ -13,25 +12,25 @@ pub(crate) fn cli_of(newer: Kind) -> PathBuf {
 
 #[test]
 fn the_tool_of_redis_7_helps_surveys_and_backs_up() {
-    if let Some(cli) = redis_tool_or_skip("the_tool_of_redis_7_helps_surveys_and_backs_up", "redis-cli") {
+    if let Some(cli) = redis_tool_or_skip("redis-cli") {
         helps_surveys_and_backs_up(&cli, Kind::Redis);
     }
 }
 
 #[test]
 fn the_tools_of_newer_ones_help_survey_and_back_up() {
-    each_newer("the_tools_of_newer_ones_help_survey_and_back_up", |newer| {
+    each_newer(|newer| {
         helps_surveys_and_backs_up(&cli_of(newer), newer);
     });
 }
 
 /// A server of the tool's own `kind` restores the backups.
 fn helps_surveys_and_backs_up(cli: &Path, kind: Kind) {
-    let ours = Server::start(Kind::Ours, &["--repl-diskless-sync-delay", "0"]);
+    let ours = Server::start(Kind::Ours, &[]);
     data::write(&mut ours.client(), 1, 300);
     ours.ok(&format!("SET largest {}", "x".repeat(1_000_000)));
     let call = |args: &[&str]| {
-        let (text, succeeded) = run(cli, &[&["-p", &ours.port().to_string()], args].concat());
+        let (text, succeeded) = bounded::run(cli, &[&["-p", &ours.port().to_string()], args].concat());
         assert!(succeeded, "{} {args:?} fails:\n{text}", cli.display());
         text
     };
@@ -45,7 +44,6 @@ fn helps_surveys_and_backs_up(cli: &Path, kind: Kind) {
         server.kill();
         call(&[option, &server.dir().join("dump.rdb").to_string_lossy()]);
         server.restart();
-        server.wait_until_loaded();
         data::read(&server)
     };
     data::assert_equal(&data::read(&ours), &restored("--rdb"));

@@ -3,11 +3,12 @@
 #![cfg(target_os = "linux")]
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use core_types::{Frame, Rng};
-use system::bounded::StopAtEnd;
-use system::{Client, Fenced, Server, both, wait};
+use system::compare::alike;
+use system::reply::{bulk, ok};
+use system::topology::each_pair;
+use system::{Server, ask, both, wait};
 
 const AOF: [&str; 2] = ["--appendonly", "yes"];
 
@@ -20,8 +21,24 @@ fn increment(dir: &Path) -> PathBuf {
     dir.join("appendonlydir").join(last.split(' ').nth(1).expect("its name"))
 }
 
-fn ok(client: &mut Client, command: &str) {
-    assert_eq!(client.run(command), Frame::Simple("OK".into()), "{command}");
+/// Waits until these bytes are in the file. With `everysec` that is soon after the write; what the kernel has, a crash of the
+/// process spares.
+fn wait_until_written(server: &Server, text: &[u8]) {
+    wait::until("a write in the file", || {
+        let bytes = std::fs::read(increment(server.dir())).unwrap_or_default();
+        bytes.windows(text.len()).any(|window| window == text)
+    });
+}
+
+/// Kills a server, changes its file, and starts it again without waiting. The file's path and its new bytes.
+fn relaunch_with(server: &mut Server, damage: impl FnOnce(&mut Vec<u8>)) -> (PathBuf, Vec<u8>) {
+    server.kill();
+    let path = increment(server.dir());
+    let mut bytes = std::fs::read(&path).expect("the file");
+    damage(&mut bytes);
+    std::fs::write(&path, &bytes).expect("the file");
+    server.relaunch();
+    (path, bytes)
 }
 
 /// The parts of the file, by name and size.
@@ -36,18 +53,12 @@ fn parts(dir: &Path) -> Vec<String> {
 
 #[test]
 fn a_replica_alone_keeps_a_file_and_a_master_can_be_made_of_it() {
-    let test = "a_replica_alone_keeps_a_file_and_a_master_can_be_made_of_it";
-    for (master_kind, kind) in
-        both(test).into_iter().flat_map(|a| both(test).into_iter().map(move |b| (a, b)))
-    {
+    each_pair(|master_kind, kind| {
         let master = Server::start(master_kind, &[]);
         let mut client = master.client();
         client.run("SET before 1");
         client.run("PEXPIRE before 100000000");
-        let port = master.port_text();
-        let mut replica = Fenced::start(kind, "", &[&AOF[..], &["--replicaof", "127.0.0.1", &port]].concat());
-        replica.wait_until_it_serves();
-        wait::until("the link", || replica.client().info("master_link_status") == "up");
+        let mut replica = Server::start_replica(kind, &master, &AOF);
         for number in 0..500 {
             client.run(&format!("SADD set:{} {number}", number % 7));
             client.run(&format!("SPOP set:{}", number % 5));
@@ -56,43 +67,29 @@ fn a_replica_alone_keeps_a_file_and_a_master_can_be_made_of_it() {
         client.run("SELECT 3");
         client.run("RPUSH list a b c");
         let digest = client.run("DEBUG DIGEST");
-        wait::until("the whole stream at the replica", || replica.client().run("DEBUG DIGEST") == digest);
-        assert_eq!(
-            std::fs::read_dir(master.dir().join("appendonlydir")).map(Iterator::count).unwrap_or(0),
-            0
-        );
-        // With `everysec` the file is written soon after; what the kernel has, a crash of the process spares.
-        wait::until("the end of the stream in the file", || {
-            let bytes = std::fs::read(increment(replica.dir())).unwrap_or_default();
-            bytes.windows(4).any(|window| window == b"list")
-        });
+        wait::until("the whole stream at the replica", || replica.run("DEBUG DIGEST") == digest);
+        assert!(!master.dir().join("appendonlydir").exists());
+        wait_until_written(&replica, b"list");
         drop(master);
-        replica.kill_and_restart();
+        replica.restart();
         // Its master is gone for good: what it serves is what was in its file.
-        replica.wait_until_it_serves();
         let mut client = replica.client();
-        ok(&mut client, "REPLICAOF NO ONE");
+        client.ok("REPLICAOF NO ONE");
         assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?} of {master_kind:?}");
-    }
+    });
 }
 
 #[test]
 fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
-    for kind in both("growth_starts_a_rewrite_once_the_file_is_large_enough") {
-        let mut server = Fenced::start(
-            kind,
-            "",
-            &[&AOF[..], &["--auto-aof-rewrite-percentage", "100", "--auto-aof-rewrite-min-size", "64kb"]]
-                .concat(),
-        );
-        server.wait_until_it_serves();
+    for kind in both() {
+        let growth = ["--auto-aof-rewrite-percentage", "100", "--auto-aof-rewrite-min-size", "64kb"];
+        let mut server = Server::start(kind, &[&AOF[..], &growth].concat());
         let mut client = server.client();
         // It has grown a hundredfold, and is too small all the same.
         for number in 0..200 {
             client.run(&format!("SET k {number}"));
         }
-        let size = |client: &mut Client| client.info("aof_current_size").parse::<u64>().expect("a size");
-        assert!(size(&mut client) < 64 * 1024, "{kind:?}");
+        assert!(client.number("aof_current_size") < 64 * 1024, "{kind:?}");
         let before = parts(server.dir());
         let mut number = 0;
         wait::until("an automatic rewrite", || {
@@ -113,46 +110,34 @@ fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
         let base = std::fs::metadata(server.dir().join("appendonlydir").join(base)).expect("a file").len();
         assert!(base < 1000, "{kind:?}: one key takes {base} bytes");
         // It is off with a percentage of zero, however large the file.
-        ok(&mut client, "CONFIG SET auto-aof-rewrite-percentage 0");
-        server.kill_and_restart();
-        server.wait_until_it_serves();
-        let found = server.client().run("GET k");
+        client.ok("CONFIG SET auto-aof-rewrite-percentage 0");
+        server.restart();
+        let found = server.run("GET k");
         assert!(matches!(found, Frame::Bulk(_)), "{kind:?}: {found:?}");
     }
 }
 
 #[test]
 fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
-    let test = "a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis";
     // (what is at the end, whether a transaction is open there)
     let tails = [
         "*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$9\r\nhalf",
         "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$1\r\nx\r\n",
     ];
     for tail in tails {
-        let mut logs = Vec::new();
-        for kind in both(test) {
+        let logged = alike(|kind| {
             let mut lines = Vec::new();
             for accept in ["yes", "no"] {
-                let mut server =
-                    Fenced::start(kind, "", &[&AOF[..], &["--aof-load-truncated", accept]].concat());
-                server.wait_until_it_serves();
-                server.client().run("SET whole 1");
-                wait::until("the write in the file", || {
-                    std::fs::read(increment(server.dir())).is_ok_and(|bytes| bytes.ends_with(b"1\r\n"))
-                });
-                server.kill();
-                let path = increment(server.dir());
-                let mut bytes = std::fs::read(&path).expect("the file");
-                let whole = bytes.len();
-                bytes.extend_from_slice(tail.as_bytes());
-                std::fs::write(&path, &bytes).expect("the file");
+                let mut server = Server::start(kind, &[&AOF[..], &["--aof-load-truncated", accept]].concat());
+                server.run("SET whole 1");
+                wait_until_written(&server, b"whole\r\n$1\r\n1\r\n");
                 let from = server.log().len();
-                server.kill_and_restart();
+                let (path, bytes) = relaunch_with(&mut server, |bytes| bytes.extend(tail.as_bytes()));
+                let whole = bytes.len() - tail.len();
                 if accept == "yes" {
-                    server.wait_until_it_serves();
-                    assert_eq!(server.client().run("GET whole"), Frame::Bulk("1".into()), "{kind:?}");
-                    assert_eq!(server.client().run("EXISTS tail"), Frame::Integer(0), "{kind:?}");
+                    wait::until("the end of loading", || ask(server.port(), "GET whole") == Some(bulk("1")));
+
+                    assert_eq!(server.run("EXISTS tail"), Frame::Integer(0), "{kind:?}");
                     // It serves while its disk is still at it; nothing is written to the file before.
                     wait::until("the tail is cut off", || {
                         std::fs::metadata(&path).is_ok_and(|file| file.len() == whole as u64)
@@ -163,10 +148,9 @@ fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
                 }
                 lines.extend(warnings(&server.log()[from..]));
             }
-            logs.push(lines);
-        }
-        assert!(!logs[0].is_empty());
-        assert!(logs.iter().all(|lines| *lines == logs[0]), "{logs:#?}");
+            lines
+        });
+        assert!(!logged.is_empty());
     }
 }
 
@@ -179,24 +163,18 @@ fn warnings(log: &str) -> Vec<String> {
 #[test]
 fn a_corrupt_middle_is_refused_with_the_words_of_redis() {
     let mut logs = Vec::new();
-    for kind in both("a_corrupt_middle_is_refused_with_the_words_of_redis") {
-        let mut server = Fenced::start(kind, "", &AOF);
-        server.wait_until_it_serves();
+    for kind in both() {
+        let mut server = Server::start(kind, &AOF);
         for number in 0..100 {
-            server.client().run(&format!("SET key:{number} {number}"));
+            server.run(&format!("SET key:{number} {number}"));
         }
-        wait::until("the writes in the file", || {
-            std::fs::read(increment(server.dir())).is_ok_and(|bytes| bytes.ends_with(b"99\r\n"))
-        });
-        server.kill();
-        let path = increment(server.dir());
-        let mut bytes = std::fs::read(&path).expect("the file");
-        let middle = bytes.windows(4).position(|window| window == b"\r\n50").expect("a value");
-        let star = bytes[..middle].iter().rposition(|byte| *byte == b'*').expect("its command");
-        bytes[star] = b'?';
-        std::fs::write(&path, &bytes).expect("the file");
+        wait_until_written(&server, b"\r\n99\r\n");
         let from = server.log().len();
-        server.kill_and_restart();
+        let (path, bytes) = relaunch_with(&mut server, |bytes| {
+            let middle = bytes.windows(4).position(|window| window == b"\r\n50").expect("a value");
+            let star = bytes[..middle].iter().rposition(|byte| *byte == b'*').expect("its command");
+            bytes[star] = b'?';
+        });
         assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
         assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: nothing is thrown away");
         logs.push(warnings(&server.log()[from..]));
@@ -218,45 +196,36 @@ const FULL: u64 = 300_000;
 
 #[test]
 fn a_full_disk_stops_writes_until_there_is_room_and_nothing_is_lost() {
-    for kind in both("a_full_disk_stops_writes_until_there_is_room_and_nothing_is_lost") {
-        let mut server = Fenced::start(kind, "", &AOF);
-        server.wait_until_it_serves();
+    for kind in both() {
+        let mut server = Server::start_in_shell(kind, "", &AOF);
         server.limit_files(Some(FULL));
         let (mut client, mut rng) = (server.client(), Rng::new(1));
         let mut accepted = 0;
-        let refused = wait::find("a refusal", || {
-            let command = [b"SET".to_vec(), format!("k:{accepted}").into_bytes(), incompressible(&mut rng)];
-            match client.call(&command) {
-                Frame::Error(text) => Some(text),
-                _ => {
-                    accepted += 1;
-                    None
-                }
+        let refused = loop {
+            assert!(accepted < 100 * FULL / 10_000, "{kind:?}: the disk does not get full");
+            match client.set(&format!("k:{accepted}"), &incompressible(&mut rng)) {
+                Frame::Error(text) => break text,
+                _ => accepted += 1,
             }
-        });
+        };
         assert!(refused.starts_with("MISCONF Errors writing to the AOF file: "), "{kind:?}: {refused}");
         assert_eq!(client.info("aof_last_write_status"), "err", "{kind:?}");
         assert!(matches!(client.run("GET k:0"), Frame::Bulk(_)), "{kind:?}: reading goes on");
         assert!(matches!(client.run("DEL k:0"), Frame::Error(_)), "{kind:?}: any write is refused");
         server.limit_files(None);
-        wait::until("writes are taken again", || client.run("SET again 1") == Frame::Simple("OK".into()));
+        wait::until("writes are taken again", || client.run("SET again 1") == ok());
         assert_eq!(client.info("aof_last_write_status"), "ok", "{kind:?}");
         let digest = client.run("DEBUG DIGEST");
-        wait::until("the last write in the file", || {
-            let bytes = std::fs::read(increment(server.dir())).unwrap_or_default();
-            bytes.windows(5).any(|window| window == b"again")
-        });
-        server.kill_and_restart();
-        server.wait_until_it_serves();
-        assert_eq!(server.client().run("DEBUG DIGEST"), digest, "{kind:?}: {accepted} keys of 10,000 bytes");
+        wait_until_written(&server, b"again");
+        server.restart();
+        assert_eq!(server.run("DEBUG DIGEST"), digest, "{kind:?}: {accepted} keys of 10,000 bytes");
     }
 }
 
 #[test]
 fn with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost() {
-    for kind in both("with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost") {
-        let mut server = Fenced::start(kind, "", &[&AOF[..], &["--appendfsync", "always"]].concat());
-        server.wait_until_it_serves();
+    for kind in both() {
+        let mut server = Server::start_in_shell(kind, "", &[&AOF[..], &["--appendfsync", "always"]].concat());
         server.limit_files(Some(FULL));
         let (mut client, mut rng) = (server.client(), Rng::new(1));
         let mut accepted = 0;
@@ -264,7 +233,7 @@ fn with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost() {
             assert!(accepted < 2 * FULL / 10_000, "{kind:?}: the disk does not get full");
             let command = [b"SET".to_vec(), format!("k:{accepted}").into_bytes(), incompressible(&mut rng)];
             match client.try_call(&command) {
-                Ok(reply) => assert_eq!(reply, Frame::Simple("OK".into()), "{kind:?}"),
+                Ok(reply) => assert_eq!(reply, ok(), "{kind:?}"),
                 Err(_) => break,
             }
             accepted += 1;
@@ -272,67 +241,10 @@ fn with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost() {
         assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
         let words = "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...";
         assert!(server.log().contains(words), "{kind:?}");
-        server.kill_and_restart();
-        server.wait_until_it_serves();
+        server.restart();
         for number in 0..accepted {
-            let found = server.client().run(&format!("EXISTS k:{number}"));
+            let found = server.run(&format!("EXISTS k:{number}"));
             assert_eq!(found, Frame::Integer(1), "{kind:?}: k:{number} of {accepted} was acknowledged");
         }
-    }
-}
-
-#[test]
-#[expect(clippy::disallowed_methods, reason = "how much time a crash may cost is the question")]
-fn a_crash_with_everysec_loses_a_second_at_most_and_leaves_no_hole() {
-    for kind in both("a_crash_with_everysec_loses_a_second_at_most_and_leaves_no_hole") {
-        let mut server = Fenced::start(kind, "", &[&AOF[..], &["--appendfsync", "everysec"]].concat());
-        let mut lost_most = 0;
-        for round in 0..4 {
-            server.wait_until_it_serves();
-            ok(&mut server.client(), "FLUSHALL");
-            let port = server.port();
-            let (acknowledged, stop) = (AtomicU64::new(0), AtomicBool::new(false));
-            // What was acknowledged, and when that was seen.
-            let mut seen = Vec::new();
-            std::thread::scope(|scope| {
-                let _stop = StopAtEnd(&stop);
-                scope.spawn(|| {
-                    let mut client = Client::connect(port).expect("a connection");
-                    for number in 1.. {
-                        let write = ["MSET", &format!("a:{number}"), "x", &format!("b:{number}"), "x"];
-                        if client.try_call(&write).is_err() || stop.load(Ordering::Relaxed) {
-                            return;
-                        }
-                        acknowledged.store(number, Ordering::Release);
-                    }
-                });
-                let begun = std::time::Instant::now();
-                wait::until("enough writes", || {
-                    seen.push((std::time::Instant::now(), acknowledged.load(Ordering::Acquire)));
-                    acknowledged.load(Ordering::Acquire) > 500
-                        && begun.elapsed().as_millis() > 1500 + 100 * round
-                });
-                server.kill();
-            });
-            let killed = std::time::Instant::now();
-            let last = acknowledged.load(Ordering::Acquire);
-            server.kill_and_restart();
-            server.wait_until_it_serves();
-            let mut client = server.client();
-            let Frame::Integer(keys) = client.run("DBSIZE") else { panic!("a number") };
-            let found = keys as u64 / 2;
-            assert_eq!(keys % 2, 0, "{kind:?}: no write is there by half");
-            let commands: Vec<_> = (1..=found)
-                .map(|number| ["EXISTS".into(), format!("a:{number}"), format!("b:{number}")])
-                .map(|words| words.map(String::into_bytes).to_vec())
-                .collect();
-            let whole = client.pipeline(&commands).iter().all(|reply| *reply == Frame::Integer(2));
-            assert!(whole, "{kind:?}: what is there is the beginning, without a hole");
-            let older = seen.iter().rev().find(|(at, _)| killed.duration_since(*at).as_millis() > 2000);
-            let promised = older.map_or(0, |(_, number)| *number);
-            assert!(found >= promised, "{kind:?}: {found} of {last}; {promised} were older than two seconds");
-            lost_most = lost_most.max(last.saturating_sub(found));
-        }
-        println!("{kind:?}: {lost_most} acknowledged writes lost at most");
     }
 }

@@ -4,52 +4,30 @@ use std::sync::mpsc;
 use std::thread;
 
 use core_types::{Frame, Rng};
-use system::{Client, Kind, Server, wait};
+use system::{Client, Kind, Server, words};
 
 const KILLS: u64 = 50;
 const WRITERS: usize = 4;
 
-/// What one client wrote in one round: the last number that was acknowledged, and the last that was sent.
-struct Written {
-    acknowledged: u64,
-    sent: u64,
+/// What one client counts up: a string, and a field of a hash. A write that is lost, or done twice, shows in the sum.
+fn increments(writer: usize, step: i64) -> [String; 2] {
+    [format!("INCRBY string:{writer} {step}"), format!("HINCRBY hash:{writer} count {step}")]
 }
 
-/// Writes numbers in a row, several types of keys in turn, until the connection breaks.
+/// Counts on from `counts` until the connection breaks; the last numbers that were acknowledged.
 fn write_until_killed(
     client: &mut Client,
     writer: usize,
-    mut next: u64,
-    acknowledged: &mpsc::Sender<()>,
-) -> Written {
-    // Of the next number, the last round may have sent one command and not the other.
-    let mut written = Written { acknowledged: next, sent: next + 1 };
+    mut counts: [i64; 2],
+    report: &mpsc::Sender<()>,
+) -> [i64; 2] {
     loop {
-        next += 1;
-        written.sent = next;
-        let number = next.to_string();
-        let commands: [Vec<String>; 2] = [
-            vec!["HSET".into(), format!("hash:{writer}"), "last".into(), number.clone()],
-            vec!["SET".into(), format!("string:{writer}"), number.clone()],
-        ];
-        for command in &commands {
-            match client.try_call(command) {
-                Ok(Frame::Error(text)) => panic!("a write was refused: {text:?}"),
-                Ok(_) => {}
-                Err(_) => return written,
-            }
+        for (index, command) in increments(writer, 1).iter().enumerate() {
+            let Ok(reply) = client.try_call(&words(command)) else { return counts };
+            counts[index] += 1;
+            assert_eq!(reply, Frame::Integer(counts[index]), "{command}");
         }
-        written.acknowledged = next;
-        if acknowledged.send(()).is_err() {
-            return written;
-        }
-    }
-}
-
-fn number(server: &Server, command: &str) -> u64 {
-    match server.run(command) {
-        Frame::Bulk(text) => String::from_utf8_lossy(&text).parse().expect("a number"),
-        _ => 0,
+        report.send(()).expect("the test listens");
     }
 }
 
@@ -72,8 +50,7 @@ fn no_acknowledged_write_is_lost_to_a_kill_without_fsync() {
 fn kill_again_and_again(policy: &str, kills: u64) {
     let mut server = Server::start(Kind::Ours, &["--appendonly", "yes", "--appendfsync", policy]);
     let mut rng = Rng::new(7);
-    let mut last = [0; WRITERS];
-    let mut acknowledged_in_all = 0;
+    let mut last = [[0; 2]; WRITERS];
     for round in 0..kills {
         let (report, reports) = mpsc::channel();
         let writers: Vec<_> = (0..WRITERS)
@@ -81,7 +58,7 @@ fn kill_again_and_again(policy: &str, kills: u64) {
                 let (report, from) = (report.clone(), last[writer]);
                 // Connected before its thread runs: a thread that starts late would connect to the next server, and
                 // write until that one is killed, which is never.
-                let mut client = Client::connect(server.port()).expect("the server takes clients");
+                let mut client = server.client();
                 thread::spawn(move || write_until_killed(&mut client, writer, from, &report))
             })
             .collect();
@@ -95,21 +72,13 @@ fn kill_again_and_again(policy: &str, kills: u64) {
             }
         }
         server.restart();
-        wait::until("the end of loading", || !matches!(server.run("PING"), Frame::Error(_)));
         for (writer, handle) in writers.into_iter().enumerate() {
-            let written = handle.join().expect("the writer");
-            for command in [format!("GET string:{writer}"), format!("HGET hash:{writer} last")] {
-                let found = number(&server, &command);
-                assert!(
-                    (written.acknowledged..=written.sent).contains(&found),
-                    "round {round}: {command} is {found}; {} was acknowledged, {} was sent",
-                    written.acknowledged,
-                    written.sent
-                );
-            }
-            acknowledged_in_all += written.acknowledged - last[writer];
-            last[writer] = number(&server, &format!("GET string:{writer}"));
+            let acknowledged = handle.join().expect("the writer");
+            last[writer] = increments(writer, 0).map(|command| server.client().integer(&command));
+            // One write may have been done and not answered.
+            let kept =
+                acknowledged.iter().zip(last[writer]).all(|(told, found)| matches!(found - told, 0 | 1));
+            assert!(kept, "round {round}: {:?} is there, {acknowledged:?} was acknowledged", last[writer]);
         }
     }
-    println!("{policy}: {kills} kills, {acknowledged_in_all} acknowledged rounds of two writes, none lost");
 }

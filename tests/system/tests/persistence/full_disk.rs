@@ -6,7 +6,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use core_types::Frame;
-use system::{Fenced, both, wait};
+use system::compare::alike;
+use system::reply::ok;
+use system::{Server, wait};
 
 /// Gives the server a configuration file, which has to come first, and a file of users. `$6` is its folder.
 const FILES: &str = "touch \"$6/redis.conf\" \"$6/users.acl\"\nset -- \"$6/redis.conf\" \"$@\"";
@@ -22,10 +24,8 @@ fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
 #[test]
 fn a_file_is_replaced_whole_or_not_at_all() {
     let commands = ["SAVE", "ACL SAVE", "CONFIG REWRITE"];
-    let mut said = Vec::new();
-    for kind in both("a_file_is_replaced_whole_or_not_at_all") {
-        let mut server = Fenced::start(kind, FILES, &["--aclfile", "users.acl"]);
-        server.wait_until_it_serves();
+    alike(|kind| {
+        let mut server = Server::start_in_shell(kind, FILES, &["--aclfile", "users.acl"]);
         let mut client = server.client();
         let mut change = |number: u32| {
             client.run(&format!("SET key {}", number.to_string().repeat(10)));
@@ -33,23 +33,22 @@ fn a_file_is_replaced_whole_or_not_at_all() {
             client.run(&format!("CONFIG SET timeout 100{number}"));
             commands.map(|command| client.run(command))
         };
-        let ok = commands.map(|_| Frame::Simple("OK".into()));
+        let ok = commands.map(|_| ok());
         assert_eq!(change(1), ok, "{kind:?}");
         let before = files(server.dir());
         server.limit_files(Some(20));
-        said.push(change(2));
+        let refusals = change(2);
         // The thread for the disk removes a temporary file while the error is on its way to the client.
         wait::until("no temporary file to be left", || files(server.dir()).keys().eq(before.keys()));
         assert!(files(server.dir()) == before, "{kind:?}: a file has changed");
         server.limit_files(None);
         assert_eq!(change(3), ok, "{kind:?}");
-        server.kill_and_restart();
-        server.wait_until_it_serves();
+        server.restart();
         let mut client = server.client();
         assert_eq!(client.run("GET key"), Frame::Bulk("3".repeat(10).into()), "{kind:?}");
         assert!(matches!(client.run("ACL GETUSER bob3"), Frame::Array(_)), "{kind:?}");
         let timeout = ["timeout", "1003"].map(|word| Frame::Bulk(word.into()));
         assert_eq!(client.run("CONFIG GET timeout"), Frame::Array(timeout.into()), "{kind:?}");
-    }
-    assert!(said.iter().all(|replies| *replies == said[0]), "{said:#?}");
+        refusals.into()
+    });
 }

@@ -1,7 +1,9 @@
 //! The replies to commands that save, delete or read a file while another is being written. Real Redis is the judge.
 
 use core_types::Frame;
-use system::{Kind, Server, both, wait};
+use system::compare::alike;
+use system::topology::together;
+use system::{Kind, Server, wait, words};
 
 /// What is running: the command that has begun it, and the field of `INFO` that says so.
 const RUNNING: [(&str, &str); 4] = [
@@ -23,9 +25,9 @@ const ASKED: [&str; 8] = [
     "SHUTDOWN",
 ];
 
-/// What is said, and then what `INFO` says of the jobs that wait.
-fn ask(kind: Kind, (running, field): (&str, &str), asked: &str) -> String {
-    let server = Server::start(kind, &["--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes"]);
+/// What is said to `asked` while a job runs.
+fn reply_during(kind: Kind, (running, field): (&str, &str), asked: &str) -> String {
+    let server = Server::start(kind, &[]);
     let mut client = server.client();
     for number in 0..8 {
         client.run(&format!("SET key:{number} 1"));
@@ -34,7 +36,7 @@ fn ask(kind: Kind, (running, field): (&str, &str), asked: &str) -> String {
     let mut other = server.client();
     other.send(format!("{running}\r\n").as_bytes()).expect("the server listens");
     wait::until("the job in progress", || client.info(field) == "1");
-    match client.try_call(&asked.split(' ').collect::<Vec<_>>()) {
+    match client.try_call(&words(asked)) {
         Ok(Frame::Error(text)) => format!("-{text}"),
         Ok(Frame::Simple(text)) => format!("+{text}"),
         Ok(other) => format!("{other:?}"),
@@ -44,15 +46,11 @@ fn ask(kind: Kind, (running, field): (&str, &str), asked: &str) -> String {
 
 #[test]
 fn a_command_on_a_file_during_another_gets_the_reply_of_redis() {
-    let kinds = both("a_command_on_a_file_during_another_gets_the_reply_of_redis");
     for running in RUNNING {
-        for asked in ASKED {
-            let results: Vec<String> = kinds.iter().map(|kind| ask(*kind, running, asked)).collect();
-            assert!(
-                results.iter().all(|text| *text == results[0]),
-                "{asked} during {}: {results:#?}",
-                running.0
-            );
-        }
+        alike(|kind| {
+            together(ASKED, |asked| {
+                format!("{asked} during {}: {}", running.0, reply_during(kind, running, asked))
+            })
+        });
     }
 }

@@ -5,21 +5,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use core_types::Frame;
 use system::bounded::StopAtEnd;
-use system::{Client, Server, both, wait};
-
-fn ok(client: &mut Client, command: &str) {
-    assert_eq!(client.run(command), Frame::Simple("OK".into()), "{command}");
-}
+use system::reply::{error, ok};
+use system::{Client, Server, ask, both, wait};
 
 #[test]
 fn a_save_point_saves_when_changes_and_time_have_come_together() {
-    for kind in both("a_save_point_saves_when_changes_and_time_have_come_together") {
+    for kind in both() {
         let mut server = Server::start(kind, &["--save", "1", "3"]);
         let mut client = server.client();
-        ok(&mut client, "MSET a 1 b 2");
+        client.ok("MSET a 1 b 2");
         wait::until("time passes, two changes are not enough", || {
             client.run("GET a");
-            client.info("uptime_in_seconds").parse::<u64>().expect("a number") >= 3
+            client.number("uptime_in_seconds") >= 3
         });
         assert_eq!(client.info("rdb_changes_since_last_save"), "2", "{kind:?}");
         assert!(!server.dir().join("dump.rdb").exists(), "{kind:?}");
@@ -32,7 +29,6 @@ fn a_save_point_saves_when_changes_and_time_have_come_together() {
         // What came after is not in it.
         client.run("SET d 4");
         server.restart();
-        server.wait_until_loaded();
         assert_eq!(server.run("DBSIZE"), Frame::Integer(3), "{kind:?}");
         assert_eq!(server.run("EXISTS d"), Frame::Integer(0), "{kind:?}");
     }
@@ -48,25 +44,15 @@ fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
         if stop.load(Ordering::Relaxed) {
             return;
         }
-        let commands = [
-            "MULTI".to_owned(),
-            format!("INCR a:{writer}:{number}"),
-            format!("INCR b:{writer}:{number}"),
-            "EXEC".into(),
-        ];
-        let commands: Vec<_> = commands
-            .iter()
-            .map(|line| line.split(' ').map(|word| word.as_bytes().to_vec()).collect())
-            .collect();
-        client.pipeline(&commands);
+        let [a, b] = ["a", "b"].map(|half| format!("INCR {half}:{writer}:{number}"));
+        client.run_all(["MULTI".into(), a, b, "EXEC".into()]);
     }
 }
 
 #[test]
 fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
-    let test = "a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it";
-    for kind in both(test) {
-        let server = Server::start(kind, &["--enable-debug-command", "yes"]);
+    for kind in both() {
+        let server = Server::start(kind, &[]);
         server.run("DEBUG POPULATE 100000 filler 100");
         let stop = AtomicBool::new(false);
         std::thread::scope(|scope| {
@@ -85,26 +71,18 @@ fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
                 assert_eq!(client.info("rdb_last_bgsave_status"), "ok", "{kind:?}");
             }
         });
-        for other in both(test) {
+        for other in both() {
             let mut reader = Server::start(other, &[]);
-            reader.kill();
-            std::fs::copy(server.dir().join("dump.rdb"), reader.dir().join("dump.rdb")).expect("a copy");
-            reader.restart();
-            reader.wait_until_loaded();
-            assert_eq!(
-                reader.run("DBSIZE"),
-                Frame::Integer(100_000 + 6 * PAIRS as i64),
-                "{kind:?} to {other:?}"
+            reader.restart_with_file(
+                "dump.rdb",
+                &std::fs::read(server.dir().join("dump.rdb")).expect("the file"),
             );
+            assert_eq!(reader.size(), 100_000 + 6 * PAIRS as i64, "{kind:?} to {other:?}");
             let mut client = reader.client();
             for writer in 0..3 {
-                let commands: Vec<_> = (0..PAIRS)
-                    .map(|number| {
-                        ["MGET".to_owned(), format!("a:{writer}:{number}"), format!("b:{writer}:{number}")]
-                    })
-                    .map(|words| words.map(String::into_bytes).to_vec())
-                    .collect();
-                for (number, reply) in client.pipeline(&commands).into_iter().enumerate() {
+                let commands =
+                    (0..PAIRS).map(|number| format!("MGET a:{writer}:{number} b:{writer}:{number}"));
+                for (number, reply) in client.run_all(commands).into_iter().enumerate() {
                     let Frame::Array(pair) = reply else { panic!("two values") };
                     assert!(matches!(pair[0], Frame::Bulk(_)));
                     assert_eq!(pair[0], pair[1], "{kind:?}: the two halves of transaction {number}");
@@ -115,63 +93,44 @@ fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn while_a_file_is_loaded_clients_hear_that() {
-    const LOADING: &str = "LOADING Redis is loading the dataset in memory";
-    for kind in both("while_a_file_is_loaded_clients_hear_that") {
-        let mut server = system::Fenced::start(kind, "", &["--enable-debug-command", "yes"]);
-        server.wait_until_it_serves();
-        server.client().run("DEBUG POPULATE 1000000 key 100");
-        ok(&mut server.client(), "SET mine 1");
-        ok(&mut server.client(), "SAVE");
-        // It comes back as soon as it answers, whatever it answers.
-        server.kill_and_restart();
-        let mut errors = Vec::new();
-        wait::until("the end of loading", || {
-            let Ok(mut client) = Client::connect(server.port()) else { return false };
-            for _ in 0..100_000 {
-                match client.try_call(&["GET", "mine"]) {
-                    Ok(Frame::Error(text)) => {
-                        errors.push(text);
-                        // These answer all the same.
-                        let info = client.try_call(&["INFO", "persistence"]);
-                        assert!(info.is_ok_and(|info| info.as_bytes().is_some()), "{kind:?}");
-                    }
-                    Ok(reply) => {
-                        assert_eq!(reply, Frame::Bulk("1".into()), "{kind:?}");
-                        return true;
-                    }
-                    Err(_) => return false,
-                }
-            }
-            false
-        });
-        assert!(!errors.is_empty(), "{kind:?}: the file was loaded before anybody could ask");
-        assert!(errors.iter().all(|text| text == LOADING), "{kind:?}: {:?}", errors[0]);
-        assert_eq!(server.client().run("DBSIZE"), Frame::Integer(1_000_001), "{kind:?}");
+    for kind in both() {
+        // The file takes a minute, until the test takes the delay away.
+        let slow = ["--key-load-delay", "6000", "--loading-process-events-interval-bytes", "1024"];
+        let mut server = Server::start(kind, &slow);
+        server.ok("DEBUG POPULATE 10000 key 100");
+        server.ok("SAVE");
+        server.relaunch();
+        let refused = wait::find("an answer", || ask(server.port(), "GET key:0"));
+        assert_eq!(refused, error("LOADING Redis is loading the dataset in memory"), "{kind:?}");
+        // These are answered all the same.
+        assert_eq!(server.info("loading"), "1", "{kind:?}");
+        server.configure("key-load-delay", "0");
+        server.wait_for_info("loading", "0");
+        assert_eq!(server.size(), 10_000, "{kind:?}");
     }
 }
 
 #[test]
 fn debug_reload_goes_through_the_file() {
-    for kind in both("debug_reload_goes_through_the_file") {
-        let server = Server::start(kind, &["--enable-debug-command", "yes"]);
+    for kind in both() {
+        let server = Server::start(kind, &[]);
         let mut client = server.client();
-        ok(&mut client, "MSET a 1 b 2");
+        client.ok("MSET a 1 b 2");
         client.run("RPUSH list x y z");
         client.run("PEXPIRE a 100000000");
         let digest = client.run("DEBUG DIGEST");
-        ok(&mut client, "DEBUG RELOAD");
+        client.ok("DEBUG RELOAD");
         assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?}");
         assert!(server.dir().join("dump.rdb").exists(), "{kind:?}");
         // What is loaded is what is in the file, not what is in memory.
         client.run("SET c 3");
-        ok(&mut client, "DEBUG RELOAD NOSAVE");
+        client.ok("DEBUG RELOAD NOSAVE");
         assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?}");
         // A file that cannot be read is an error, and one that cannot be written, too.
         std::fs::remove_file(server.dir().join("dump.rdb")).expect("the file");
         let reply = client.run("DEBUG RELOAD NOSAVE");
-        assert_eq!(reply, Frame::Error("ERR Error trying to load the RDB dump".into()), "{kind:?}");
+        assert_eq!(reply, error("ERR Error trying to load the RDB dump"), "{kind:?}");
         std::fs::create_dir(server.dir().join("dump.rdb")).expect("a folder in its way");
         std::fs::write(server.dir().join("dump.rdb/occupied"), "").expect("a file in it");
         assert!(matches!(client.run("DEBUG RELOAD"), Frame::Error(_)), "{kind:?}");
@@ -183,14 +142,13 @@ fn debug_reload_goes_through_the_file() {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_snapshot_that_finds_no_room_leaves_nothing_behind() {
-    for kind in both("a_snapshot_that_finds_no_room_leaves_nothing_behind") {
-        let mut server = system::Fenced::start(kind, "", &[]);
-        server.wait_until_it_serves();
+    for kind in both() {
+        let server = Server::start_in_shell(kind, "", &[]);
         // Nothing that could be compressed.
         let mut rng = core_types::Rng::new(1);
         let value: Vec<u8> = (0..1 << 20).map(|_| rng.next_u64() as u8).collect();
         let mut client = server.client();
-        assert_eq!(client.call(&[&b"SET"[..], b"k", &value]), Frame::Simple("OK".into()));
+        assert_eq!(client.set("k", &value), ok());
         server.limit_files(Some(300_000));
         client.run("BGSAVE");
         server.wait_for_log("Background saving error");
@@ -200,6 +158,6 @@ fn a_snapshot_that_finds_no_room_leaves_nothing_behind() {
             !names.any(|name| name.to_string_lossy().starts_with("temp-"))
         });
         server.limit_files(None);
-        ok(&mut client, "SAVE");
+        client.ok("SAVE");
     }
 }

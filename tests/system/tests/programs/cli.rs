@@ -5,14 +5,11 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use core_types::Frame;
-use system::{Kind, Server, bounded, ha_cli, redis_tool_or_skip, wait};
+use system::{Kind, Server, bounded, free_port, ha_cli, redis_or_skip, redis_tool_or_skip, skipped, wait};
 
 /// What a program prints and how it ends, with `input` on its standard input.
 fn run(program: &Path, args: &[&str], input: &str) -> (String, String, bool) {
-    let mut command = Command::new(program);
-    command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    command.env_remove("REDISCLI_AUTH");
-    let mut child = command.spawn().expect("it runs");
+    let mut child = bounded::spawn(Command::new(program).args(args).env_remove("REDISCLI_AUTH"));
     // It may well not read: then it has hung up.
     let _ = child.stdin.take().expect("a pipe").write_all(input.as_bytes());
     let output = bounded::end_of(child);
@@ -39,7 +36,7 @@ fn assert_same(server: &Server, real: &Path, setup: &[&str], cases: &[(&[&str], 
 
 #[test]
 fn output_is_that_of_redis_cli() {
-    let Some(real) = redis_tool_or_skip("output_is_that_of_redis_cli", "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &["--databases", "16"]);
     let setup = ["FLUSHALL", "SET k v", "SET n 1", "MSET a 1 b 2 c 3"];
     let pretty = "--no-raw";
@@ -111,7 +108,7 @@ fn pasted_lines_are_commands() {
     let mut terminal = Command::new("script");
     terminal.args(["-qec", &command, "/dev/null"]).env("TERM", "xterm").env("HOME", server.dir());
     let Ok(mut terminal) = terminal.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn() else {
-        return eprintln!("pasted_lines_are_commands: skipped, there is no `script`");
+        return skipped("script");
     };
     let keys = "RPUSH l a\rRPUSH l b\r\r  RPUSH l \"c d\"\r2 RPUSH l e\rquit\r";
     let _ = terminal.stdin.as_mut().expect("a pipe").write_all(keys.as_bytes());
@@ -122,9 +119,8 @@ fn pasted_lines_are_commands() {
 
 #[test]
 fn replies_of_all_types() {
-    let Some(real) = redis_tool_or_skip("replies_of_all_types", "redis-cli") else { return };
-    let Some(server) = system::redis_or_skip("replies_of_all_types", &["--enable-debug-command", "yes"])
-    else {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let Some(server) = redis_or_skip(&[]) else {
         return;
     };
     let mut cases: Vec<(Vec<&str>, &str)> = Vec::new();
@@ -149,9 +145,8 @@ fn replies_of_all_types() {
 
 #[test]
 fn uris_and_sockets_lead_to_a_server() {
-    let Some(real) = redis_tool_or_skip("uris_and_sockets_lead_to_a_server", "redis-cli") else { return };
-    let Some(server) = system::redis_or_skip("uris_and_sockets_lead_to_a_server", &["--unixsocket", "s"])
-    else {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let Some(server) = redis_or_skip(&["--unixsocket", "s"]) else {
         return;
     };
     server.run("SELECT 3");
@@ -171,7 +166,7 @@ fn uris_and_sockets_lead_to_a_server() {
 
 #[test]
 fn mass_insertion_counts_replies() {
-    let Some(real) = redis_tool_or_skip("mass_insertion_counts_replies", "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     let many: String = (0..20_000).map(|number| format!("SET key:{number} {number}\r\n")).collect();
     assert_same(
@@ -192,16 +187,14 @@ fn mass_insertion_counts_replies() {
 
 #[test]
 fn messages_are_shown_as_they_come() {
-    let Some(real) = redis_tool_or_skip("messages_are_shown_as_they_come", "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     let port = server.port_text();
     for args in
         [["--raw", "SUBSCRIBE"], ["--no-raw", "SUBSCRIBE"], ["--csv", "PSUBSCRIBE"], ["-3", "SUBSCRIBE"]]
     {
         let shown = [&ha_cli(), &real].map(|program| {
-            let mut command = Command::new(program);
-            command.args(["-p", &port]).args(args).args(["a", "b"]);
-            let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().expect("it runs");
+            let child = bounded::spawn(Command::new(program).args(["-p", &port]).args(args).args(["a", "b"]));
             let mut client = server.client();
             // Both channels have a listener.
             wait::until("two subscriptions", || {
@@ -219,32 +212,14 @@ fn messages_are_shown_as_they_come() {
 
 #[test]
 fn redirections_are_followed_and_learnt() {
-    let Some(real) = redis_tool_or_skip("redirections_are_followed_and_learnt", "redis-cli") else { return };
-    let flags = ["--cluster-enabled", "yes"];
-    let [low, high] = [0, 1].map(|_| {
-        let bus = system::free_port().to_string();
-        Server::start(Kind::Redis, &[flags.as_slice(), &["--cluster-port", &bus]].concat())
-    });
-    // Two servers that know of each other whose slots are whose; gossip is not needed for that.
-    let id = |server: &Server| {
-        String::from_utf8_lossy(server.run("CLUSTER MYID").as_bytes().unwrap()).into_owned()
-    };
-    low.run("CLUSTER ADDSLOTSRANGE 0 8191");
-    high.run("CLUSTER ADDSLOTSRANGE 8192 16383");
-    let bus = |server: &Server| {
-        let nodes = server.run("CLUSTER NODES");
-        let text = String::from_utf8_lossy(nodes.as_bytes().unwrap()).into_owned();
-        text.split(['@', ' ']).nth(2).unwrap().to_owned()
-    };
-    high.run("CLUSTER SET-CONFIG-EPOCH 2");
-    low.run(&format!("CLUSTER MEET 127.0.0.1 {} {}", high.port(), bus(&high)));
-    let up = |server: &Server| {
-        server.client().info("cluster_enabled") == "1" && {
-            let state = server.run("CLUSTER INFO");
-            String::from_utf8_lossy(state.as_bytes().unwrap()).contains("cluster_state:ok")
-        }
-    };
-    wait::until("the cluster to be up", || up(&low) && up(&high));
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let [low, high] = [0, 1].map(|_| Server::start_member(Kind::Redis, &[]));
+    low.ok("CLUSTER ADDSLOTSRANGE 0 8191");
+    high.ok("CLUSTER ADDSLOTSRANGE 8192 16383");
+    high.ok("CLUSTER SET-CONFIG-EPOCH 2");
+    low.meet(&high);
+    low.wait_for_state("ok");
+    high.wait_for_state("ok");
     // foo 12182, bar 5061, hello 866
     let script = "SET foo 1\nGET foo\nMGET foo bar\nCLUSTER KEYSLOT foo\n";
     for style in ["--no-raw", "--raw"] {
@@ -257,8 +232,8 @@ fn redirections_are_followed_and_learnt() {
     assert_eq!(redirections, 1, "after the first one it knows the way:\n{shown}");
     // A slot that moves: ASK is for one command only.
     let slot = "12182";
-    low.run(&format!("CLUSTER SETSLOT {slot} IMPORTING {}", id(&high)));
-    high.run(&format!("CLUSTER SETSLOT {slot} MIGRATING {}", id(&low)));
+    low.run(&format!("CLUSTER SETSLOT {slot} IMPORTING {}", high.member_id()));
+    high.run(&format!("CLUSTER SETSLOT {slot} MIGRATING {}", low.member_id()));
     let (shown, _, _) =
         run(&ha_cli(), &["-c", "--no-raw", "-p", &high.port_text()], "GET {foo}new\nGET foo\n");
     let expected = format!("-> Redirected to slot [{slot}] located at 127.0.0.1:{port}\n(nil)\n\"1\"\n");
@@ -272,7 +247,7 @@ fn redirections_are_followed_and_learnt() {
 
 #[test]
 fn passwords_and_users_are_given() {
-    let Some(real) = redis_tool_or_skip("passwords_and_users_are_given", "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     // Our server's readiness is known by its NOAUTH.
     let server = Server::start(Kind::Ours, &["--requirepass", "secret"]);
     assert_same(
@@ -292,8 +267,8 @@ fn passwords_and_users_are_given() {
 
 #[test]
 fn a_server_that_is_not_there() {
-    let Some(real) = redis_tool_or_skip("a_server_that_is_not_there", "redis-cli") else { return };
-    let port = system::free_port().to_string();
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let port = free_port().to_string();
     let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &["-p", &port, "PING"], ""));
     assert_eq!(ours, theirs);
 }
@@ -301,7 +276,7 @@ fn a_server_that_is_not_there() {
 /// The answer to `SHUTDOWN` is the connection's end, and that is no error; a refusal is an answer like others.
 #[test]
 fn a_server_is_shut_down() {
-    let Some(real) = redis_tool_or_skip("a_server_is_shut_down", "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let ways: [(&[&str], &str); 4] = [
         (&["SHUTDOWN", "NOSAVE"], ""),
         (&["-c", "shutdown"], ""),

@@ -8,12 +8,15 @@ use core_types::{ArgsBuf, Frame, Rng};
 use solution_6::{
     Asks, Distribution, Hash, HealthSettings, Join, Pool, Refusal, Server as Named, asks, key_slot,
 };
-use system::{Kind, Server, free_port, redis_or_skip, redis_tool_or_skip, wait};
+use system::reply::{elements, ok, text_of};
+use system::{Kind, Server, free_port, has_redis, redis_or_skip, redis_tool_or_skip, wait};
 
 #[test]
 fn every_key_has_the_slot_that_redis_gives_it() {
-    let flags = ["--cluster-enabled", "yes"];
-    let Some(redis) = redis_or_skip("every_key_has_the_slot_that_redis_gives_it", &flags) else { return };
+    if !has_redis() {
+        return;
+    }
+    let redis = Server::start_member(Kind::Redis, &[]);
     let mut client = redis.client();
     let mut rng = Rng::new(6);
     let mut keys: Vec<Vec<u8>> = ["", "{", "}", "{}", "}{", "{}{a}", "{{a}}", "{a}{b}", "a{b", "a}b", "{a"]
@@ -33,18 +36,10 @@ fn every_key_has_the_slot_that_redis_gives_it() {
     }
 }
 
-/// Words of a reply's elements.
-fn words(frame: &Frame) -> Vec<String> {
-    let Frame::Array(list) = frame else { return Vec::new() };
-    let word = |frame: &Frame| String::from_utf8_lossy(frame.as_bytes().unwrap_or_default()).into_owned();
-    list.iter().map(word).collect()
-}
-
 #[test]
 fn every_command_of_redis_is_known_to_the_proxy() {
-    let test = "every_command_of_redis_is_known_to_the_proxy";
-    let Some(redis) = redis_or_skip(test, &[]) else { return };
-    let names = words(&redis.run("COMMAND LIST"));
+    let Some(redis) = redis_or_skip(&[]) else { return };
+    let names = elements(&redis.run("COMMAND LIST")).iter().map(text_of).collect::<Vec<_>>();
     assert!(names.len() > 200, "{names:?}");
     // `acl|list` and the like are subcommands.
     for name in names.iter().filter(|name| !name.contains('|')) {
@@ -58,7 +53,7 @@ fn every_command_of_redis_is_known_to_the_proxy() {
 
 #[test]
 fn keys_are_where_redis_finds_them() {
-    let Some(redis) = redis_or_skip("keys_are_where_redis_finds_them", &[]) else { return };
+    let Some(redis) = redis_or_skip(&[]) else { return };
     let lines = [
         "GET a",
         "SET a b EX 5",
@@ -154,10 +149,8 @@ impl Drop for Twemproxy {
 
 #[test]
 fn keys_live_where_twemproxy_puts_them() {
-    let test = "keys_live_where_twemproxy_puts_them";
-    let Some(_) = redis_tool_or_skip(test, "redis-server") else { return };
-    let Some(program) = redis_tool_or_skip(test, "nutcracker") else { return };
-    let backends: Vec<Server> = (0..4).map(|_| Server::start(Kind::Redis, &[])).collect();
+    let Some(program) = redis_tool_or_skip("nutcracker") else { return };
+    let backends: Vec<Server> = (0..4).map(|_| Server::start(Kind::Ours, &[])).collect();
     let weights = [1, 1, 3, 2];
     let named: Vec<Named> = backends
         .iter()
@@ -208,7 +201,7 @@ fn keys_live_where_twemproxy_puts_them() {
         wait::until("nutcracker listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
         let mut client = system::Client::connect(port).expect("nutcracker listens");
         for key in &keys {
-            assert_eq!(client.call(&[b"SET", &key[..], b"x"]), Frame::Simple("OK".into()));
+            assert_eq!(client.call(&[b"SET", &key[..], b"x"]), ok());
             let has =
                 clients.iter_mut().position(|client| client.call(&[b"DEL", &key[..]]) == Frame::Integer(1));
             assert_eq!(pool.server_of(key), has, "{key:?} in {pool:?}");

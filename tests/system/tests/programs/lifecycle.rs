@@ -1,31 +1,20 @@
 //! Starting and ending: what operators and other programs rely on.
 
 use std::net::TcpListener;
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+
+use std::process::{Child, Command};
 
 use core_types::Frame;
-use system::{Client, Kind, Server, bounded, redis_tool_or_skip, wait};
-
-fn ha_server() -> PathBuf {
-    system::ha_cli().with_file_name(format!("ha-server{}", std::env::consts::EXE_SUFFIX))
-}
+use system::reply::ok;
+use system::{Client, Kind, Server, bounded, free_port, redis_tool_or_skip, wait};
 
 /// Starts our server with its output in a pipe.
 fn start(args: &[&str]) -> Child {
-    let mut command = Command::new(ha_server());
-    command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    command.spawn().expect("it runs")
+    bounded::spawn(Command::new(Kind::Ours.program()).args(args))
 }
 
 fn output(child: Child) -> String {
     String::from_utf8_lossy(&bounded::end_of(child).stdout).into_owned()
-}
-
-fn wait_for_answer(port: u16) {
-    wait::until("an answer", || {
-        Client::connect(port).is_ok_and(|mut client| client.try_call(&["PING"]).is_ok())
-    });
 }
 
 #[test]
@@ -34,13 +23,12 @@ fn signals_end_it_in_order() {
     for (signal, name) in [("-TERM", "SIGTERM"), ("-INT", "SIGINT")] {
         let dir = tempfile::tempdir().expect("a directory");
         let pid_file = dir.path().join("pid");
-        let port = system::free_port();
+        let port = free_port();
         let mut child = start(&["--port", &port.to_string(), "--pidfile", &pid_file.to_string_lossy()]);
-        wait_for_answer(port);
+        wait::for_answer(port);
         let pid = child.id().to_string();
         assert_eq!(std::fs::read_to_string(&pid_file).expect("a pid file").trim(), pid);
-        let killed = Command::new("kill").args([signal, &pid]).status().expect("kill runs");
-        assert!(killed.success());
+        bounded::signal(child.id(), signal);
         assert!(bounded::status_of(&mut child).success(), "an ordered end has exit code 0");
         assert!(!pid_file.exists(), "the pid file is removed");
         let log = output(child);
@@ -64,41 +52,37 @@ fn signals_end_it_in_order() {
 #[cfg(unix)]
 fn a_closed_terminal_changes_nothing_and_a_refused_end_can_be_asked_for_again() {
     let mut server = Server::start(Kind::Ours, &["--save", "900 1"]);
-    let (pid, dump) = (server.pid().to_string(), server.dir().join("dump.rdb"));
-    let signal = |signal: &str| {
-        let killed = Command::new("kill").args([signal, &pid]).status();
-        assert!(killed.expect("kill runs").success());
-    };
+    let (pid, dump) = (server.pid(), server.dir().join("dump.rdb"));
     // No snapshot can take the place of a folder that is not empty.
     std::fs::create_dir_all(dump.join("full")).expect("a folder");
-    signal("-HUP");
-    signal("-TERM");
+    bounded::signal(pid, "-HUP");
+    bounded::signal(pid, "-TERM");
     server.wait_for_log("Error trying to save the DB, can't exit.");
     server.run("SET a 1");
     std::fs::remove_dir_all(&dump).expect("it was there");
-    signal("-TERM");
+    bounded::signal(pid, "-TERM");
     wait::until("the end", || !server.is_alive());
     assert!(dump.is_file());
 }
 
 #[test]
 fn it_ends_with_its_parent_if_asked_to() {
-    let port = system::free_port();
-    let mut command = Command::new(ha_server());
+    let port = free_port();
+    let mut command = Command::new(Kind::Ours.program());
     command.args(["--port", &port.to_string()]).env("HA_EXIT_WITH_PARENT", "1");
-    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
-    wait_for_answer(port);
+    let mut child = bounded::spawn(&mut command);
+    wait::for_answer(port);
     drop(child.stdin.take());
     assert!(bounded::status_of(&mut child).success());
 }
 
 #[test]
 fn it_outlives_its_standard_input_otherwise() {
-    let port = system::free_port();
+    let port = free_port();
     let mut child = start(&["--port", &port.to_string()]);
     drop(child.stdin.take());
-    wait_for_answer(port);
-    wait_for_answer(port);
+    wait::for_answer(port);
+    wait::for_answer(port);
     assert!(matches!(child.try_wait(), Ok(None)));
     child.kill().expect("it can be killed");
     bounded::status_of(&mut child);
@@ -107,20 +91,19 @@ fn it_outlives_its_standard_input_otherwise() {
 #[test]
 fn shutdown_ends_it() {
     let mut server = Server::start(Kind::Ours, &[]);
-    let _ = server.client().try_call(&["SHUTDOWN", "NOSAVE"]);
-    wait::until("the end", || !server.is_alive());
+    server.shut_down("NOSAVE");
     server.wait_for_log("bye bye...");
 }
 
 #[test]
 fn a_taken_port_gets_the_words_of_redis() {
-    let Some(redis) = redis_tool_or_skip("a_taken_port_gets_the_words_of_redis", "redis-server") else {
+    let Some(redis) = redis_tool_or_skip("redis-server") else {
         return;
     };
     let taken = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = taken.local_addr().expect("it is bound").port().to_string();
     for bind in [&["--bind", "127.0.0.1"][..], &["--bind", "192.0.2.1"], &["--bind", ""]] {
-        let printed = [&ha_server(), &redis].map(|program| {
+        let printed = [&Kind::Ours.program(), &redis].map(|program| {
             let output = bounded::output(Command::new(program).args(["--port", &port]).args(bind));
             assert!(!output.status.success(), "{bind:?}");
             let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -138,13 +121,13 @@ fn configuration_comes_from_file_and_flags() {
     let file = dir.path().join("node.conf");
     std::fs::write(&file, "# a node\nport 1\nmaxclients 77\nrequirepass \"a b\"\nlogfile \"the log\"\n")
         .expect("a file");
-    let port = system::free_port();
+    let port = free_port();
     let file = file.to_string_lossy().into_owned();
     let here = dir.path().to_string_lossy().into_owned();
     let mut child = start(&[&file, "--port", &port.to_string(), "--dir", &here, "--save", "900", "1"]);
-    wait_for_answer(port);
+    wait::for_answer(port);
     let mut client = Client::connect(port).expect("it listens");
-    assert_eq!(client.call(&["AUTH", "a b"]), Frame::Simple("OK".into()));
+    assert_eq!(client.call(&["AUTH", "a b"]), ok());
     let Frame::Array(found) = client.run("CONFIG GET maxclients save") else { panic!("a list") };
     assert_eq!(found.len(), 4);
     let log = std::fs::read_to_string(dir.path().join("the log")).expect("the log is a file in `dir`");

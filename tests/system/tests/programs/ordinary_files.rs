@@ -7,10 +7,10 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::Command;
 
-use system::{Client, bounded, wait};
+use system::{Kind, bounded, free_port, skipped, wait};
 
 fn ha_server() -> Command {
-    Command::new(system::ha_cli().with_file_name("ha-server"))
+    Command::new(Kind::Ours.program())
 }
 
 /// A server in the background, by the file with its process id.
@@ -25,9 +25,7 @@ impl Daemon {
         let output = bounded::output(&mut command);
         assert!(output.status.success(), "{output:?}");
         assert!(output.stdout.is_empty() && output.stderr.is_empty(), "{output:?}");
-        wait::until("an answer", || {
-            Client::connect(port).is_ok_and(|mut client| client.try_call(&["PING"]).is_ok())
-        });
+        wait::for_answer(port);
         Daemon(std::fs::read_to_string(pid_file).expect("a file with its process id").trim().to_owned())
     }
 
@@ -51,16 +49,14 @@ impl Drop for Daemon {
 fn the_files_of_debian_start_a_server_and_a_sentinel() {
     for (file, sentinel) in [("redis.conf", false), ("sentinel.conf", true)] {
         let Ok(text) = std::fs::read(Path::new("/etc/redis").join(file)) else {
-            println!(
-                "SKIPPED the_files_of_debian_start_a_server_and_a_sentinel: /etc/redis/{file} not found"
-            );
+            skipped(&format!("/etc/redis/{file}"));
             continue;
         };
         let dir = tempfile::tempdir().expect("a directory");
         let path = dir.path().join(file);
         std::fs::write(&path, text).expect("a copy");
         let (port, here, path) =
-            (system::free_port(), dir.path().to_string_lossy(), path.to_string_lossy().into_owned());
+            (free_port(), dir.path().to_string_lossy(), path.to_string_lossy().into_owned());
         let port_flag = port.to_string();
         let mut args = vec![&*path, "--port", &port_flag, "--dir", &here, "--logfile", "log"];
         args.extend(sentinel.then_some("--sentinel"));
@@ -75,7 +71,7 @@ fn the_files_of_debian_start_a_server_and_a_sentinel() {
 #[test]
 fn the_sentinel_file_of_tutorials_starts_in_the_background() {
     let dir = tempfile::tempdir().expect("a directory");
-    let port = system::free_port();
+    let port = free_port();
     let text = format!(
         "port {port}\ndaemonize yes\nlogfile \"26379.log\"\ndir \"./data\"\nsentinel monitor mymaster 127.0.0.1 1 2\n"
     );
@@ -100,7 +96,7 @@ fn a_socket_in_the_file_system_serves_and_goes_with_the_server() {
     stream.write_all(b"SET a 1\r\nQUIT\r\n").expect("it reads");
     let mut output = String::new();
     stream.read_to_string(&mut output).expect("it answers");
-    let _ = Command::new("kill").arg(child.id().to_string()).status();
+    bounded::signal(child.id(), "-TERM");
     assert!(bounded::status_of(&mut child).success());
     assert_eq!((mode & 0o777, &*output, socket.exists()), (0o700, "+OK\r\n+OK\r\n", false));
 }

@@ -4,11 +4,8 @@ use std::collections::BTreeMap;
 
 use core_types::Frame;
 use redis::TypedCommands;
+use system::reply::{bulk, ok};
 use system::{Kind, Proxy, ProxyKind, Server, redis_tool_or_skip, wait};
-
-fn bulk(text: &str) -> Frame {
-    Frame::Bulk(text.to_owned().into())
-}
 
 fn servers(count: usize) -> Vec<Server> {
     (0..count).map(|_| Server::start(Kind::Ours, &[])).collect()
@@ -25,24 +22,11 @@ fn three_servers_look_like_one() {
     let settings = [("hash", "md5"), ("hash_tag", "{}")];
     let proxy = Proxy::start(ProxyKind::Ours, &settings, &ports(&servers));
     let mut client = proxy.client();
-    let set: Vec<Vec<Vec<u8>>> = (0..1000)
-        .map(|n| vec![b"SET".to_vec(), format!("key:{n}").into(), format!("value:{n}").into()])
-        .collect();
-    for reply in client.pipeline(&set) {
-        assert_eq!(reply, Frame::Simple("OK".to_owned()));
-    }
-    let get: Vec<Vec<Vec<u8>>> =
-        (0..1000).map(|n| vec![b"GET".to_vec(), format!("key:{n}").into()]).collect();
-    for (n, reply) in client.pipeline(&get).into_iter().enumerate() {
+    assert_eq!(client.run_all((0..1000).map(|n| format!("SET key:{n} value:{n}"))), vec![ok(); 1000]);
+    for (n, reply) in client.run_all((0..1000).map(|n| format!("GET key:{n}"))).into_iter().enumerate() {
         assert_eq!(reply, bulk(&format!("value:{n}")));
     }
-    let sizes: Vec<i64> = servers
-        .iter()
-        .map(|server| match server.run("DBSIZE") {
-            Frame::Integer(size) => size,
-            other => panic!("{other:?}"),
-        })
-        .collect();
+    let sizes: Vec<i64> = servers.iter().map(Server::size).collect();
     assert_eq!(sizes.iter().sum::<i64>(), 1000);
     assert!(sizes.iter().all(|&size| size > 100), "every server has its share: {sizes:?}");
 
@@ -54,7 +38,7 @@ fn three_servers_look_like_one() {
     assert_eq!(client.run(&format!("EXISTS {} none", names.join(" "))), Frame::Integer(100));
     assert_eq!(client.run(&format!("DEL {}", names.join(" "))), Frame::Integer(100));
     let pairs: Vec<String> = (0..50).map(|n| format!("new:{n} {n}")).collect();
-    assert_eq!(client.run(&format!("MSET {}", pairs.join(" "))), Frame::Simple("OK".to_owned()));
+    client.ok(&format!("MSET {}", pairs.join(" ")));
     assert_eq!(client.run("GET new:49"), bulk("49"));
     // Keys that must meet share a tag; those that do not meet are refused, and the connection lives.
     client.run("SADD {a}one x y");
@@ -83,9 +67,7 @@ fn a_server_that_dies_is_ejected_and_taken_back() {
     // One answer tells that the server is gone; then the key lives elsewhere.
     let reply = client.run(&format!("GET {key}"));
     assert!(matches!(&reply, Frame::Error(text) if text.contains("failed")), "{reply:?}");
-    wait::until("a write to the other server", || {
-        client.run(&format!("SET {key} 2")) == Frame::Simple("OK".to_owned())
-    });
+    wait::until("a write to the other server", || client.run(&format!("SET {key} 2")) == ok());
     assert!(proxy.log().contains("is ejected for 300 ms"), "{}", proxy.log());
     servers[0].restart();
     wait::until("the first server's return", || {
@@ -101,14 +83,14 @@ fn a_large_value_passes_in_both_directions() {
     let proxy = Proxy::start(ProxyKind::Ours, &[], &ports(&servers));
     let mut client = proxy.client();
     let value = vec![b'x'; 20 << 20];
-    assert_eq!(client.call(&[&b"SET"[..], b"big", &value]), Frame::Simple("OK".to_owned()));
+    assert_eq!(client.set("big", &value), ok());
     assert_eq!(client.call(&["GET", "big"]), Frame::Bulk(value.into()));
 }
 
 /// Either finds what the other has written. (How each hash and distribution places keys is compared in `distribution.rs`.)
 #[test]
 fn twemproxy_may_stand_beside_it() {
-    if redis_tool_or_skip("twemproxy_may_stand_beside_it", "nutcracker").is_none() {
+    if redis_tool_or_skip("nutcracker").is_none() {
         return;
     }
     let servers = servers(3);
@@ -116,14 +98,12 @@ fn twemproxy_may_stand_beside_it() {
     let proxies =
         [ProxyKind::Ours, ProxyKind::Twemproxy].map(|kind| Proxy::start(kind, &settings, &ports(&servers)));
     let [mut one, mut other] = proxies.each_ref().map(Proxy::client);
-    let key = |n: u32| format!("key:{n}{{tag{}}}", n % 70).into_bytes();
-    let set: Vec<Vec<Vec<u8>>> =
-        (0..600).map(|n| vec![b"SET".to_vec(), key(n), n.to_string().into()]).collect();
-    one.pipeline(&set[..300]);
-    other.pipeline(&set[300..]);
-    let get: Vec<Vec<Vec<u8>>> = (0..600).map(|n| vec![b"GET".to_vec(), key(n)]).collect();
+    let key = |n: u32| format!("key:{n}{{tag{}}}", n % 70);
+    one.run_all((0..300).map(|n| format!("SET {} {n}", key(n))));
+    other.run_all((300..600).map(|n| format!("SET {} {n}", key(n))));
     for client in [&mut one, &mut other] {
-        for (n, reply) in client.pipeline(&get).into_iter().enumerate() {
+        for (n, reply) in client.run_all((0..600).map(|n| format!("GET {}", key(n)))).into_iter().enumerate()
+        {
             assert_eq!(reply, bulk(&n.to_string()), "key {n}");
         }
     }

@@ -15,32 +15,30 @@ fn run(program: &Path, server: &Server, args: &[&str]) -> (String, bool) {
 
 /// A data set with one clearly biggest key of each type, and names that have to be quoted.
 fn fill(server: &Server) {
-    let long = "x".repeat(5000);
+    let (mut client, long) = (server.client(), "x".repeat(5000));
     for number in 0..300 {
-        server.run(&format!("SET plain:{number} {number}"));
-        server.run(&format!("RPUSH list:{} {number}", number % 7));
-        server.run(&format!("SADD set:{} {number}", number % 11));
-        server.run(&format!("HSET hash:{} f{number} {number}", number % 5));
-        server.run(&format!("ZADD zset:{} {number} m{number}", number % 3));
+        client.run(&format!("SET plain:{number} {number}"));
+        client.run(&format!("RPUSH list:{} {number}", number % 7));
+        client.run(&format!("SADD set:{} {number}", number % 11));
+        client.run(&format!("HSET hash:{} f{number} {number}", number % 5));
+        client.run(&format!("ZADD zset:{} {number} m{number}", number % 3));
     }
-    server.run(&format!("SET long {long}"));
-    server.run("RPUSH list:3 a b c d e f");
-    server.run("SADD set:4 a b c d e f");
-    server.run("HSET hash:2 a 1 b 2 c 3");
-    server.run("ZADD zset:1 1 a 2 b 3 c");
-    server.run(r#"SET "a \"name\"" 1"#);
+    client.run(&format!("SET long {long}"));
+    client.run("RPUSH list:3 a b c d e f");
+    client.run("SADD set:4 a b c d e f");
+    client.run("HSET hash:2 a 1 b 2 c 3");
+    client.run("ZADD zset:1 1 a 2 b 3 c");
+    client.run(r#"SET "a \"name\"" 1"#);
 }
 
 #[test]
 fn the_same_is_found_as_by_redis_cli() {
-    let Some(real) = redis_tool_or_skip("the_same_is_found_as_by_redis_cli", "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     for kind in [Kind::Ours, Kind::Redis] {
         // Counters fall at each full minute of the clock, which may come between the two programs.
         let server = Server::start(kind, &["--maxmemory-policy", "allkeys-lfu", "--lfu-decay-time", "0"]);
         fill(&server);
-        for _ in 0..500 {
-            server.run("GET plain:77");
-        }
+        server.client().run_all(vec!["GET plain:77".to_owned(); 500]);
         let ways: [&[&str]; 7] = [
             &["--bigkeys"],
             &["--bigkeys", "--pattern", "plain:1*"],
@@ -69,8 +67,7 @@ fn the_same_is_found_as_by_redis_cli() {
 
 #[test]
 fn without_a_policy_that_counts_hot_keys_are_refused_as_by_redis_cli() {
-    let name = "without_a_policy_that_counts_hot_keys_are_refused_as_by_redis_cli";
-    let Some(real) = redis_tool_or_skip(name, "redis-cli") else { return };
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
     let server = Server::start(Kind::Ours, &[]);
     server.run("SET k v");
     let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &server, &["--hotkeys"]));

@@ -83,9 +83,7 @@ const FILES: [&str; 14] = [
 
 #[test]
 fn files_of_twemproxy_are_accepted_as_it_accepts_them() {
-    let Some(nutcracker) =
-        redis_tool_or_skip("files_of_twemproxy_are_accepted_as_it_accepts_them", "nutcracker")
-    else {
+    let Some(nutcracker) = redis_tool_or_skip("nutcracker") else {
         return;
     };
     let folder = tempfile::tempdir().expect("a temporary folder");

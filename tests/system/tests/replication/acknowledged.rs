@@ -1,6 +1,7 @@
 //! What a master knows about its replicas' progress: `WAIT`, and writes that want replicas.
 
 use core_types::Frame;
+use system::reply::{error, ok};
 use system::topology::{QUIET, each_pair, follow, follow_by_cable, settle};
 use system::{Server, wait};
 
@@ -9,7 +10,7 @@ const NOBODY: Frame = Frame::Integer(0);
 
 #[test]
 fn wait_counts_the_replicas_that_have_it() {
-    each_pair("wait_counts_the_replicas_that_have_it", |master, replica| {
+    each_pair(|master, replica| {
         let (master, near) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         let far = Server::start(replica, &QUIET);
         follow(&near, master.port());
@@ -34,7 +35,7 @@ fn wait_counts_the_replicas_that_have_it() {
         // It waits for the far one, and hears of it.
         let waiting = b"SET k y\r\nWAIT 2 0\r\n";
         client.send(waiting).expect("it is sent");
-        assert_eq!(client.next_reply().expect("the SET is answered"), Frame::Simple("OK".into()));
+        assert_eq!(client.next_reply().expect("the SET is answered"), ok());
         let mut other = master.client();
         wait::until("a client that is blocked", || other.info("blocked_clients") == "1");
         cable.repair();
@@ -44,15 +45,15 @@ fn wait_counts_the_replicas_that_have_it() {
 
 #[test]
 fn wait_is_answered_when_a_replica_that_was_gone_is_back() {
-    each_pair("wait_is_answered_when_a_replica_that_was_gone_is_back", |master, replica| {
+    each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         let cable = follow_by_cable(&replica, &master);
         settle(&[&master, &replica]);
         cable.cut();
-        wait::until("the replica to be gone", || master.info("connected_slaves") == "0");
+        master.wait_for_info("connected_slaves", "0");
         let mut client = master.client();
         client.send(b"SET k v\r\nWAIT 1 0\r\n").expect("it is sent");
-        assert_eq!(client.next_reply().expect("the SET is answered"), Frame::Simple("OK".into()));
+        assert_eq!(client.next_reply().expect("the SET is answered"), ok());
         cable.repair();
         assert_eq!(client.next_reply().expect("it has it"), ONE);
     });
@@ -60,13 +61,13 @@ fn wait_is_answered_when_a_replica_that_was_gone_is_back() {
 
 #[test]
 fn wait_ends_when_the_master_becomes_a_replica() {
-    each_pair("wait_ends_when_the_master_becomes_a_replica", |master, replica| {
+    each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         let cable = follow_by_cable(&replica, &master);
         cable.pinch();
         let mut client = master.client();
         client.send(b"SET k v\r\nWAIT 1 0\r\n").expect("it is sent");
-        assert_eq!(client.next_reply().expect("the SET is answered"), Frame::Simple("OK".into()));
+        assert_eq!(client.next_reply().expect("the SET is answered"), ok());
         let mut other = master.client();
         wait::until("a client that is blocked", || other.info("blocked_clients") == "1");
         follow(&master, 1);
@@ -83,16 +84,15 @@ fn wait_ends_when_the_master_becomes_a_replica() {
 
 #[test]
 fn writes_are_refused_while_too_few_replicas_are_good() {
-    each_pair("writes_are_refused_while_too_few_replicas_are_good", |master, replica| {
+    each_pair(|master, replica| {
         let gate = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "2"];
         let master = Server::start(master, &[&QUIET[..], &gate].concat());
         let replica = Server::start(replica, &QUIET);
-        let refused = Frame::Error("NOREPLICAS Not enough good replicas to write.".into());
-        let ok = Frame::Simple("OK".into());
+        let refused = error("NOREPLICAS Not enough good replicas to write.");
         assert_eq!(master.run("SET k v"), refused);
         let cable = follow_by_cable(&replica, &master);
         let mut client = master.client();
-        wait::until("a write", || client.run("SET k v") == ok);
+        wait::until("a write", || client.run("SET k v") == ok());
         assert_eq!(client.info("min_slaves_good_slaves"), "1");
         cable.pinch();
         wait::until("a write that is refused", || client.run("SET k w") == refused);
@@ -100,7 +100,7 @@ fn writes_are_refused_while_too_few_replicas_are_good() {
         assert!(client.info("slave0").contains("state=online"), "it is still there, only late");
         assert_eq!(client.run("GET nokey"), Frame::Null, "reads go on");
         cable.repair();
-        wait::until("a write", || client.run("SET k x") == ok);
+        wait::until("a write", || client.run("SET k x") == ok());
         // A write from a replica's master is no client's write: the gate is the master's.
         replica.run("CONFIG SET min-replicas-to-write 1");
         client.run("SET k y");

@@ -7,21 +7,18 @@
 //! - `HA_LOAD_SEED`: where the randomness comes from. With two writers a run does not replay exactly, but
 //!   the kinds of commands are the same.
 
-mod contents;
 mod load;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use load::{Load, Refused};
 use system::bounded::StopAtEnd;
-use system::{Kind, Server, redis_tool_or_skip, wait};
+use system::topology::each_pair;
+use system::{Kind, Server, data, setting, wait};
 
 /// Commands in one pipeline of a writer.
 const AT_ONCE: usize = 50;
-
-fn number(name: &str, default: u64) -> u64 {
-    std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
-}
 
 /// Writes in pipelines until it is told to stop.
 fn write(master: &Server, mut load: Load, done: &AtomicU64, stop: &AtomicBool) -> Refused {
@@ -38,7 +35,7 @@ fn write(master: &Server, mut load: Load, done: &AtomicU64, stop: &AtomicBool) -
 
 /// Writes to a master of one kind, with a replica of another kind from the first third on.
 fn equal_after_load(master: Kind, replica: Kind) {
-    let (operations, seed) = (number("HA_LOAD_OPS", 60_000), number("HA_LOAD_SEED", 1));
+    let (operations, seed) = (setting("HA_LOAD_OPS", 60_000), setting("HA_LOAD_SEED", 1));
     let master = Server::start(master, &[]);
     let (done, stop) = (AtomicU64::new(0), AtomicBool::new(false));
     let (replica, refused) = std::thread::scope(|scope| {
@@ -54,36 +51,40 @@ fn equal_after_load(master: Kind, replica: Kind) {
             while wait::find_within(wait::PATIENCE, || (reached() || ended()).then_some(())).is_none() {}
         };
         wait_for(operations / 3);
-        let replica = Server::start(replica, &["--replicaof", "127.0.0.1", &master.port_text()]);
-        replica.wait_for_link();
+        let replica = Server::start_replica(replica, &master, &[]);
         wait_for(operations.max(done.load(Ordering::Relaxed) + operations / 3));
         stop.store(true, Ordering::Relaxed);
         (replica, writers.map(|writer| writer.join().expect("the writer ends")))
     });
     refused.iter().for_each(Refused::check);
-    let expected = contents::read_when_settled(&master);
+    let expected = read_when_settled(&master);
     replica.wait_for_offset_of(&master);
-    expected.assert_varied();
-    expected.assert_equal(&contents::read(&replica), seed);
+    assert_varied(&expected);
+    println!("HA_LOAD_SEED={seed}");
+    data::assert_equal(&expected, &data::read(&replica));
 }
 
-#[test]
-fn a_real_replica_equals_our_master_after_a_load_of_all_types() {
-    let test = "a_real_replica_equals_our_master_after_a_load_of_all_types";
-    if redis_tool_or_skip(test, "redis-server").is_some() {
-        equal_after_load(Kind::Ours, Kind::Redis);
+/// Reads a master that nobody writes to any more, once the keys that were to live for a moment are gone.
+fn read_when_settled(master: &Server) -> data::Contents {
+    // The load's keys live for less than a second, or for hours.
+    let soon = master.client().number("server_time_usec") as i64 / 1000 + 1_000_000;
+    let lasts = |value: &data::Content| value.expires == -1 || value.expires > soon;
+    wait::find("the end of the short-lived keys", || {
+        Some(data::read(master)).filter(|all| all.values().all(lasts))
+    })
+}
+
+/// A comparison of nothing would prove nothing: every type is there, in several databases, some of it with an expiry.
+fn assert_varied(contents: &data::Contents) {
+    for kind in ["string", "list", "hash", "set", "zset"] {
+        assert!(contents.values().filter(|value| value.kind == kind).count() >= 10, "too few of type {kind}");
     }
+    let databases: BTreeSet<_> = contents.keys().map(|(db, _)| *db).collect();
+    assert!(databases.len() >= 3, "{databases:?}");
+    assert!(contents.values().filter(|value| value.expires != -1).count() >= 10, "nothing expires");
 }
 
 #[test]
-fn our_replica_equals_a_real_master_after_a_load_of_all_types() {
-    let test = "our_replica_equals_a_real_master_after_a_load_of_all_types";
-    if redis_tool_or_skip(test, "redis-server").is_some() {
-        equal_after_load(Kind::Redis, Kind::Ours);
-    }
-}
-
-#[test]
-fn our_replica_equals_our_master_after_a_load_of_all_types() {
-    equal_after_load(Kind::Ours, Kind::Ours);
+fn a_replica_equals_its_master_after_a_load_of_all_types() {
+    each_pair(equal_after_load);
 }

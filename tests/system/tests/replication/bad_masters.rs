@@ -1,7 +1,9 @@
 //! Masters that speak nonsense: the replica keeps running, says what is wrong, and keeps its data.
 
 use core_types::Frame;
+use system::reply::bulk;
 use system::scripted::ScriptedMaster;
+use system::topology::follow;
 use system::{Kind, Server, skip_snapshot, wait};
 
 /// How the loader's complaints begin.
@@ -12,16 +14,15 @@ const NOT_LOADED: &str = "Failed trying to load the MASTER synchronization DB fr
 fn keeps_its_data(master: &ScriptedMaster, complaint: &str) {
     let mut replica = Server::start(Kind::Ours, &[]);
     replica.run("SET precious data");
-    let reply = replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
-    assert_eq!(reply, Frame::Simple("OK".into()));
+    follow(&replica, master.port());
     replica.wait_for_log(complaint);
     wait::until("a second attempt", || master.attempts() >= 2);
     assert!(replica.is_alive());
-    assert_eq!(replica.run("GET precious"), Frame::Bulk("data".into()));
+    assert_eq!(replica.run("GET precious"), bulk("data"));
     assert_eq!(replica.info("master_link_status"), "down");
     // Back to work.
-    assert_eq!(replica.run("REPLICAOF NO ONE"), Frame::Simple("OK".into()));
-    assert_eq!(replica.run("SET new data"), Frame::Simple("OK".into()));
+    replica.ok("REPLICAOF NO ONE");
+    replica.ok("SET new data");
 }
 
 /// A master that is polite up to `PSYNC`, and then says this.
@@ -136,7 +137,7 @@ fn a_good_snapshot_is_taken() {
     let master = answers_psync(bytes);
     let replica = Server::start(Kind::Ours, &[]);
     replica.run("SET old data");
-    replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
+    follow(&replica, master.port());
     replica.wait_for_link();
     assert_eq!(replica.run("DBSIZE"), Frame::Integer(50));
     assert_eq!(replica.run("EXISTS old"), Frame::Integer(0));
@@ -149,7 +150,7 @@ fn nonsense_in_the_stream() {
     let bytes = full_resync(&[format!("${}\r\n", good.len()).as_bytes(), &good, stream].concat());
     let master = answers_psync(bytes);
     let mut replica = Server::start(Kind::Ours, &[]);
-    replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
+    follow(&replica, master.port());
     wait::until("a second attempt", || master.attempts() >= 2);
     assert!(replica.is_alive());
     assert_eq!(replica.run("DBSIZE"), Frame::Integer(50));

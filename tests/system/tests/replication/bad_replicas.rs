@@ -3,28 +3,13 @@
 
 use std::sync::{Arc, Mutex};
 
-use core_types::Frame;
+use system::compare::alike;
+use system::reply::{bulk, error};
 use system::scripted::ScriptedMaster;
 use system::topology::{QUIET, each_pair, follow, settle, together};
-use system::{Cable, Kind, Server, raw_replica, redis_tool_or_skip, skip_snapshot, wait};
+use system::{Cable, Kind, Server, raw_replica, skip_snapshot, wait};
 
-use Kind::{Ours, Redis};
-
-/// Does the same with ours and with real Redis, and compares what was seen, line by line.
-fn compare(test: &str, see: impl Fn(Kind) -> Vec<String> + Sync) {
-    if redis_tool_or_skip(test, "redis-server").is_none() {
-        return;
-    }
-    let seen = together([Ours, Redis], |kind| see(*kind));
-    let mut differences = String::new();
-    for nth in 0..seen[0].len().max(seen[1].len()) {
-        let [ours, redis] = [0, 1].map(|side| seen[side].get(nth).map_or("nothing", String::as_str));
-        if ours != redis {
-            differences += &format!("\nours:  {ours}\nredis: {redis}\n");
-        }
-    }
-    assert!(differences.is_empty(), "{differences}");
-}
+use Kind::Ours;
 
 /// A master with a history: one replica has been there, so it keeps a backlog.
 fn master_with_a_history(kind: Kind) -> Server {
@@ -34,7 +19,7 @@ fn master_with_a_history(kind: Kind) -> Server {
         master.run(command);
     }
     drop(first);
-    wait::until("it is gone", || master.info("connected_slaves") == "0");
+    master.wait_for_info("connected_slaves", "0");
     master
 }
 
@@ -66,9 +51,9 @@ fn ask(master: &Server, lines: &[&str], last_word: &str) -> String {
 
 #[test]
 fn psync_is_answered_as_by_redis() {
-    compare("psync_is_answered_as_by_redis", |kind| {
+    alike(|kind| {
         let master = master_with_a_history(kind);
-        let end: u64 = master.info("master_repl_offset").parse().expect("an offset");
+        let end = master.client().number("master_repl_offset");
         let mut seen = vec![format!("the history ends at {end}")];
         let offsets = ["1", "2", "24", "0", "-1", "-2", "9223372036854775807", "-9223372036854775808"];
         let offsets = offsets.map(str::to_owned).into_iter();
@@ -107,7 +92,7 @@ fn psync_is_answered_as_by_redis() {
                 seen.push(format!("{first}, {request}: {answer}"));
             }
         }
-        wait::until("all to be gone", || master.info("connected_slaves") == "0");
+        master.wait_for_info("connected_slaves", "0");
         for field in ["sync_full", "sync_partial_ok", "sync_partial_err"] {
             seen.push(format!("{field} {}", master.info(field)));
         }
@@ -117,7 +102,7 @@ fn psync_is_answered_as_by_redis() {
 
 #[test]
 fn a_failover_by_psync_is_answered_as_by_redis() {
-    compare("a_failover_by_psync_is_answered_as_by_redis", |kind| {
+    alike(|kind| {
         let (master, replica) = (Server::start(kind, &QUIET), Server::start(kind, &QUIET));
         follow(&replica, master.port());
         settle(&[&master, &replica]);
@@ -140,7 +125,7 @@ fn a_failover_by_psync_is_answered_as_by_redis() {
 
 #[test]
 fn acknowledgements_go_forward_only_as_in_redis() {
-    compare("acknowledgements_go_forward_only_as_in_redis", |kind| {
+    alike(|kind| {
         let master = Server::start(kind, &QUIET);
         let mut replica = raw_replica(&master, 7777);
         master.run("SET k 0123456789012345678901234567890123456789");
@@ -149,7 +134,7 @@ fn acknowledgements_go_forward_only_as_in_redis() {
         let mut acknowledge = |ack: &str| {
             // Nothing answers it. That it has been read shows in the number of commands, in which our own
             // questions are counted, too.
-            let mut commands = || client.info("total_commands_processed").parse::<u64>().expect("a number");
+            let mut commands = || client.number("total_commands_processed");
             let (before, mut asked) = (commands(), 0);
             replica.send(format!("REPLCONF ACK \"{ack}\"\r\n").as_bytes()).expect("it is sent");
             wait::until(&format!("the acknowledgement {ack} to be read"), || {
@@ -175,7 +160,7 @@ fn acknowledgements_go_forward_only_as_in_redis() {
 
 #[test]
 fn a_replica_that_sends_commands_is_answered_as_by_redis() {
-    compare("a_replica_that_sends_commands_is_answered_as_by_redis", |kind| {
+    alike(|kind| {
         let master = Server::start(kind, &QUIET);
         let mut seen = Vec::new();
         for commands in
@@ -191,7 +176,7 @@ fn a_replica_that_sends_commands_is_answered_as_by_redis() {
             seen.push(format!("{commands}: {}", masked(&master, &reply)));
             seen.push(master.info("connected_slaves"));
             drop(replica);
-            wait::until("it is gone", || master.info("connected_slaves") == "0");
+            master.wait_for_info("connected_slaves", "0");
         }
         seen
     });
@@ -267,7 +252,7 @@ fn a_master_that_answers_nonsense_to_a_continuation() {
         "+FULLRESYNC\r\n".into(),
         "\n\n\n+CONTINUE\r\n".into(),
     ];
-    compare("a_master_that_answers_nonsense_to_a_continuation", |kind| {
+    alike(|kind| {
         let seen = together(answers.clone(), |answer| {
             let seen = asks_after(kind, &snapshot, answer.as_bytes());
             seen.into_iter().map(|line| format!("{answer:?}: {line}")).collect::<Vec<_>>()
@@ -291,7 +276,7 @@ fn a_continuation_that_nobody_asked_for() {
 
 #[test]
 fn two_that_follow_each_other_from_the_start_serve_nobody_and_heal() {
-    each_pair("two_that_follow_each_other_from_the_start_serve_nobody_and_heal", |first, second| {
+    each_pair(|first, second| {
         let (a, b) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
         a.run("SET k v");
         // Neither has a link when the other asks.
@@ -304,38 +289,38 @@ fn two_that_follow_each_other_from_the_start_serve_nobody_and_heal() {
             server.wait_for_log("Can't SYNC while not connected with my master");
             assert_eq!(server.info("master_link_status"), "down");
         }
-        assert_eq!(a.run("REPLICAOF NO ONE"), Frame::Simple("OK".into()));
+        a.ok("REPLICAOF NO ONE");
         settle(&[&a, &b]);
-        assert_eq!(b.run("GET k"), Frame::Bulk("v".into()));
+        assert_eq!(b.run("GET k"), bulk("v"));
     });
 }
 
 #[test]
 fn a_master_that_follows_its_own_replica_forms_a_loop_that_heals() {
-    each_pair("a_master_that_follows_its_own_replica_forms_a_loop_that_heals", |first, second| {
+    each_pair(|first, second| {
         let (a, b) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
         a.run("SET k v");
         follow(&b, a.port());
         settle(&[&a, &b]);
         follow(&a, b.port());
         a.wait_for_link();
-        let refused = Frame::Error("READONLY You can't write against a read only replica.".into());
+        let refused = error("READONLY You can't write against a read only replica.");
         for server in [&a, &b] {
             assert_eq!(server.run("SET k w"), refused);
-            assert_eq!(server.run("GET k"), Frame::Bulk("v".into()));
+            assert_eq!(server.run("GET k"), bulk("v"));
         }
         // Neither of them says anything, until one is a master again.
         assert_eq!(a.info("master_repl_offset"), b.info("master_repl_offset"));
-        assert_eq!(b.run("REPLICAOF NO ONE"), Frame::Simple("OK".into()));
+        b.ok("REPLICAOF NO ONE");
         b.run("SET k w");
         settle(&[&a, &b]);
-        assert_eq!(a.run("GET k"), Frame::Bulk("w".into()));
+        assert_eq!(a.run("GET k"), bulk("w"));
     });
 }
 
 #[test]
 fn a_server_that_follows_itself_keeps_its_data() {
-    compare("a_server_that_follows_itself_keeps_its_data", |kind| {
+    alike(|kind| {
         let server = Server::start(kind, &QUIET);
         server.run("SET k v");
         follow(&server, server.port());

@@ -5,14 +5,15 @@
 //! be the same.
 
 use core_types::Frame;
+use system::compare::assert_alike;
 use system::scripted::ScriptedMaster;
 use system::topology::{QUIET, cut_off, follow, follow_by_cable, settle, together};
-use system::{Kind, Server, redis_tool_or_skip, wait};
+use system::{Kind, Server, has_redis, wait};
 
 /// What was seen, and how to compare it with another run.
 #[derive(Default)]
 struct Transcript {
-    seen: Vec<(String, String)>,
+    seen: Vec<String>,
     /// Ports and histories in the order of their first appearance.
     names: Vec<(String, String)>,
 }
@@ -33,11 +34,10 @@ impl Transcript {
     /// Writes down what a server says of replication.
     fn note(&mut self, situation: &str, server: &Server) {
         let mut client = server.client();
-        let info = client.run("INFO replication");
-        let info = String::from_utf8_lossy(info.as_bytes().expect("a text")).into_owned();
+        let info = client.text("INFO replication");
         for line in info.lines().filter(|line| line.contains(':')) {
             let line = self.compared(line);
-            self.seen.push((situation.to_owned(), line));
+            self.seen.push(format!("{situation}: {line}"));
         }
         let mut role = show(&client.run("ROLE"));
         if situation.contains("without its master") {
@@ -47,7 +47,7 @@ impl Transcript {
             }
         }
         let role = self.compared(&role);
-        self.seen.push((situation.to_owned(), format!("ROLE {role}")));
+        self.seen.push(format!("{situation}: ROLE {role}"));
     }
 
     fn compared(&mut self, line: &str) -> String {
@@ -98,7 +98,7 @@ fn wait_for_ack(master: &Server) {
     });
 }
 
-fn replication(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
+fn replication(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
     let leaf = Server::start(replica.kind(), &QUIET);
     let mut transcript = Transcript::default();
@@ -132,13 +132,13 @@ fn replication(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
     transcript.note("a leaf", &leaf);
 
     master.run("CONFIG SET min-replicas-to-write 1");
-    wait::until("a good replica", || master.info("min_slaves_good_slaves") == "1");
+    master.wait_for_info("min_slaves_good_slaves", "1");
     wait_for_ack(&master);
     transcript.note("a master that wants replicas", &master);
     master.run("CONFIG SET min-replicas-to-write 0");
 
     cut_off(&replica, &cable);
-    wait::until("the replica to be gone", || master.info("connected_slaves") == "0");
+    master.wait_for_info("connected_slaves", "0");
     transcript.note("a master whose replica is gone", &master);
     replica.run("CONFIG SET replica-priority 7");
     replica.run("CONFIG SET replica-announced no");
@@ -164,36 +164,25 @@ fn replication(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
 }
 
 /// Plays the story with real Redis and with every mixture.
-fn compare_transcripts(test: &str, transcript: impl Fn(&(Kind, Kind)) -> Vec<(String, String)> + Sync) {
-    if redis_tool_or_skip(test, "redis-server").is_none() {
+fn compare_transcripts(transcript: impl Fn(&(Kind, Kind)) -> Vec<String> + Sync) {
+    if !has_redis() {
         return;
     }
     use Kind::{Ours, Redis};
     let cases = [(Redis, Redis), (Ours, Ours), (Ours, Redis), (Redis, Ours)];
     let transcripts = together(cases, transcript);
-    let mut differences = String::new();
     for (case, transcript) in cases.iter().zip(&transcripts).skip(1) {
-        let length = transcript.len().max(transcripts[0].len());
-        let line = |transcript: &[(String, String)], nth: usize| {
-            transcript.get(nth).map_or("nothing".into(), |(situation, line)| format!("{situation}: {line}"))
-        };
-        for nth in 0..length {
-            let (theirs, ours) = (line(&transcripts[0], nth), line(transcript, nth));
-            if theirs != ours {
-                differences += &format!("\n{case:?}\n   redis: {theirs}\n   here:  {ours}");
-            }
-        }
+        assert_alike(&format!("{case:?}"), transcript, &transcripts[0]);
     }
-    assert!(differences.is_empty(), "{differences}");
 }
 
 #[test]
 fn info_and_role_say_what_redis_says() {
-    compare_transcripts("info_and_role_say_what_redis_says", replication);
+    compare_transcripts(replication);
 }
 
 /// What can be seen while a synchronisation or a failover is under way.
-fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
+fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     let mut transcript = Transcript::default();
     let patient = ["--repl-diskless-sync-delay", "3600"];
     let waited_for = Server::start(master, &[&QUIET[..], &patient].concat());
@@ -212,7 +201,7 @@ fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
     let loading = Server::start(replica, &QUIET);
     transcript.call(scripted.port(), "scripted");
     follow(&loading, scripted.port());
-    wait::until("the first bytes", || loading.info("master_sync_read_bytes") == "9");
+    loading.wait_for_info("master_sync_read_bytes", "9");
     transcript.note("a replica that has nine bytes of a thousand", &loading);
 
     let nobody = Server::start(replica, &QUIET);
@@ -236,11 +225,11 @@ fn half_way(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
 
 #[test]
 fn info_and_role_say_what_redis_says_half_way() {
-    compare_transcripts("info_and_role_say_what_redis_says_half_way", half_way);
+    compare_transcripts(half_way);
 }
 
 /// The connection between a master and its replica, as `CLIENT LIST` shows it on both sides.
-fn connections(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
+fn connections(&(master, replica): &(Kind, Kind)) -> Vec<String> {
     let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
     let announced = ["replica-announce-ip localhost", "replica-announce-port 7777"];
     for parameter in announced {
@@ -251,27 +240,26 @@ fn connections(&(master, replica): &(Kind, Kind)) -> Vec<(String, String)> {
     wait_for_ack(&master);
     let mut seen = Vec::new();
     let mut list = |server: &Server, of: &str| {
-        let reply = server.run(&format!("CLIENT LIST TYPE {of}"));
-        let text = String::from_utf8_lossy(reply.as_bytes().expect("a text")).into_owned();
-        for pair in text.trim().split(' ') {
+        let text = server.text(&format!("CLIENT LIST TYPE {of}"));
+        for pair in text.split(' ') {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             // The rest are numbers, addresses, times and sizes.
             let compared =
                 ["flags", "cmd", "db", "name", "sub", "psub", "ssub", "multi", "user", "redir", "resp"];
             let value = if compared.contains(&name) { value } else { "…" };
-            seen.push((of.to_owned(), format!("{name}={value}")));
+            seen.push(format!("{of}: {name}={value}"));
         }
     };
     list(&master, "replica");
     list(&master, "slave");
     list(&replica, "master");
     let row = master.info("slave0");
-    seen.push(("announced".into(), row.split(",state").next().unwrap_or_default().to_owned()));
-    seen.push(("announced".into(), show(&master.run("ROLE"))));
+    seen.push(row.split(",state").next().unwrap_or_default().to_owned());
+    seen.push(show(&master.run("ROLE")));
     seen
 }
 
 #[test]
 fn client_list_shows_replicas_and_masters_as_redis_does() {
-    compare_transcripts("client_list_shows_replicas_and_masters_as_redis_does", connections);
+    compare_transcripts(connections);
 }

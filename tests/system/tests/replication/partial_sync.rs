@@ -1,21 +1,18 @@
 //! When a replica that comes back continues, and when it begins again; ours and real Redis on either side.
 
 use core_types::Frame;
+use system::compare::alike;
 use system::load::grow;
-use system::topology::{QUIET, Syncs, cut_off, each_pair, follow, follow_by_cable, settle, together};
-use system::{Cable, Client, Kind, Server, data, redis_tool_or_skip, wait};
+use system::topology::{QUIET, Syncs, cut_off, each_pair, follow, follow_by_cable, settle};
+use system::{Cable, Client, Kind, Server, data, wait};
 
 /// A server that is told to follow another offers what it has, as if it were a master that was demoted. It is
 /// refused, because nobody knows its history.
 const FIRST_OFFER: u64 = 1;
 
-fn ok() -> Frame {
-    Frame::Simple("OK".into())
-}
-
 #[test]
 fn a_short_cut_is_continued() {
-    each_pair("a_short_cut_is_continued", |master, replica| {
+    each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         data::write(&mut master.client(), 1, 400);
         let cable = follow_by_cable(&replica, &master);
@@ -33,7 +30,7 @@ fn a_short_cut_is_continued() {
 
 #[test]
 fn a_cut_longer_than_the_backlog_begins_again() {
-    each_pair("a_cut_longer_than_the_backlog_begins_again", |master, replica| {
+    each_pair(|master, replica| {
         let flags = [&QUIET[..], &["--repl-backlog-size", "16384"]].concat();
         let (master, replica) = (Server::start(master, &flags), Server::start(replica, &flags));
         let cable = follow_by_cable(&replica, &master);
@@ -49,14 +46,14 @@ fn a_cut_longer_than_the_backlog_begins_again() {
 
 #[test]
 fn a_demoted_master_continues_unless_it_wrote_on() {
-    each_pair("a_demoted_master_continues_unless_it_wrote_on", |first, second| {
+    each_pair(|first, second| {
         let (old, new) = (Server::start(first, &QUIET), Server::start(second, &QUIET));
         data::write(&mut old.client(), 1, 400);
         follow(&new, old.port());
         settle(&[&old, &new]);
         let history = old.info("master_replid");
 
-        assert_eq!(new.run("REPLICAOF NO ONE"), ok());
+        new.ok("REPLICAOF NO ONE");
         // The new master has gone on, the old one has not.
         new.run("SET new word");
         follow(&old, new.port());
@@ -68,7 +65,7 @@ fn a_demoted_master_continues_unless_it_wrote_on() {
         assert_eq!(old.info("second_repl_offset"), new.info("second_repl_offset"));
 
         // Once more the other way round, and this time the one that is demoted writes first.
-        assert_eq!(old.run("REPLICAOF NO ONE"), ok());
+        old.ok("REPLICAOF NO ONE");
         new.run("SET a word-that-nobody-else-has");
         follow(&new, old.port());
         settle(&[&old, &new]);
@@ -79,7 +76,7 @@ fn a_demoted_master_continues_unless_it_wrote_on() {
 
 #[test]
 fn a_promoted_replica_continues_its_siblings() {
-    each_pair("a_promoted_replica_continues_its_siblings", |promoted, sibling| {
+    each_pair(|promoted, sibling| {
         let master = Server::start(sibling, &QUIET);
         let (promoted, sibling) = (Server::start(promoted, &QUIET), Server::start(sibling, &QUIET));
         for server in [&promoted, &sibling] {
@@ -90,7 +87,7 @@ fn a_promoted_replica_continues_its_siblings() {
         settle(&[&master, &promoted, &sibling]);
         let (history, offset) = (master.info("master_replid"), master.info("master_repl_offset"));
 
-        assert_eq!(promoted.run("REPLICAOF NO ONE"), ok());
+        promoted.ok("REPLICAOF NO ONE");
         assert_eq!(promoted.info("master_replid2"), history);
         let next = offset.parse::<u64>().expect("an offset") + 1;
         assert_eq!(promoted.info("second_repl_offset"), next.to_string());
@@ -109,12 +106,9 @@ fn a_promoted_replica_continues_its_siblings() {
 
 #[test]
 fn a_replica_that_was_shut_down_with_a_file_continues() {
-    each_pair("a_replica_that_was_shut_down_with_a_file_continues", |master, replica| {
+    each_pair(|master, replica| {
         let master = Server::start(master, &QUIET);
-        let port = master.port_text();
-        let flags = [&QUIET[..], &["--replicaof", "127.0.0.1", &port]].concat();
-        let mut replica = Server::start(replica, &flags);
-        replica.wait_for_link();
+        let mut replica = Server::start_replica(replica, &master, &QUIET);
         data::write(&mut master.client(), 1, 400);
         settle(&[&master, &replica]);
         shut_down_and_save(&mut replica);
@@ -127,7 +121,7 @@ fn a_replica_that_was_shut_down_with_a_file_continues() {
 
 #[test]
 fn a_master_that_was_shut_down_with_a_file_continues_its_replicas() {
-    each_pair("a_master_that_was_shut_down_with_a_file_continues_its_replicas", |master, replica| {
+    each_pair(|master, replica| {
         let (mut master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         follow(&replica, master.port());
         replica.wait_for_link();
@@ -136,7 +130,6 @@ fn a_master_that_was_shut_down_with_a_file_continues_its_replicas() {
         let history = master.info("master_replid");
         shut_down_and_save(&mut master);
         master.restart();
-        master.wait_until_loaded();
         settle(&[&master, &replica]);
         assert_eq!(Syncs::of(&master), Syncs { full: 0, partial: 1, refused: 0 });
         assert_ne!(master.info("master_replid"), history);
@@ -145,14 +138,13 @@ fn a_master_that_was_shut_down_with_a_file_continues_its_replicas() {
 }
 
 fn shut_down_and_save(server: &mut Server) {
-    let _ = server.client().try_call(&["SHUTDOWN", "SAVE"]);
-    wait::until("its end", || !server.is_alive());
+    server.shut_down("SAVE");
     assert!(server.dir().join("dump.rdb").is_file(), "it has saved:\n{}", server.log());
 }
 
 #[test]
 fn a_link_on_which_nothing_comes_is_given_up_by_both_sides() {
-    each_pair("a_link_on_which_nothing_comes_is_given_up_by_both_sides", |master, replica| {
+    each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         let cable = follow_by_cable(&replica, &master);
         data::write(&mut master.client(), 1, 100);
@@ -189,8 +181,8 @@ fn forgets_its_backlog(kind: Kind) -> Vec<String> {
     let history = master.info("master_replid");
     let mut seen = vec![master.info("repl_backlog_active"), master.info("repl_backlog_histlen")];
     drop(replica);
-    wait::until("the replica to be gone", || master.info("connected_slaves") == "0");
-    wait::until("the backlog to be forgotten", || master.info("repl_backlog_active") == "0");
+    master.wait_for_info("connected_slaves", "0");
+    master.wait_for_info("repl_backlog_active", "0");
     assert_ne!(master.info("master_replid"), history, "nobody can know what is written from now on");
     for field in ["master_replid2", "second_repl_offset", "master_repl_offset", "repl_backlog_histlen"] {
         seen.push(format!("{field} {}", master.info(field)));
@@ -205,17 +197,12 @@ fn forgets_its_backlog(kind: Kind) -> Vec<String> {
 
 #[test]
 fn a_master_without_replicas_forgets_its_backlog_as_redis_does() {
-    let test = "a_master_without_replicas_forgets_its_backlog_as_redis_does";
-    if redis_tool_or_skip(test, "redis-server").is_none() {
-        return;
-    }
-    let seen = together([Kind::Ours, Kind::Redis], |kind| forgets_its_backlog(*kind));
-    assert_eq!(seen[0], seen[1]);
+    alike(forgets_its_backlog);
 }
 
 #[test]
 fn a_cable_that_is_cut_while_the_snapshot_comes_costs_another_one() {
-    each_pair("a_cable_that_is_cut_while_the_snapshot_comes_costs_another_one", |master, replica| {
+    each_pair(|master, replica| {
         let (master, replica) = (Server::start(master, &QUIET), Server::start(replica, &QUIET));
         data::write(&mut master.client(), 1, 2000);
         let cable = Cable::to(master.port());

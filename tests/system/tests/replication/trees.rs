@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 use system::load::{Load, grow};
 use system::topology::{QUIET, Syncs, all_online, cut_off, follow, follow_by_cable, settle, together};
-use system::{Cable, Kind, Server, redis_tool_or_skip, wait};
+use system::{Cable, Kind, Server, has_redis, wait};
 
 use Kind::{Ours, Redis};
 
@@ -106,7 +106,7 @@ fn live_through_it(kinds: &[Kind; 5]) -> History {
     load.stop();
     tree.rest();
     let right = &tree.servers["right"];
-    assert_eq!(right.run("REPLICAOF NO ONE"), core_types::Frame::Simple("OK".into()));
+    right.ok("REPLICAOF NO ONE");
     tree.attach("left", "right");
     tree.attach("top", "right");
     // The new history has reached everybody, down to the node that still follows the old top.
@@ -135,15 +135,14 @@ fn live_through_it(kinds: &[Kind; 5]) -> History {
 
 /// Waits until `left` has all that `right` has, whose link is down.
 fn catch_up(left: &Server, right: &Server) {
-    let offset = |server: &Server| server.info("slave_repl_offset").parse::<u64>().expect("an offset");
+    let offset = |server: &Server| server.client().number("slave_repl_offset");
     let there = offset(right);
     wait::until("left to be as far as right", || offset(left) >= there);
 }
 
 #[test]
 fn a_mixed_tree_goes_the_way_of_a_tree_of_redis() {
-    let test = "a_mixed_tree_goes_the_way_of_a_tree_of_redis";
-    if redis_tool_or_skip(test, "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let trees = [ALL_REDIS, OURS_ON_TOP, REDIS_ON_TOP];
@@ -158,8 +157,7 @@ fn a_mixed_tree_goes_the_way_of_a_tree_of_redis() {
 
 #[test]
 fn a_chain_passes_the_bytes_on_unchanged() {
-    let test = "a_chain_passes_the_bytes_on_unchanged";
-    if redis_tool_or_skip(test, "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     together([[Ours, Redis, Ours, Redis], [Redis, Ours, Redis, Ours]], |kinds| {

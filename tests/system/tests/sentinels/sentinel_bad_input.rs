@@ -11,8 +11,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use core_types::Frame;
+use system::reply::{pair_value, text_of};
 use system::scripted::ScriptedMaster;
-use system::{Client, Kind, Sentinel, Server, WATCHED, pair_value, redis_tool_or_skip, wait, watching};
+use system::topology::together;
+use system::{Kind, Sentinel, Server, WATCHED, has_redis, wait, watching};
 
 const FIRST: &str = "1111111111111111111111111111111111111111";
 const SECOND: &str = "2222222222222222222222222222222222222222";
@@ -36,8 +38,10 @@ impl Side {
         let hello = hello
             .replace("{master}", &self.master.port_text())
             .replace("{me}", &self.sentinel.port().to_string());
-        let mut client = Client::connect(self.sentinel.port()).expect("the sentinel takes connections");
-        assert_eq!(client.call(&["PUBLISH", "__sentinel__:hello", &hello]), Frame::Integer(1));
+        assert_eq!(
+            self.sentinel.client().call(&["PUBLISH", "__sentinel__:hello", &hello]),
+            Frame::Integer(1)
+        );
     }
 
     /// Everything that a hello can change.
@@ -49,7 +53,7 @@ impl Side {
             .into();
         if let Frame::Array(peers) = self.sentinel.run(&format!("SENTINEL SENTINELS {WATCHED}")) {
             let of_peer = |peer: &Frame| {
-                let value = |name| pair_value(peer, name);
+                let value = |name| text_of(pair_value(peer, name));
                 format!("sentinel {}:{} {}", value("ip"), value("port"), value("runid"))
             };
             state.extend(peers.iter().map(of_peer));
@@ -67,7 +71,7 @@ impl Side {
 
 #[test]
 fn wrong_and_forged_hellos_leave_the_same_state() {
-    if redis_tool_or_skip("wrong_and_forged_hellos_leave_the_same_state", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let sides = [Kind::Ours, Kind::Redis].map(Side::start);
@@ -140,9 +144,9 @@ fn odd_master(pong: &'static [u8]) -> (ScriptedMaster, Arc<AtomicUsize>, Arc<Ato
 }
 
 fn sentinel_of(kind: Kind, master: &ScriptedMaster) -> Sentinel {
-    let lines = watching(master.port(), 2).replace("1000", "400");
-    let sentinel = Sentinel::with_lines(kind, &lines);
-    assert_eq!(sentinel.run("SENTINEL DEBUG ping-period 100 info-period 300"), Frame::Simple("OK".into()));
+    let sentinel = Sentinel::with_lines(kind, &watching(master.port(), 2));
+    sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 400"));
+    sentinel.ok("SENTINEL DEBUG ping-period 100 info-period 300");
     sentinel
 }
 
@@ -152,13 +156,13 @@ fn is_down(sentinel: &Sentinel) -> bool {
 
 #[test]
 fn a_master_that_is_busy_with_itself_is_alive() {
-    if redis_tool_or_skip("a_master_that_is_busy_with_itself_is_alive", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let answers: [&[u8]; 3] =
         [b"+PONG\r\n", b"-LOADING Redis is loading\r\n", b"-MASTERDOWN Link with MASTER is down\r\n"];
     let cases = answers.iter().flat_map(|answer| [Kind::Ours, Kind::Redis].map(|kind| (*answer, kind)));
-    system::topology::together(cases, |(answer, kind)| {
+    together(cases, |(answer, kind)| {
         let (master, pings, _) = odd_master(answer);
         let sentinel = sentinel_of(*kind, &master);
         // Five times as long as it would take to count as down, and to stay so.
@@ -171,7 +175,7 @@ fn a_master_that_is_busy_with_itself_is_alive() {
 
 #[test]
 fn a_master_that_refuses_or_says_nothing_is_down() {
-    if redis_tool_or_skip("a_master_that_refuses_or_says_nothing_is_down", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let answers: [&[u8]; 6] = [
@@ -183,7 +187,7 @@ fn a_master_that_refuses_or_says_nothing_is_down() {
         b":1\r\n",
     ];
     let cases = answers.iter().flat_map(|answer| [Kind::Ours, Kind::Redis].map(|kind| (*answer, kind)));
-    system::topology::together(cases, |(answer, kind)| {
+    together(cases, |(answer, kind)| {
         let (master, pings, kills) = odd_master(answer);
         let sentinel = sentinel_of(*kind, &master);
         wait::until("+sdown", || is_down(&sentinel));
@@ -202,7 +206,7 @@ fn a_master_that_refuses_or_says_nothing_is_down() {
 /// a file sees that by `num-other-sentinels`.
 #[test]
 fn two_sentinels_with_one_id_do_not_see_each_other() {
-    if redis_tool_or_skip("two_sentinels_with_one_id_do_not_see_each_other", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let master = Server::start(Kind::Ours, &[]);
@@ -219,8 +223,7 @@ fn two_sentinels_with_one_id_do_not_see_each_other() {
             others += 1;
             assert!(others < 1000, "port {} says nothing", twin.port());
             let Ok(Frame::Array(parts)) = listener.next_reply() else { panic!("a message") };
-            received +=
-                usize::from(String::from_utf8_lossy(parts[2].as_bytes().unwrap_or_default()).contains(&port));
+            received += usize::from(text_of(&parts[2]).contains(&port));
         }
     }
     for (twin, _) in &twins {

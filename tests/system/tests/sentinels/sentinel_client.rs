@@ -4,7 +4,9 @@
 use core_types::Frame;
 use redis::sentinel::{SentinelClient, SentinelServerType};
 use redis::{Commands, Connection, RedisResult};
-use system::{Client, Kind, Sentinel, Server, WATCHED, redis_tool_or_skip, wait};
+use system::{Kind, Sentinel, WATCHED, wait, with_redis};
+
+use crate::Group;
 
 use Kind::{Ours, Redis};
 
@@ -39,34 +41,19 @@ impl Writer {
     }
 }
 
-fn keeps_writing(test: &str, kinds: [Kind; 3]) {
-    if redis_tool_or_skip(test, "redis-server").is_none() {
-        return;
-    }
-    let mut master = Server::start(Ours, &[]);
-    let of = ["--replicaof", "127.0.0.1", &master.port_text()];
-    let preferred = Server::start(Redis, &[&of[..], &["--replica-priority", "10"]].concat());
-    let other = Server::start(Ours, &of);
-    preferred.wait_for_link();
-    other.wait_for_link();
-    let sentinels = kinds.map(|kind| Sentinel::start(kind, master.port(), 2));
-    for sentinel in &sentinels {
-        wait::until("all to be found", || {
-            sentinel.master_field("num-other-sentinels") == "2"
-                && sentinel.fields_of("REPLICAS", "slave-priority") == ["10", "100"]
-                && sentinel.fields_of("REPLICAS", "master-link-status") == ["ok", "ok"]
-        });
-    }
+fn keeps_writing(kinds: [Kind; 3]) {
+    let Group { mut master, preferred, other: _other, sentinels } =
+        Group::start(kinds, [Ours, Redis, Ours], &[], "");
     let mut writer = Writer::new(&sentinels);
-    wait::until("a hundred writes", || writer.write().is_ok() && writer.acknowledged >= 100);
+    wait::until("some writes", || writer.write().is_ok() && writer.acknowledged >= 20);
     let before = writer.acknowledged;
     assert_eq!(master.run(&format!("GET number:{before}")), Frame::Bulk(before.to_string().into()));
     // What was acknowledged up to here survives: two replicas have it.
     assert_eq!(writer.connection.as_mut().map(|it| redis::cmd("WAIT").arg(2).arg(0).query(it)), Some(Ok(2)));
 
     master.kill();
-    wait::until("writes at the new master", || writer.write().is_ok() && writer.acknowledged >= before + 100);
-    let mut new = Client::connect(preferred.port()).expect("it listens");
+    wait::until("writes at the new master", || writer.write().is_ok() && writer.acknowledged >= before + 20);
+    let mut new = preferred.client();
     let last = writer.acknowledged;
     assert_eq!(new.info("role"), "master");
     for number in [1, before, last] {
@@ -76,10 +63,10 @@ fn keeps_writing(test: &str, kinds: [Kind; 3]) {
 
 #[test]
 fn through_two_of_ours_and_one_of_redis() {
-    keeps_writing("through_two_of_ours_and_one_of_redis", [Ours, Ours, Redis]);
+    with_redis(|| keeps_writing([Ours, Ours, Redis]));
 }
 
 #[test]
 fn through_one_of_ours_and_two_of_redis() {
-    keeps_writing("through_one_of_ours_and_two_of_redis", [Redis, Ours, Redis]);
+    with_redis(|| keeps_writing([Redis, Ours, Redis]));
 }

@@ -18,10 +18,8 @@
 //!   read again in Redis); Redis adds `latency-tracking-info-percentiles`, `protected-mode` and `user default` lines, which
 //!   say what holds anyway.
 
-use std::time::Duration;
-
-use system::compare::differences_but;
-use system::{Kind, Sentinel, Server, WATCHED, free_port, redis_tool_or_skip, wait, watching};
+use system::compare::play_masked;
+use system::{Kind, Sentinel, Server, WATCHED, free_port, has_redis, watching};
 
 struct Group {
     master: Server,
@@ -31,25 +29,15 @@ struct Group {
 }
 
 /// A master of ours, a real replica, and the two sentinels, who have found everything.
-fn group(test: &str) -> Option<Group> {
-    redis_tool_or_skip(test, "redis-server")?;
+fn group() -> Option<Group> {
+    has_redis().then_some(())?;
     let master = Server::start(Kind::Ours, &[]);
-    let replica = Server::start(Kind::Redis, &["--replicaof", "127.0.0.1", &master.port_text()]);
-    replica.wait_for_link();
+    let replica = Server::start_replica(Kind::Redis, &master, &[]);
     let lines = format!("# who\n{}# and no more\n", watching(master.port(), 2));
     let sentinels = [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &lines));
     sentinels.iter().for_each(Sentinel::hurry);
-    for sentinel in &sentinels {
-        wait::until("all to be found", || has_found_all(sentinel));
-    }
+    sentinels.iter().for_each(|sentinel| sentinel.wait_until_it_knows(1, 1));
     Some(Group { master, replica, sentinels })
-}
-
-fn has_found_all(sentinel: &Sentinel) -> bool {
-    sentinel.master_field("flags") == "master"
-        && sentinel.fields_of("REPLICAS", "flags") == ["slave"]
-        && sentinel.fields_of("REPLICAS", "master-link-status") == ["ok"]
-        && sentinel.fields_of("SENTINELS", "flags") == ["sentinel"]
 }
 
 /// Runs a script on both, and complains of what differs.
@@ -62,8 +50,7 @@ fn compare(group: &Group, script: &str) {
         .replace("{dead}", &dead);
     let scripts = [0, 1].map(|side| script.replace("{me}", &ports[side].to_string()));
     let mask = |side: usize, reply: Vec<u8>| masked(&reply, ports[side], ports[1 - side]);
-    let found = differences_but(ports, [&scripts[0], &scripts[1]], Duration::from_secs(30), mask);
-    assert!(found.is_empty(), "\n{found}");
+    play_masked(ports, [&scripts[0], &scripts[1]], mask);
 }
 
 /// The reply with what differs from run to run, or from sentinel to sentinel, taken out.
@@ -115,19 +102,19 @@ fn mask_ages(text: &str) -> String {
 
 #[test]
 fn questions_are_answered_alike() {
-    let Some(group) = group("questions_are_answered_alike") else { return };
+    let Some(group) = group() else { return };
     compare(&group, include_str!("../../scripts/sentinel.txt"));
 }
 
 #[test]
 fn orders_are_carried_out_alike() {
-    let Some(group) = group("orders_are_carried_out_alike") else { return };
+    let Some(group) = group() else { return };
     compare(&group, include_str!("../../scripts/sentinel_changes.txt"));
     // After a reset all is found anew.
     let [ours, real] = group.sentinels.each_ref();
     for sentinel in [ours, real] {
         assert_eq!(sentinel.run("SENTINEL RESET *"), core_types::Frame::Integer(2));
-        wait::until("all to be found again", || has_found_all(sentinel));
+        sentinel.wait_until_it_knows(1, 1);
     }
     let script = format!(
         "a> SENTINEL MASTER {WATCHED}\na> SENTINEL REPLICAS {WATCHED}\na> SENTINEL SENTINELS {WATCHED}\n\
@@ -144,10 +131,7 @@ fn orders_are_carried_out_alike() {
 fn lines_of(group: &Group, sentinel: &Sentinel) -> (Vec<String>, Vec<String>) {
     let [ours, real] = group.sentinels.each_ref();
     let peer = if sentinel.port() == ours.port() { real } else { ours };
-    let id = |sentinel: &Sentinel| {
-        let id = sentinel.run("SENTINEL MYID");
-        String::from_utf8_lossy(id.as_bytes().expect("an id")).into_owned()
-    };
+    let id = |sentinel: &Sentinel| sentinel.client().text("SENTINEL MYID");
     let text = sentinel.file();
     let text = text.replace(&id(sentinel), "<me>").replace(&id(peer), "<peer>");
     let text = text.replace(&sentinel.port().to_string(), "<me>").replace(&peer.port().to_string(), "<peer>");

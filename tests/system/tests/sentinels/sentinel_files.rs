@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use core_types::Frame;
-use system::{Kind, Sentinel, Server, redis_tool_or_skip, watching};
+use system::{Kind, Sentinel, Server, has_redis, watching};
 
 const MONITOR: &str = "sentinel monitor m 127.0.0.1 1 2\n";
 /// No name server need be asked about `no..host`: a name has no empty part.
@@ -32,8 +32,7 @@ fn outcome(kind: Kind, text: &str) -> String {
         Err(refusal) => return format!("refused, {:?}: {}", refusal.code, refusal.text),
     };
     sentinel.run("SENTINEL FLUSHCONFIG");
-    let id = sentinel.run("SENTINEL MYID");
-    let id = String::from_utf8_lossy(id.as_bytes().expect("an id")).into_owned();
+    let id = sentinel.client().text("SENTINEL MYID");
     let file = sentinel.file().replace(&format!("myid {id}"), "myid <me>");
     let is_sentinel = |line: &&str| line.to_ascii_lowercase().starts_with("sentinel ");
     let mut lines: Vec<&str> = file.lines().filter(is_sentinel).collect();
@@ -42,8 +41,8 @@ fn outcome(kind: Kind, text: &str) -> String {
 }
 
 /// Compares both kinds on a list of files, given as what comes behind a line that says who is watched.
-fn compare(test: &str, refused: bool, files: &[String]) {
-    if redis_tool_or_skip(test, "redis-server").is_none() {
+fn compare(refused: bool, files: &[String]) {
+    if !has_redis() {
         return;
     }
     let mut found = String::new();
@@ -70,7 +69,6 @@ fn with_master(lines: &[&str]) -> Vec<String> {
 #[test]
 fn a_wrong_line_about_the_sentinel_itself_is_refused_alike() {
     compare(
-        "a_wrong_line_about_the_sentinel_itself_is_refused_alike",
         true,
         &texts(&[
             "nosuch 1",
@@ -101,7 +99,6 @@ fn a_wrong_line_about_the_sentinel_itself_is_refused_alike() {
 #[test]
 fn a_wrong_line_about_a_master_is_refused_alike() {
     compare(
-        "a_wrong_line_about_a_master_is_refused_alike",
         true,
         &with_master(&[
             "sentinel down-after-milliseconds m 0",
@@ -181,13 +178,13 @@ fn odd_lines_are_taken_alike() {
         "sentinel known-sentinel m 127.0.0.1 0 {id}",
         "sentinel known-sentinel m 127.0.0.1 x {id}",
     ]));
-    compare("odd_lines_are_taken_alike", false, &files);
+    compare(false, &files);
 }
 
 /// A sentinel can be replaced by one of the other kind: the file is what both have in common.
 #[test]
 fn each_kind_goes_on_with_the_file_of_the_other() {
-    if redis_tool_or_skip("each_kind_goes_on_with_the_file_of_the_other", "redis-server").is_none() {
+    if !has_redis() {
         return;
     }
     let lines = format!(
@@ -230,13 +227,12 @@ fn files_below(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 /// Packages give nodes and sentinels the same folder, and templates the same lines.
 #[test]
 fn a_sentinel_leaves_the_data_of_the_nodes_in_its_folder_alone() {
-    let test = "a_sentinel_leaves_the_data_of_the_nodes_in_its_folder_alone";
-    let other = redis_tool_or_skip(test, "redis-server").map_or(Kind::Ours, |_| Kind::Redis);
+    let other = if has_redis() { Kind::Redis } else { Kind::Ours };
     for end in ["SHUTDOWN", "SHUTDOWN SAVE", "-TERM", "-INT"] {
         let shared = tempfile::tempdir().expect("a temporary directory");
         let dir = shared.path().to_str().expect("a plain path");
         let mut node = Server::start(Kind::Ours, &["--dir", dir, "--appendonly", "yes"]);
-        let mut member = Server::start(other, &["--dir", dir, "--cluster-enabled", "yes"]);
+        let mut member = Server::start_member(other, &["--dir", dir]);
         let lines = format!(
             "dir {dir}\nappendonly yes\nappendfsync always\nsave 1 0\ncluster-enabled yes\nmaxmemory 1\n\
              replicaof 127.0.0.1 {}\n{}",
@@ -245,7 +241,7 @@ fn a_sentinel_leaves_the_data_of_the_nodes_in_its_folder_alone() {
         );
         let mut sentinel = Sentinel::with_lines(Kind::Ours, &lines);
         node.run("MSET a 1 b 2 c 3");
-        assert_eq!(node.run("SAVE"), Frame::Simple("OK".into()));
+        node.ok("SAVE");
         node.kill();
         member.kill();
 
@@ -257,7 +253,6 @@ fn a_sentinel_leaves_the_data_of_the_nodes_in_its_folder_alone() {
         assert_eq!(sentinel.end(end), Some(0), "{end}");
         assert!(files_below(shared.path()) == before, "{end} has changed a file of the nodes");
         node.restart();
-        node.wait_until_loaded();
         assert_eq!(node.run("DBSIZE"), Frame::Integer(3), "{end}");
     }
 }

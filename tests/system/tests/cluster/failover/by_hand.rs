@@ -3,11 +3,14 @@
 use std::time::Duration;
 
 use core_types::Frame;
+use system::cluster::{as_seen_by, list_of};
+use system::compare::alike;
 use system::topology::each_newer;
-use system::{Client, Cluster, Kind, both, redis_tool_or_skip, wait};
+use system::writers::figures;
+use system::{Client, Cluster, Kind, both, wait, with_redis};
 
-use super::agreement::{as_seen_by, check, wait_until_all_follow, wait_until_replica, wait_until_well};
-use super::load::{list_of, under_load};
+use super::agreement::{wait_until_all_follow, wait_until_replica, wait_until_well};
+use super::load::{numbers, under_load};
 use super::{FLAGS, MASTERS};
 
 use Kind::{Ours, Redis};
@@ -20,29 +23,23 @@ fn places_are_handed_over_and_back(masters: [Kind; 3], replicas: [Kind; 3]) {
         cluster.servers.iter().map(|server| server.info("sync_full")).collect()
     };
     let before = full_syncs(&cluster);
-    let load = under_load(&mut cluster, |cluster, load| {
+    let accounts = under_load(&mut cluster, |cluster, load| {
         for place in 0..MASTERS {
             for (from, to) in [(place, place + MASTERS), (place + MASTERS, place)] {
-                assert_eq!(cluster.servers[to].run("CLUSTER FAILOVER"), Frame::Simple("OK".into()));
-                let all: Vec<usize> = (0..2 * MASTERS).collect();
-                wait_until_all_follow(cluster, &all, to);
+                cluster.servers[to].ok("CLUSTER FAILOVER");
+                wait_until_all_follow(cluster, to);
                 cluster.servers[from].wait_for_link();
                 wait_until_well(cluster);
-                load.wait_for_all();
+                load.wait_for_more();
             }
         }
     });
-    for index in 0..MASTERS {
-        assert_eq!(
-            load.lost(index, &cluster),
-            [],
-            "of list {index}, {} were acknowledged",
-            load.count(index)
-        );
+    for (index, account) in accounts.iter().enumerate() {
+        assert_eq!(account.lost(&numbers(&cluster.servers[index], index)), [], "of list {index}");
     }
     assert_eq!(full_syncs(&cluster), before, "everybody went on where it was");
-    eprintln!("{masters:?} {replicas:?} refused: {:?}", load.refused.lock().expect("no panic"));
-    check(&cluster);
+    eprintln!("{masters:?} {replicas:?}: {}", figures(&accounts));
+    cluster.check();
 }
 
 #[test]
@@ -52,30 +49,27 @@ fn ours_hand_over_to_ours() {
 
 #[test]
 fn ours_and_redis_hand_over_to_each_other() {
-    if redis_tool_or_skip("ours_and_redis_hand_over_to_each_other", "redis-server").is_some() {
-        places_are_handed_over_and_back([Ours, Redis, Ours], [Redis, Ours, Redis]);
-    }
+    with_redis(|| places_are_handed_over_and_back([Ours, Redis, Ours], [Redis, Ours, Redis]));
 }
 
 #[test]
 fn ours_and_newer_ones_hand_over_to_each_other() {
-    each_newer("ours_and_newer_ones_hand_over_to_each_other", |newer| {
+    each_newer(|newer| {
         places_are_handed_over_and_back([Ours, newer, Ours], [newer, Ours, newer]);
     });
 }
 
 /// Asks a replica to take over until it does: voters may want a pause between two votes about one master, and an attempt
 /// without votes ends after five seconds.
-fn take_over(cluster: &Cluster, replica: usize, way: &str, alive: &[usize]) {
+fn take_over(cluster: &Cluster, replica: usize, way: &str) {
     wait::until(&format!("server {replica} to take over by {way}"), || {
-        let ok = Frame::Simple("OK".into());
-        assert_eq!(cluster.servers[replica].run(format!("CLUSTER FAILOVER {way}").trim_end()), ok);
+        let server = &cluster.servers[replica];
+        server.ok(format!("CLUSTER FAILOVER {way}").trim_end());
         // Not what it says of its data: a replica that has just started follows nobody yet, and calls itself a master.
-        let port = cluster.servers[replica].port();
-        let done = || as_seen_by(&cluster.servers[replica], port).filter(|node| node.is("master"));
+        let done = || as_seen_by(server, server).filter(|node| node.is("master"));
         wait::find_within(Duration::from_secs(6), done).is_some()
     });
-    wait_until_all_follow(cluster, alive, replica);
+    wait_until_all_follow(cluster, replica);
 }
 
 /// `CLUSTER FAILOVER` asks a master that is dead for nothing; `FORCE` does not ask it, and `TAKEOVER` asks nobody.
@@ -83,37 +77,33 @@ fn force_and_takeover(masters: [Kind; 3], replicas: [Kind; 3]) {
     // Nobody stands for election by itself.
     let flags = [&FLAGS[..], &["--cluster-replica-no-failover", "yes"]].concat();
     let mut cluster = Cluster::with_replicas(&masters, &replicas, &flags);
-    let alive = |dead: &[usize]| -> Vec<usize> { (0..6).filter(|index| !dead.contains(index)).collect() };
+
     // The master lives: it hears of it by the new epoch.
-    take_over(&cluster, 3, "FORCE", &alive(&[]));
+    take_over(&cluster, 3, "FORCE");
     wait_until_replica(&cluster, 0, 3);
-    take_over(&cluster, 0, "TAKEOVER", &alive(&[]));
+    take_over(&cluster, 0, "TAKEOVER");
     wait_until_replica(&cluster, 3, 0);
     // The master is dead.
     cluster.servers[0].kill();
-    let failed = |port: u16| {
-        let cluster = &cluster;
-        move || as_seen_by(&cluster.servers[3], port).is_some_and(|node| node.is("fail"))
-    };
-    wait::until("the master's death to be known", failed(cluster.servers[0].port()));
+    cluster.wait_until_all_report(0, |node| node.is("fail"));
     let refused = cluster.servers[3].run("CLUSTER FAILOVER");
     let text = "ERR Master is down or failed, please use CLUSTER FAILOVER FORCE";
     assert_eq!(refused, Frame::Error(text.into()));
-    take_over(&cluster, 3, "FORCE", &alive(&[0]));
+    take_over(&cluster, 3, "FORCE");
     // So are most: no vote can be had.
     cluster.servers[1].kill();
     cluster.servers[2].kill();
-    let suspected =
-        |port: u16| as_seen_by(&cluster.servers[4], port).is_some_and(|node| node.flags.len() > 1);
-    wait::until("two to be missed", || [1, 2].iter().all(|dead| suspected(cluster.servers[*dead].port())));
+    for dead in [1, 2] {
+        cluster.wait_until_all_report(dead, |node| node.is("fail?") || node.is("fail"));
+    }
     for replica in [4, 5] {
-        take_over(&cluster, replica, "TAKEOVER", &alive(&[0, 1, 2]));
+        take_over(&cluster, replica, "TAKEOVER");
     }
     // And all come back as replicas.
     (0..MASTERS).for_each(|dead| cluster.servers[dead].restart());
     (0..MASTERS).for_each(|dead| wait_until_replica(&cluster, dead, dead + MASTERS));
     wait_until_well(&cluster);
-    check(&cluster);
+    cluster.check();
 }
 
 #[test]
@@ -123,9 +113,7 @@ fn force_and_takeover_in_a_cluster_of_ours() {
 
 #[test]
 fn force_and_takeover_in_a_cluster_of_both() {
-    if redis_tool_or_skip("force_and_takeover_in_a_cluster_of_both", "redis-server").is_some() {
-        force_and_takeover([Redis, Ours, Redis], [Ours, Redis, Ours]);
-    }
+    with_redis(|| force_and_takeover([Redis, Ours, Redis], [Ours, Redis, Ours]));
 }
 
 /// What a node answers to a `CLUSTER FAILOVER` that cannot be.
@@ -145,21 +133,14 @@ fn refusals(kind: Kind) -> Vec<Frame> {
         answers.push(cluster.servers[0].run(&format!("CLUSTER FAILOVER {word}")));
     }
     cluster.servers[0].kill();
-    let dead = cluster.servers[0].port();
-    wait::until("the death to be known", || {
-        as_seen_by(&cluster.servers[3], dead).is_some_and(|node| node.is("fail"))
-    });
+    cluster.wait_until_all_report(0, |node| node.is("fail"));
     answers.push(cluster.servers[3].run("CLUSTER FAILOVER"));
     answers
 }
 
 #[test]
 fn what_cannot_be_is_refused_in_the_words_of_redis() {
-    let [ours, redis] = match both("what_cannot_be_is_refused_in_the_words_of_redis")[..] {
-        [_, _] => [Ours, Redis].map(refusals),
-        _ => return,
-    };
-    assert_eq!(ours, redis);
+    let ours = alike(refusals);
     assert!(ours.iter().all(|answer| matches!(answer, Frame::Error(_))), "{ours:?}");
 }
 
@@ -179,8 +160,8 @@ fn waiting_clients(kind: Kind) -> Vec<Vec<Frame>> {
             client
         })
         .collect();
-    wait::until("two to wait", || cluster.servers[0].info("blocked_clients") == "2");
-    assert_eq!(cluster.servers[3].run("CLUSTER FAILOVER"), Frame::Simple("OK".into()));
+    cluster.servers[0].wait_for_info("blocked_clients", "2");
+    cluster.servers[3].ok("CLUSTER FAILOVER");
     wait_until_replica(&cluster, 0, 3);
     let mut reply = |client: &mut Client| {
         let mut answers = Vec::new();
@@ -199,11 +180,7 @@ fn waiting_clients(kind: Kind) -> Vec<Vec<Frame>> {
 
 #[test]
 fn clients_that_wait_at_a_replaced_master_are_sent_away_as_redis_does() {
-    let [ours, redis] = match both("clients_that_wait_at_a_replaced_master_are_sent_away_as_redis_does")[..] {
-        [_, _] => [Ours, Redis].map(waiting_clients),
-        _ => return,
-    };
-    assert_eq!(ours, redis);
+    let ours = alike(waiting_clients);
     let unblocked = |answer: &Frame| matches!(answer, Frame::Error(text) if text.starts_with("UNBLOCKED"));
     assert!(unblocked(&ours[0][0]) && unblocked(&ours[1][1]), "{ours:?}");
 }
@@ -211,9 +188,9 @@ fn clients_that_wait_at_a_replaced_master_are_sent_away_as_redis_does() {
 /// A replica that has just come back is asked for its master's place before it can have talked to anybody.
 #[test]
 fn who_has_just_come_back_is_not_told_that_its_master_is_down() {
-    for kind in both("who_has_just_come_back_is_not_told_that_its_master_is_down") {
+    for kind in both() {
         let mut cluster = Cluster::with_replicas(&[kind; 3], &[kind], &FLAGS);
         cluster.servers[3].restart();
-        take_over(&cluster, 3, "", &[0, 1, 2, 3]);
+        take_over(&cluster, 3, "");
     }
 }

@@ -1,6 +1,6 @@
 //! What `tests/sim` expects of two halves of a cluster, asked of Redis and of ours.
 
-use system::cluster::nodes;
+use system::cluster::as_seen_by;
 use system::{Cluster, Server, both, wait};
 
 use super::FLAGS;
@@ -9,13 +9,12 @@ use super::FLAGS;
 /// one after the other, so that they cannot hear each other.
 #[test]
 fn each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of() {
-    for kind in both("each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of") {
+    for kind in both() {
         let flags = [&FLAGS[..], &["--cluster-replica-validity-factor", "0"]].concat();
         let mut cluster = Cluster::with_replicas(&[kind; 3], &[kind; 3], &flags);
         let servers = &mut cluster.servers;
         let reign = |server: &Server| {
-            let line = nodes(server).into_iter().find(|line| line.port == server.port())?;
-            line.is("master").then_some(line.epoch)
+            as_seen_by(server, server).filter(|line| line.is("master")).map(|line| line.epoch)
         };
         let file = |server: &Server| {
             std::fs::read_to_string(server.dir().join("nodes.conf")).expect("it keeps its cluster in a file")
@@ -26,10 +25,9 @@ fn each_half_elects_in_the_same_epoch_after_a_takeover_that_one_has_not_heard_of
         servers[0].kill();
         let first = wait::find("a takeover", || reign(&servers[3]));
         wait::until("the others to hear of it", || {
-            let promoted = servers[3].port();
             [2, 4].iter().all(|index| {
-                let lines = nodes(&servers[*index]);
-                lines.iter().any(|line| line.port == promoted && line.epoch == first && line.is("master"))
+                as_seen_by(&servers[*index], &servers[3])
+                    .is_some_and(|line| line.epoch == first && line.is("master"))
             })
         });
         left.iter().for_each(|index| servers[*index].kill());

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use system::words;
+
 use core_types::{Frame, Rng};
 
 /// The words of a command.
@@ -17,11 +19,6 @@ const KEYS: u64 = 40;
 /// A source of commands.
 pub(crate) struct Load {
     rng: Rng,
-}
-
-/// The words of a command that stand there as they are.
-fn words(text: &str) -> Command {
-    text.split(' ').map(|word| word.as_bytes().to_vec()).collect()
 }
 
 impl Load {

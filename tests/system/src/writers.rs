@@ -6,16 +6,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use redis::RedisError;
-use system::wait;
+use crate::bounded::StopAtEnd;
+use crate::wait;
 
 /// Between two writes of one client: the servers have other work to do on this machine.
-const PAUSE: Duration = Duration::from_millis(1);
+const PAUSE: Duration = Duration::from_millis(3);
 
 /// What a client was told of a write.
-pub(crate) enum Outcome {
+#[derive(Debug)]
+pub enum Outcome {
     /// It is done.
     Done,
     /// The server answered with an error: it is not done.
@@ -26,37 +27,33 @@ pub(crate) enum Outcome {
     Nothing(String),
 }
 
-impl Outcome {
-    /// What came of a write that was sent.
-    pub(crate) fn by(result: Result<(), RedisError>) -> Outcome {
-        match result {
-            Ok(()) => Outcome::Done,
-            // It has a code only if a server has said so.
-            Err(error) if error.code().is_some() => Outcome::Refused(error.to_string()),
-            Err(error) => Outcome::Nothing(error.to_string()),
-        }
-    }
-}
-
 /// What one client has been told.
-#[derive(Default)]
-pub(crate) struct Account {
-    pub(crate) done: Vec<u64>,
-    pub(crate) unanswered: BTreeSet<u64>,
+#[derive(Debug, Default)]
+pub struct Account {
+    /// The numbers that are done, in order.
+    pub done: Vec<u64>,
+    /// Those of which nobody knows.
+    pub unanswered: BTreeSet<u64>,
     /// Everything that was not `OK`, by what was said instead.
-    pub(crate) trouble: BTreeMap<String, usize>,
+    pub trouble: BTreeMap<String, usize>,
     /// The longest time between two writes that were done.
-    pub(crate) gap: Duration,
+    pub gap: Duration,
 }
 
 impl Account {
+    /// The numbers that were done and are not there.
+    pub fn lost(&self, there: &[u64]) -> Vec<u64> {
+        let found: BTreeSet<&u64> = there.iter().collect();
+        self.done.iter().copied().filter(|number| !found.contains(number)).collect()
+    }
+
     /// Compares it with what is there.
     ///
     /// # Panics
     /// If a write that was done is not there, or twice, or behind a later one; or one that was refused is there.
-    pub(crate) fn settle(&self, there: &[u64]) {
+    pub fn settle(&self, there: &[u64]) {
         let found: BTreeSet<u64> = there.iter().copied().collect();
-        let lost: Vec<u64> = self.done.iter().copied().filter(|number| !found.contains(number)).collect();
+        let lost = self.lost(there);
         assert!(lost.is_empty(), "{} of {} are lost: {lost:?}", lost.len(), self.done.len());
         assert!(there.is_sorted(), "out of order");
         assert_eq!(found.len(), there.len(), "some are there twice");
@@ -83,45 +80,38 @@ impl Account {
 }
 
 /// Clients at work.
-#[derive(Default)]
-pub(crate) struct Load {
+#[derive(Debug, Default)]
+pub struct Writers {
     stop: AtomicBool,
     /// How often clients were told to connect anew.
     generation: AtomicU64,
     accounts: Vec<Mutex<Account>>,
 }
 
-impl Load {
+impl Writers {
     /// Runs `act` while clients write; `clients` make one write each when they are called, with the number to write and
     /// the generation of the connections to use.
-    pub(crate) fn during<C: FnMut(u64, u64) -> Outcome + Send>(
+    pub fn during<C: FnMut(u64, u64) -> Outcome + Send>(
         clients: Vec<C>,
-        act: impl FnOnce(&Load),
+        act: impl FnOnce(&Writers),
     ) -> Vec<Account> {
-        let mut load = Load::default();
-        load.accounts.resize_with(clients.len(), Mutex::default);
+        let mut writers = Writers::default();
+        writers.accounts.resize_with(clients.len(), Mutex::default);
         std::thread::scope(|scope| {
             for (index, client) in clients.into_iter().enumerate() {
-                let load = &load;
-                scope.spawn(move || load.write(index, client));
+                let writers = &writers;
+                scope.spawn(move || writers.write(index, client));
             }
-            let ended = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-                load.wait_for_more();
-                act(&load);
-                load.wait_for_more();
-            }));
-            load.stop.store(true, Ordering::Relaxed);
-            if let Err(panic) = ended {
-                eprintln!("{}", load.summary());
-                std::panic::resume_unwind(panic);
-            }
+            let _stop = StopAtEnd(&writers.stop);
+            writers.wait_for_more();
+            act(&writers);
+            writers.wait_for_more();
         });
-        load.accounts.into_iter().map(|account| account.into_inner().expect("no client panics")).collect()
+        writers.accounts.into_iter().map(|account| account.into_inner().expect("no client panics")).collect()
     }
 
-    #[expect(clippy::disallowed_methods, reason = "real processes live in real time")]
     fn write(&self, index: usize, mut client: impl FnMut(u64, u64) -> Outcome) {
-        let mut last = Instant::now();
+        let mut last = wait::now();
         for number in 0.. {
             if self.stop.load(Ordering::Relaxed) {
                 return;
@@ -130,7 +120,7 @@ impl Load {
             let mut account = self.accounts[index].lock().expect("no client panics");
             if matches!(outcome, Outcome::Done) {
                 account.gap = account.gap.max(last.elapsed());
-                last = Instant::now();
+                last = wait::now();
             }
             account.enter(number, outcome);
             drop(account);
@@ -139,31 +129,30 @@ impl Load {
     }
 
     /// Clients connect anew before their next write.
-    pub(crate) fn connect_anew(&self) {
+    pub fn connect_anew(&self) {
         self.generation.fetch_add(1, Ordering::Relaxed);
         self.wait_for_more();
     }
 
-    /// Waits until each client has had some more writes done: whatever was changed a moment ago, writes go on.
-    pub(crate) fn wait_for_more(&self) {
-        for account in &self.accounts {
-            let count = || account.lock().expect("no client panics").done.len();
-            let before = count();
-            wait::until("more writes", || count() >= before + 20);
-        }
+    /// How many writes of one client are done.
+    pub fn count(&self, index: usize) -> usize {
+        self.accounts[index].lock().expect("no client panics").done.len()
     }
 
-    fn summary(&self) -> String {
-        let lines = self.accounts.iter().map(|account| {
-            let account = account.lock().expect("no client panics");
-            format!("{} writes done; {:?}", account.done.len(), account.trouble)
-        });
-        lines.collect::<Vec<_>>().join("\n")
+    /// Waits until each client has had some more writes done: whatever was changed a moment ago, writes go on.
+    pub fn wait_for_more(&self) {
+        for (index, account) in self.accounts.iter().enumerate() {
+            let enough = self.count(index) + 20;
+            wait::for_success("more writes", || {
+                let account = account.lock().expect("no client panics");
+                (account.done.len() >= enough).then_some(()).ok_or_else(|| format!("{:?}", account.trouble))
+            });
+        }
     }
 }
 
 /// The figures of a run.
-pub(crate) fn figures(accounts: &[Account]) -> String {
+pub fn figures(accounts: &[Account]) -> String {
     let done: usize = accounts.iter().map(|account| account.done.len()).sum();
     let gap = accounts.iter().map(|account| account.gap).max().unwrap_or_default();
     let unanswered: usize = accounts.iter().map(|account| account.unanswered.len()).sum();

@@ -1,0 +1,88 @@
+//! What servers, sentinels and proxies have in common: a process with a port, a folder and a log.
+
+use std::fs::File;
+use std::process::{Child, Command, ExitStatus, Stdio};
+
+use core_types::Frame;
+use tempfile::TempDir;
+
+use crate::{ask, wait};
+
+/// A program that listens on a port. It ends when this is dropped, and shows its log if the test has failed.
+#[derive(Debug)]
+pub(crate) struct Process {
+    pub(crate) port: u16,
+    pub(crate) child: Child,
+    pub(crate) dir: TempDir,
+}
+
+impl Process {
+    /// Starts a program that was told to use this port and this folder.
+    pub(crate) fn spawn(command: Command, port: u16, dir: TempDir) -> Process {
+        Process { port, child: spawn(command, &dir), dir }
+    }
+
+    /// Kills it, and starts another in its place.
+    pub(crate) fn respawn(&mut self, command: Command) {
+        self.kill();
+        self.child = spawn(command, &self.dir);
+    }
+
+    /// Waits until it has loaded its files and answers, be it with an error.
+    ///
+    /// # Errors
+    /// If it ends instead.
+    pub(crate) fn wait_for_answer(&mut self) -> Result<(), ExitStatus> {
+        wait::find("the start of a program", || match self.status() {
+            Some(status) => Some(Err(status)),
+            None => match ask(self.port, "PING")? {
+                Frame::Error(text) if text.starts_with("LOADING") => None,
+                _ => Some(Ok(())),
+            },
+        })
+    }
+
+    /// How it has ended; `None` while it runs.
+    pub(crate) fn status(&mut self) -> Option<ExitStatus> {
+        self.child.try_wait().expect("it is our child")
+    }
+
+    pub(crate) fn log(&self) -> String {
+        String::from_utf8_lossy(&std::fs::read(self.dir.path().join("log")).unwrap_or_default()).into_owned()
+    }
+
+    pub(crate) fn kill(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.kill();
+        if std::thread::panicking() {
+            eprintln!("--- log of the program on port {} ---\n{}", self.port, self.log());
+        }
+    }
+}
+
+fn spawn(mut command: Command, dir: &TempDir) -> Child {
+    #[cfg(unix)]
+    allow_many_files();
+    let log = File::options().create(true).append(true).open(dir.path().join("log")).expect("a log file");
+    // The pipe ends with the tests, however they end, and our programs end with it.
+    command.env("HA_EXIT_WITH_PARENT", "1").stdin(Stdio::piped());
+    command.stdout(log.try_clone().expect("a second handle")).stderr(log);
+    command.spawn().expect("the program runs")
+}
+
+/// Tests that run at the same time share one limit on open files, and on macOS it begins at 256.
+#[cfg(unix)]
+fn allow_many_files() {
+    use rustix::process::{Resource, getrlimit, setrlimit};
+
+    let mut limit = getrlimit(Resource::Nofile);
+    let wanted = limit.maximum.unwrap_or(u64::MAX).min(4096);
+    limit.current = limit.current.map(|current| current.max(wanted));
+    setrlimit(Resource::Nofile, limit).expect("a soft limit may rise up to the hard one");
+}

@@ -1,0 +1,77 @@
+//! A real Redis as the master of ours, and as its replica.
+
+use core_types::Frame;
+use system::topology::each_pair;
+use system::{Kind, Server, data, redis_or_skip, wait, with_redis};
+
+use Kind::{Ours, Redis};
+
+/// A replica is synchronised while more is written. Without a disk the snapshot has an EOF delimiter, with one its length.
+fn follows(master: Kind, diskless: &str, replica: Kind, replica_flags: &[&str]) {
+    let master = Server::start(master, &["--repl-diskless-sync", diskless]);
+    let replica =
+        data::write_around(&master, 10_000, || Server::start_replica(replica, &master, replica_flags));
+    data::write(&mut master.client(), 3, 400);
+    data::assert_copy(&master, &replica, 20_000);
+}
+
+#[test]
+fn a_real_master_sends_either_kind_of_payload() {
+    with_redis(|| ["yes", "no"].into_iter().for_each(|diskless| follows(Redis, diskless, Ours, &[])));
+}
+
+#[test]
+fn a_real_replica_gets_either_kind_of_payload() {
+    with_redis(|| ["yes", "no"].into_iter().for_each(|diskless| follows(Ours, diskless, Redis, &[])));
+}
+
+#[test]
+fn a_real_replica_loads_from_the_socket() {
+    with_redis(|| follows(Ours, "yes", Redis, &["--repl-diskless-load", "swapdb"]));
+}
+
+#[test]
+fn wrong_masterauth_is_logged_and_heals() {
+    each_pair(|master, replica| {
+        let master = Server::start(master, &["--requirepass", "secret"]);
+        master.client().run_all(["AUTH secret", "SET k v"].map(String::from));
+        let replica = Server::start(replica, &["--replicaof", "127.0.0.1", &master.port_text()]);
+        replica.wait_for_log("NOAUTH Authentication required");
+        replica.configure("masterauth", "wrong");
+        let tries = || replica.log().matches("Unable to AUTH to MASTER: -WRONGPASS").count();
+        wait::until("a second attempt", || tries() >= 2);
+        assert_eq!(replica.info("master_link_status"), "down");
+        replica.configure("masterauth", "secret");
+        replica.wait_for_link();
+        assert_eq!(replica.text("GET k"), "v");
+    });
+}
+
+#[test]
+fn a_stream_with_transactions_and_select_is_applied() {
+    let Some(master) = redis_or_skip(&[]) else { return };
+    let replica = Server::start_replica(Ours, &master, &[]);
+    let mut client = master.client();
+    for command in [
+        "MULTI",
+        "SET a 1",
+        "SELECT 3",
+        "SET b 2",
+        "EXEC",
+        "INCRBYFLOAT f 1.5",
+        "SET c 3 EX 1000",
+        "EXPIRE b 500",
+        "GETEX c PERSIST",
+        "MOVE b 4",
+        "SELECT 4",
+        "RENAME b d",
+        "COPY d e",
+        "SWAPDB 0 1",
+        "SET gone x",
+        "UNLINK gone",
+    ] {
+        let reply = client.run(command);
+        assert!(!matches!(reply, Frame::Error(_)), "{command}: {reply:?}");
+    }
+    data::assert_copy(&master, &replica, 5);
+}
