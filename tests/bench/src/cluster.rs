@@ -1,32 +1,22 @@
 //! Clusters of three masters: what they serve together, and how many slots move in a second.
 
 use std::fmt::Write;
-use std::time::Instant;
 
 use clap::Args;
 use core_types::Slot;
 use solution_6::key_slot;
-use system::cluster::run as run_program;
-use system::{Cluster, Kind, Server, ha_cli, redis_tool};
+use system::cluster::try_manage;
+use system::wait::now;
+use system::{Cluster, Server, ha_cli, redis_tool};
 
 use crate::load;
-use crate::measure::{Measurement, Plan, measure_at, median};
+use crate::measure::{KINDS, Traffic, in_turn, measure, median};
 use crate::report::{self, Row};
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
-    /// Numbers of commands to send at once.
-    #[arg(short = 'P', long, value_delimiter = ',', default_value = "1,16")]
-    pipelines: Vec<u32>,
-    /// Connections.
-    #[arg(short = 'c', long, default_value_t = 50)]
-    clients: u32,
-    /// Requests in one round without pipelining; five times as many with.
-    #[arg(short = 'n', long, default_value_t = 100_000)]
-    requests: u64,
-    /// Rounds. The medians are shown.
-    #[arg(long, default_value_t = 5)]
-    rounds: usize,
+    #[command(flatten)]
+    traffic: Traffic,
     /// Keys in the cluster while slots move.
     #[arg(long, default_value_t = 100_000)]
     keys: u64,
@@ -37,49 +27,29 @@ pub(crate) struct Options {
 
 /// Both comparisons.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
-    let clusters = [Kind::Redis, Kind::Ours].map(|kind| Cluster::masters(&[kind; 3], &[]));
+    let clusters = KINDS.map(|kind| Cluster::masters(&[kind; 3], &[]));
     let served = serve(options, &clusters)?;
     let moved = reshard(options, &clusters)?;
     Ok(format!("{served}\n\n{moved}"))
 }
 
-fn serve(options: &Options, [redis, ours]: &[Cluster; 2]) -> Result<String, String> {
+fn serve(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String> {
     let mut rows = Vec::new();
-    for &pipeline in &options.pipelines {
+    for &pipeline in &options.traffic.pipelines {
         for test in ["set", "get"] {
-            let requests = if pipeline > 1 { options.requests * 5 } else { options.requests };
-            let flags = [
-                "--cluster",
-                "-P",
-                &pipeline.to_string(),
-                "-c",
-                &options.clients.to_string(),
-                "-n",
-                &requests.to_string(),
-                "-r",
-                "100000",
-                "-t",
-                test,
-            ];
-            let plan = Plan { flags: flags.map(str::to_owned).into(), requests };
-            let (mut of_redis, mut of_ours) = (Vec::new(), Vec::new());
-            for round in 0..options.rounds.max(1) {
-                let mut turns = [(redis, &mut of_redis), (ours, &mut of_ours)];
-                if round % 2 == 1 {
-                    turns.reverse();
-                }
-                for (cluster, measured) in turns {
-                    let pids: Vec<u32> = cluster.servers.iter().map(Server::pid).collect();
-                    measured.push(measure_at(cluster.servers[0].port(), &pids, &plan)?);
-                }
-            }
-            let redis = Measurement::median(&of_redis);
-            let row = Row { test: test.to_owned(), pipeline, redis, ours: Measurement::median(&of_ours) };
-            eprintln!("{}", row.progress());
-            rows.push(row);
+            let requests = options.traffic.requests(pipeline, 5);
+            let plan = options.traffic.plan(pipeline, requests, &format!("--cluster -r 100000 -t {test}"));
+            let found = in_turn(options.traffic.rounds, clusters.each_ref(), |cluster| {
+                let pids: Vec<u32> = cluster.servers.iter().map(Server::pid).collect();
+                measure(cluster.servers[0].port(), &pids, &plan)
+            })?;
+            rows.push(Row::new(test, pipeline, found));
         }
     }
-    let how = format!("three masters, {} clients, medians of {} rounds", options.clients, options.rounds);
+    let how = format!(
+        "three masters, {} clients, medians of {} rounds",
+        options.traffic.clients, options.traffic.rounds
+    );
     Ok(report::table(&rows, &how, "redis"))
 }
 
@@ -89,32 +59,17 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
     let mut text = format!(
         "slots moved in a second: {} slots there and back, {} keys in the cluster, medians of {} rounds\n\n\
          | servers | redis-cli | ha-cli | ratio |\n|---------|----------:|-------:|------:|\n",
-        options.slots, options.keys, options.rounds
+        options.slots, options.keys, options.traffic.rounds
     );
     for (cluster, name) in clusters.iter().zip(["redis", "ours"]) {
         fill(cluster, options.keys);
         let [mut by_redis, mut by_ours] = [Vec::new(), Vec::new()];
-        for _ in 0..options.rounds.max(1) {
+        for _ in 0..options.traffic.rounds.max(1) {
             for (program, found) in [(&redis_cli, &mut by_redis), (&ha_cli(), &mut by_ours)] {
                 for (from, to) in [(0, 1), (1, 0)] {
-                    let [place, from, to] = [cluster.place(0), cluster.id(from), cluster.id(to)];
-                    let slots = options.slots.to_string();
+                    let reshard = cluster.reshard(from, to, options.slots);
                     let begin = now();
-                    let (output, well) = run_program(
-                        program,
-                        &[
-                            "--cluster",
-                            "reshard",
-                            &place,
-                            "--cluster-from",
-                            &from,
-                            "--cluster-to",
-                            &to,
-                            "--cluster-slots",
-                            &slots,
-                            "--cluster-yes",
-                        ],
-                    );
+                    let (output, well) = try_manage(program, &reshard);
                     if !well {
                         return Err(format!("{} fails:\n{output}", program.display()));
                     }
@@ -124,15 +79,10 @@ fn reshard(options: &Options, clusters: &[Cluster; 2]) -> Result<String, String>
                 }
             }
         }
-        let [redis, ours] = [by_redis, by_ours].map(|found| median(found).unwrap_or_default());
+        let [redis, ours] = [by_redis, by_ours].map(|found| median(&found, |rate| *rate));
         let _ = writeln!(text, "| {name:<7} | {redis:>9.0} | {ours:>6.0} | {:>5.2} |", ours / redis);
     }
     Ok(text + "\nRatios above 1.00 are in favour of ha-cli.")
-}
-
-#[expect(clippy::disallowed_methods, reason = "real processes live in real time")]
-fn now() -> Instant {
-    Instant::now()
 }
 
 /// As many keys as wished, each where it belongs.
@@ -148,6 +98,6 @@ fn fill(cluster: &Cluster, keys: u64) {
             slot > (share * index as f64 - 1.0).round() && slot <= (share * (index + 1) as f64 - 1.0).round()
         };
         let set = |name| vec![b"SET".to_vec(), name, vec![b'x'; 32]];
-        load::run(server, &mut names().filter(lives_here).map(set));
+        load::run(server, names().filter(lives_here).map(set));
     }
 }

@@ -7,10 +7,12 @@
 
 use clap::Args;
 use core_types::Frame;
-use solution_6::key_slot;
-use system::{Client, Cluster, Kind, Server, wait};
 
-use crate::failovers::{in_turn, now};
+use system::cluster::list_of;
+use system::reply::ok;
+use system::{Cluster, Kind, Server, ask, wait};
+
+use crate::failovers;
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -29,7 +31,7 @@ const MASTERS: usize = 3;
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let settings =
         format!("{MASTERS} masters with a replica each, cluster-node-timeout {} ms", options.node_timeout);
-    in_turn(options.rounds, &settings, |kind| fail_over(kind, options))
+    failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))
 }
 
 /// One failover, in milliseconds.
@@ -37,17 +39,13 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let timeout = options.node_timeout.to_string();
     let kinds = [kind; MASTERS];
     let mut cluster = Cluster::with_replicas(&kinds, &kinds, &["--cluster-node-timeout", &timeout]);
-    // The first master has the first share of the slots.
-    let share = 16384 / MASTERS as u16;
-    let key =
-        (0..).map(|number| format!("key:{number}")).find(|key| key_slot(key.as_bytes()).number() < share);
-    let key = key.expect("some key is in the first third");
+    let key = list_of(0);
     if !matches!(set(cluster.servers[0].port(), &key), Some(Frame::Simple(_))) {
         return Err(format!("the first master does not take {key}"));
     }
     let dead = cluster.servers[0].port();
     let survivors: Vec<u16> = cluster.servers[1..].iter().map(Server::port).collect();
-    let killed = now();
+    let killed = wait::now();
     cluster.servers[0].kill();
     let written = wait::find_within(wait::PATIENCE, || {
         survivors.iter().any(|port| write(*port, &key, dead)).then(|| killed.elapsed())
@@ -65,9 +63,7 @@ fn write(port: u16, key: &str, dead: u16) -> bool {
         Some(Frame::Simple(text)) => text == "OK",
         Some(Frame::Error(text)) => {
             let named = text.strip_prefix("MOVED ").and_then(|moved| moved.rsplit_once(':')?.1.parse().ok());
-            named.is_some_and(|named: u16| {
-                named != dead && set(named, key) == Some(Frame::Simple("OK".into()))
-            })
+            named.is_some_and(|named: u16| named != dead && set(named, key) == Some(ok()))
         }
         _ => false,
     }
@@ -75,5 +71,5 @@ fn write(port: u16, key: &str, dead: u16) -> bool {
 
 /// `None`: nobody answers.
 fn set(port: u16, key: &str) -> Option<Frame> {
-    Client::connect(port).ok()?.try_call(&["SET", key, "1"]).ok()
+    ask(port, &format!("SET {key} 1"))
 }

@@ -10,10 +10,10 @@ const AT_ONCE: usize = 1000;
 ///
 /// # Panics
 /// If one of them is refused.
-pub(crate) fn run(server: &Server, commands: &mut dyn Iterator<Item = Vec<Vec<u8>>>) {
+pub(crate) fn run(server: &Server, mut commands: impl Iterator<Item = Vec<Vec<u8>>>) {
     let mut client = server.client();
     loop {
-        let part: Vec<_> = commands.take(AT_ONCE).collect();
+        let part: Vec<_> = commands.by_ref().take(AT_ONCE).collect();
         if part.is_empty() {
             return;
         }
@@ -30,23 +30,18 @@ pub(crate) fn each(prefix: &str, number: u64, digits: usize) -> Vec<u8> {
 
 /// `count` keys of 16 bytes, each a string of 32.
 pub(crate) fn strings(server: &Server, count: u64) {
-    run(
-        server,
-        &mut (0..count)
-            .map(|number| vec![b"SET".to_vec(), each("key:", number, 12), each("value:", number, 26)]),
-    );
+    let set = |number| vec![b"SET".to_vec(), each("key:", number, 12), each("value:", number, 26)];
+    run(server, (0..count).map(set));
 }
 
 /// `count` hashes of ten small fields.
 pub(crate) fn hashes(server: &Server, count: u64) {
-    run(
-        server,
-        &mut (0..count).map(|number| {
-            let mut words = vec![b"HSET".to_vec(), each("hash:", number, 11)];
-            for field in 0..10 {
-                words.extend([each("field", field, 2), each("value:", number * 10 + field, 7)]);
-            }
-            words
-        }),
-    );
+    let set = |number| {
+        let mut words = vec![b"HSET".to_vec(), each("hash:", number, 11)];
+        for field in 0..10 {
+            words.extend([each("field", field, 2), each("value:", number * 10 + field, 7)]);
+        }
+        words
+    };
+    run(server, (0..count).map(set));
 }

@@ -8,10 +8,10 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use clap::Args;
-use system::{Kind, Server, wait};
+use system::{Server, wait};
 
 use crate::load;
-use crate::measure::{median, resident};
+use crate::measure::{KINDS, in_turn, median, resident};
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -42,20 +42,15 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     text += "| data set | keys      | when    | redis MiB | ours MiB | ratio |\n";
     text += "|----------|----------:|---------|----------:|---------:|------:|\n";
     for (name, load, count) in sets {
-        // At once and later, Redis and ours.
-        let mut found: [[Vec<f64>; 2]; 2] = Default::default();
-        for round in 0..options.rounds.max(1) {
-            for turn in 0..2 {
-                let side = (round + turn) % 2;
-                let server = Server::start([Kind::Redis, Kind::Ours][side], &[]);
-                load(&server, count);
-                found[0][side].push(mebibytes(&server)?);
-                idle(&server);
-                found[1][side].push(mebibytes(&server)?);
-            }
-        }
-        for (when, sides) in ["at once", "later"].into_iter().zip(found) {
-            let [redis, ours] = sides.map(|values| median(values).unwrap_or_default());
+        let found = in_turn(options.rounds, KINDS, |kind| {
+            let server = Server::start(kind, &[]);
+            load(&server, count);
+            let at_once = resident(server.pid())?;
+            idle(&server);
+            Ok([at_once, resident(server.pid())?])
+        })?;
+        for (nth, when) in ["at once", "later"].into_iter().enumerate() {
+            let [redis, ours] = found.each_ref().map(|runs| median(runs, |run| run[nth]));
             let ratio = ours / redis;
             eprintln!("{name} {when}: {ratio:.2}");
             let _ = writeln!(
@@ -65,11 +60,6 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
         }
     }
     Ok(text + "\nRatios below 1.00 are in favour of ha-server.")
-}
-
-fn mebibytes(server: &Server) -> Result<f64, String> {
-    let bytes = resident(server.pid()).ok_or("this system does not tell resident memory")?;
-    Ok(bytes as f64 / f64::from(1 << 20))
 }
 
 /// Lets a moment pass with hardly anything to do.

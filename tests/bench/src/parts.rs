@@ -7,10 +7,10 @@ use std::fs;
 use std::path::PathBuf;
 
 use clap::Args;
-use system::{Kind, Server, wait};
+use system::{Kind, Server};
 
 use crate::load;
-use crate::measure::median;
+use crate::measure::{KINDS, median};
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -31,35 +31,25 @@ pub(crate) struct Options {
     date: Option<String>,
 }
 
-/// Milliseconds, in the order in which the parts follow each other.
-struct Parts {
-    /// Until the first byte of the snapshot.
-    asking: f64,
-    /// The snapshot is made, sent and received; ours is loaded meanwhile.
-    transfer: f64,
-    /// The old data are dropped, or put aside.
-    flush: f64,
-    /// What was received is loaded, as far as it has not been already.
-    load: f64,
-}
+/// Milliseconds, in the order in which the parts follow each other:
+///
+/// 1. asking: until the first byte of the snapshot;
+/// 2. transfer: the snapshot is made, sent and received; ours is loaded meanwhile;
+/// 3. flush: the old data are dropped, or put aside;
+/// 4. load: what was received is loaded, as far as it has not been already.
+type Parts = [f64; 4];
 
 /// Takes some synchronisations apart and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let mut rows = Vec::new();
     for &keys in &options.keys {
-        for kind in [Kind::Redis, Kind::Ours] {
+        for kind in KINDS {
             let master = Server::start(kind, &[]);
             load::strings(&master, keys);
             let found: Result<Vec<Parts>, String> =
                 (0..options.rounds.max(1)).map(|_| measure(&master, kind, keys)).collect();
             let found = found?;
-            let of = |part: fn(&Parts) -> f64| median(found.iter().map(part).collect()).unwrap_or_default();
-            let parts = [
-                of(|parts| parts.asking),
-                of(|parts| parts.transfer),
-                of(|parts| parts.flush),
-                of(|parts| parts.load),
-            ];
+            let parts = [0, 1, 2, 3].map(|part| median(&found, |parts| parts[part]));
             let name = if kind == Kind::Redis { "redis-server" } else { "ha-server" };
             rows.push((keys, name, parts));
         }
@@ -82,7 +72,7 @@ fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts, String> {
     let replica = Server::start(kind, &[]);
     load::strings(&replica, keys);
     replica.run(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
-    wait::until("the end of the synchronisation", || replica.log().contains("Finished with success"));
+    replica.wait_for_log("Finished with success");
     let log = replica.log();
     let at = |text: &str| {
         let line = log.lines().find(|line| line.contains(text));
@@ -96,12 +86,7 @@ fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Parts, String> {
         _ => (at("Swapping active DB")?, at("Swapping active DB")?),
     };
     let done = at("Finished with success")?;
-    Ok(Parts {
-        asking: begun - asked,
-        transfer: flushing - begun,
-        flush: loading - flushing,
-        load: done - loading,
-    })
+    Ok([begun - asked, flushing - begun, loading - flushing, done - loading])
 }
 
 /// Milliseconds since midnight, from a line of a log: `123:S 22 Nov 2026 01:25:52.741 * …`.
@@ -114,7 +99,7 @@ fn time_of(line: &str) -> Option<f64> {
 }
 
 /// The file that the book's press reads for `{{#table measured/NAME}}`.
-fn json(options: &Options, rows: &[(u64, &str, [f64; 4])], machine: &str, date: &str) -> String {
+fn json(options: &Options, rows: &[(u64, &str, Parts)], machine: &str, date: &str) -> String {
     let rows: Vec<String> = rows
         .iter()
         .map(|(keys, name, parts)| {

@@ -19,10 +19,10 @@ pub(crate) fn prepare(server: &Server, test: &str, requests: u64, keys: u64, siz
         "hset" => ("HSET", "myhash", 0),
         "zadd" => ("ZADD", "myzset", 0),
         "zpopmin" => ("ZADD", "myzset", requests),
-        "get" => return run(server, &mut (0..keys.max(1)).map(|number| set(number, keys, size))),
+        "get" => return run(server, (0..keys.max(1)).map(|number| set(number, keys, size))),
         _ => return,
     };
-    run(server, &mut std::iter::once(vec![b"DEL".to_vec(), key.into()]));
+    run(server, std::iter::once(vec![b"DEL".to_vec(), key.into()]));
     let fill = (0..count).step_by(AT_ONCE as usize).map(|first| {
         let mut words = vec![command.as_bytes().to_vec(), key.as_bytes().to_vec()];
         for number in first..(first + AT_ONCE).min(count) {
@@ -34,7 +34,7 @@ pub(crate) fn prepare(server: &Server, test: &str, requests: u64, keys: u64, siz
         }
         words
     });
-    run(server, &mut { fill });
+    run(server, fill);
 }
 
 /// The key as `redis-benchmark` names it; without `-r` it leaves its pattern as it is.

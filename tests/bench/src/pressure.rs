@@ -7,13 +7,15 @@
 use std::fmt::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{park_timeout, scope};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::Args;
 use core_types::Frame;
+use system::wait::now;
 use system::{Client, Kind, Server};
 
-use crate::measure::{cpu_time_nanos, median};
+use crate::measure::{KINDS, cpu_time_nanos, median};
+use crate::report;
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -52,17 +54,16 @@ impl Seen {
     }
 
     fn usual(&self) -> f64 {
-        median(self.size.clone()).unwrap_or_default()
+        median(&self.size, |size| *size)
     }
 }
 
 /// Puts both servers under pressure and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
-    let kinds = [Kind::Redis, Kind::Ours];
-    let servers = kinds.map(|kind| Server::start(kind, &[]));
+    let servers = KINDS.map(|kind| Server::start(kind, &[]));
     let expiring = at_once(servers.each_ref(), |server| options.expire(server))?;
     drop(servers);
-    let trees = kinds.map(|kind| options.small_replica(kind));
+    let trees = KINDS.map(|kind| options.small_replica(kind));
     let replicas = at_once(trees.each_ref(), |(master, replica)| options.overflow(master, replica))?;
     Ok(options.table(&expiring, &replicas))
 }
@@ -93,10 +94,7 @@ impl Options {
         let policy = ["--maxmemory-policy", "allkeys-lru"];
         let master = Server::start(kind, &[&policy[..], &["--maxmemory", &memory(1)]].concat());
         let own = ["--replica-ignore-maxmemory", "no", "--maxmemory", &memory(10)];
-        let port = master.port_text();
-        let replica =
-            Server::start(kind, &[&policy[..], &own, &["--replicaof", "127.0.0.1", &port]].concat());
-        replica.wait_for_link();
+        let replica = Server::start_replica(kind, &master, &[&policy[..], &own].concat());
         (master, replica)
     }
 
@@ -169,12 +167,9 @@ impl Options {
 
     fn table(&self, expiring: &[Seen; 2], replicas: &[Seen; 2]) -> String {
         let mut text = format!("{} keys a second, for {} seconds\n\n", self.rate, self.seconds);
-        text += "| what                                    |    redis |     ours | ratio |\n";
-        text += "|-----------------------------------------|---------:|---------:|------:|\n";
-        let mut line = |what: &str, seen: &[Seen; 2], value: fn(&Seen) -> f64| {
-            let [redis, ours] = seen.each_ref().map(value);
-            let _ = writeln!(text, "| {what:<39} | {redis:>8.1} | {ours:>8.1} | {:>5.2} |", ours / redis);
-        };
+        let mut rows = Vec::new();
+        let mut line =
+            |what, seen: &[Seen; 2], value: fn(&Seen) -> f64| rows.push((what, seen.each_ref().map(value)));
         line("keys that live for 1 s: thousands/s", expiring, |seen| seen.written);
         line("… thousands in memory", expiring, |seen| seen.usual() / 1e3);
         line("… at most", expiring, |seen| seen.most() / 1e3);
@@ -185,6 +180,7 @@ impl Options {
         line("… at most", replicas, |seen| seen.most() / 1048576.0);
         line("… slowest reply, ms", replicas, |seen| seen.slowest);
         line("… seconds of CPU time", replicas, |seen| seen.cpu);
+        text += &report::pairs(&rows, 1);
         let _ = write!(text, "\nThe replicas may use {:.1} MiB each.", self.master_memory as f64 / 10.0);
         text
     }
@@ -212,9 +208,4 @@ fn slowest_reply(server: &Server, done: &AtomicBool) -> f64 {
 fn waited_nanos(path: &str) -> u64 {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     text.split(' ').nth(1).and_then(|nanos| nanos.parse().ok()).unwrap_or_default()
-}
-
-#[expect(clippy::disallowed_methods, reason = "real processes live in real time")]
-fn now() -> Instant {
-    Instant::now()
 }

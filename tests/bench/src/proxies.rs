@@ -3,34 +3,24 @@
 use clap::Args;
 use system::{Kind, Proxy, ProxyKind, Server, redis_tool};
 
-use crate::measure::{Measurement, Plan, measure_at};
+use crate::measure::{Traffic, in_turn, measure};
 use crate::report::{self, Row};
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
-    /// Numbers of commands to send at once.
-    #[arg(short = 'P', long, value_delimiter = ',', default_value = "1,16")]
-    pipelines: Vec<u32>,
-    /// Connections.
-    #[arg(short = 'c', long, default_value_t = 50)]
-    clients: u32,
-    /// Requests in one round without pipelining; five times as many with.
-    #[arg(short = 'n', long, default_value_t = 100_000)]
-    requests: u64,
-    /// Rounds. The medians are shown.
-    #[arg(long, default_value_t = 5)]
-    rounds: usize,
+    #[command(flatten)]
+    traffic: Traffic,
     /// The servers behind are real ones, not ours.
     #[arg(long)]
     with_redis: bool,
 }
 
-/// What is asked: a name, and the command.
-const TESTS: [(&str, &[&str]); 4] = [
-    ("get", &["GET", "key:__rand_int__"]),
-    ("set", &["SET", "key:__rand_int__", "xxx"]),
-    ("mget_10", &["MGET"]),
-    ("mset_10", &["MSET"]),
+/// What is asked: a name, the command, its words for one key, and for how many keys.
+const TESTS: [(&str, &str, &str, usize); 4] = [
+    ("get", "GET", " key:__rand_int__", 1),
+    ("set", "SET", " key:__rand_int__ xxx", 1),
+    ("mget_10", "MGET", " key:__rand_int__", 10),
+    ("mset_10", "MSET", " key:__rand_int__ xxx", 10),
 ];
 
 /// Runs every test through both proxies and returns the table.
@@ -44,51 +34,23 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     let twemproxy = Proxy::start(ProxyKind::Twemproxy, &[], &ports);
     let ours = Proxy::start(ProxyKind::Ours, &[], &ports);
     let mut rows = Vec::new();
-    for &pipeline in &options.pipelines {
-        for (test, command) in TESTS {
-            let plan = options.plan(test, command, pipeline);
-            let (mut of_twemproxy, mut of_ours) = (Vec::new(), Vec::new());
-            for round in 0..options.rounds.max(1) {
-                let mut turns = [(&twemproxy, &mut of_twemproxy), (&ours, &mut of_ours)];
-                // The first turn of a round may meet a machine that is still busy with the last one.
-                if round % 2 == 1 {
-                    turns.reverse();
-                }
-                for (proxy, measured) in turns {
-                    measured.push(measure_at(proxy.port(), &[proxy.pid()], &plan)?);
-                }
-            }
-            let redis = Measurement::median(&of_twemproxy);
-            let row = Row { test: test.to_owned(), pipeline, redis, ours: Measurement::median(&of_ours) };
-            eprintln!("{}", row.progress());
-            rows.push(row);
+    for &pipeline in &options.traffic.pipelines {
+        for (test, command, words, keys) in TESTS {
+            let requests = options.traffic.requests(pipeline, 5) / if keys > 1 { 5 } else { 1 };
+            let plan = options.traffic.plan(
+                pipeline,
+                requests,
+                &format!("-r 100000 {command}{}", words.repeat(keys)),
+            );
+            let found = in_turn(options.traffic.rounds, [&twemproxy, &ours], |proxy| {
+                measure(proxy.port(), &[proxy.pid()], &plan)
+            })?;
+            rows.push(Row::new(test, pipeline, found));
         }
     }
-    let how = format!("{} clients, three servers, medians of {} rounds", options.clients, options.rounds);
+    let how = format!(
+        "{} clients, three servers, medians of {} rounds",
+        options.traffic.clients, options.traffic.rounds
+    );
     Ok(report::table(&rows, &how, "twemp"))
-}
-
-impl Options {
-    fn plan(&self, test: &str, command: &[&str], pipeline: u32) -> Plan {
-        let many = test.ends_with("_10");
-        let requests = if pipeline > 1 { self.requests * 5 } else { self.requests };
-        let requests = if many { requests / 5 } else { requests };
-        let mut flags: Vec<String> = [
-            ("-P", pipeline.to_string()),
-            ("-c", self.clients.to_string()),
-            ("-n", requests.to_string()),
-            ("-r", "100000".to_owned()),
-        ]
-        .into_iter()
-        .flat_map(|(flag, value)| [flag.to_owned(), value])
-        .collect();
-        flags.extend(command.iter().map(|&word| word.to_owned()));
-        if many {
-            for _ in 0..10 {
-                flags.push("key:__rand_int__".to_owned());
-                flags.extend((command[0] == "MSET").then(|| "xxx".to_owned()));
-            }
-        }
-        Plan { flags, requests }
-    }
 }

@@ -10,7 +10,7 @@ use clap::Args;
 use system::{Kind, Server, raw_replica};
 
 use crate::load;
-use crate::measure::{cpu_time_nanos, median, resident};
+use crate::measure::{KINDS, cpu_time_nanos, in_turn, median, resident};
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -27,8 +27,6 @@ pub(crate) struct Options {
     #[arg(long, default_value_t = 5)]
     rounds: usize,
 }
-
-const MEBIBYTE: f64 = (1 << 20) as f64;
 
 /// What one master showed.
 struct Seen {
@@ -50,20 +48,11 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     // For each number of replicas: Redis's memory in the end, and ours.
     let mut ends: Vec<(u16, [f64; 2])> = Vec::new();
     for &replicas in &options.replicas {
-        let mut found = [Vec::new(), Vec::new()];
-        for round in 0..options.rounds.max(1) {
-            for turn in 0..2 {
-                let side = (round + turn) % 2;
-                found[side].push(measure(options, [Kind::Redis, Kind::Ours][side], replicas)?);
-            }
-        }
-        let [redis, ours] = found.map(|seen| {
-            let of = |value: fn(&Seen) -> f64| median(seen.iter().map(value).collect()).unwrap_or_default();
-            Seen {
-                before: of(|seen| seen.before),
-                after: of(|seen| seen.after),
-                micros: of(|seen| seen.micros),
-            }
+        let found = in_turn(options.rounds, KINDS, |kind| measure(options, kind, replicas))?;
+        let [redis, ours] = found.map(|runs| Seen {
+            before: median(&runs, |seen| seen.before),
+            after: median(&runs, |seen| seen.after),
+            micros: median(&runs, |seen| seen.micros),
         });
         eprintln!("{replicas} replicas: {:.1} MiB, redis {:.1} MiB", ours.after, redis.after);
         let _ = write!(text, "| {replicas:>8} ");
@@ -95,19 +84,16 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
 fn measure(options: &Options, kind: Kind, replicas: u16) -> Result<Seen, String> {
     let master = Server::start(kind, &["--client-output-buffer-limit", "replica 0 0 0"]);
     let connections: Vec<_> = (1..=replicas).map(|port| raw_replica(&master, port)).collect();
-    let memory = || {
-        let bytes = resident(master.pid()).ok_or("this system does not tell resident memory");
-        Ok::<f64, String>(bytes? as f64 / MEBIBYTE)
-    };
+
     let cpu = || cpu_time_nanos(master.pid()).ok_or("this system does not tell the CPU time of a process");
-    let (before, cpu_before) = (memory()?, cpu()?);
+    let (before, cpu_before) = (resident(master.pid())?, cpu()?);
     let count = (options.stream << 20) / (options.size as u64 + 40);
     let value = vec![b'x'; options.size];
     load::run(
         &master,
-        &mut (0..count).map(|nth| vec![b"SET".to_vec(), load::each("key:", nth % 100, 12), value.clone()]),
+        (0..count).map(|nth| vec![b"SET".to_vec(), load::each("key:", nth % 100, 12), value.clone()]),
     );
-    let (after, cpu_after) = (memory()?, cpu()?);
+    let (after, cpu_after) = (resident(master.pid())?, cpu()?);
     let attached = master.info("connected_slaves");
     if attached != replicas.to_string() {
         return Err(format!("{attached} of {replicas} replicas are still attached:\n{}", master.log()));

@@ -4,13 +4,21 @@ use crate::measure::Measurement;
 
 /// One test with both servers.
 pub(crate) struct Row {
-    pub(crate) test: String,
-    pub(crate) pipeline: u32,
-    pub(crate) redis: Measurement,
-    pub(crate) ours: Measurement,
+    test: String,
+    pipeline: u32,
+    redis: Measurement,
+    ours: Measurement,
 }
 
 impl Row {
+    /// The medians of both sides' rounds. It prints a short line, since the rest still runs.
+    pub(crate) fn new(test: &str, pipeline: u32, found: [Vec<Measurement>; 2]) -> Row {
+        let [redis, ours] = found.map(|runs| Measurement::median(&runs));
+        let row = Row { test: test.to_owned(), pipeline, redis, ours };
+        eprintln!("{test} -P {pipeline}: {:.2}", row.speed());
+        row
+    }
+
     /// Ours by Redis's; above 1 we are faster.
     fn speed(&self) -> f64 {
         self.ours.requests_per_second / self.redis.requests_per_second
@@ -19,11 +27,6 @@ impl Row {
     /// Redis's by ours; above 1 we need less.
     fn thrift(&self) -> Option<f64> {
         Some(self.redis.cpu_micros? / self.ours.cpu_micros?)
-    }
-
-    /// A short line while the rest still runs.
-    pub(crate) fn progress(&self) -> String {
-        format!("{} -P {}: {:.2}", self.test, self.pipeline, self.speed())
     }
 }
 
@@ -50,4 +53,19 @@ pub(crate) fn table(rows: &[Row], how: &str, other: &str) -> String {
         );
     }
     text + "\nRatios above 1.00 are in favour of ours."
+}
+
+/// Values of Redis and of ours with their ratio, with so many digits after the point, aligned, in Markdown.
+pub(crate) fn pairs(rows: &[(&str, [f64; 2])], digits: usize) -> String {
+    let width = rows.iter().map(|(what, _)| what.chars().count()).max().unwrap_or_default();
+    let mut text = format!("| {:<width$} |    redis |     ours | ratio |\n", "what");
+    let _ = writeln!(text, "|-{:-<width$}-|---------:|---------:|------:|", "");
+    for (what, [redis, ours]) in rows {
+        let _ = writeln!(
+            text,
+            "| {what:<width$} | {redis:>8.digits$} | {ours:>8.digits$} | {:>5.2} |",
+            ours / redis
+        );
+    }
+    text
 }

@@ -9,10 +9,10 @@ use std::thread::park_timeout;
 use std::time::Duration;
 
 use clap::Args;
-use core_types::Frame;
-use system::{Client, Kind, Sentinel, Server, WATCHED, wait};
+use system::reply::ok;
+use system::{Kind, Sentinel, Server, WATCHED, ask, wait};
 
-use crate::failovers::{in_turn, now};
+use crate::failovers;
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -33,15 +33,13 @@ const PAUSE: Duration = Duration::from_millis(5);
 /// Runs all rounds, and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
     let settings = format!("down-after {} ms", options.down_after);
-    in_turn(options.rounds, &settings, |kind| fail_over(kind, options))
+    failovers::compare(options.rounds, &settings, |kind| fail_over(kind, options))
 }
 
 /// One failover, in milliseconds.
 fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
     let mut master = Server::start(kind, &[]);
-    let of = ["--replicaof", "127.0.0.1", &master.port_text()];
-    let replicas = [(); 2].map(|()| Server::start(kind, &of));
-    replicas.iter().for_each(Server::wait_for_link);
+    let _replicas = [(); 2].map(|()| Server::start_replica(kind, &master, &[]));
     let lines = format!(
         "sentinel monitor {WATCHED} 127.0.0.1 {} 2\nsentinel down-after-milliseconds {WATCHED} {}\n\
          sentinel failover-timeout {WATCHED} {}\n",
@@ -50,19 +48,13 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
         options.failover_timeout
     );
     let sentinels = [(); 3].map(|()| Sentinel::with_lines(kind, &lines));
-    for sentinel in &sentinels {
-        wait::until("all to be found", || {
-            sentinel.master_field("num-other-sentinels") == "2"
-                && sentinel.fields_of("SENTINELS", "flags") == ["sentinel", "sentinel"]
-                && sentinel.fields_of("REPLICAS", "master-link-status") == ["ok", "ok"]
-        });
-    }
+    sentinels.iter().for_each(|sentinel| sentinel.wait_until_it_knows(2, 2));
     let dead = master.port();
-    let killed = now();
+    let killed = wait::now();
     master.kill();
     let written = wait::find_within(wait::PATIENCE, || {
         let port = sentinels.iter().filter_map(Sentinel::master_port).find(|port| *port != dead);
-        let written = port.is_some_and(|port| write(port).is_some());
+        let written = port.is_some_and(|port| ask(port, "SET after 1") == Some(ok()));
         if !written {
             park_timeout(PAUSE);
         }
@@ -73,10 +65,4 @@ fn fail_over(kind: Kind, options: &Options) -> Result<f64, String> {
         format!("nobody takes writes:\n{}", logs.join("\n----\n"))
     })?;
     Ok(written.as_secs_f64() * 1000.0)
-}
-
-/// `None`: it does not take it.
-fn write(port: u16) -> Option<()> {
-    let answer = Client::connect(port).ok()?.try_call(&["SET", "after", "1"]).ok()?;
-    (answer == Frame::Simple("OK".into())).then_some(())
 }

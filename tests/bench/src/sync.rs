@@ -1,17 +1,16 @@
 //! A full synchronisation: how long it takes from `REPLICAOF` until the replica's link is up, and how long
 //! the slowest reply of the master takes meanwhile. Our master with our replica, Redis's with Redis's.
 
-use std::fmt::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{park_timeout, scope};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::Args;
-use core_types::Frame;
-use system::{Kind, Server, wait};
+use system::wait::now;
+use system::{Server, wait};
 
-use crate::load;
-use crate::measure::median;
+use crate::measure::{KINDS, in_turn, median};
+use crate::{load, report};
 
 #[derive(Args, Debug)]
 pub(crate) struct Options {
@@ -35,24 +34,25 @@ struct Sync {
 
 /// Synchronises a fresh replica in every round and returns the table.
 pub(crate) fn run(options: &Options) -> Result<String, String> {
-    let masters = [Kind::Redis, Kind::Ours].map(|kind| Server::start(kind, &[]));
+    let masters = KINDS.map(|kind| Server::start(kind, &[]));
     masters.iter().for_each(|master| load::strings(master, options.keys));
-    let mut found = [Vec::new(), Vec::new()];
-    for round in 0..options.rounds.max(1) {
-        for turn in 0..2 {
-            let side = (round + turn) % 2;
-            let kind = [Kind::Redis, Kind::Ours][side];
-            let sync = measure(&masters[side], kind, options.keys)?;
-            eprintln!("{kind:?}: {:.2} s, slowest reply {:.1} ms", sync.seconds, sync.slowest);
-            found[side].push(sync);
-        }
-    }
-    Ok(table(options, &found))
+    let found = in_turn(options.rounds, masters.each_ref(), |master| {
+        let sync = measure(master, options.keys)?;
+        eprintln!("{:?}: {:.2} s, slowest reply {:.1} ms", master.kind(), sync.seconds, sync.slowest);
+        Ok(sync)
+    })?;
+    let medians = |value: fn(&Sync) -> f64| found.each_ref().map(|runs| median(runs, value));
+    let rows = [
+        ("seconds", medians(|sync| sync.seconds)),
+        ("master's slowest reply, ms", medians(|sync| sync.slowest)),
+    ];
+    let title = format!("full sync of {} keys, medians of {} rounds", options.keys, options.rounds);
+    Ok(format!("{title}\n\n{}\nRatios below 1.00 are in favour of ha-server.", report::pairs(&rows, 2)))
 }
 
 /// One full synchronisation, with a client that asks the master all the time.
-fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Sync, String> {
-    let replica = Server::start(kind, &[]);
+fn measure(master: &Server, keys: u64) -> Result<Sync, String> {
+    let replica = Server::start(master.kind(), &[]);
     let mut probe = master.client();
     let done = AtomicBool::new(false);
     let (seconds, slowest) = scope(|scope| {
@@ -76,29 +76,9 @@ fn measure(master: &Server, kind: Kind, keys: u64) -> Result<Sync, String> {
         (came, probing.join())
     });
     let seconds = seconds.ok_or_else(|| format!("no link to the master:\n{}", replica.log()))?;
-    match replica.run("DBSIZE") {
-        Frame::Integer(found) if found == keys as i64 => {}
-        other => return Err(format!("the replica holds not {keys} keys but {other:?}")),
+    if replica.size() != keys as i64 {
+        return Err(format!("the replica holds not {keys} keys but {}", replica.size()));
     }
     let slowest = slowest.map_err(|_| "the master stopped answering")?;
     Ok(Sync { seconds: seconds.as_secs_f64(), slowest: slowest.as_secs_f64() * 1000.0 })
-}
-
-fn table(options: &Options, found: &[Vec<Sync>; 2]) -> String {
-    let mut text = format!("full sync of {} keys, medians of {} rounds\n\n", options.keys, options.rounds);
-    text += "| what                       |    redis |     ours | ratio |\n";
-    text += "|----------------------------|---------:|---------:|------:|\n";
-    let mut line = |what: &str, value: fn(&Sync) -> f64| {
-        let [redis, ours] =
-            [0, 1].map(|side| median(found[side].iter().map(value).collect()).unwrap_or_default());
-        let _ = writeln!(text, "| {what:<26} | {redis:>8.2} | {ours:>8.2} | {:>5.2} |", ours / redis);
-    };
-    line("seconds", |sync| sync.seconds);
-    line("master's slowest reply, ms", |sync| sync.slowest);
-    text + "\nRatios below 1.00 are in favour of ha-server."
-}
-
-#[expect(clippy::disallowed_methods, reason = "real processes live in real time")]
-fn now() -> Instant {
-    Instant::now()
 }

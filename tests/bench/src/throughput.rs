@@ -4,7 +4,7 @@
 use clap::Args;
 use system::{Kind, Server};
 
-use crate::measure::{Measurement, Plan, measure};
+use crate::measure::{Plan, Traffic, in_turn, measure};
 use crate::prepare::prepare;
 use crate::report::{self, Row};
 
@@ -36,19 +36,8 @@ pub(crate) struct Options {
     /// The tests of redis-benchmark to run; `all`: those that it runs on its own.
     #[arg(short = 't', long, value_delimiter = ',', default_value = "ping_mbulk,set,get,incr,mset")]
     tests: Vec<String>,
-    /// Numbers of commands to send at once.
-    #[arg(short = 'P', long, value_delimiter = ',', default_value = "1,16")]
-    pipelines: Vec<u32>,
-    /// Connections.
-    #[arg(short = 'c', long, default_value_t = 50)]
-    clients: u32,
-    /// Requests in one round without pipelining; ten times as many with. LRANGE, whose replies are long,
-    /// gets fewer.
-    #[arg(short = 'n', long, default_value_t = 100_000)]
-    requests: u64,
-    /// Rounds. The medians are shown.
-    #[arg(long, default_value_t = 5)]
-    rounds: usize,
+    #[command(flatten)]
+    traffic: Traffic,
     /// Bytes in a value.
     #[arg(short = 'd', long, default_value_t = 3)]
     size: u32,
@@ -65,12 +54,15 @@ pub(crate) fn run(options: &Options) -> Result<String, String> {
     let ours = Server::start(Kind::Ours, &[]);
     let redis = Server::start(if options.valkey { Kind::Valkey } else { Kind::Redis }, &[]);
     let mut rows = Vec::new();
-    for &pipeline in &options.pipelines {
+    for &pipeline in &options.traffic.pipelines {
         for test in options.tests() {
-            let row = options.compare(test, pipeline, &redis, &ours);
-            let row = row.map_err(|why| format!("{test} -P {pipeline}: {why}"))?;
-            eprintln!("{}", row.progress());
-            rows.push(row);
+            let plan = options.plan(test, pipeline);
+            let found = in_turn(options.traffic.rounds, [&redis, &ours], |server| {
+                prepare(server, test, plan.requests, options.keys, options.size as usize);
+                measure(server.port(), &[server.pid()], &plan)
+                    .map_err(|why| format!("{test} -P {pipeline}: {why}"))
+            })?;
+            rows.push(Row::new(test, pipeline, found));
         }
     }
     Ok(report::table(&rows, &options.describe(), if options.valkey { "other" } else { "redis" }))
@@ -87,52 +79,20 @@ impl Options {
     fn describe(&self) -> String {
         format!(
             "{} clients, values of {} bytes, {} keys, medians of {} rounds",
-            self.clients, self.size, self.keys, self.rounds
+            self.traffic.clients, self.size, self.keys, self.traffic.rounds
         )
-    }
-
-    /// Both servers in turn.
-    fn compare(&self, test: &str, pipeline: u32, redis: &Server, ours: &Server) -> Result<Row, String> {
-        let plan = self.plan(test, pipeline);
-        let mut of_redis: Vec<Measurement> = Vec::new();
-        let mut of_ours: Vec<Measurement> = Vec::new();
-        for round in 0..self.rounds.max(1) {
-            let mut turns = [(redis, &mut of_redis), (ours, &mut of_ours)];
-            // The first turn of a round may meet a machine that is still busy with the last one.
-            if round % 2 == 1 {
-                turns.reverse();
-            }
-            for (server, measured) in turns {
-                prepare(server, test, plan.requests, self.keys, self.size as usize);
-                measured.push(measure(server, &plan)?);
-            }
-        }
-        let redis = Measurement::median(&of_redis);
-        Ok(Row { test: test.to_owned(), pipeline, redis, ours: Measurement::median(&of_ours) })
     }
 
     fn plan(&self, test: &str, pipeline: u32) -> Plan {
         let elements: Option<u64> = test.strip_prefix("lrange_").and_then(|count| count.parse().ok());
-        let requests = if pipeline > 1 { self.requests * 10 } else { self.requests };
+        let requests = self.traffic.requests(pipeline, 10);
         let requests = (requests / elements.map_or(1, |count| (count / 30).max(1))).max(1);
-        let mut flags: Vec<String> = [
-            ("-P", pipeline.to_string()),
-            ("-c", self.clients.to_string()),
-            ("-n", requests.to_string()),
-            ("-d", self.size.to_string()),
-        ]
-        .into_iter()
-        .chain((self.keys > 0).then(|| ("-r", self.keys.to_string())))
-        .flat_map(|(flag, value)| [flag.to_owned(), value])
-        .collect();
-        match elements {
+        let keys = if self.keys > 0 { format!("-r {}", self.keys) } else { String::new() };
+        let command = match elements {
             // By its name, the test would begin with as many LPUSHes, and we would count their time too.
-            Some(count) => {
-                flags.extend(["LRANGE", "mylist", "0"].map(str::to_owned));
-                flags.push((count - 1).to_string());
-            }
-            None => flags.extend(["-t".to_owned(), test.to_owned()]),
-        }
-        Plan { flags, requests }
+            Some(count) => format!("LRANGE mylist 0 {}", count - 1),
+            None => format!("-t {test}"),
+        };
+        self.traffic.plan(pipeline, requests, &format!("-d {} {keys} {command}", self.size))
     }
 }
