@@ -14,6 +14,11 @@ pub fn ask(port: u16, command: &str) -> Option<Frame> {
     Client::connect(port).ok()?.try_call(&words(command)).ok()
 }
 
+/// True if a program on this port has loaded its files and answers, be it with an error.
+pub(crate) fn serves(port: u16) -> bool {
+    ask(port, "PING").is_some_and(|reply| !matches!(reply, Frame::Error(text) if text.starts_with("LOADING")))
+}
+
 /// The words of a command, split at spaces.
 pub fn words(command: &str) -> Vec<Vec<u8>> {
     command.split(' ').map(|word| word.as_bytes().to_vec()).collect()
@@ -96,7 +101,9 @@ impl Client {
 
     /// Sends a command, and leaves its reply for later.
     pub fn send_command<A: AsRef<[u8]>>(&mut self, command: &[A]) -> io::Result<()> {
-        self.send(&encode(command))
+        let mut bytes = BytesMut::new();
+        write_command(&mut bytes, command.iter().map(AsRef::as_ref));
+        self.send(&bytes)
     }
 
     /// Sends lines of words at once, then reads all their replies.
@@ -109,7 +116,8 @@ impl Client {
         let mut replies = Vec::with_capacity(commands.len());
         // In parts, so that neither side's buffers fill up while nobody reads.
         for part in commands.chunks(500) {
-            let bytes: Vec<u8> = part.iter().flat_map(|command| encode(command)).collect();
+            let mut bytes = BytesMut::new();
+            part.iter().for_each(|command| write_command(&mut bytes, command.iter().map(Vec::as_slice)));
             self.send(&bytes).expect("the server reads");
             replies.extend(part.iter().map(|_| self.next_reply().expect("the server answers")));
         }
@@ -247,11 +255,4 @@ impl Client {
 /// A server that closes with unread bytes in its buffer resets the connection: an end like any other.
 fn is_reset(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe)
-}
-
-/// A command as bytes.
-fn encode<A: AsRef<[u8]>>(command: &[A]) -> BytesMut {
-    let mut bytes = BytesMut::new();
-    write_command(&mut bytes, command.iter().map(AsRef::as_ref));
-    bytes
 }

@@ -99,11 +99,11 @@ impl Cluster {
         wait::until("all nodes to be up", || self.servers.iter().all(is_up));
     }
 
-    /// Waits until each server that is alive says of server `about` what `holds` wants.
+    /// Waits until each server that the test has not killed says of server `about` what `holds` wants.
     pub fn wait_until_all_report(&self, about: usize, holds: impl Fn(&NodeLine) -> bool) {
         let port = self.servers[about].port();
         wait::for_success(&format!("all to agree about server {about}"), || {
-            let mut views = self.servers.iter().map(nodes).filter(|all| !all.is_empty());
+            let mut views = self.servers.iter().filter(|server| !server.was_killed()).map(nodes);
             let other = views.find(|all| !all.iter().any(|node| node.port == port && holds(node)));
             other.map_or(Ok(()), |all| Err(format!("{all:#?}")))
         });

@@ -3,10 +3,10 @@
 use std::fs::File;
 use std::process::{Child, Command, ExitStatus, Stdio};
 
-use core_types::Frame;
 use tempfile::TempDir;
 
-use crate::{ask, wait};
+use crate::client::serves;
+use crate::wait;
 
 /// A program that listens on a port. It ends when this is dropped, and shows its log if the test has failed.
 #[derive(Debug)]
@@ -14,31 +14,31 @@ pub(crate) struct Process {
     pub(crate) port: u16,
     pub(crate) child: Child,
     pub(crate) dir: TempDir,
+    /// The test has killed it, and not started it again.
+    pub(crate) killed: bool,
 }
 
 impl Process {
     /// Starts a program that was told to use this port and this folder.
     pub(crate) fn spawn(command: Command, port: u16, dir: TempDir) -> Process {
-        Process { port, child: spawn(command, &dir), dir }
+        Process { port, child: spawn(command, &dir), dir, killed: false }
     }
 
     /// Kills it, and starts another in its place.
     pub(crate) fn respawn(&mut self, command: Command) {
         self.kill();
         self.child = spawn(command, &self.dir);
+        self.killed = false;
     }
 
-    /// Waits until it has loaded its files and answers, be it with an error.
+    /// Waits until it serves.
     ///
     /// # Errors
     /// If it ends instead.
     pub(crate) fn wait_for_answer(&mut self) -> Result<(), ExitStatus> {
         wait::find("the start of a program", || match self.status() {
             Some(status) => Some(Err(status)),
-            None => match ask(self.port, "PING")? {
-                Frame::Error(text) if text.starts_with("LOADING") => None,
-                _ => Some(Ok(())),
-            },
+            None => serves(self.port).then_some(Ok(())),
         })
     }
 
@@ -52,6 +52,7 @@ impl Process {
     }
 
     pub(crate) fn kill(&mut self) {
+        self.killed = true;
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

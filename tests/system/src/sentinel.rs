@@ -167,11 +167,12 @@ impl Sentinel {
     }
 }
 
-/// The lines of a file by which the tests' sentinels watch the master on this port.
+/// The lines of a file by which the tests' sentinels watch the master on this port. Its time to answer is long enough for a
+/// machine that is busy.
 pub fn watching(master: u16, quorum: usize) -> String {
     format!(
         "sentinel monitor {WATCHED} 127.0.0.1 {master} {quorum}\n\
-         sentinel down-after-milliseconds {WATCHED} 1000\nsentinel failover-timeout {WATCHED} 6000\n"
+         sentinel down-after-milliseconds {WATCHED} 3000\nsentinel failover-timeout {WATCHED} 6000\n"
     )
 }
 

@@ -81,6 +81,8 @@ impl Server {
     fn started(mut self) -> Server {
         for _ in 0..5 {
             if self.answers() {
+                // One that wants a password does not tell a client that it is still loading.
+                self.wait_for_log("Ready to accept connections");
                 return self;
             }
             // A port that was free a moment ago may be taken now: then try another.
@@ -223,6 +225,11 @@ impl Server {
     /// Kills it without warning, as a crash would.
     pub fn kill(&mut self) {
         self.process.kill();
+    }
+
+    /// True from [`kill`](Server::kill) until its next start.
+    pub(crate) fn was_killed(&self) -> bool {
+        self.process.killed
     }
 
     /// From now on no file of it may grow beyond so many bytes; `None`: as long as there is room. See [`Server::start_in_shell`].

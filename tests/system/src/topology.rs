@@ -6,8 +6,9 @@ use core_types::Frame;
 
 use crate::{Cable, Client, Kind, Server, data, has_redis, newer_or_skip, wait};
 
-/// Flags for servers whose offsets are compared: nothing gets into the stream just because time goes by.
-pub const QUIET: [&str; 2] = ["--repl-ping-replica-period", "3600"];
+/// Flags for servers whose offsets are compared: nothing gets into the stream just because time goes by, and no link is given up
+/// for its silence.
+pub const QUIET: [&str; 4] = ["--repl-ping-replica-period", "3600", "--repl-timeout", "7200"];
 
 /// How many synchronisations a master has done: full ones, partial ones, and partial ones it was asked for
 /// and could not do.

@@ -83,7 +83,7 @@ pub fn until(what: &str, mut holds: impl FnMut() -> bool) {
     find(what, || holds().then_some(()));
 }
 
-/// Waits until a program answers on this port.
+/// Waits until a program serves on this port.
 pub fn for_answer(port: u16) {
-    find("an answer", || crate::ask(port, "PING"));
+    until("an answer", || crate::client::serves(port));
 }

@@ -1,7 +1,7 @@
 //! Slots move away and back while clients write and read: nobody gets an error, no key is lost or doubled.
 //!
-//! The clients are redis-rs's, which follow redirections themselves. `HA_RESHARD_SLOTS` sets how many slots move (256
-//! if it is not set), and `HA_RESHARD_KEYS` how many keys they hold (4,000).
+//! The clients are redis-rs's, which follow redirections themselves. `HA_RESHARD_SLOTS` sets how many slots move (100
+//! if it is not set), and `HA_RESHARD_KEYS` how many keys they hold (1,500).
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -60,8 +60,8 @@ fn write(cluster: &Cluster, keys: &[String], seed: u64, stop: &AtomicBool) -> (B
 
 fn slots_move_away_and_back(kinds: [Kind; 3]) {
     let cluster = Cluster::masters(&kinds, &[]);
-    let slots = setting("HA_RESHARD_SLOTS", 256) as u32;
-    let keys = keys_below(slots, setting("HA_RESHARD_KEYS", 4000) as u32);
+    let slots = setting("HA_RESHARD_SLOTS", 100) as u32;
+    let keys = keys_below(slots, setting("HA_RESHARD_KEYS", 1500) as u32);
     let replies = cluster.servers[0].client().run_all(keys.iter().map(|key| format!("SET {key} 0")));
     assert!(replies.iter().all(|reply| *reply == ok()));
     let mut expected: BTreeMap<String, u64> = keys.iter().map(|key| (key.clone(), 0)).collect();

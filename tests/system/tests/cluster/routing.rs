@@ -136,13 +136,6 @@ fn routing(answer: &Frame) -> String {
     }
 }
 
-/// The keys that `COMMAND GETKEYS` finds, or its refusal.
-fn keys_of(client: &mut Client, command: &[String]) -> Frame {
-    let words: Vec<&str> =
-        ["COMMAND", "GETKEYS"].into_iter().chain(command.iter().map(String::as_str)).collect();
-    client.call(&words)
-}
-
 #[test]
 fn every_command_is_routed_as_redis_routes_it() {
     if !has_redis() {
@@ -163,26 +156,38 @@ fn every_command_is_routed_as_redis_routes_it() {
             (KEYS.low[0], KEYS.low_elsewhere),
             (KEYS.low[0], KEYS.high[0]),
         ];
+        // Each with whether it may wait for its keys, which are ours: then it is enough to know which they are.
+        let mut calls: Vec<(String, bool)> = Vec::new();
         for (count, (one, two)) in counts.flat_map(|count| pairs.map(|pair| (count, pair))) {
-            for words in shapes(count, one, two) {
-                let command: Vec<String> = std::iter::once(name.clone()).chain(words).collect();
-                let keys = [&mut of_redis, &mut of_ours].map(|client| keys_of(client, &command));
-                if keys[0] != keys[1] {
-                    differences.push(format!("{command:?}: GETKEYS {:?}, ours {:?}", keys[0], keys[1]));
-                }
-                // A command may wait for its keys if they are ours: then it is enough to know which they are.
-                let waits = ["b", "x"].iter().any(|first| name.starts_with(first)) && one == KEYS.low[0];
-                let keyless = matches!(&keys[0], Frame::Error(text) if text.contains("no key arguments"));
-                if keyless || waits && two == KEYS.low[1] {
-                    continue;
-                }
-                tried += 1;
-                let answers = [&mut of_redis, &mut of_ours].map(|client| routing(&client.call(&command)));
-                if answers[0] != answers[1] {
-                    differences.push(format!("{command:?}: {}, ours {}", answers[0], answers[1]));
-                }
-                routed.insert(answers[0].split(' ').next().unwrap_or_default().to_owned());
+            let waits = name.starts_with(['b', 'x']) && [one, two] == KEYS.low;
+            calls.extend(
+                shapes(count, one, two)
+                    .into_iter()
+                    .map(|words| ([vec![name.clone()], words].concat().join(" "), waits)),
+            );
+        }
+        let questions = calls.iter().map(|(command, _)| format!("COMMAND GETKEYS {command}"));
+        let [real_keys, our_keys] =
+            [&mut of_redis, &mut of_ours].map(|client| client.run_all(questions.clone()));
+        let mut commands = Vec::new();
+        for ((command, waits), (real, ours)) in calls.into_iter().zip(real_keys.iter().zip(&our_keys)) {
+            if real != ours {
+                differences.push(format!("{command}: GETKEYS {real:?}, ours {ours:?}"));
             }
+            let keyless = matches!(real, Frame::Error(text) if text.contains("no key arguments"));
+            if !keyless && !waits {
+                commands.push(command);
+            }
+        }
+        tried += commands.len();
+        let [real, ours] = [&mut of_redis, &mut of_ours].map(|client| client.run_all(commands.clone()));
+        for (command, (real, ours)) in
+            commands.iter().zip(real.iter().map(routing).zip(ours.iter().map(routing)))
+        {
+            if real != ours {
+                differences.push(format!("{command}: {real}, ours {ours}"));
+            }
+            routed.insert(real.split(' ').next().unwrap_or_default().to_owned());
         }
     }
     assert!(tried > 2000, "{tried} commands");

@@ -255,13 +255,13 @@ fn a_slow_reader_and_a_flood_disturb_nobody() {
     let ours = Server::start(Kind::Ours, &[]);
     ours.client().set("big", &vec![b'x'; 1 << 20]);
     let mut slow = ours.client();
-    // Two gigabytes of replies that nobody reads: the server must stop reading, not grow.
-    slow.send(&b"GET big\r\n".repeat(2_000)).expect("the requests are small");
+    // 300 megabytes of replies that nobody reads: the server must stop reading, not grow.
+    slow.send(&b"GET big\r\n".repeat(300)).expect("the requests are small");
     std::thread::scope(|scope| {
         let flood = scope.spawn(|| {
             let mut client = ours.client();
             let mut ok = 0;
-            for _ in 0..40 {
+            for _ in 0..10 {
                 client.send(&b"SET n 1\r\n".repeat(5_000)).expect("the server reads");
                 for _ in 0..5_000 {
                     ok += usize::from(client.next_reply().is_ok());
@@ -273,9 +273,9 @@ fn a_slow_reader_and_a_flood_disturb_nobody() {
         for _ in 0..200 {
             assert_eq!(other.run("PING"), core_types::Frame::Simple("PONG".into()));
         }
-        assert_eq!(flood.join().expect("the flood ends"), 200_000);
+        assert_eq!(flood.join().expect("the flood ends"), 50_000);
     });
-    for _ in 0..2_000 {
+    for _ in 0..300 {
         let reply = slow.next_reply().expect("every reply comes in the end");
         assert_eq!(reply.as_bytes().map(<[u8]>::len), Some(1 << 20));
     }

@@ -3,6 +3,7 @@
 
 use core_types::Frame;
 use system::reply::{error, ok};
+use system::topology::settle;
 use system::{Client, Kind, Server, both, wait};
 
 const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -115,16 +116,16 @@ fn allkeys_lru_spares_what_is_used_and_the_replicas_hear_of_every_eviction() {
         assert_eq!(left(&mut client, "hot"), KEYS, "{kind:?}: no key that is used has gone");
         let evicted = client.number("evicted_keys");
         assert!(evicted >= KEYS as u64 / 2, "{kind:?}: {evicted}");
+        replicas.iter().for_each(|replica| replica.wait_for_offset_of(&master));
+        // Only now: what waits for a replica is in use, and not counted against the limit.
         assert!(
             client.number("used_memory") <= limit + 20 * VALUE as u64,
             "{kind:?}: {} of {limit}",
             client.number("used_memory")
         );
-        for replica in &replicas {
-            replica.wait_for_offset_of(&master);
-            let digests = [&master, replica].map(|server| server.run("DEBUG DIGEST"));
-            assert_eq!(digests[0], digests[1], "{kind:?}");
-        }
+        // Any command may evict another key, also one that asks for a digest.
+        client.ok("CONFIG SET maxmemory 0");
+        replicas.iter().for_each(|replica| settle(&[&master, replica]));
     }
 }
 

@@ -12,7 +12,8 @@ use solution_0::FrameDecoder;
 use system::grammar::{Compare, PATTERNS, make};
 use system::{Client, Kind, Server, redis_or_skip, setting};
 
-const FLAGS: [&str; 2] = ["--notify-keyspace-events", "AKEmn"];
+/// A command that blocks for a millisecond is answered at the next cron tick, so these come often.
+const FLAGS: [&str; 4] = ["--hz", "200", "--notify-keyspace-events", "AKEmn"];
 
 /// After so many commands all data are compared.
 const BETWEEN_DIGESTS: usize = 20 * BETWEEN_EVENTS;

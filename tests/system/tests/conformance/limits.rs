@@ -67,7 +67,7 @@ fn the_soft_limit_closes_only_who_stays_above_it() {
         let server = Server::start(kind, &[]);
         store(&server, "big", MIB / 4);
         // Long enough to read all of it on a machine that is busy.
-        server.configure("client-output-buffer-limit", "normal 0 100kb 4");
+        server.configure("client-output-buffer-limit", "normal 0 100kb 10");
         let (mut stays, mut recovers) = (server.client(), server.client());
         // Above it at the same time, one of them only until it has read everything.
         ask(&mut recovers, "big", ASKED);
@@ -136,6 +136,7 @@ fn an_idle_client_is_closed_but_one_that_waits_or_listens_is_not() {
             assert_eq!(server.client().read_to_end(), b"", "{kind:?}");
         }
         let mut busy = server.client();
+        busy.ok("CONFIG SET timeout 0");
         assert_eq!(busy.run("RPUSH queue x"), Frame::Integer(1), "{kind:?}");
         assert!(matches!(waits.next_reply(), Ok(Frame::Array(_))), "{kind:?}: it still waited");
         assert_eq!(busy.run("PUBLISH news x"), Frame::Integer(1), "{kind:?}: it still listened");

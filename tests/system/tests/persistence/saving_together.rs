@@ -32,7 +32,8 @@ fn reply_during(kind: Kind, (running, field): (&str, &str), asked: &str) -> Stri
     for number in 0..8 {
         client.run(&format!("SET key:{number} 1"));
     }
-    client.run("CONFIG SET rdb-key-save-delay 100000");
+    // The job takes four seconds: long enough for a machine that is busy.
+    client.ok("CONFIG SET rdb-key-save-delay 500000");
     let mut other = server.client();
     other.send(format!("{running}\r\n").as_bytes()).expect("the server listens");
     wait::until("the job in progress", || client.info(field) == "1");

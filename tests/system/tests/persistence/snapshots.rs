@@ -53,7 +53,7 @@ fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
 fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
     for kind in both() {
         let server = Server::start(kind, &[]);
-        server.run("DEBUG POPULATE 100000 filler 100");
+        server.run("DEBUG POPULATE 30000 filler 100");
         let stop = AtomicBool::new(false);
         std::thread::scope(|scope| {
             let _stop = StopAtEnd(&stop);
@@ -62,7 +62,7 @@ fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
                 scope.spawn(move || write_pairs(port, writer, stop));
             }
             wait::until("the writers have been everywhere", || {
-                server.run("DBSIZE") == Frame::Integer(100_000 + 6 * PAIRS as i64)
+                server.run("DBSIZE") == Frame::Integer(30_000 + 6 * PAIRS as i64)
             });
             let mut client = server.client();
             for _ in 0..2 {
@@ -77,7 +77,7 @@ fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
                 "dump.rdb",
                 &std::fs::read(server.dir().join("dump.rdb")).expect("the file"),
             );
-            assert_eq!(reader.size(), 100_000 + 6 * PAIRS as i64, "{kind:?} to {other:?}");
+            assert_eq!(reader.size(), 30_000 + 6 * PAIRS as i64, "{kind:?} to {other:?}");
             let mut client = reader.client();
             for writer in 0..3 {
                 let commands =

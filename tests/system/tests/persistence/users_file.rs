@@ -51,7 +51,8 @@ fn a_start_and_acl_load_make_the_same_of_a_file() {
                 client.run("AUTH default pw");
                 assert_eq!(client.run("ACL LIST"), users, "{kind:?}: {name}");
             }
-            replies.push((name.into_owned(), loaded, users));
+            // An error names the file, and each server has its own.
+            replies.push((name.into_owned(), format!("{loaded:?}").replace(flags[1], "<file>"), users));
         }
         replies
     });

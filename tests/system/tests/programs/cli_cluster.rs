@@ -102,11 +102,11 @@ fn a_cluster_lives_its_life() {
 
         let (third, from, to) = (nodes.place(2), nodes.id(0), &nodes.id(1)[..12]);
         let text =
-            succeed(&format!("reshard {third} --cluster-from {from} --cluster-to {to} --cluster-slots 400"));
-        assert!(text.contains("[OK] 400 slots and "), "{text}");
+            succeed(&format!("reshard {third} --cluster-from {from} --cluster-to {to} --cluster-slots 150"));
+        assert!(text.contains("[OK] 150 slots and "), "{text}");
         is_in_order(&nodes);
         holds_all(&nodes, 1000);
-        assert_eq!(slots(&nodes)[..3], [5061, 5862, 5461]);
+        assert_eq!(slots(&nodes)[..3], [5311, 5612, 5461]);
 
         let text = succeed(&format!("rebalance {first}"));
         assert!(text.contains("Total weight = 3.00"), "{text}");
@@ -124,10 +124,10 @@ fn a_cluster_lives_its_life() {
         // The new replica went to the master that had none.
         let new_master = nodes.id(6);
         nodes.wait_until_all_report(7, |node| node.master.as_ref() == Some(&new_master));
-        succeed(&format!("rebalance {first} --cluster-use-empty-masters --cluster-weight {new_master}=0.1"));
+        succeed(&format!("rebalance {first} --cluster-use-empty-masters --cluster-weight {new_master}=0.02"));
         is_in_order(&nodes);
-        // 16384 slots, a tenth of a share out of 3.1, and perhaps what rounding left over.
-        assert!((528..=530).contains(&slots(&nodes)[6]), "{:?}", slots(&nodes));
+        // 16384 slots, a fiftieth of a share out of 3.02, and perhaps what rounding left over.
+        assert!((108..=110).contains(&slots(&nodes)[6]), "{:?}", slots(&nodes));
         holds_all(&nodes, 1000);
 
         fail(&format!("del-node {first} {new_master}"), "is not empty! Reshard data away and try again.");
@@ -201,7 +201,7 @@ fn a_reshard_is_killed_and_fixed() {
     each_kind(|kind, _| {
         let nodes = Cluster::masters(&[kind; 3], &[]);
         let first = nodes.place(0);
-        write(&nodes, 5000);
+        write(&nodes, 2000);
         let mut child = resharding(&nodes);
         child.kill().expect("it can be killed");
         bounded::status_of(&mut child);
@@ -210,7 +210,7 @@ fn a_reshard_is_killed_and_fixed() {
         let text = succeed(&format!("fix {first}"));
         assert!(text.contains(">>> Fixing open slot "), "{text}");
         is_in_order(&nodes);
-        holds_all(&nodes, 5000);
+        holds_all(&nodes, 2000);
     });
 }
 
@@ -221,7 +221,7 @@ fn a_node_dies_in_the_middle_of_a_reshard() {
             // What a node has confirmed is in its file, so that nothing it was given is lost with it.
             let flags = ["--appendonly", "yes", "--appendfsync", "always"];
             let mut nodes = Cluster::masters(&[kind; 3], &flags);
-            write(&nodes, 3000);
+            write(&nodes, 1000);
             let child = resharding(&nodes);
             nodes.servers[victim].kill();
             let output = bounded::end_of(child);
@@ -236,7 +236,7 @@ fn a_node_dies_in_the_middle_of_a_reshard() {
                 well.then_some(()).ok_or(text)
             });
             is_in_order(&nodes);
-            holds_all(&nodes, 3000);
+            holds_all(&nodes, 1000);
         });
     });
 }

@@ -91,11 +91,13 @@ fn a_socket_in_the_file_system_serves_and_goes_with_the_server() {
     let mut command = ha_server();
     command.args(["--port", "0", "--unixsocketperm", "700", "--unixsocket", &socket.to_string_lossy()]);
     let mut child = command.stdout(std::process::Stdio::null()).spawn().expect("it runs");
-    let mut stream = wait::find("the socket", || UnixStream::connect(&socket).ok());
+    let output = wait::find("a server that has loaded its files", || {
+        let (mut stream, mut output) = (UnixStream::connect(&socket).ok()?, String::new());
+        stream.write_all(b"SET a 1\r\nQUIT\r\n").expect("it reads");
+        stream.read_to_string(&mut output).expect("it answers");
+        Some(output).filter(|output| !output.starts_with("-LOADING"))
+    });
     let mode = std::fs::metadata(&socket).expect("it is there").permissions().mode();
-    stream.write_all(b"SET a 1\r\nQUIT\r\n").expect("it reads");
-    let mut output = String::new();
-    stream.read_to_string(&mut output).expect("it answers");
     bounded::signal(child.id(), "-TERM");
     assert!(bounded::status_of(&mut child).success());
     assert_eq!((mode & 0o777, &*output, socket.exists()), (0o700, "+OK\r\n+OK\r\n", false));

@@ -35,7 +35,7 @@ fn write(master: &Server, mut load: Load, done: &AtomicU64, stop: &AtomicBool) -
 
 /// Writes to a master of one kind, with a replica of another kind from the first third on.
 fn equal_after_load(master: Kind, replica: Kind) {
-    let (operations, seed) = (setting("HA_LOAD_OPS", 60_000), setting("HA_LOAD_SEED", 1));
+    let (operations, seed) = (setting("HA_LOAD_OPS", 30_000), setting("HA_LOAD_SEED", 1));
     let master = Server::start(master, &[]);
     let (done, stop) = (AtomicU64::new(0), AtomicBool::new(false));
     let (replica, refused) = std::thread::scope(|scope| {

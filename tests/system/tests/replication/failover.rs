@@ -2,7 +2,7 @@
 
 use core_types::Frame;
 use system::load::Load;
-use system::reply::{bulk, error, ok};
+use system::reply::{bulk, error, ok, text_of};
 use system::topology::{QUIET, Syncs, each_pair, follow, follow_by_cable, settle};
 use system::{Cable, Client, Kind, Server, wait};
 
@@ -94,11 +94,12 @@ fn held_back_write(master: &Server) -> Client {
 fn a_failover_that_takes_too_long_is_given_up() {
     each_pair(|master, replica| {
         let (master, replica, cable) = with_a_deaf_replica(master, replica);
-        master.ok("FAILOVER TIMEOUT 700");
-        assert_eq!(master.info("master_failover_state"), "waiting-for-sync");
-        let mut client = held_back_write(&master);
-        assert_eq!(client.next_reply().expect("its time has come"), ok());
-        assert_eq!(master.info("master_failover_state"), "no-failover");
+        // In one piece, so that the time cannot be up in between. The last reply shows that the write has waited for the end.
+        let commands = ["FAILOVER TIMEOUT 700", "INFO replication", "SET later word", "INFO replication"];
+        let replies = master.client().run_all(commands.map(String::from));
+        assert_eq!([&replies[0], &replies[2]], [&ok(), &ok()]);
+        assert!(text_of(&replies[1]).contains("master_failover_state:waiting-for-sync"), "{replies:?}");
+        assert!(text_of(&replies[3]).contains("master_failover_state:no-failover"), "{replies:?}");
         assert_eq!(master.info("role"), "master");
         cable.repair();
         settle(&[&master, &replica]);

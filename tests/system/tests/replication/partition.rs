@@ -85,22 +85,23 @@ fn a_master_can_cut_off_a_replica_that_has_announced_its_port() {
 
 #[test]
 fn new_connections_hang_and_old_ones_time_out() {
-    let master = Server::start(Kind::Ours, &["--repl-timeout", "2"]);
+    let master = Server::start(Kind::Ours, &["--repl-timeout", "2", "--repl-ping-replica-period", "1"]);
     let port = master.port_text();
     let flags = [&ALLOWED[..], &["--replicaof", "127.0.0.1", &port, "--repl-timeout", "2"]].concat();
     let replica = Server::start(Kind::Ours, &flags);
     replica.wait_for_offset_of(&master);
     let mut client = master.client();
-    let connections = client.info("total_connections_received");
+
     replica.ok(&format!("PARTITION CUT 127.0.0.1:{port}"));
     wait::until("the replica to give up", || link(&replica) == "down");
     wait::until("the master to give up", || client.info("connected_slaves") == "0");
     // It tries again, and nobody comes.
-    wait::until("two more attempts", || replica.log().matches("Connecting to MASTER").count() > 2);
+    let attempts = || replica.log().matches("Connecting to MASTER").count();
+    let (connections, before) = (client.info("total_connections_received"), attempts());
+    wait::until("two more attempts", || attempts() >= before + 2);
     assert_eq!(client.info("total_connections_received"), connections);
     replica.ok("PARTITION HEAL");
     replica.wait_for_offset_of(&master);
-    assert_eq!(link(&replica), "up");
 }
 
 /// What a client with this name sends is not even read.

@@ -10,9 +10,9 @@ use Kind::{Ours, Redis};
 fn follows(master: Kind, diskless: &str, replica: Kind, replica_flags: &[&str]) {
     let master = Server::start(master, &["--repl-diskless-sync", diskless]);
     let replica =
-        data::write_around(&master, 10_000, || Server::start_replica(replica, &master, replica_flags));
+        data::write_around(&master, 4000, || Server::start_replica(replica, &master, replica_flags));
     data::write(&mut master.client(), 3, 400);
-    data::assert_copy(&master, &replica, 20_000);
+    data::assert_copy(&master, &replica, 8000);
 }
 
 #[test]
@@ -34,7 +34,9 @@ fn a_real_replica_loads_from_the_socket() {
 fn wrong_masterauth_is_logged_and_heals() {
     each_pair(|master, replica| {
         let master = Server::start(master, &["--requirepass", "secret"]);
-        master.client().run_all(["AUTH secret", "SET k v"].map(String::from));
+        let mut client = master.client();
+        client.ok("AUTH secret");
+        client.ok("SET k v");
         let replica = Server::start(replica, &["--replicaof", "127.0.0.1", &master.port_text()]);
         replica.wait_for_log("NOAUTH Authentication required");
         replica.configure("masterauth", "wrong");

@@ -30,7 +30,9 @@ struct Group {
 
 /// A master of ours, a real replica, and the two sentinels, who have found everything.
 fn group() -> Option<Group> {
-    has_redis().then_some(())?;
+    if !has_redis() {
+        return None;
+    }
     let master = Server::start(Kind::Ours, &[]);
     let replica = Server::start_replica(Kind::Redis, &master, &[]);
     let lines = format!("# who\n{}# and no more\n", watching(master.port(), 2));

@@ -8,11 +8,12 @@ use system::{Cluster, wait};
 /// Waits until all servers that are alive call `winner` the master of slots, in one epoch, and greater than all others'.
 pub(crate) fn wait_until_all_follow(cluster: &Cluster, winner: usize) {
     let server = &cluster.servers[winner];
-    let is_master = |node: &NodeLine| node.is("master") && !node.slots.is_empty();
-    let own = wait::find("a takeover", || as_seen_by(server, server).filter(is_master));
+
     cluster.wait_until_all_report(winner, |node| {
-        is_master(node) && (node.epoch, &node.slots) == (own.epoch, &own.slots)
+        let agrees = |own: NodeLine| (own.epoch, &own.slots) == (node.epoch, &node.slots);
+        node.is("master") && !node.slots.is_empty() && as_seen_by(server, server).is_some_and(agrees)
     });
+    let own = as_seen_by(server, server).expect("it knows itself");
     let all = nodes(server);
     let mut others = all.iter().filter(|node| node.is("master") && node.id != own.id);
     assert!(others.all(|node| node.epoch < own.epoch), "{all:#?}");

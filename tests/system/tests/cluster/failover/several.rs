@@ -11,8 +11,10 @@ use Kind::{Ours, Redis};
 
 /// Of two replicas the one that has more of the dead master's data takes over, whoever it is.
 fn the_better_replica_wins(master: Kind, [better, worse]: [Kind; 2]) {
+    // The winner has a large value to copy, and must not be taken for dead meanwhile.
+    let patient = ["--cluster-node-timeout", "8000"];
     let mut cluster =
-        Cluster::with_replicas(&[Ours, master, Ours], &[Ours, better, Ours, Ours, worse], &FLAGS);
+        Cluster::with_replicas(&[Ours, master, Ours], &[Ours, better, Ours, Ours, worse], &patient);
 
     let (ahead, behind) = (4, 7);
     // It hears nothing more, and more is written than a socket holds.
