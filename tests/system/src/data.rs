@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use core_types::{Frame, Rng, show_bytes};
 
-use crate::reply::elements;
+use crate::reply::{elements, ok};
 use crate::{Client, Server, wait, words};
 
 /// The databases that are written to.
@@ -75,7 +75,10 @@ pub fn read(server: &Server) -> Contents {
     let mut client = server.client();
     let mut contents = Contents::new();
     for db in 0..16 {
-        client.ok(&format!("SELECT {db}"));
+        // A node of a cluster has only the first.
+        if client.run(&format!("SELECT {db}")) != ok() && db > 0 {
+            break;
+        }
         let keys = scan(&mut client);
         let about = |command: &str, key: &Vec<u8>| {
             let mut command = words(command);
