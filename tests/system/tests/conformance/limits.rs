@@ -2,7 +2,7 @@
 //! Each is tried on both kinds of server.
 
 use core_types::Frame;
-use system::reply::{bulk, ok};
+use system::reply::ok;
 use system::{Client, Server, both, wait};
 
 const MIB: usize = 1 << 20;
@@ -215,7 +215,7 @@ fn the_limit_on_open_files_lowers_maxclients_or_forbids_the_start() {
     system::compare::alike(|kind| {
         let enough = Server::start_in_shell(kind, &with_limit(100), &[]);
         let Frame::Array(found) = enough.run("CONFIG GET maxclients") else { panic!("{kind:?}") };
-        assert_eq!(found[1], bulk("68"), "{kind:?}: 32 files are for other purposes");
+        assert_eq!(found[1], Frame::Bulk("68".into()), "{kind:?}: 32 files are for other purposes");
         let mut too_few = Server::launch(kind, Some(&with_limit(30)), &[]);
         assert_eq!(too_few.wait_for_its_end().code(), Some(1), "{kind:?}");
         [enough, too_few].map(|server| log_lines_about_files(&server.log())).into()

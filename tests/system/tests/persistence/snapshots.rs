@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use core_types::Frame;
 use system::bounded::StopAtEnd;
-use system::reply::{error, ok};
+use system::reply::error;
 use system::{Client, Server, ask, both, wait};
 
 #[test]
@@ -148,7 +148,7 @@ fn a_snapshot_that_finds_no_room_leaves_nothing_behind() {
         let mut rng = core_types::Rng::new(1);
         let value: Vec<u8> = (0..1 << 20).map(|_| rng.next_u64() as u8).collect();
         let mut client = server.client();
-        assert_eq!(client.set("k", &value), ok());
+        assert_eq!(client.set("k", &value), system::reply::ok());
         server.limit_files(Some(300_000));
         client.run("BGSAVE");
         server.wait_for_log("Background saving error");
