@@ -1,0 +1,83 @@
+//! Each master is killed in turn.
+
+use system::topology::each_newer;
+use system::{Cluster, Kind, with_redis};
+
+use super::agreement::{wait_until_all_follow, wait_until_replica, wait_until_well};
+use super::load::{numbers, under_load};
+use super::{FLAGS, MASTERS};
+
+use Kind::{Ours, Redis};
+
+/// What was known when a master was killed.
+struct Death {
+    /// What its replica had.
+    replicated: Vec<u64>,
+    /// How many writes were acknowledged.
+    acknowledged: usize,
+}
+
+/// Each master is killed in turn. Its replica takes its place, and the dead one comes back as a replica.
+fn each_master_dies_in_turn(masters: [Kind; 3], replicas: [Kind; 3]) {
+    let mut cluster = Cluster::with_replicas(&masters, &replicas, &FLAGS);
+    cluster.check();
+    let mut deaths = Vec::new();
+    let accounts = under_load(&mut cluster, |cluster, load| {
+        for dead in 0..MASTERS {
+            let promoted = dead + MASTERS;
+            let replicated = numbers(&cluster.servers[promoted], dead);
+            cluster.servers[dead].kill();
+            deaths.push(Death { replicated, acknowledged: load.count(dead) });
+            wait_until_all_follow(cluster, promoted);
+            load.wait_for_more();
+            cluster.servers[dead].restart();
+            wait_until_replica(cluster, dead, promoted);
+            wait_until_well(cluster);
+            load.wait_for_more();
+        }
+    });
+    cluster.check();
+    for (dead, death) in deaths.iter().enumerate() {
+        let (promoted, replica) = (&cluster.servers[dead + MASTERS], &cluster.servers[dead]);
+        let (acknowledged, lost) = (&accounts[dead].done, accounts[dead].lost(&numbers(promoted, dead)));
+        eprintln!("{masters:?} {replicas:?}: list {dead}: {} of {} lost", lost.len(), acknowledged.len());
+        assert!(
+            !lost.iter().any(|number| death.replicated.contains(number)),
+            "the replica had some of {lost:?}"
+        );
+        // They are the last ones before the kill. One answer may still have been on its way to the client.
+
+        let end = [death.acknowledged, death.acknowledged + 1];
+        let last = end.into_iter().any(|end| acknowledged.get(..end).is_some_and(|all| all.ends_with(&lost)));
+        assert!(last, "{lost:?} are not the last ones before the kill: {:?}", death.acknowledged);
+        replica.wait_for_offset_of(promoted);
+        assert_eq!(numbers(replica, dead), numbers(promoted, dead));
+    }
+}
+
+#[test]
+fn masters_of_ours_die_and_ours_take_over() {
+    each_master_dies_in_turn([Ours; 3], [Ours; 3]);
+}
+
+#[test]
+fn masters_of_redis_die_and_ours_take_over() {
+    with_redis(|| each_master_dies_in_turn([Redis; 3], [Ours; 3]));
+}
+
+#[test]
+fn masters_of_ours_die_and_redis_takes_over() {
+    with_redis(|| each_master_dies_in_turn([Ours; 3], [Redis; 3]));
+}
+
+#[test]
+fn masters_die_in_a_cluster_of_both() {
+    with_redis(|| each_master_dies_in_turn([Ours, Redis, Ours], [Redis, Ours, Redis]));
+}
+
+#[test]
+fn masters_die_in_a_cluster_with_newer_ones() {
+    each_newer(|newer| {
+        each_master_dies_in_turn([Ours, newer, Ours], [newer, Ours, newer]);
+    });
+}

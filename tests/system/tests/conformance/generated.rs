@@ -1,0 +1,161 @@
+//! Thousands of commands made up from a seed, on `ha-server` and on a real Redis; every reply is compared, every
+//! event that is published, whether a transaction that watches a key still runs, and now and then all data. What is not compared is marked and reasoned in `system::grammar` and in
+//! `main.rs`.
+//!
+//! `HA_SEED=…` runs one seed again, `HA_COMMANDS=…` changes how many commands there are.
+
+use std::fmt::Write;
+
+use bytes::BytesMut;
+use core_types::{Frame, Rng, show_bytes, show_command};
+use solution_0::FrameDecoder;
+use system::grammar::{Compare, PATTERNS, make};
+use system::{Client, Kind, Server, redis_or_skip, setting};
+
+/// A command that blocks for a millisecond is answered at the next cron tick, so these come often.
+const FLAGS: [&str; 4] = ["--hz", "200", "--notify-keyspace-events", "AKEmn"];
+
+/// After so many commands all data are compared.
+const BETWEEN_DIGESTS: usize = 20 * BETWEEN_EVENTS;
+
+/// After so many commands their consequences are compared.
+const BETWEEN_EVENTS: usize = 5;
+
+/// Connections to one server.
+struct Side {
+    client: Client,
+    /// Hears of everything that happens to keys.
+    listener: Client,
+    /// Watches a key while the client's commands run.
+    watcher: Client,
+}
+
+impl Side {
+    fn new(server: &Server, protocol: &str) -> Side {
+        let mut side = Side { client: server.client(), listener: server.client(), watcher: server.client() };
+        side.client.run(&format!("HELLO {protocol}"));
+        side.listener.run("PSUBSCRIBE __key*");
+        side.listener.run("SUBSCRIBE end");
+        side
+    }
+
+    /// The events since the last call, and what becomes of a transaction that has watched a key.
+    fn consequences(&mut self) -> Vec<String> {
+        self.client.run("PUBLISH end end");
+        let mut events = Vec::new();
+        loop {
+            let message = show_bytes(&self.listener.next_bytes());
+            if !message.starts_with(r"*4\r\n$8\r\npmessage") {
+                break;
+            }
+            events.push(message);
+        }
+        self.watcher.run("MULTI");
+        events.push(format!("{:?}", self.watcher.run("EXEC")));
+        events
+    }
+}
+
+fn run(seed: u64, protocol: &str) {
+    let Some(real) = redis_or_skip(&FLAGS) else { return };
+    let ours = Server::start(Kind::Ours, &FLAGS);
+    let mut sides = [&ours, &real].map(|server| Side::new(server, protocol));
+    let mut rng = Rng::new(seed);
+    let mut found = String::new();
+    let mut since_digest = Vec::new();
+    let mut unordered = false;
+    for nth in 0..setting("HA_COMMANDS", 3000) as usize {
+        let (compare, pattern) = rng.pick(PATTERNS).expect("there are patterns");
+        let command = make(pattern, &mut rng);
+        let shown = show_command(command.iter().map(Vec::as_slice));
+        if nth % BETWEEN_EVENTS == 0 {
+            let key = String::from_utf8(make("{k}", &mut rng).concat()).expect("a plain name");
+            sides.iter_mut().for_each(|side| drop(side.watcher.run(&format!("WATCH {key}"))));
+        }
+        let [left, right] = sides.each_mut().map(|side| {
+            side.client.send_command(&command).expect("the server reads");
+            side.client.next_bytes()
+        });
+        let same = match compare {
+            Compare::Exactly => left == right,
+            Compare::Sorted => sorted(&left) == sorted(&right),
+            Compare::Nothing => left[0] == right[0],
+        };
+        if !same {
+            let (left, right) = (show_bytes(&left), show_bytes(&right));
+            let _ = write!(found, "\n{nth}: {shown}\n   ours:  {left}\n   redis: {right}");
+        }
+        since_digest.push(shown);
+        // What has no order may be looked at in any.
+        unordered |= compare == &Compare::Sorted;
+        if nth % BETWEEN_EVENTS == BETWEEN_EVENTS - 1 {
+            let [mut left, mut right] = sides.each_mut().map(Side::consequences);
+            if std::mem::take(&mut unordered) {
+                left.sort();
+                right.sort();
+            }
+            if left != right {
+                let last = since_digest[since_digest.len() - BETWEEN_EVENTS..].join("\n   ");
+                let (left, right) = (left.join("\n      "), right.join("\n      "));
+                let _ = write!(found, "\n{nth}: {last}\n   ours:\n      {left}\n   redis:\n      {right}");
+            }
+        }
+        if nth % BETWEEN_DIGESTS == BETWEEN_DIGESTS - 1 {
+            let [left, right] = sides.each_mut().map(|side| side.client.run("DEBUG DIGEST"));
+            if left != right {
+                let last = since_digest.join("\n   ");
+                let _ = write!(found, "\n{nth}: the data differ since one of\n   {last}");
+                break;
+            }
+            since_digest.clear();
+        }
+    }
+    assert!(found.is_empty(), "seed {seed} (HA_SEED={seed} runs it again):{found}");
+}
+
+/// The elements of a reply, sorted; an error is all of the reply.
+fn sorted(reply: &[u8]) -> Vec<String> {
+    let frame = FrameDecoder::new().decode(&mut BytesMut::from(reply)).ok().flatten();
+    let show = |frame: &Frame| format!("{frame:?}");
+    let mut elements: Vec<String> = match &frame {
+        Some(Frame::Array(items) | Frame::Set(items)) => items.iter().map(show).collect(),
+        Some(Frame::Map(pairs)) => pairs.iter().map(|pair| format!("{pair:?}")).collect(),
+        other => vec![format!("{other:?}")],
+    };
+    elements.sort();
+    elements
+}
+
+#[test]
+fn generated_commands_are_answered_as_by_redis() {
+    run(setting("HA_SEED", 1), "2");
+}
+
+#[test]
+fn generated_commands_are_answered_as_by_redis_in_resp3() {
+    run(setting("HA_SEED", 2), "3");
+}
+
+/// A command that is new in the table must come into the patterns, too.
+#[test]
+fn every_command_on_data_is_generated() {
+    let ours = Server::start(Kind::Ours, &[]);
+    let mut client = ours.client();
+    for category in ["string", "list", "hash", "set", "sortedset", "bitmap", "keyspace"] {
+        let Frame::Array(names) = client.run(&format!("COMMAND LIST FILTERBY ACLCAT {category}")) else {
+            panic!("no list for {category}");
+        };
+        for name in names.iter().filter_map(Frame::as_bytes) {
+            let name = String::from_utf8_lossy(name).to_ascii_uppercase();
+            let family = name.split('|').next().expect("a name");
+            // These take all data with them, and the scripts have them; or they need a second server, or say of
+            // themselves what `RESTORE` does, and are in `cluster/commands.rs`.
+            let elsewhere = ["FLUSHALL", "FLUSHDB", "MIGRATE", "RESTORE-ASKING"].contains(&family);
+            let made = PATTERNS.iter().any(|(_, pattern)| {
+                let first = pattern.split(' ').next().expect("a word");
+                first.trim_matches(['(', ')']).split('|').any(|word| word == family)
+            });
+            assert!(made || elsewhere, "no pattern for {name}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! `MIGRATE` and those who come meanwhile: ours serves on where Redis stands still, and nobody can tell by the answers.
+
+use std::net::TcpListener;
+
+use core_types::Frame;
+use system::reply::{bulk, ok};
+use system::{Client, Server, both, wait};
+
+/// Somebody who takes keys, and says so only when told to.
+struct Taker {
+    listener: TcpListener,
+    node: Option<Client>,
+}
+
+impl Taker {
+    fn new() -> Taker {
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        listener.set_nonblocking(true).expect("an option that is always there");
+        Taker { listener, node: None }
+    }
+
+    fn port(&self) -> u16 {
+        self.listener.local_addr().expect("its address").port()
+    }
+
+    /// Waits until a key has been sent here.
+    fn wait_for_key(&mut self) {
+        let node = self.node.get_or_insert_with(|| {
+            let (stream, _) = wait::find("the node to connect", || self.listener.accept().ok());
+            stream.set_nonblocking(false).expect("an option that is always there");
+            Client::over(stream).expect("a connection")
+        });
+        while !node.next_command().expect("the node sends a key").starts_with("RESTORE") {}
+    }
+
+    /// Says yes so many times: to `SELECT`, the first time, and to each key.
+    fn take(&mut self, answers: usize) {
+        let node = self.node.as_mut().expect("somebody has asked");
+        node.send("+OK\r\n".repeat(answers).as_bytes()).expect("the node listens");
+    }
+}
+
+fn queued(client: &mut Client, commands: &[&str]) {
+    for command in commands {
+        assert_eq!(client.run(command), Frame::Simple("QUEUED".into()), "{command}");
+    }
+}
+
+/// A transaction that sends two keys away, one after the other, is one step to everybody else.
+#[test]
+fn a_transaction_that_sends_keys_away_is_one_step() {
+    for kind in both() {
+        let node = Server::start(kind, &[]);
+        let replica = Server::start_replica(kind, &node, &[]);
+        node.run("MSET a 1 b 1 c 1");
+        let mut taker = Taker::new();
+        let [mut one, mut other] = [node.client(), node.client()];
+        let migrate = |key: &str| format!("MIGRATE 127.0.0.1 {} {key} 0 60000", taker.port());
+        let commands = ["INCR c", &migrate("a"), "EXISTS a", "INCR c", &migrate("b"), "EXISTS b", "GET c"];
+        one.ok("MULTI");
+        queued(&mut one, &commands);
+        one.send(b"EXEC\r\n").expect("it is taken");
+        taker.wait_for_key();
+        other.send(b"GET c\r\n").expect("it is taken");
+        assert!(other.is_silent(), "{kind:?}: in the middle of a transaction");
+        taker.take(2);
+        taker.wait_for_key();
+        assert!(other.is_silent(), "{kind:?}: in the middle of a transaction");
+        taker.take(1);
+        let integer = Frame::Integer;
+        let wanted = vec![integer(2), ok(), integer(0), integer(3), ok(), integer(0), bulk("3")];
+        assert_eq!(one.next_reply().expect("the end of it"), Frame::Array(wanted), "{kind:?}");
+        assert_eq!(other.next_reply().expect("its turn"), bulk("3"), "{kind:?}");
+        replica.wait_for_offset_of(&node);
+        assert_eq!(replica.run("MGET a b c"), node.run("MGET a b c"), "{kind:?}");
+        assert_eq!(replica.run("DBSIZE"), integer(1), "{kind:?}");
+    }
+}
+
+/// What changes whose data these are comes after a key that is under way; who sent it away is not sent away himself.
+#[test]
+fn who_wants_another_master_waits_for_the_keys_under_way() {
+    for kind in both() {
+        let node = Server::start(kind, &[]);
+        node.run("MSET a 1 b 1");
+        let mut taker = Taker::new();
+        let [mut mover, mut other] = [node.client(), node.client()];
+        let migrate = format!("MIGRATE 127.0.0.1 {} a 0 60000\r\nPING\r\n", taker.port());
+        mover.send(migrate.as_bytes()).expect("it is taken");
+        taker.wait_for_key();
+        let commands = b"SWAPDB 0 1\r\nREPLICAOF 127.0.0.1 1\r\nDBSIZE\r\nSELECT 1\r\nDBSIZE\r\n";
+        other.send(commands).expect("they are taken");
+        assert!(other.is_silent(), "{kind:?}");
+        taker.take(2);
+        for answer in [ok(), Frame::Simple("PONG".into())] {
+            assert_eq!(mover.next_reply().expect("an answer"), answer, "{kind:?}");
+        }
+        for answer in [ok(), ok(), Frame::Integer(0), ok(), Frame::Integer(1)] {
+            assert_eq!(other.next_reply().expect("an answer"), answer, "{kind:?}");
+        }
+        assert_eq!(node.info("role"), "slave", "{kind:?}");
+    }
+}

@@ -1,0 +1,250 @@
+//! The append-only file in good days and bad: rewrites, replicas, crashes, damage, disks that are full.
+//! Each is tried on both kinds of server.
+#![cfg(target_os = "linux")]
+
+use std::path::{Path, PathBuf};
+
+use core_types::{Frame, Rng};
+use system::compare::alike;
+use system::reply::{bulk, ok};
+use system::topology::each_pair;
+use system::{Server, ask, both, wait};
+
+const AOF: [&str; 2] = ["--appendonly", "yes"];
+
+fn increment(dir: &Path) -> PathBuf {
+    // Right after the start it may not be there yet.
+    let manifest = wait::find("a manifest", || {
+        std::fs::read_to_string(dir.join("appendonlydir/appendonly.aof.manifest")).ok()
+    });
+    let last = manifest.lines().rfind(|line| line.ends_with("type i")).expect("an increment");
+    dir.join("appendonlydir").join(last.split(' ').nth(1).expect("its name"))
+}
+
+/// Waits until these bytes are in the file. With `everysec` that is soon after the write; what the kernel has, a crash of the
+/// process spares.
+fn wait_until_written(server: &Server, text: &[u8]) {
+    wait::until("a write in the file", || {
+        let bytes = std::fs::read(increment(server.dir())).unwrap_or_default();
+        bytes.windows(text.len()).any(|window| window == text)
+    });
+}
+
+/// Kills a server, changes its file, and starts it again without waiting. The file's path and its new bytes.
+fn relaunch_with(server: &mut Server, damage: impl FnOnce(&mut Vec<u8>)) -> (PathBuf, Vec<u8>) {
+    server.kill();
+    let path = increment(server.dir());
+    let mut bytes = std::fs::read(&path).expect("the file");
+    damage(&mut bytes);
+    std::fs::write(&path, &bytes).expect("the file");
+    server.relaunch();
+    (path, bytes)
+}
+
+/// The parts of the file, by name and size.
+fn parts(dir: &Path) -> Vec<String> {
+    let mut names: Vec<String> = std::fs::read_dir(dir.join("appendonlydir"))
+        .expect("a folder")
+        .filter_map(|entry| Some(entry.ok()?.file_name().to_string_lossy().into_owned()))
+        .collect();
+    names.sort();
+    names
+}
+
+#[test]
+fn a_replica_alone_keeps_a_file_and_a_master_can_be_made_of_it() {
+    each_pair(|master_kind, kind| {
+        let master = Server::start(master_kind, &[]);
+        let mut client = master.client();
+        client.run("SET before 1");
+        client.run("PEXPIRE before 100000000");
+        let mut replica = Server::start_replica(kind, &master, &AOF);
+        for number in 0..500 {
+            client.run(&format!("SADD set:{} {number}", number % 7));
+            client.run(&format!("SPOP set:{}", number % 5));
+            client.run("INCR n");
+        }
+        client.run("SELECT 3");
+        client.run("RPUSH list a b c");
+        let digest = client.run("DEBUG DIGEST");
+        wait::until("the whole stream at the replica", || replica.run("DEBUG DIGEST") == digest);
+        assert!(!master.dir().join("appendonlydir").exists());
+        wait_until_written(&replica, b"list");
+        drop(master);
+        replica.restart();
+        // Its master is gone for good: what it serves is what was in its file.
+        let mut client = replica.client();
+        client.ok("REPLICAOF NO ONE");
+        assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?} of {master_kind:?}");
+    });
+}
+
+#[test]
+fn growth_starts_a_rewrite_once_the_file_is_large_enough() {
+    for kind in both() {
+        let growth = ["--auto-aof-rewrite-percentage", "100", "--auto-aof-rewrite-min-size", "64kb"];
+        let mut server = Server::start(kind, &[&AOF[..], &growth].concat());
+        let mut client = server.client();
+        // It has grown a hundredfold, and is too small all the same.
+        for number in 0..200 {
+            client.run(&format!("SET k {number}"));
+        }
+        assert!(client.number("aof_current_size") < 64 * 1024, "{kind:?}");
+        let before = parts(server.dir());
+        let mut number = 0;
+        wait::until("an automatic rewrite", || {
+            for _ in 0..500 {
+                number += 1;
+                client.run(&format!("SET k {number}"));
+            }
+            server.log().contains("Background AOF rewrite finished successfully")
+        });
+        let log = server.log();
+        assert!(log.contains("Starting automatic rewriting of AOF on "), "{log}");
+        assert_eq!(log.matches("Starting automatic rewriting").count(), 1, "{kind:?}: not again and again");
+        wait::until("the old parts are gone", || {
+            let now = parts(server.dir());
+            before.iter().filter(|name| !name.ends_with("manifest")).all(|name| !now.contains(name))
+        });
+        let base = parts(server.dir()).into_iter().find(|name| name.contains("base")).expect("a base");
+        let base = std::fs::metadata(server.dir().join("appendonlydir").join(base)).expect("a file").len();
+        assert!(base < 1000, "{kind:?}: one key takes {base} bytes");
+        // It is off with a percentage of zero, however large the file.
+        client.ok("CONFIG SET auto-aof-rewrite-percentage 0");
+        server.restart();
+        let found = server.run("GET k");
+        assert!(matches!(found, Frame::Bulk(_)), "{kind:?}: {found:?}");
+    }
+}
+
+#[test]
+fn a_truncated_tail_is_cut_off_or_refused_with_the_words_of_redis() {
+    // (what is at the end, whether a transaction is open there)
+    let tails = [
+        "*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$9\r\nhalf",
+        "*1\r\n$5\r\nMULTI\r\n*3\r\n$3\r\nSET\r\n$4\r\ntail\r\n$1\r\nx\r\n",
+    ];
+    for tail in tails {
+        let logged = alike(|kind| {
+            let mut lines = Vec::new();
+            for accept in ["yes", "no"] {
+                let mut server = Server::start(kind, &[&AOF[..], &["--aof-load-truncated", accept]].concat());
+                server.run("SET whole 1");
+                wait_until_written(&server, b"whole\r\n$1\r\n1\r\n");
+                let from = server.log().len();
+                let (path, bytes) = relaunch_with(&mut server, |bytes| bytes.extend(tail.as_bytes()));
+                let whole = bytes.len() - tail.len();
+                if accept == "yes" {
+                    wait::until("the end of loading", || ask(server.port(), "GET whole") == Some(bulk("1")));
+
+                    assert_eq!(server.run("EXISTS tail"), Frame::Integer(0), "{kind:?}");
+                    // It serves while its disk is still at it; nothing is written to the file before.
+                    wait::until("the tail is cut off", || {
+                        std::fs::metadata(&path).is_ok_and(|file| file.len() == whole as u64)
+                    });
+                } else {
+                    assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
+                    assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: left as it is");
+                }
+                lines.extend(warnings(&server.log()[from..]));
+            }
+            lines
+        });
+        assert!(!logged.is_empty());
+    }
+}
+
+/// What the log warns of about the file.
+fn warnings(log: &str) -> Vec<String> {
+    let lines = log.lines().filter_map(|line| line.split_once(" # ").map(|(_, text)| text.to_owned()));
+    lines.filter(|text| text.contains("AOF") || text.contains("append only")).collect()
+}
+
+#[test]
+fn a_corrupt_middle_is_refused_with_the_words_of_redis() {
+    let mut logs = Vec::new();
+    for kind in both() {
+        let mut server = Server::start(kind, &AOF);
+        for number in 0..100 {
+            server.run(&format!("SET key:{number} {number}"));
+        }
+        wait_until_written(&server, b"\r\n99\r\n");
+        let from = server.log().len();
+        let (path, bytes) = relaunch_with(&mut server, |bytes| {
+            let middle = bytes.windows(4).position(|window| window == b"\r\n50").expect("a value");
+            let star = bytes[..middle].iter().rposition(|byte| *byte == b'*').expect("its command");
+            bytes[star] = b'?';
+        });
+        assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
+        assert_eq!(std::fs::read(&path).expect("the file"), bytes, "{kind:?}: nothing is thrown away");
+        logs.push(warnings(&server.log()[from..]));
+    }
+    // Ours says besides what is wrong with it.
+    for real in &logs[1..] {
+        assert_eq!(logs[0].len(), real.len(), "{logs:#?}");
+        for (ours, real) in logs[0].iter().zip(real) {
+            assert!(ours.starts_with(real.as_str()), "{logs:#?}");
+        }
+    }
+}
+
+fn incompressible(rng: &mut Rng) -> Vec<u8> {
+    (0..10_000 / 8).flat_map(|_| rng.next_u64().to_le_bytes()).collect()
+}
+
+const FULL: u64 = 300_000;
+
+#[test]
+fn a_full_disk_stops_writes_until_there_is_room_and_nothing_is_lost() {
+    for kind in both() {
+        let mut server = Server::start_in_shell(kind, "", &AOF);
+        server.limit_files(Some(FULL));
+        let (mut client, mut rng) = (server.client(), Rng::new(1));
+        let mut accepted = 0;
+        let refused = loop {
+            assert!(accepted < 100 * FULL / 10_000, "{kind:?}: the disk does not get full");
+            match client.set(&format!("k:{accepted}"), &incompressible(&mut rng)) {
+                Frame::Error(text) => break text,
+                _ => accepted += 1,
+            }
+        };
+        assert!(refused.starts_with("MISCONF Errors writing to the AOF file: "), "{kind:?}: {refused}");
+        assert_eq!(client.info("aof_last_write_status"), "err", "{kind:?}");
+        assert!(matches!(client.run("GET k:0"), Frame::Bulk(_)), "{kind:?}: reading goes on");
+        assert!(matches!(client.run("DEL k:0"), Frame::Error(_)), "{kind:?}: any write is refused");
+        server.limit_files(None);
+        wait::until("writes are taken again", || client.run("SET again 1") == ok());
+        assert_eq!(client.info("aof_last_write_status"), "ok", "{kind:?}");
+        let digest = client.run("DEBUG DIGEST");
+        wait_until_written(&server, b"again");
+        server.restart();
+        assert_eq!(server.run("DEBUG DIGEST"), digest, "{kind:?}: {accepted} keys of 10,000 bytes");
+    }
+}
+
+#[test]
+fn with_fsync_always_a_full_disk_ends_the_process_before_anything_is_lost() {
+    for kind in both() {
+        let mut server = Server::start_in_shell(kind, "", &[&AOF[..], &["--appendfsync", "always"]].concat());
+        server.limit_files(Some(FULL));
+        let (mut client, mut rng) = (server.client(), Rng::new(1));
+        let mut accepted = 0;
+        loop {
+            assert!(accepted < 2 * FULL / 10_000, "{kind:?}: the disk does not get full");
+            let command = [b"SET".to_vec(), format!("k:{accepted}").into_bytes(), incompressible(&mut rng)];
+            match client.try_call(&command) {
+                Ok(reply) => assert_eq!(reply, ok(), "{kind:?}"),
+                Err(_) => break,
+            }
+            accepted += 1;
+        }
+        assert_eq!(server.wait_for_its_end().code(), Some(1), "{kind:?}");
+        let words = "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...";
+        assert!(server.log().contains(words), "{kind:?}");
+        server.restart();
+        for number in 0..accepted {
+            let found = server.run(&format!("EXISTS k:{number}"));
+            assert_eq!(found, Frame::Integer(1), "{kind:?}: k:{number} of {accepted} was acknowledged");
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! RDB files of living servers: when they are saved, what is in them while clients write, what clients hear
+//! while one is loaded. Each is tried on both kinds of server.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use core_types::Frame;
+use system::bounded::StopAtEnd;
+use system::reply::error;
+use system::{Client, Server, ask, both, wait};
+
+#[test]
+fn a_save_point_saves_when_changes_and_time_have_come_together() {
+    for kind in both() {
+        let mut server = Server::start(kind, &["--save", "1", "3"]);
+        let mut client = server.client();
+        client.ok("MSET a 1 b 2");
+        wait::until("time passes, two changes are not enough", || {
+            client.run("GET a");
+            client.number("uptime_in_seconds") >= 3
+        });
+        assert_eq!(client.info("rdb_changes_since_last_save"), "2", "{kind:?}");
+        assert!(!server.dir().join("dump.rdb").exists(), "{kind:?}");
+        client.run("INCR c");
+        server.wait_for_log("3 changes in 1 seconds. Saving...");
+        wait::until("the end of the save", || {
+            client.info("rdb_changes_since_last_save") == "0" && client.info("rdb_bgsave_in_progress") == "0"
+        });
+        assert_eq!(client.info("rdb_last_bgsave_status"), "ok", "{kind:?}");
+        // What came after is not in it.
+        client.run("SET d 4");
+        server.restart();
+        assert_eq!(server.run("DBSIZE"), Frame::Integer(3), "{kind:?}");
+        assert_eq!(server.run("EXISTS d"), Frame::Integer(0), "{kind:?}");
+    }
+}
+
+/// Keys of each writer. Many, so that the snapshot is under way for a while.
+const PAIRS: u64 = 500;
+
+/// Counts up pairs of keys, both by the same step, until told to stop.
+fn write_pairs(port: u16, writer: u64, stop: &AtomicBool) {
+    let mut client = Client::connect(port).expect("a connection");
+    for number in (0..PAIRS).cycle() {
+        if stop.load(Ordering::Relaxed) {
+            return;
+        }
+        let [a, b] = ["a", "b"].map(|half| format!("INCR {half}:{writer}:{number}"));
+        client.run_all(["MULTI".into(), a, b, "EXEC".into()]);
+    }
+}
+
+#[test]
+fn a_file_saved_under_load_is_one_moment_and_the_other_kind_loads_it() {
+    for kind in both() {
+        let server = Server::start(kind, &[]);
+        server.run("DEBUG POPULATE 30000 filler 100");
+        let stop = AtomicBool::new(false);
+        std::thread::scope(|scope| {
+            let _stop = StopAtEnd(&stop);
+            for writer in 0..3 {
+                let (port, stop) = (server.port(), &stop);
+                scope.spawn(move || write_pairs(port, writer, stop));
+            }
+            wait::until("the writers have been everywhere", || {
+                server.run("DBSIZE") == Frame::Integer(30_000 + 6 * PAIRS as i64)
+            });
+            let mut client = server.client();
+            for _ in 0..2 {
+                assert_eq!(client.run("BGSAVE"), Frame::Simple("Background saving started".into()));
+                wait::until("the end of the save", || client.info("rdb_bgsave_in_progress") == "0");
+                assert_eq!(client.info("rdb_last_bgsave_status"), "ok", "{kind:?}");
+            }
+        });
+        for other in both() {
+            let mut reader = Server::start(other, &[]);
+            reader.restart_with_file(
+                "dump.rdb",
+                &std::fs::read(server.dir().join("dump.rdb")).expect("the file"),
+            );
+            assert_eq!(reader.size(), 30_000 + 6 * PAIRS as i64, "{kind:?} to {other:?}");
+            let mut client = reader.client();
+            for writer in 0..3 {
+                let commands =
+                    (0..PAIRS).map(|number| format!("MGET a:{writer}:{number} b:{writer}:{number}"));
+                for (number, reply) in client.run_all(commands).into_iter().enumerate() {
+                    let Frame::Array(pair) = reply else { panic!("two values") };
+                    assert!(matches!(pair[0], Frame::Bulk(_)));
+                    assert_eq!(pair[0], pair[1], "{kind:?}: the two halves of transaction {number}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn while_a_file_is_loaded_clients_hear_that() {
+    for kind in both() {
+        // The file takes a minute, until the test takes the delay away.
+        let slow = ["--key-load-delay", "6000", "--loading-process-events-interval-bytes", "1024"];
+        let mut server = Server::start(kind, &slow);
+        server.ok("DEBUG POPULATE 10000 key 100");
+        server.ok("SAVE");
+        server.relaunch();
+        let refused = wait::find("an answer", || ask(server.port(), "GET key:0"));
+        assert_eq!(refused, error("LOADING Redis is loading the dataset in memory"), "{kind:?}");
+        // These are answered all the same.
+        assert_eq!(server.info("loading"), "1", "{kind:?}");
+        server.configure("key-load-delay", "0");
+        server.wait_for_info("loading", "0");
+        assert_eq!(server.size(), 10_000, "{kind:?}");
+    }
+}
+
+#[test]
+fn debug_reload_goes_through_the_file() {
+    for kind in both() {
+        let server = Server::start(kind, &[]);
+        let mut client = server.client();
+        client.ok("MSET a 1 b 2");
+        client.run("RPUSH list x y z");
+        client.run("PEXPIRE a 100000000");
+        let digest = client.run("DEBUG DIGEST");
+        client.ok("DEBUG RELOAD");
+        assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?}");
+        assert!(server.dir().join("dump.rdb").exists(), "{kind:?}");
+        // What is loaded is what is in the file, not what is in memory.
+        client.run("SET c 3");
+        client.ok("DEBUG RELOAD NOSAVE");
+        assert_eq!(client.run("DEBUG DIGEST"), digest, "{kind:?}");
+        // A file that cannot be read is an error, and one that cannot be written, too.
+        std::fs::remove_file(server.dir().join("dump.rdb")).expect("the file");
+        let reply = client.run("DEBUG RELOAD NOSAVE");
+        assert_eq!(reply, error("ERR Error trying to load the RDB dump"), "{kind:?}");
+        std::fs::create_dir(server.dir().join("dump.rdb")).expect("a folder in its way");
+        std::fs::write(server.dir().join("dump.rdb/occupied"), "").expect("a file in it");
+        assert!(matches!(client.run("DEBUG RELOAD"), Frame::Error(_)), "{kind:?}");
+        assert_eq!(client.run("PING"), Frame::Simple("PONG".into()), "{kind:?}");
+    }
+}
+
+/// What was begun and finds no room is deleted at once: it is in the way of the next attempt, and of everybody else.
+#[test]
+#[cfg(target_os = "linux")]
+fn a_snapshot_that_finds_no_room_leaves_nothing_behind() {
+    for kind in both() {
+        let server = Server::start_in_shell(kind, "", &[]);
+        // Nothing that could be compressed.
+        let mut rng = core_types::Rng::new(1);
+        let value: Vec<u8> = (0..1 << 20).map(|_| rng.next_u64() as u8).collect();
+        let mut client = server.client();
+        assert_eq!(client.set("k", &value), system::reply::ok());
+        server.limit_files(Some(300_000));
+        client.run("BGSAVE");
+        server.wait_for_log("Background saving error");
+        wait::until("the rest to be deleted", || {
+            let files = std::fs::read_dir(server.dir()).expect("its directory");
+            let mut names = files.map(|file| file.expect("a file").file_name());
+            !names.any(|name| name.to_string_lossy().starts_with("temp-"))
+        });
+        server.limit_files(None);
+        client.ok("SAVE");
+    }
+}

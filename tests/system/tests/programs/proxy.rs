@@ -1,0 +1,129 @@
+//! `ha-proxy` in front of real processes, and beside Twemproxy.
+
+use std::collections::BTreeMap;
+
+use core_types::Frame;
+use redis::TypedCommands;
+use system::reply::{bulk, ok};
+use system::{Kind, Proxy, ProxyKind, Server, redis_tool_or_skip, wait};
+
+fn servers(count: usize) -> Vec<Server> {
+    (0..count).map(|_| Server::start(Kind::Ours, &[])).collect()
+}
+
+fn ports(servers: &[Server]) -> Vec<u16> {
+    servers.iter().map(Server::port).collect()
+}
+
+#[test]
+fn three_servers_look_like_one() {
+    let servers = servers(3);
+    // Not fnv1a_64: names that differ in their last character alone lie close together on its ring.
+    let settings = [("hash", "md5"), ("hash_tag", "{}")];
+    let proxy = Proxy::start(ProxyKind::Ours, &settings, &ports(&servers));
+    let mut client = proxy.client();
+    assert_eq!(client.run_all((0..1000).map(|n| format!("SET key:{n} value:{n}"))), vec![ok(); 1000]);
+    for (n, reply) in client.run_all((0..1000).map(|n| format!("GET key:{n}"))).into_iter().enumerate() {
+        assert_eq!(reply, bulk(&format!("value:{n}")));
+    }
+    let sizes: Vec<i64> = servers.iter().map(Server::size).collect();
+    assert_eq!(sizes.iter().sum::<i64>(), 1000);
+    assert!(sizes.iter().all(|&size| size > 100), "every server has its share: {sizes:?}");
+
+    let names: Vec<String> = (0..100).map(|n| format!("key:{n}")).collect();
+    let reply = client.run(&format!("MGET {} none", names.join(" ")));
+    let mut values: Vec<Frame> = (0..100).map(|n| bulk(&format!("value:{n}"))).collect();
+    values.push(Frame::Null);
+    assert_eq!(reply, Frame::Array(values));
+    assert_eq!(client.run(&format!("EXISTS {} none", names.join(" "))), Frame::Integer(100));
+    assert_eq!(client.run(&format!("DEL {}", names.join(" "))), Frame::Integer(100));
+    let pairs: Vec<String> = (0..50).map(|n| format!("new:{n} {n}")).collect();
+    client.ok(&format!("MSET {}", pairs.join(" ")));
+    assert_eq!(client.run("GET new:49"), bulk("49"));
+    // Keys that must meet share a tag; those that do not meet are refused, and the connection lives.
+    client.run("SADD {a}one x y");
+    client.run("SADD {a}two y z");
+    assert_eq!(client.run("SINTER {a}one {a}two"), Frame::Array(vec![bulk("y")]));
+    let apart: Vec<Frame> = (0..20).map(|n| client.run(&format!("SINTER {n} other"))).collect();
+    assert!(apart.iter().any(|reply| matches!(reply, Frame::Error(_))), "{apart:?}");
+    assert_eq!(client.run("PING"), Frame::Simple("PONG".to_owned()));
+}
+
+#[test]
+fn a_server_that_dies_is_ejected_and_taken_back() {
+    let mut servers = servers(2);
+    let settings =
+        [("auto_eject_hosts", "true"), ("server_failure_limit", "1"), ("server_retry_timeout", "300")];
+    let proxy = Proxy::start(ProxyKind::Ours, &settings, &ports(&servers));
+    let mut client = proxy.client();
+    let key = (0..)
+        .map(|n| format!("key:{n}"))
+        .find(|key| {
+            client.run(&format!("SET {key} 1"));
+            servers[0].run(&format!("EXISTS {key}")) == Frame::Integer(1)
+        })
+        .expect("some key lives at the first server");
+    servers[0].kill();
+    // One answer tells that the server is gone; then the key lives elsewhere.
+    let reply = client.run(&format!("GET {key}"));
+    assert!(matches!(&reply, Frame::Error(text) if text.contains("failed")), "{reply:?}");
+    wait::until("a write to the other server", || client.run(&format!("SET {key} 2")) == ok());
+    assert!(proxy.log().contains("is ejected for 300 ms"), "{}", proxy.log());
+    servers[0].restart();
+    wait::until("the first server's return", || {
+        client.run(&format!("SET {key} 3"));
+        servers[0].run(&format!("EXISTS {key}")) == Frame::Integer(1)
+    });
+    assert!(proxy.log().contains("is in service again"), "{}", proxy.log());
+}
+
+#[test]
+fn a_large_value_passes_in_both_directions() {
+    let servers = servers(1);
+    let proxy = Proxy::start(ProxyKind::Ours, &[], &ports(&servers));
+    let mut client = proxy.client();
+    let value = vec![b'x'; 20 << 20];
+    assert_eq!(client.set("big", &value), ok());
+    assert_eq!(client.call(&["GET", "big"]), Frame::Bulk(value.into()));
+}
+
+/// Either finds what the other has written. (How each hash and distribution places keys is compared in `distribution.rs`.)
+#[test]
+fn twemproxy_may_stand_beside_it() {
+    if redis_tool_or_skip("nutcracker").is_none() {
+        return;
+    }
+    let servers = servers(3);
+    let settings = [("hash", "md5"), ("hash_tag", "{}")];
+    let proxies =
+        [ProxyKind::Ours, ProxyKind::Twemproxy].map(|kind| Proxy::start(kind, &settings, &ports(&servers)));
+    let [mut one, mut other] = proxies.each_ref().map(Proxy::client);
+    let key = |n: u32| format!("key:{n}{{tag{}}}", n % 70);
+    one.run_all((0..300).map(|n| format!("SET {} {n}", key(n))));
+    other.run_all((300..600).map(|n| format!("SET {} {n}", key(n))));
+    for client in [&mut one, &mut other] {
+        for (n, reply) in client.run_all((0..600).map(|n| format!("GET {}", key(n)))).into_iter().enumerate()
+        {
+            assert_eq!(reply, bulk(&n.to_string()), "key {n}");
+        }
+    }
+}
+
+/// redis-rs, in both protocols and with what it says of itself; other clients' first words are played to the proxy in
+/// `solutions/proxy/tests`.
+#[test]
+fn a_client_library_works_with_its_default_settings() {
+    let servers = servers(2);
+    let proxy = Proxy::start(ProxyKind::Ours, &[("hash", "md5")], &ports(&servers));
+    for protocol in ["", "?protocol=resp3"] {
+        let client = redis::Client::open(format!("redis://127.0.0.1:{}/{protocol}", proxy.port()));
+        let mut client = client.and_then(|client| client.get_connection()).expect("a connection");
+        let fields = [("one", "1"), ("two", "2")];
+        let mut query = redis::pipe();
+        query.del("hash").ignore().hset_multiple("hash", &fields).ignore().hgetall("hash");
+        let (found,): (BTreeMap<String, String>,) = query.query(&mut client).expect("an answer");
+        assert_eq!(found, fields.map(|(name, value)| (name.to_owned(), value.to_owned())).into());
+        client.set("a", 1).expect("an answer");
+        assert_eq!(client.mget(&["a", "none"]).expect("two answers"), [Some("1".to_owned()), None]);
+    }
+}

@@ -1,0 +1,85 @@
+//! `ha-cli`'s ways to look at a server beside `redis-cli`'s, on the same data, on a server of ours and on a real one.
+
+use std::path::Path;
+use std::process::Command;
+
+use system::{Kind, Server, bounded, ha_cli, redis_tool_or_skip};
+
+/// What a program prints, and whether it ended well.
+fn run(program: &Path, server: &Server, args: &[&str]) -> (String, bool) {
+    let mut command = Command::new(program);
+    command.args(["-p", &server.port_text()]).args(args).env_remove("REDISCLI_AUTH");
+    let output = bounded::output(&mut command);
+    (String::from_utf8_lossy(&output.stdout).into_owned(), output.status.success())
+}
+
+/// A data set with one clearly biggest key of each type, and names that have to be quoted.
+fn fill(server: &Server) {
+    let (mut client, long) = (server.client(), "x".repeat(5000));
+    for number in 0..300 {
+        client.run(&format!("SET plain:{number} {number}"));
+        client.run(&format!("RPUSH list:{} {number}", number % 7));
+        client.run(&format!("SADD set:{} {number}", number % 11));
+        client.run(&format!("HSET hash:{} f{number} {number}", number % 5));
+        client.run(&format!("ZADD zset:{} {number} m{number}", number % 3));
+    }
+    client.run(&format!("SET long {long}"));
+    client.run("RPUSH list:3 a b c d e f");
+    client.run("SADD set:4 a b c d e f");
+    client.run("HSET hash:2 a 1 b 2 c 3");
+    client.run("ZADD zset:1 1 a 2 b 3 c");
+    client.run(r#"SET "a \"name\"" 1"#);
+}
+
+#[test]
+fn the_same_is_found_as_by_redis_cli() {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    for kind in [Kind::Ours, Kind::Redis] {
+        // Counters fall at each full minute of the clock, which may come between the two programs.
+        let server = Server::start(kind, &["--maxmemory-policy", "allkeys-lfu", "--lfu-decay-time", "0"]);
+        fill(&server);
+        server.client().run_all(vec!["GET plain:77".to_owned(); 500]);
+        let ways: [&[&str]; 7] = [
+            &["--bigkeys"],
+            &["--bigkeys", "--pattern", "plain:1*"],
+            &["--memkeys"],
+            &["--memkeys-samples", "0"],
+            &["--hotkeys"],
+            &["--scan"],
+            &["--scan", "--pattern", "list:*"],
+        ];
+        for way in ways {
+            let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &server, way));
+            // Nobody has a stream, and the kinds without a key come in an order of chance from redis-cli.
+            let sorted = |text: &str| {
+                let mut lines: Vec<String> = text.lines().map(str::to_string).collect();
+                lines.sort();
+                lines
+            };
+            assert_eq!(sorted(&ours.0), sorted(&theirs.0), "{kind:?} {way:?}");
+            assert_eq!(ours.1, theirs.1, "{kind:?} {way:?}");
+        }
+        let (found, _) = run(&ha_cli(), &server, &["--hotkeys"]);
+        let hottest = found.lines().find(|line| line.starts_with("hot key found")).expect("a hot key");
+        assert!(hottest.ends_with("\"plain:77\""), "{found}");
+    }
+}
+
+#[test]
+fn without_a_policy_that_counts_hot_keys_are_refused_as_by_redis_cli() {
+    let Some(real) = redis_tool_or_skip("redis-cli") else { return };
+    let server = Server::start(Kind::Ours, &[]);
+    server.run("SET k v");
+    let [ours, theirs] = [&ha_cli(), &real].map(|program| run(program, &server, &["--hotkeys"]));
+    assert_eq!((ours.0.trim_end(), ours.1), (theirs.0.trim_end(), false));
+    assert!(!theirs.1);
+}
+
+#[test]
+fn a_measurement_into_a_pipe_is_one_line_of_numbers() {
+    let server = Server::start(Kind::Ours, &[]);
+    let (line, well) = run(&ha_cli(), &server, &["--latency", "-i", "0.2"]);
+    let numbers: Vec<f64> = line.split_whitespace().map(|word| word.parse().expect("a number")).collect();
+    let [least, most, average, count] = numbers[..] else { panic!("{line:?}") };
+    assert!(well && least <= average && average <= most && count >= 1.0, "{line:?}");
+}

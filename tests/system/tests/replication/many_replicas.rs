@@ -1,0 +1,120 @@
+//! What several replicas share, and what happens to one that is too slow.
+
+use system::reply::ok;
+use system::topology::{QUIET, Syncs, follow, settle, together};
+use system::{Client, Kind, Server, both, data, raw_replica, wait, words};
+
+#[test]
+fn replicas_that_come_together_share_one_snapshot() {
+    let masters = both();
+    let kinds = [Kind::Ours, *masters.last().expect("at least ours"), Kind::Ours];
+    together(masters, |master| {
+        // It waits for all three, however long they take to come, and then no longer.
+        let share = [
+            "--repl-diskless-sync",
+            "yes",
+            "--repl-diskless-sync-delay",
+            "3600",
+            "--repl-diskless-sync-max-replicas",
+            "3",
+        ];
+        let master = Server::start(*master, &[&QUIET[..], &share].concat());
+        data::write(&mut master.client(), 1, 1000);
+        let replicas = kinds.map(|kind| Server::start(kind, &QUIET));
+        for replica in &replicas {
+            follow(replica, master.port());
+        }
+        settle(&[&master, &replicas[0], &replicas[1], &replicas[2]]);
+        assert_eq!(master.log().matches("Starting BGSAVE for SYNC").count(), 1, "{}", master.log());
+        assert_eq!(Syncs::of(&master), Syncs { full: 3, partial: 0, refused: 3 });
+    });
+}
+
+/// One go at overwriting a key.
+const GO: usize = 16 * VALUE;
+const VALUE: usize = 16 * 1024;
+
+/// Overwrites one key until `done`; returns how many bytes that took.
+fn write_until(master: &Server, most: usize, mut done: impl FnMut(&mut Client) -> bool) -> usize {
+    let mut client = master.client();
+    let commands = vec![words(&format!("SET same {}", "x".repeat(VALUE))); GO / VALUE];
+    let mut written = 0;
+    while !done(&mut client) {
+        assert!(written < most, "{written} bytes were written in vain");
+        assert!(client.pipeline(&commands).iter().all(|reply| *reply == ok()));
+        written += GO;
+    }
+    written
+}
+
+/// What the system itself keeps on the way of a connection, at most. It is not counted against a limit.
+const IN_THE_SYSTEM: usize = 32 << 20;
+
+const CLOSED: &str = "for overcoming of output buffer limits.";
+
+#[test]
+fn a_replica_that_does_not_read_is_dropped_at_the_hard_limit() {
+    together(both(), |master| {
+        let master = Server::start(*master, &QUIET);
+        master.configure("client-output-buffer-limit", "replica 20mb 0 0");
+        let mut replica = raw_replica(&master, 7777);
+        let mut client = master.client();
+        let before = client.number("used_memory");
+
+        let mut most = 0;
+        let written = write_until(&master, IN_THE_SYSTEM + (64 << 20), |client| {
+            most = most.max(client.number("used_memory"));
+            client.info("connected_slaves") == "0"
+        });
+        assert!(written >= 20 << 20, "{written} bytes are below the limit");
+        assert!(most > before + (10 << 20), "what waits for a replica is counted: {before}, at most {most}");
+        master.wait_for_log(CLOSED);
+        // It gets what the system has, and the end.
+        replica.read_to_end();
+        wait::until("the memory to return", || client.number("used_memory") < before + (6 << 20));
+        assert_eq!(client.info("mem_clients_slaves"), "0");
+    });
+}
+
+#[test]
+fn a_replica_that_does_not_read_is_dropped_when_it_is_late_for_too_long() {
+    together(both(), |master| {
+        let master = Server::start(*master, &QUIET);
+        master.configure("client-output-buffer-limit", "replica 0 2mb 1");
+        let mut replica = raw_replica(&master, 7777);
+        let waiting = |client: &mut Client| {
+            let text = client.text("CLIENT LIST TYPE replica");
+            // What waits in memory: `omem` of the connection, or what the shared buffer holds for it.
+            let field = |name: &str| {
+                let value = text.split(' ').find_map(|pair| pair.strip_prefix(name))?;
+                value.trim().parse::<usize>().ok()
+            };
+            field("omem=").unwrap_or(usize::MAX)
+        };
+        write_until(&master, IN_THE_SYSTEM + (16 << 20), |client| waiting(client) > 3 << 20);
+        // Nothing more has to happen: a second later it is over.
+        master.wait_for_info("connected_slaves", "0");
+        master.wait_for_log(CLOSED);
+        replica.read_to_end();
+    });
+}
+
+/// The hard limit only: a soft one below the size of the backlog stands as it is.
+#[test]
+fn a_limit_below_the_backlog_counts_as_the_backlog() {
+    together(both(), |master| {
+        let large = ["--repl-backlog-size", "200mb"];
+        let master = Server::start(*master, &[&QUIET[..], &large].concat());
+        master.configure("client-output-buffer-limit", "replica 1mb 0 0");
+        let _replica = raw_replica(&master, 7777);
+        let mut goes = 0;
+        write_until(&master, usize::MAX, |_| {
+            goes += 1;
+            goes > (IN_THE_SYSTEM + (8 << 20)) / GO
+        });
+        assert_eq!(master.info("connected_slaves"), "1", "it can continue from the backlog all the same");
+        master.run("CONFIG SET repl-backlog-size 1mb");
+        write_until(&master, GO * 8, |client| client.info("connected_slaves") == "0");
+        master.wait_for_log(CLOSED);
+    });
+}

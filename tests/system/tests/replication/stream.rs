@@ -1,0 +1,87 @@
+//! What a replica is sent: the stream of commands of `ha-server` and of a real Redis, byte for byte.
+
+use system::compare::{assert_alike, play};
+use system::{Client, Kind, Server, raw_replica, redis_or_skip, wait};
+
+/// Commands that come to the replicas in another form than they were sent in, and what is kept together.
+const SCRIPT: &str = include_str!("../../scripts/replicated.txt");
+
+#[test]
+fn replicas_are_sent_the_same_stream() {
+    compare(&[], SCRIPT);
+}
+
+/// What is typed goes on under the name that was typed, what the server writes under the command's own.
+#[test]
+fn renamed_commands_are_propagated_as_by_redis() {
+    let names = [
+        ["SET", "WRITE"],
+        ["DEL", "SET"],
+        ["KEYS", ""],
+        ["FLUSHALL", "ADMINFLUSHALL"],
+        ["SPOP", "grab"],
+        ["EXPIRE", "later"],
+        ["MULTI", "together"],
+        ["EXEC", "done"],
+        ["SELECT", "choose"],
+        ["PUBLISH", "say"],
+        ["BLPOP", "lwait"],
+        ["AUTH", "login"],
+        ["ZUNION", "merge"],
+    ];
+    let flags: Vec<&str> = names.iter().flat_map(|[own, other]| ["--rename-command", own, other]).collect();
+    compare(&flags, include_str!("../../scripts/renamed.txt"));
+}
+
+/// Runs the script on both, and compares replies, streams and append-only files.
+fn compare(more: &[&str], script: &str) {
+    let flags = ["--repl-ping-replica-period", "3600", "--appendonly", "yes"];
+    let flags = [&flags, more].concat();
+    let Some(real) = redis_or_skip(&flags) else { return };
+    let ours = Server::start(Kind::Ours, &flags);
+    let mut replicas = [&ours, &real].map(|server| raw_replica(server, 7777));
+    play(ours.port(), real.port(), script);
+    let [to_ours, to_real] = replicas.each_mut().map(stream);
+    assert_alike("the stream", &to_ours, &to_real);
+    assert_alike("the append-only file", &file(&ours), &file(&real));
+}
+
+/// The commands in the append-only file, up to the one that says the end.
+fn file(server: &Server) -> Vec<String> {
+    let path = server.dir().join("appendonlydir/appendonly.aof.1.incr.aof");
+    let read = || String::from_utf8_lossy(&std::fs::read(&path).unwrap_or_default()).into_owned();
+    wait::until("the end in the append-only file", || read().to_lowercase().contains("the-end"));
+    let text = read().replace("\r\n", " ").to_lowercase();
+    text.split_inclusive(" *").map(mask_times).collect()
+}
+
+/// The commands up to the one that says the end.
+fn stream(replica: &mut Client) -> Vec<String> {
+    let (mut commands, mut pings) = (Vec::new(), 0);
+    loop {
+        // Redis writes its own words now in upper, now in lower case.
+        let command = String::from_utf8_lossy(&replica.next_bytes()).replace("\r\n", " ").to_lowercase();
+        // A sign of life comes when the clock says so, whatever was written.
+        if command == "*1 $4 ping " {
+            pings += 1;
+            assert!(pings < 60, "ten minutes of silence after {commands:?}");
+            continue;
+        }
+        let last = command.contains("the-end") || command.starts_with('<');
+        // Absolute times differ by the moment at which the two servers ran the command.
+        let masked = mask_times(&command);
+        commands.push(masked);
+        if last {
+            return commands;
+        }
+    }
+}
+
+/// Puts `<time>` for every number that can be a Unix time in milliseconds.
+fn mask_times(command: &str) -> String {
+    let words = command.split(' ').map(|word| {
+        let is_time = word.len() == 13 && word.bytes().all(|byte| byte.is_ascii_digit());
+        if is_time { "<time>" } else { word }
+    });
+    words.collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,111 @@
+//! Sentinels of ours and of Redis in one quorum, over masters and replicas of both kinds.
+//!
+//! In each test the master is killed. All sentinels must agree on the replica with the lower priority, whoever led;
+//! the other replica must follow it; and the old master, when it is back, must become its replica.
+
+use system::reply::bulk;
+use system::topology::each_newer;
+use system::{Kind, Sentinel, Server, ask, both, has_redis, wait, watching, with_redis};
+
+use crate::Group;
+
+use Kind::{Ours, Redis};
+
+fn survives_the_death_of_its_master(sentinels: [Kind; 3], nodes: [Kind; 3]) {
+    survives(Group::start(sentinels, nodes, &[], ""));
+}
+
+fn survives(group: Group) {
+    let Group { mut master, preferred, other, sentinels } = group;
+    master.run("SET before 1");
+    preferred.wait_for_offset_of(&master);
+    master.kill();
+    sentinels.iter().for_each(|sentinel| sentinel.wait_until_it_names(preferred.port()));
+    other.wait_until_it_follows(&preferred);
+    preferred.wait_for_info("role", "master");
+    let kept = wait::find("the data", || ask(preferred.port(), "GET before"));
+    assert_eq!(kept, bulk("1"));
+
+    master.restart();
+    master.wait_until_it_follows(&preferred);
+    let epochs: Vec<String> =
+        sentinels.iter().map(|sentinel| sentinel.master_field("config-epoch")).collect();
+    assert!(epochs.iter().all(|epoch| *epoch == epochs[0] && epoch != "0"), "{epochs:?}");
+    for sentinel in &sentinels {
+        // Who led says so last: when the other replica follows, too.
+        wait::until("+switch-master", || sentinel.log().contains("+switch-master"));
+        assert_eq!(sentinel.log().matches("+switch-master").count(), 1, "one failover, told once");
+        let line = format!("sentinel monitor watched 127.0.0.1 {} 2", preferred.port());
+        assert!(sentinel.file().contains(&line), "it is in the file:\n{}", sentinel.file());
+    }
+}
+
+#[test]
+fn two_of_ours_and_one_of_redis_over_redis() {
+    with_redis(|| survives_the_death_of_its_master([Ours, Ours, Redis], [Redis, Ours, Redis]));
+}
+
+#[test]
+fn two_of_ours_and_one_of_redis_over_ours() {
+    with_redis(|| survives_the_death_of_its_master([Ours, Ours, Redis], [Ours, Redis, Ours]));
+}
+
+#[test]
+fn one_of_ours_and_two_of_redis_over_redis() {
+    with_redis(|| survives_the_death_of_its_master([Ours, Redis, Redis], [Redis, Ours, Redis]));
+}
+
+#[test]
+fn one_of_ours_and_two_of_redis_over_ours() {
+    with_redis(|| survives_the_death_of_its_master([Ours, Redis, Redis], [Ours, Redis, Ours]));
+}
+
+#[test]
+fn two_of_ours_and_one_newer_over_newer_ones() {
+    each_newer(|newer| {
+        survives_the_death_of_its_master([Ours, Ours, newer], [newer, Ours, newer]);
+    });
+}
+
+#[test]
+fn one_of_ours_and_two_newer_over_ours() {
+    each_newer(|newer| {
+        survives_the_death_of_its_master([Ours, newer, newer], [Ours, newer, Ours]);
+    });
+}
+
+#[test]
+fn all_of_ours() {
+    survives_the_death_of_its_master([Ours; 3], [Ours; 3]);
+}
+
+/// Its last `INFO` is too old to choose by, so it has to ask once more before it chooses.
+#[test]
+fn a_sentinel_without_others_succeeds_at_its_first_attempt() {
+    for kind in both() {
+        let mut master = Server::start(Ours, &[]);
+        let replica = Server::start_replica(Ours, &master, &[]);
+        let sentinel = Sentinel::with_lines(kind, &watching(master.port(), 1));
+        sentinel.wait_until_it_knows(0, 1);
+        // An `INFO` counts for five of these periods, which is less than the time until the master counts as down.
+        sentinel.ok("SENTINEL DEBUG ping-period 100 info-period 60000");
+        master.kill();
+        sentinel.wait_until_it_names(replica.port());
+        assert!(!sentinel.log().contains("-failover-abort"), "{kind:?}:\n{}", sentinel.log());
+    }
+}
+
+/// The rights that Redis's documentation gives to sentinels and to replicas, and no others.
+#[test]
+fn users_with_the_documented_rights_are_enough() {
+    if !has_redis() {
+        return;
+    }
+    let watcher = "--user watcher on >seen allchannels +multi +slaveof +ping +exec +subscribe +config|rewrite +role \
+                   +publish +info +client|setname +client|kill +script|kill";
+    let follower =
+        "--user follower on >copied +psync +replconf +ping --masteruser follower --masterauth copied";
+    let flags: Vec<&str> = watcher.split_whitespace().chain(follower.split_whitespace()).collect();
+    let lines = "sentinel auth-user watched watcher\nsentinel auth-pass watched seen\n";
+    survives(Group::start([Ours, Ours, Redis], [Ours, Redis, Ours], &flags, lines));
+}

@@ -1,0 +1,46 @@
+//! Masters that are watched by a name: one sentinel of ours and a real one, who must agree on who is meant, although the
+//! nodes themselves tell addresses.
+
+use system::reply::{elements, text_of};
+use system::{Kind, Sentinel, Server, WATCHED, has_redis, watching};
+
+fn agree(announce: &str, shown: &str) {
+    if !has_redis() {
+        return;
+    }
+    let mut master = Server::start(Kind::Ours, &[]);
+    let replica = Server::start_replica(Kind::Ours, &master, &[]);
+    let lines = format!(
+        "sentinel resolve-hostnames yes\nsentinel announce-hostnames {announce}\n{}",
+        watching(master.port(), 2).replace("127.0.0.1", "localhost")
+    );
+    let sentinels = [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &lines));
+    sentinels.iter().for_each(Sentinel::hurry);
+    let question = format!("SENTINEL GET-MASTER-ADDR-BY-NAME {WATCHED}");
+    let host = |sentinel: &Sentinel| text_of(&elements(&sentinel.run(&question))[0]);
+    for sentinel in &sentinels {
+        sentinel.wait_until_it_knows(1, 1);
+        assert_eq!(host(sentinel), shown);
+        sentinel.run("SENTINEL FLUSHCONFIG");
+        let line = format!("sentinel monitor {WATCHED} {shown} {} 2", master.port());
+        assert!(sentinel.file().contains(&line), "{}", sentinel.file());
+        // Nobody is told to follow the same master by its other name.
+        assert!(!sentinel.log().contains("+fix-slave-config"), "{}", sentinel.log());
+    }
+    // Each of them asks the other in its own words. Only together they can do it.
+    master.kill();
+    for sentinel in &sentinels {
+        sentinel.wait_until_it_names(replica.port());
+        assert_eq!(sentinel.fields_of("SENTINELS", "flags").len(), 1);
+    }
+}
+
+#[test]
+fn a_name_stands_for_its_address() {
+    agree("no", "127.0.0.1");
+}
+
+#[test]
+fn a_name_is_announced() {
+    agree("yes", "localhost");
+}
