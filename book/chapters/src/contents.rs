@@ -8,9 +8,9 @@ use std::path::Path;
 pub use lessons::section::Section;
 use mdbook_preprocessor::book::Book;
 
-use crate::include::Include;
+use crate::markdown::{self, Part};
 use crate::mistakes::MARK;
-use crate::{expand, promises};
+use crate::{expand, include, promises};
 
 /// All pages of a book, in its order.
 #[derive(Debug, Default)]
@@ -120,32 +120,25 @@ impl Contents {
 
 impl Page {
     fn read(&mut self, text: &str, folder: &Path) {
-        let mut fence: Option<(String, bool)> = None;
-        for line in text.lines() {
-            let content = line.trim_start_matches([' ', '>']);
-            let marks: String = content.chars().take_while(|&c| c == '`').collect();
-            if let Some((opened, session)) = &fence {
-                if marks.starts_with(opened.as_str()) && content[marks.len()..].trim().is_empty() {
-                    fence = None;
-                } else {
-                    self.read_code(content, *session, folder);
+        for part in markdown::parts(text) {
+            match part {
+                Part::Prose((_, line)) => self.read_prose(line, markdown::content(line)),
+                Part::Fenced(block) => {
+                    let session = block.kind == "session";
+                    if session {
+                        self.show("session", block.name);
+                    }
+                    for (_, line) in block.body {
+                        self.read_code(markdown::content(line), session, folder);
+                    }
                 }
-            } else if marks.len() >= 3 {
-                let mut info = content[marks.len()..].split_whitespace();
-                let session = info.next() == Some("session");
-                if session {
-                    self.show("session", info.next().unwrap_or_default());
-                }
-                fence = Some((marks, session));
-            } else {
-                self.read_prose(line, content);
             }
         }
     }
 
     fn read_code(&mut self, content: &str, session: bool, folder: &Path) {
         let include = content.strip_prefix("{{#include").and_then(|rest| rest.strip_suffix("}}"));
-        let lines = match include.map(|argument| Include::parse(argument).and_then(|it| it.read(folder))) {
+        let lines = match include.map(|argument| include::read(folder, argument)) {
             // What cannot be included is reported where the page is expanded.
             Some(included) => included.map_or(0, |text| text.lines().filter(|line| !line.is_empty()).count()),
             None => usize::from(!(content.is_empty() || session && is_directive(content))),

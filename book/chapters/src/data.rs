@@ -9,7 +9,7 @@ mod json;
 use serde::{Deserialize, Serialize};
 use trace::Trace;
 
-/// What a function in [`crate::recordings`] makes.
+/// What `cargo book record` writes into one file.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Recording {
     /// A run, for `{{#transcript}}` and `{{#figure}}`.
@@ -113,7 +113,6 @@ pub struct Series {
     #[serde(default, skip_serializing_if = "is_false")]
     pub formula: bool,
     /// The points, from left to right. With bars, the first number is the place of the category.
-    #[serde(with = "json::points")]
     pub points: Vec<(f64, f64)>,
 }
 
@@ -123,7 +122,6 @@ pub struct Mark {
     /// The axis that it belongs to: a mark of `x` is upright.
     pub axis: Which,
     /// Where on that axis.
-    #[serde(with = "json::number")]
     pub at: f64,
     /// What is there.
     pub label: String,
@@ -261,7 +259,7 @@ pub struct Column {
 #[serde(untagged)]
 pub enum Cell {
     /// A number, in the unit of its column.
-    Number(#[serde(with = "json::number")] f64),
+    Number(f64),
     /// Words, in which `code` may stand between backticks.
     Text(String),
 }

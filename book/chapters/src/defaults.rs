@@ -1,17 +1,12 @@
 //! `{{#default NAME}}`: what a directive is if no line sets it. The node was asked, and its answers are in a file.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// The file among the chapters.
 pub const FILE: &str = "defaults.toml";
 
 /// The default of a directive, as `CONFIG GET` tells it.
-pub fn default(src: &Path, name: &str) -> Result<String, String> {
-    let file = src.join(FILE);
-    let text = std::fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
-    let all: BTreeMap<String, String> =
-        toml::from_str(&text).map_err(|error| format!("{}: {error}", file.display()))?;
+pub fn default(all: &BTreeMap<String, String>, name: &str) -> Result<String, String> {
     match all.get(name) {
         Some(value) if value.is_empty() => Err(format!("`{name}` is empty by default: say so in words")),
         Some(value) => Ok(format!("`{value}`")),

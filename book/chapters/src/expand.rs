@@ -4,27 +4,29 @@
 //! `{{#include …}}` is done here too, for the same reason. A directive with a backslash in front is left to
 //! `links`, which shows it as it is.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use mdbook_preprocessor::book::Book;
 use regex::Regex;
+use serde::de::DeserializeOwned;
 
 use crate::catalog::Catalog;
 use crate::contents::Contents;
 use crate::data::Recording;
 use crate::experiment::Experiment;
-use crate::include::Include;
 use crate::language::Language;
-use crate::mistakes::{Mistakes, Proofs};
+use crate::markdown::{self, Fenced, Line, Part};
+use crate::mistakes::{self, Mistakes};
 use crate::problem::Problem;
 use crate::promises::Promises;
 use crate::quiz::Quiz;
 use crate::scene::Scene;
-use crate::times::Times;
-use crate::workspace::normalized;
-use crate::{defaults, differences, figure, session, syllabus, table};
+use crate::syllabus::{self, Syllabus};
+use crate::times::{self, Times};
+use crate::workspace::{normalized, read_toml};
+use crate::{defaults, differences, figure, include, session, table};
 
 /// `{{#name argument}}`, or the same behind a backslash.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
@@ -40,8 +42,15 @@ const CAPTION: &str = "A caption.";
 pub struct Expanded {
     /// What is wrong, in the order of the book.
     pub problems: Vec<Problem>,
-    /// Every file that a page was made from, beside the chapters.
+    /// Every file that a page was made from, outside the folder with the chapters.
     pub sources: BTreeSet<PathBuf>,
+}
+
+impl Expanded {
+    /// Reads a file among the chapters, and notes what is wrong with it.
+    fn read<T: DeserializeOwned>(&mut self, src: &Path, name: &str) -> Option<T> {
+        read_toml(src, name).map_err(|what| self.problems.push(Problem::new(src.join(name), 0, what))).ok()?
+    }
 }
 
 /// Expands every chapter of `book` in place. `src` is the folder with the chapters.
@@ -50,8 +59,7 @@ pub fn book(book: &mut Book, src: &Path, language: &dyn Language) -> Expanded {
     let whole = Whole::collect(book, src, language, &mut all);
     book.for_each_chapter_mut(|chapter| {
         let Some(path) = &chapter.source_path else { return };
-        let mut page =
-            Page { file: src.join(path), src, language, whole: &whole, fence: None, done: &mut all };
+        let mut page = Page { file: src.join(path), src, language, whole: &whole, done: &mut all };
         language.at(path, 0);
         chapter.name = language.text(&chapter.name, PAGE_NAME);
         chapter.content = page.expand(&language.document(&chapter.content));
@@ -68,6 +76,7 @@ struct Whole {
     contents: Contents,
     catalog: Catalog,
     times: Option<Times>,
+    defaults: BTreeMap<String, String>,
     quiz: Quiz,
 }
 
@@ -75,14 +84,8 @@ impl Whole {
     fn collect(book: &Book, src: &Path, language: &dyn Language, done: &mut Expanded) -> Whole {
         let catalog = Catalog::read(&root(src));
         done.sources.extend(catalog.files.iter().cloned());
-        let times = Times::read(src).unwrap_or_else(|what| {
-            done.problems.push(Problem::new(src.join(crate::times::FILE), 0, what));
-            None
-        });
-        let times = times.map(|(times, file)| {
-            done.sources.insert(file);
-            times
-        });
+        let times = done.read(src, times::FILE);
+        let defaults = done.read(src, defaults::FILE).unwrap_or_default();
         let contents = Contents::collect(book, src);
         let mut quiz = Quiz::default();
         for page in &contents.pages {
@@ -91,7 +94,7 @@ impl Whole {
             }
         }
         done.sources.extend(quiz.files.iter().cloned());
-        Whole { mistakes: Mistakes::collect(book), contents, catalog, times, quiz }
+        Whole { mistakes: Mistakes::collect(book), contents, catalog, times, defaults, quiz }
     }
 }
 
@@ -106,70 +109,39 @@ struct Page<'a> {
     src: &'a Path,
     language: &'a dyn Language,
     whole: &'a Whole,
-    /// The code block we are in.
-    fence: Option<Fence>,
     done: &'a mut Expanded,
-}
-
-/// An open code block.
-struct Fence {
-    /// The run of backticks or tildes that closes it.
-    marks: String,
-    line: usize,
-    /// Rust that is neither included nor marked `ignore`: nobody compiles it.
-    unchecked_rust: bool,
 }
 
 impl Page<'_> {
     fn expand(&mut self, text: &str) -> String {
         let mut out = String::with_capacity(text.len());
-        let mut lines = text.lines().enumerate().map(|(index, line)| (index + 1, line));
-        while let Some((number, line)) = lines.next() {
-            self.language.at(self.path(), number);
-            let outside = self.fence.is_none();
-            if let Some(block) = session::Console::read(line).filter(|_| outside) {
-                let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
-                self.must_close(text, number, &body);
-                out.push_str(&block.to_html(&body));
-            } else if let Some(block) = session::Opening::read(line).filter(|_| outside) {
-                let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
-                self.must_close(text, number, &body);
-                match session::Block::parse(&block, number, &body) {
-                    Ok(block) => out.push_str(&block.to_html(self.language)),
+        for part in markdown::parts(text) {
+            match part {
+                Part::Prose(line) => out += &self.directives(line, false),
+                Part::Fenced(block) => match self.block(&block) {
+                    Ok(text) => out += &text,
                     Err((line, what)) => self.problem(line, what),
-                }
-            } else if let Some(block) = session::Opening::of("experiment", line).filter(|_| outside) {
-                let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
-                self.must_close(text, number, &body);
-                match Experiment::parse(number, &body) {
-                    Ok(experiment) => {
-                        out.push_str(&experiment.translated(self.language).to_html(self.path()));
-                    }
-                    Err((line, what)) => self.problem(line, what),
-                }
-            } else if let Some(block) = session::Opening::of("play", line).filter(|_| outside) {
-                let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !block.closes(line)).collect();
-                self.must_close(text, number, &body);
-                match Scene::parse(number, &body).and_then(|scene| self.scene(number, scene)) {
-                    Ok(html) => out.push_str(&html),
-                    Err((line, what)) => self.problem(line, what),
-                }
-            } else {
-                let line = self.code_block(number, line);
-                out.push_str(&self.directives(number, &line));
+                },
             }
             out.push('\n');
-        }
-        if let Some(fence) = self.fence.take() {
-            self.problem(fence.line, "this code block is never closed");
         }
         out
     }
 
-    /// A block whose body reaches to the end of the chapter was never closed.
-    fn must_close(&mut self, text: &str, number: usize, body: &[(usize, &str)]) {
-        if text.lines().count() < number + body.len() + 1 {
-            self.problem(number, "this block is never closed");
+    /// What takes the place of a fenced block. An error names its line.
+    fn block(&mut self, block: &Fenced<'_>) -> Result<String, (usize, String)> {
+        self.language.at(self.path(), block.line);
+        let closing = block.closing.ok_or((block.line, "this block is never closed".into()))?;
+        match block.kind {
+            "console" => Ok(session::console(block)),
+            "session" => Ok(session::Block::parse(block)?.to_html(self.language)),
+            "experiment" => Ok(Experiment::parse(block)?.translated(self.language).to_html(self.path())),
+            "play" => self.scene(block.line, Scene::parse(block)?),
+            _ => {
+                let mut lines = vec![opening(block)?];
+                lines.extend(block.body.iter().map(|line| self.directives(*line, true)));
+                Ok(format!("{}\n{closing}", lines.join("\n")))
+            }
         }
     }
 
@@ -177,38 +149,9 @@ impl Page<'_> {
         self.done.problems.push(Problem::new(&self.file, line, what));
     }
 
-    /// Keeps track of code blocks. Rust blocks are marked `ignore`, or else mdBook wraps them in a hidden `main`.
-    fn code_block(&mut self, number: usize, line: &str) -> String {
-        let content = line.trim_start_matches([' ', '>']);
-        let mark = if content.starts_with('~') { '~' } else { '`' };
-        let marks: String = content.chars().take_while(|&c| c == mark).collect();
-        let info = content[marks.len()..].trim();
-        if let Some(fence) = &mut self.fence {
-            fence.unchecked_rust &= !content.starts_with("{{#include");
-            if marks.starts_with(&fence.marks) && info.is_empty() {
-                let fence = self.fence.take().expect("we are in it");
-                if fence.unchecked_rust {
-                    let what = "nobody compiles this Rust: include it from a crate, or mark it `rust,ignore`";
-                    self.problem(fence.line, what);
-                }
-            }
-            return line.to_string();
-        }
-        if marks.len() < 3 || info.contains('`') {
-            return line.to_string();
-        }
-        let mut words = info.split([',', ' ']).map(str::trim);
-        let is_rust = words.next() == Some("rust");
-        let is_ignored = words.any(|word| word == "ignore");
-        self.fence = Some(Fence { marks, line: number, unchecked_rust: is_rust && !is_ignored });
-        match is_rust && !is_ignored {
-            true => format!("{},ignore", line.trim_end()),
-            false => line.to_string(),
-        }
-    }
-
     /// `line` with its directives carried out.
-    fn directives(&mut self, number: usize, line: &str) -> String {
+    fn directives(&mut self, (number, line): Line<'_>, in_code: bool) -> String {
+        self.language.at(self.path(), number);
         if !line.contains("{{") {
             return line.to_string();
         }
@@ -225,7 +168,7 @@ impl Page<'_> {
             let (before, behind) = (&line[..whole.start()], &line[whole.end()..]);
             // A directive that makes several lines repeats what stands before it: a quote, or a list's indentation.
             let prefix = before.trim_matches([' ', '>']).is_empty() && behind.trim().is_empty();
-            match self.directive(&found["name"], &found["argument"], prefix) {
+            match self.directive(&found["name"], &found["argument"], prefix && !in_code) {
                 Ok(text) if prefix => out.push_str(&text.replace('\n', &format!("\n{before}"))),
                 Ok(text) => out.push_str(&text),
                 Err(what) => self.problem(number, what),
@@ -239,33 +182,25 @@ impl Page<'_> {
         let (argument, language) = (argument.trim(), self.language);
         match name {
             "include" => {
-                let include = Include::parse(argument)?;
-                let folder = self.file.parent().unwrap_or(self.src).to_path_buf();
-                self.done.sources.insert(normalized(&folder.join(&include.path)));
-                include.read(&folder)
+                let folder = self.file.parent().unwrap_or(self.src);
+                self.done.sources.insert(normalized(&folder.join(include::parse(argument).0)));
+                include::read(folder, argument)
             }
             "transcript" | "figure" | "plot" | "table" | "mistakes" | "syllabus" | "differences"
             | "times" | "understood" | "promises" | "riddle"
-                if !alone || self.fence.is_some() =>
+                if !alone =>
             {
                 Err(format!("`{{{{#{name}}}}}` stands on a line of its own, outside code blocks"))
             }
-            "default" => {
-                self.done.sources.insert(self.src.join(defaults::FILE));
-                defaults::default(self.src, argument)
-            }
+            "default" => defaults::default(&self.whole.defaults, argument),
             "mistakes" => {
-                let proofs = Proofs::read(self.src)?.map(|(proofs, file)| {
-                    self.done.sources.insert(file);
-                    proofs
-                });
-                self.whole.mistakes.to_markdown(&proofs.unwrap_or_default(), &self.known())
+                let proofs = read_toml(self.src, mistakes::FILE)?.unwrap_or_default();
+                self.whole.mistakes.to_markdown(&proofs, &self.known())
             }
             "understood" => Ok(self.whole.quiz.overview(language)),
             "syllabus" => {
-                let (syllabus, file) = syllabus::read(self.src)?;
-                self.done.sources.insert(file);
-                syllabus.to_markdown(&self.known())
+                let syllabus: Option<Syllabus> = read_toml(self.src, syllabus::FILE)?;
+                syllabus.ok_or(format!("there is no file {}", syllabus::FILE))?.to_markdown(&self.known())
             }
             "differences" => {
                 let root = root(self.src);
@@ -329,7 +264,7 @@ impl Page<'_> {
     }
 
     /// A scene, with the recorded figure that stands in for it.
-    fn scene(&mut self, line: usize, scene: Scene) -> Result<String, (usize, String)> {
+    fn scene(&self, line: usize, scene: Scene) -> Result<String, (usize, String)> {
         let scene = scene.translated(self.language);
         let recorded = match scene.recording() {
             Some(name) => match self.drawing(&name).map_err(|what| (line, what))? {
@@ -363,22 +298,34 @@ impl Page<'_> {
     }
 
     fn times(&self) -> Result<&Times, String> {
-        self.whole.times.as_ref().ok_or_else(|| format!("there is no file {}", crate::times::FILE))
+        self.whole.times.as_ref().ok_or_else(|| format!("there is no file {}", times::FILE))
     }
 
     /// A recording in the language of the page. A transcript is not drawn: it is what a program prints, and stays English.
-    fn drawing(&mut self, name: &str) -> Result<Recording, String> {
+    fn drawing(&self, name: &str) -> Result<Recording, String> {
         self.recording(name).map(|recording| self.language.recording(recording))
     }
 
-    fn recording(&mut self, name: &str) -> Result<Recording, String> {
+    fn recording(&self, name: &str) -> Result<Recording, String> {
         let path = self.src.join("traces").join(format!("{name}.json"));
-        self.done.sources.insert(path.clone());
         let text = std::fs::read_to_string(&path).map_err(|_| {
             format!("there is no recording `{name}`: write it in book/proof/runs, then `cargo book record`")
         })?;
         Recording::from_json(&text).map_err(|error| format!("recording `{name}`: {error}"))
     }
+}
+
+/// The first line of a listing. Rust is marked `ignore`, or else mdBook wraps it in a hidden `main`.
+fn opening(block: &Fenced<'_>) -> Result<String, (usize, String)> {
+    let mut words = block.kind.split(',').chain(block.name.split([',', ' ']));
+    if words.next() != Some("rust") || words.any(|word| word == "ignore") {
+        return Ok(block.opening.into());
+    }
+    if !block.body.iter().any(|(_, line)| markdown::content(line).starts_with("{{#include")) {
+        let what = "nobody compiles this Rust: include it from a crate, or mark it `rust,ignore`";
+        return Err((block.line, what.into()));
+    }
+    Ok(format!("{},ignore", block.opening.trim_end()))
 }
 
 fn other_kind(name: &str, wanted: &str) -> String {

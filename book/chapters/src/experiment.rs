@@ -8,6 +8,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::language::Language;
+use crate::markdown::Fenced;
 use crate::playable;
 
 /// What an `experiment` block says. The page's script reads the same fields, as JSON.
@@ -43,10 +44,10 @@ pub enum Name {
 
 impl Experiment {
     /// Reads the lines between the fences. An error names its line.
-    pub fn parse(opening: usize, body: &[(usize, &str)]) -> Result<Experiment, (usize, String)> {
-        let experiment: Experiment = playable::read("experiment", opening, body)?;
+    pub fn parse(block: &Fenced<'_>) -> Result<Experiment, (usize, String)> {
+        let experiment: Experiment = playable::read("experiment", block)?;
         if !(1..=experiment.guesses.len()).contains(&experiment.answer) {
-            return Err((opening, "`answer` is the number of the right guess, counted from 1".into()));
+            return Err((block.line, "`answer` is the number of the right guess, counted from 1".into()));
         }
         Ok(experiment)
     }
@@ -71,8 +72,8 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<Experiment, (usize, String)> {
-        let body: Vec<_> = text.lines().enumerate().map(|(index, line)| (index + 11, line)).collect();
-        Experiment::parse(10, &body)
+        let text = format!("```experiment\n{text}\n```");
+        Experiment::parse(&crate::markdown::blocks(&text, "experiment").next().unwrap())
     }
 
     const GOOD: &str = "name = \"reads\"\nquestion = \"<b>?\"\nguesses = [\"a\", \"b\"]\nanswer = 2\nbecause = \"c\"\nbutton = \"d\"";
@@ -86,8 +87,8 @@ mod tests {
 
     #[test]
     fn mistakes_have_lines() {
-        assert_eq!(parse(&GOOD.replace("reads", "writes")).unwrap_err().0, 11);
-        assert_eq!(parse(&GOOD.replace("because", "why")).unwrap_err().0, 15);
-        assert_eq!(parse(&GOOD.replace("answer = 2", "answer = 3")).unwrap_err().0, 10);
+        assert_eq!(parse(&GOOD.replace("reads", "writes")).unwrap_err().0, 2);
+        assert_eq!(parse(&GOOD.replace("because", "why")).unwrap_err().0, 6);
+        assert_eq!(parse(&GOOD.replace("answer = 2", "answer = 3")).unwrap_err().0, 1);
     }
 }

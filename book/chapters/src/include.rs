@@ -1,83 +1,34 @@
 //! Listings: the part of a source file that a page shows.
 //!
-//! The syntax is mdBook's own, `path`, `path:anchor` and `path:from:to`. mdBook however leaves a missing
-//! file as raw text and shows an empty block for a missing anchor; here both are errors.
+//! The syntax is mdBook's own, `path` and `path:anchor`. mdBook however leaves a missing file as raw text and shows an empty
+//! block for a missing anchor; here both are errors. So are the numbers of lines, which go stale silently.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-/// What an include asks for.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Include {
-    /// The file, from the chapter's folder.
-    pub path: PathBuf,
-    part: Part,
+/// The file that an include names, from the chapter's folder, and its anchor if it has one.
+pub(crate) fn parse(argument: &str) -> (&str, Option<&str>) {
+    let argument = argument.trim();
+    argument.split_once(':').map_or((argument, None), |(file, anchor)| (file, Some(anchor)))
 }
 
-#[derive(Debug, PartialEq, Eq)]
-enum Part {
-    Whole,
-    /// Lines counted from 1, both ends included.
-    Lines(usize, usize),
-    Anchor(String),
-}
-
-impl Include {
-    /// Reads what stands behind `{{#include`.
-    pub fn parse(argument: &str) -> Result<Include, String> {
-        let argument = argument.trim();
-        let mut parts = argument.splitn(3, ':');
-        let path = PathBuf::from(parts.next().unwrap_or_default());
-        if path.as_os_str().is_empty() {
-            return Err("an include needs a file".into());
-        }
-        let number = |text: &str| text.parse::<usize>().map_err(|_| format!("`{text}` is not a line number"));
-        let part = match (parts.next(), parts.next()) {
-            (None | Some(""), None) => Part::Whole,
-            (Some(one), None) => match one.parse() {
-                Ok(line) => Part::Lines(line, line),
-                Err(_) => Part::Anchor(one.to_string()),
-            },
-            (Some(""), Some(to)) => Part::Lines(1, number(to)?),
-            (Some(from), Some("")) => Part::Lines(number(from)?, usize::MAX),
-            (Some(from), Some(to)) => Part::Lines(number(from)?, number(to)?),
-            (None, Some(_)) => unreachable!("a third part has a second before it"),
+/// The lines that an include asks for, without the lines that only tools read.
+pub(crate) fn read(folder: &Path, argument: &str) -> Result<String, String> {
+    let (file, anchor) = parse(argument);
+    let text = std::fs::read_to_string(folder.join(file)).map_err(|error| format!("{file}: {error}"))?;
+    let mut lines: Vec<&str> = text.lines().collect();
+    if let Some(name) = anchor {
+        let find = |lines: &[&str], kind| {
+            let found = lines.iter().position(|line| marker(line, kind) == anchor);
+            found.ok_or_else(|| format!("{file} has no line `{kind}: {name}`"))
         };
-        Ok(Include { path, part })
+        lines.drain(..find(&lines, "ANCHOR")?);
+        lines.truncate(find(&lines, "ANCHOR_END")?);
     }
-
-    /// The lines asked for, without the lines that only tools read.
-    pub fn read(&self, base: &Path) -> Result<String, String> {
-        let path = base.join(&self.path);
-        let text =
-            std::fs::read_to_string(&path).map_err(|error| format!("{}: {error}", self.path.display()))?;
-        let lines: Vec<&str> = text.lines().collect();
-        let chosen = match &self.part {
-            Part::Whole => &lines[..],
-            Part::Lines(from, to) => {
-                let to = (*to).min(lines.len());
-                let chosen = from.checked_sub(1).and_then(|from| lines.get(from..to));
-                chosen.filter(|lines| !lines.is_empty()).ok_or_else(|| {
-                    format!("{} has no such lines: it has {}", self.path.display(), lines.len())
-                })?
-            }
-            Part::Anchor(name) => {
-                let mark = |line: &&str, kind| marker(line, kind) == Some(name);
-                let missing = |what: &str| format!("{} has no line `{what}: {name}`", self.path.display());
-                let from =
-                    lines.iter().position(|line| mark(line, "ANCHOR")).ok_or_else(|| missing("ANCHOR"))?;
-                let length = lines[from..]
-                    .iter()
-                    .position(|line| mark(line, "ANCHOR_END"))
-                    .ok_or_else(|| missing("ANCHOR_END"))?;
-                &lines[from + 1..from + length]
-            }
-        };
-        let kept: Vec<&str> = chosen.iter().filter(|line| !is_tool_line(line)).copied().collect();
-        if kept.iter().all(|line| line.trim().is_empty()) {
-            return Err(format!("{}: nothing to show there", self.path.display()));
-        }
-        Ok(outdented(&kept))
+    lines.retain(|line| !is_tool_line(line));
+    if lines.iter().all(|line| line.trim().is_empty()) {
+        return Err(format!("{file}: nothing to show there"));
     }
+    Ok(outdented(&lines))
 }
 
 /// The name behind `KIND:` in a line like `// ANCHOR: name`.
@@ -104,12 +55,10 @@ fn outdented(lines: &[&str]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-
     fn read(argument: &str, text: &str) -> Result<String, String> {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("a.rs"), text).unwrap();
-        Include::parse(argument)?.read(folder.path())
+        super::read(folder.path(), argument)
     }
 
     const SOURCE: &str = "\
@@ -131,11 +80,7 @@ fn one() {
 ";
 
     #[test]
-    fn takes_whole_files_lines_and_anchors() {
-        assert_eq!(read("a.rs:3", SOURCE).unwrap(), "fn one() {");
-        assert_eq!(read("a.rs::3", "a\nb\nc\nd").unwrap(), "a\nb\nc");
-        assert_eq!(read("a.rs:3:", "a\nb\nc\nd").unwrap(), "c\nd");
-        assert_eq!(read("a.rs:2:3", "a\nb\nc\nd").unwrap(), "b\nc");
+    fn takes_whole_files_and_anchors() {
         assert_eq!(read("a.rs", "a\n").unwrap(), "a");
         assert_eq!(read("a.rs:head", SOURCE).unwrap(), "fn one() {\n    work();\n}");
     }
@@ -148,7 +93,7 @@ fn one() {
 
     #[test]
     fn what_is_not_there_is_an_error() {
-        for wrong in ["a.rs:none", "a.rs:open", "b.rs", "a.rs:99", "a.rs:0", "a.rs:1:x", "", "a.rs:9:3"] {
+        for wrong in ["a.rs:none", "a.rs:open", "b.rs", "", "a.rs:3:7"] {
             assert!(read(wrong, SOURCE).is_err(), "{wrong}");
         }
     }

@@ -2,6 +2,7 @@
 //! `mdbook serve book` has to build before the first page.
 //!
 //! - [`expand`] carries out the directives of a chapter; [`preprocess`](mod@preprocess) is what mdBook calls.
+//! - [`markdown`] takes a chapter apart into prose and fenced blocks.
 //! - [`mistakes`] lists what the chapters correct, [`defaults`] what a parameter is without being set, [`differences`] collects
 //!   what the modules say they do in another way than Redis.
 //! - [`contents`] knows what there is on each page; by it [`syllabus`] leads to where a promise is kept, and [`times`] tells
@@ -21,8 +22,9 @@ pub mod differences;
 pub mod expand;
 pub mod experiment;
 pub mod figure;
-pub mod include;
+mod include;
 pub mod language;
+pub mod markdown;
 pub mod mistakes;
 mod playable;
 pub mod plot;

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use mdbook_preprocessor::book::Book;
@@ -14,6 +13,7 @@ use serde::Deserialize;
 
 use crate::contents::Section;
 use crate::language::{Language, fill};
+use crate::markdown;
 use crate::syllabus::{HEADING, Known};
 
 /// The file that names what shows each of them, below the folder with the chapters.
@@ -102,17 +102,6 @@ pub struct Proofs {
 }
 
 impl Proofs {
-    /// Reads the file; a book without one proves nothing.
-    ///
-    /// # Errors
-    /// What is wrong with it.
-    pub fn read(src: &Path) -> Result<Option<(Proofs, PathBuf)>, String> {
-        let file = src.join(FILE);
-        let Ok(text) = std::fs::read_to_string(&file) else { return Ok(None) };
-        let proofs = toml::from_str(&text).map_err(|error| format!("{FILE}: {error}"))?;
-        Ok(Some((proofs, file)))
-    }
-
     /// What shows the mistake with this text.
     fn of(&self, text: &str) -> &[String] {
         let found = self.shown.iter().find(|(key, _)| text.starts_with(key.as_str()));
@@ -129,10 +118,9 @@ fn explanation(text: &str, language: &dyn Language) -> String {
 }
 
 fn mistakes_of(text: &str) -> Vec<Mistake> {
-    let (mut section, mut found, mut in_code) = (Section::default(), Vec::new(), false);
-    let mut lines = text.lines().peekable();
+    let (mut section, mut found) = (Section::default(), Vec::new());
+    let mut lines = markdown::prose(text).map(|(_, line)| line).peekable();
     while let Some(line) = lines.next() {
-        in_code ^= line.starts_with("```");
         match line.strip_prefix(MARK) {
             Some(first) => {
                 let mut text = first.to_string();
@@ -141,9 +129,7 @@ fn mistakes_of(text: &str) -> Vec<Mistake> {
                 }
                 found.push(Mistake { section: section.clone(), text: text.trim_end().into() });
             }
-            None if !in_code && line.starts_with('#') => {
-                section = Section::of(line.trim_start_matches('#'));
-            }
+            None if line.starts_with('#') => section = Section::of(line.trim_start_matches('#')),
             None => {}
         }
     }
@@ -152,6 +138,8 @@ fn mistakes_of(text: &str) -> Vec<Mistake> {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use mdbook_preprocessor::book::{BookItem, Chapter, SectionNumber};
 
     use super::*;

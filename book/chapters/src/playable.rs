@@ -7,18 +7,14 @@ use serde::de::DeserializeOwned;
 
 use crate::figure::escape;
 use crate::language::Language;
+use crate::markdown::Fenced;
 
 /// Reads the lines between the fences. An error names its line, and `what` it is in.
-pub(crate) fn read<T: DeserializeOwned>(
-    what: &str,
-    opening: usize,
-    body: &[(usize, &str)],
-) -> Result<T, (usize, String)> {
-    let text: Vec<&str> = body.iter().map(|(_, line)| *line).collect();
-    let text = text.join("\n");
+pub(crate) fn read<T: DeserializeOwned>(what: &str, block: &Fenced<'_>) -> Result<T, (usize, String)> {
+    let text = block.text();
     toml::from_str(&text).map_err(|error| {
         let at = error.span().map_or(0, |span| text[..span.start].matches('\n').count());
-        (body.get(at).map_or(opening, |(line, _)| *line), format!("this {what}: {}", error.message()))
+        (block.line + 1 + at, format!("this {what}: {}", error.message()))
     })
 }
 

@@ -11,6 +11,7 @@ use serde_json::{Map, Value};
 
 use crate::figure::escape;
 use crate::language::Language;
+use crate::markdown::{self, Fenced};
 use crate::playable;
 
 /// What a `play` block says. The player reads the same fields, as JSON.
@@ -106,9 +107,9 @@ fn with_defaults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Map<S
 
 impl Scene {
     /// Reads the lines between the fences. An error names its line.
-    pub fn parse(opening: usize, body: &[(usize, &str)]) -> Result<Scene, (usize, String)> {
-        let scene: Scene = playable::read("scene", opening, body)?;
-        scene.complaint().map_or(Ok(scene), |what| Err((opening, what)))
+    pub fn parse(block: &Fenced<'_>) -> Result<Scene, (usize, String)> {
+        let scene: Scene = playable::read("scene", block)?;
+        scene.complaint().map_or(Ok(scene), |what| Err((block.line, what)))
     }
 
     /// What is missing.
@@ -161,33 +162,7 @@ impl Scene {
     }
 }
 
-/// Every scene of the chapters in this folder. What cannot be read is left out: the page it stands on says why.
-///
-/// # Errors
-/// If the folder or a chapter cannot be read.
-pub fn all(chapters: &Path) -> std::io::Result<Vec<Scene>> {
-    let mut files: Vec<_> = std::fs::read_dir(chapters)?.collect::<Result<_, _>>()?;
-    files.sort_by_key(std::fs::DirEntry::file_name);
-    let mut scenes = Vec::new();
-    for file in files
-        .iter()
-        .map(std::fs::DirEntry::path)
-        .filter(|file| file.extension().is_some_and(|kind| kind == "md"))
-    {
-        let text = std::fs::read_to_string(file)?;
-        let mut lines = text.lines().enumerate().map(|(index, line)| (index + 1, line));
-        while let Some((number, line)) = lines.next() {
-            let marks = line.len() - line.trim_start_matches('`').len();
-            if marks < 3 {
-                continue;
-            }
-            // Of other blocks the whole body is passed over: an example of a scene is none.
-            let body: Vec<_> =
-                lines.by_ref().take_while(|(_, line)| line.trim_end() != "`".repeat(marks)).collect();
-            if &line[marks..] == "play" {
-                scenes.extend(Scene::parse(number, &body).ok());
-            }
-        }
-    }
-    Ok(scenes)
+/// Every scene of a chapter. What does not parse is reported where the page is made.
+pub fn all(text: &str) -> Vec<Scene> {
+    markdown::blocks(text, "play").filter_map(|block| Scene::parse(&block).ok()).collect()
 }

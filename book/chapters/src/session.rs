@@ -34,43 +34,11 @@ use regex::Regex;
 
 use crate::figure::escape;
 use crate::language::Language;
+use crate::markdown::{self, Fenced};
 
 /// Is this the id of a node?
 pub fn is_id(text: &str) -> bool {
     text.len() == 40 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
-}
-
-/// The opening line of a block.
-#[derive(Debug)]
-pub struct Opening {
-    name: String,
-    /// What stands before the marks on every line of the block.
-    indentation: usize,
-    marks: String,
-}
-
-impl Opening {
-    /// The opening line of a session block, if `line` is one.
-    pub fn read(line: &str) -> Option<Opening> {
-        Opening::of("session", line)
-    }
-
-    /// The opening line of a block of another kind, if `line` is one.
-    pub fn of(kind: &str, line: &str) -> Option<Opening> {
-        let content = line.trim_start_matches(' ');
-        let marks: String = content.chars().take_while(|&c| c == '`').collect();
-        let mut words = content[marks.len()..].split_whitespace();
-        if marks.len() < 3 || words.next() != Some(kind) {
-            return None;
-        }
-        let name = words.collect::<Vec<_>>().join(" ");
-        Some(Opening { name, indentation: line.len() - content.len(), marks })
-    }
-
-    /// True for the line that ends the block.
-    pub fn closes(&self, line: &str) -> bool {
-        line.trim() == self.marks
-    }
 }
 
 /// One block of a session.
@@ -80,6 +48,8 @@ pub struct Block {
     pub name: String,
     /// The line it begins on.
     pub line: usize,
+    /// Its lines as they are written.
+    pub text: String,
     /// What is done, in order.
     pub steps: Vec<Step>,
     /// What stands before every line of it.
@@ -204,34 +174,19 @@ impl Action {
         };
         Some(format!("<span class=\"command\">{}</span>", escape(&command)))
     }
-
-    /// What of it stands on the page, or is run.
-    pub fn texts(&self) -> Vec<&str> {
-        match self {
-            Action::Shown { command, expected, .. } | Action::Typed { command, expected, .. } => {
-                std::iter::once(command).chain(expected).map(String::as_str).collect()
-            }
-            Action::Start(command) | Action::Run(command) => vec![command],
-            Action::Wait { command, until } => vec![command, until],
-            Action::Interrupt { command, .. } | Action::Id { command, .. } => vec![command],
-            Action::Kill(_) | Action::Limit(_) | Action::Mask(_) | Action::File { .. } => Vec::new(),
-        }
-    }
 }
 
 impl Block {
     /// Reads the lines between the fences. An error names its line.
-    pub fn parse(opening: &Opening, line: usize, body: &[(usize, &str)]) -> Result<Block, (usize, String)> {
-        if opening.name.is_empty() || opening.name.contains(' ') {
-            return Err((
-                line,
-                "a session needs a name, one word: blocks with the same name belong together".into(),
-            ));
+    pub fn parse(block: &Fenced<'_>) -> Result<Block, (usize, String)> {
+        if block.name.is_empty() || block.name.contains(' ') {
+            let what = "a session needs a name, one word: blocks with the same name belong together";
+            return Err((block.line, what.into()));
         }
         let mut steps: Vec<Step> = Vec::new();
-        for &(line, text) in body {
+        for &(line, text) in &block.body {
             let indentation = text.len() - text.trim_start_matches(' ').len();
-            let text = &text[indentation.min(opening.indentation)..];
+            let text = &text[indentation.min(block.indentation)..];
             if let Some(command) = text.strip_prefix("$ ") {
                 let (expected, at) = (Vec::new(), Vec::new());
                 let action = Action::Shown { command: command.trim().into(), expected, at, stays: false };
@@ -268,7 +223,13 @@ impl Block {
                 }
             }
         }
-        Ok(Block { name: opening.name.clone(), line, steps, indentation: opening.indentation })
+        Ok(Block {
+            name: block.name.into(),
+            line: block.line,
+            text: block.text(),
+            steps,
+            indentation: block.indentation,
+        })
     }
 
     /// The block as the reader sees it. The prompt is drawn by the style sheet, so that copying a command
@@ -361,74 +322,28 @@ fn directive(text: &str) -> Result<Action, String> {
     }
 }
 
-/// A ```` ```console ```` block: it looks like a session, but nobody runs it. For what a session cannot do, such
-/// as a build with a learner's lab.
-#[derive(Debug)]
-pub struct Console(Opening);
-
-impl Console {
-    /// The opening line of a console block, if `line` is one.
-    pub fn read(line: &str) -> Option<Console> {
-        let content = line.trim_start_matches(' ');
-        let marks: String = content.chars().take_while(|&c| c == '`').collect();
-        let opening =
-            Opening { name: String::new(), indentation: line.len() - content.len(), marks: marks.clone() };
-        (marks.len() >= 3 && content[marks.len()..].trim() == "console").then_some(Console(opening))
-    }
-
-    /// True for the line that ends the block.
-    pub fn closes(&self, line: &str) -> bool {
-        self.0.closes(line)
-    }
-
-    /// The block as the reader sees it. A command may go on behind a `\\` at the end of its line.
-    pub fn to_html(&self, body: &[(usize, &str)]) -> String {
-        let mut goes_on = false;
-        let line = |&(_, text): &(usize, &str)| {
-            let begins = text.trim_start().strip_prefix("$ ");
-            let html = match begins {
-                Some(command) => format!("<span class=\"command\">{}</span>", escape(command)),
-                None if goes_on => {
-                    format!("<span class=\"command more\">{}</span>", escape(text.trim_start()))
-                }
-                None => escape(text.get(self.0.indentation..).unwrap_or_default()),
-            };
-            goes_on = (begins.is_some() || goes_on) && text.ends_with('\\');
-            html
+/// A ```` ```console ```` block as the reader sees it: it looks like a session, but nobody runs it. For what a session cannot do,
+/// such as a build with a learner's lab. A command may go on behind a `\` at the end of its line.
+pub fn console(block: &Fenced<'_>) -> String {
+    let mut goes_on = false;
+    let line = |&(_, text): &(usize, &str)| {
+        let begins = text.trim_start().strip_prefix("$ ");
+        let html = match begins {
+            Some(command) => format!("<span class=\"command\">{}</span>", escape(command)),
+            None if goes_on => format!("<span class=\"command more\">{}</span>", escape(text.trim_start())),
+            None => escape(text.get(block.indentation..).unwrap_or_default()),
         };
-        let indentation = " ".repeat(self.0.indentation);
-        let lines: Vec<String> = body.iter().map(line).collect();
-        format!("{indentation}<pre class=\"session\">{}</pre>", lines.join(&format!("\n{indentation}")))
-    }
+        goes_on = (begins.is_some() || goes_on) && text.ends_with('\\');
+        html
+    };
+    let indentation = " ".repeat(block.indentation);
+    let lines: Vec<String> = block.body.iter().map(line).collect();
+    format!("{indentation}<pre class=\"session\">{}</pre>", lines.join(&format!("\n{indentation}")))
 }
 
-/// Every session block of a chapter.
+/// Every session block of a chapter. What does not parse is reported where the page is made.
 pub fn blocks(text: &str) -> Vec<Block> {
-    let mut blocks = Vec::new();
-    let mut outer: Option<String> = None;
-    let mut lines = text.lines().enumerate().map(|(index, line)| (index + 1, line));
-    while let Some((number, line)) = lines.next() {
-        let content = line.trim_start_matches([' ', '>']);
-        let marks: String = content.chars().take_while(|&c| c == '`').collect();
-        match &outer {
-            // A session inside a longer fence is an example of how to write one.
-            Some(open) => {
-                if marks.starts_with(open.as_str()) && content.trim() == marks {
-                    outer = None;
-                }
-            }
-            None => {
-                if let Some(opening) = Opening::read(line) {
-                    let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !opening.closes(line)).collect();
-                    // What does not parse is reported where the page is made.
-                    blocks.extend(Block::parse(&opening, number, &body).ok());
-                } else if marks.len() >= 3 && !content[marks.len()..].contains('`') {
-                    outer = Some(marks);
-                }
-            }
-        }
-    }
-    blocks
+    markdown::blocks(text, "session").filter_map(|block| Block::parse(&block).ok()).collect()
 }
 
 #[cfg(test)]
@@ -502,21 +417,18 @@ $ ha-cli -p 7000 GET \"a<b\"
 
     #[test]
     fn a_console_block_looks_like_a_session() {
-        let console = Console::read("```console").unwrap();
-        let body = [(2, "$ cargo run \\"), (3, "    --bin a"), (4, "# heading"), (5, "$ b")];
+        let text = "```console\n$ cargo run \\\n    --bin a\n# heading\n$ b\n```";
         assert_eq!(
-            console.to_html(&body),
+            console(&markdown::blocks(text, "console").next().unwrap()),
             "<pre class=\"session\"><span class=\"command\">cargo run \\</span>\n<span class=\"command more\">--bin a</span>\n# heading\n<span class=\"command\">b</span></pre>"
         );
-        assert!(Console::read("```consoles").is_none());
     }
 
     #[test]
     fn mistakes_have_lines() {
         let parse = |body: &str| {
-            let opening = Opening::read("```session s").unwrap();
-            let body: Vec<_> = body.lines().enumerate().map(|(index, line)| (index + 2, line)).collect();
-            Block::parse(&opening, 1, &body).map(|_| ()).unwrap_err().0
+            let text = format!("```session s\n{body}\n```");
+            Block::parse(&markdown::blocks(&text, "session").next().unwrap()).unwrap_err().0
         };
         assert_eq!(parse("out\n$ a"), 2);
         assert_eq!(parse("$ a\n#sleep 5"), 3);
@@ -529,7 +441,5 @@ $ ha-cli -p 7000 GET \"a<b\"
         assert_eq!(parse("$ a\noutput\n127.0.0.1:7000> PING"), 4);
         assert_eq!(parse("$ a\n#mask ("), 3);
         assert_eq!(parse("$ a\n#start"), 3);
-        let opening = Opening::read("```session").unwrap();
-        assert_eq!(Block::parse(&opening, 7, &[]).unwrap_err().0, 7);
     }
 }

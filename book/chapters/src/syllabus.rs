@@ -15,7 +15,7 @@
 //! What cannot be linked to is an error of the page. Whether tests exist is a matter of `cargo book check`.
 
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use serde::Deserialize;
 
@@ -74,17 +74,6 @@ pub struct Known<'a> {
     pub catalog: &'a Catalog,
     /// The language of the page.
     pub language: &'a dyn Language,
-}
-
-/// Reads the rows and the file they are in.
-///
-/// # Errors
-/// If there is no such file, or it is not what it should be.
-pub fn read(src: &Path) -> Result<(Syllabus, PathBuf), String> {
-    let file = src.join(FILE);
-    let text = std::fs::read_to_string(&file).map_err(|error| format!("{FILE}: {error}"))?;
-    let syllabus = toml::from_str(&text).map_err(|error| format!("{FILE}: {error}"))?;
-    Ok((syllabus, file))
 }
 
 impl Syllabus {

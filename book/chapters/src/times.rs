@@ -6,7 +6,7 @@
 //! terminal session. Nothing of it is typed into a page, so a chapter that grows takes longer by itself.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::num::NonZeroU32;
 
 use serde::Deserialize;
 
@@ -31,7 +31,7 @@ pub struct Times {
 #[serde(deny_unknown_fields)]
 struct Pace {
     /// Words of text in a minute.
-    words_a_minute: u32,
+    words_a_minute: NonZeroU32,
     /// Seconds for a line of a listing or of a terminal session.
     seconds_a_line: u32,
     /// Seconds for a figure, transcript, plot or recorded table.
@@ -41,20 +41,6 @@ struct Pace {
 }
 
 impl Times {
-    /// Reads the file; a book without one has no times.
-    ///
-    /// # Errors
-    /// What is wrong with it.
-    pub fn read(src: &Path) -> Result<Option<(Times, PathBuf)>, String> {
-        let file = src.join(FILE);
-        let Ok(text) = std::fs::read_to_string(&file) else { return Ok(None) };
-        let times: Times = toml::from_str(&text).map_err(|error| format!("{FILE}: {error}"))?;
-        if times.pace.words_a_minute == 0 {
-            return Err(format!("{FILE}: nobody reads 0 words a minute"));
-        }
-        Ok(Some((times, file)))
-    }
-
     /// Minutes to read so much.
     fn reading(&self, amount: Amount) -> u32 {
         let Pace { words_a_minute, seconds_a_line, seconds_a_drawing, .. } = self.pace;

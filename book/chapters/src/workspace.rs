@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use serde::de::DeserializeOwned;
 
 /// The folders that the press works in.
 #[derive(Clone, Debug)]
@@ -59,6 +60,12 @@ impl Workspace {
     pub fn show<'a>(&self, path: &'a Path) -> std::path::Display<'a> {
         path.strip_prefix(&self.root).unwrap_or(path).display()
     }
+}
+
+/// What a TOML file among the chapters says. A book need not have it.
+pub fn read_toml<T: DeserializeOwned>(src: &Path, name: &str) -> Result<Option<T>, String> {
+    let Ok(text) = std::fs::read_to_string(src.join(name)) else { return Ok(None) };
+    toml::from_str(&text).map(Some).map_err(|error| format!("{name}: {error}"))
 }
 
 /// `path` without `.` and `..`, by its text alone: the file need not exist.

@@ -110,7 +110,7 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
         _ => false,
     };
     if is_translated && translation.is_none() {
-        return hand_over(&workspace, "translation", std::env::args_os().skip(1));
+        return hand_over(&workspace, "translation");
     }
     let translation = translation.filter(|_| is_translated);
     let build = translation.as_ref().map_or(pages::build as pages::Build, |translation| translation.build);
@@ -139,23 +139,12 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
             }
             Ok(ExitCode::SUCCESS)
         }
-        Task::Check(passed) => prove(&workspace, "check", &passed),
-        Task::Look(passed) => prove(&workspace, "look", &passed),
-        Task::Record(passed) => prove(&workspace, "record", &passed),
+        Task::Check(_) | Task::Look(_) | Task::Record(_) => hand_over(&workspace, "proof"),
     }
 }
 
-/// Lets `proof` do it.
-fn prove(workspace: &Workspace, task: &str, passed: &Passed) -> Result<ExitCode> {
-    hand_over(workspace, "proof", std::iter::once(task.into()).chain(passed.arguments.iter().cloned()))
-}
-
-/// Builds the program of another package, and runs it.
-fn hand_over(
-    workspace: &Workspace,
-    package: &str,
-    arguments: impl Iterator<Item = OsString>,
-) -> Result<ExitCode> {
+/// Builds the program of another package, and runs it with our arguments.
+fn hand_over(workspace: &Workspace, package: &str) -> Result<ExitCode> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let status = Command::new(cargo)
         .args(["run", "--quiet", "--profile", "reader", "--package", package])
@@ -168,7 +157,7 @@ fn hand_over(
         .arg("--manifest-path")
         .arg(workspace.root.join("Cargo.toml"))
         .arg("--")
-        .args(arguments)
+        .args(std::env::args_os().skip(1))
         .status()
         .context("cargo does not start")?;
     Ok(status.code().and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from))

@@ -145,19 +145,17 @@ mod tests {
         fs::write(workspace.book.join("book.toml"), "[output.html]\n").unwrap();
         fs::write(workspace.src().join("SUMMARY.md"), "[One](one.md)\n").unwrap();
         let site = Site::listen(workspace.book.join("book/html"), "127.0.0.1", 0).unwrap();
-        let reader = Reader { address: site.address().unwrap(), seen: Arc::default() };
-        let (address, seen) = (reader.address, reader.seen.clone());
-        let answering = site.clone();
-        std::thread::spawn(move || answering.answer());
-        let build = |text: &str, reader: Reader| {
+        let (address, seen) = (site.address().unwrap(), Arc::<Mutex<String>>::default());
+        site.start();
+        let build = |text: &str| {
             fs::write(workspace.src().join("one.md"), text).unwrap();
             let mut book = load(&workspace, None).unwrap();
-            book.with_renderer(reader);
+            book.with_renderer(Reader { address, seen: seen.clone() });
             write(book, |_| Ok(())).unwrap();
         };
-        build("The old text", Reader { address, seen: seen.clone() });
+        build("The old text");
         assert!(page(address).contains("The old text"));
-        build("The new text", reader);
+        build("The new text");
         let meanwhile = seen.lock().unwrap().clone();
         assert!(meanwhile.starts_with("HTTP/1.0 200 ") && meanwhile.contains("The old text"), "{meanwhile}");
         assert!(page(address).contains("The new text"));

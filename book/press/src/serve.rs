@@ -57,10 +57,7 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
         site = site.with_engine(engine::program(&workspace.root, &options.mine))?;
     }
     site.recorded = recorded;
-    for _ in 0..WORKERS {
-        let site = site.clone();
-        std::thread::spawn(move || site.answer());
-    }
+    site.start();
     let (what, page) =
         if site.recorded.is_some() { ("run", recorded::PAGE) } else { ("book", &*options.start) };
     let url = format!("http://{}{page}", site.address()?);
@@ -152,8 +149,14 @@ impl Site {
         self.server.server_addr().to_ip().context("not an IP address")
     }
 
-    /// Answers requests until [`Site::stop`].
-    pub fn answer(&self) {
+    /// Answers requests, on threads of its own, until [`Site::stop`].
+    pub fn start(&self) {
+        for site in vec![self.clone(); WORKERS] {
+            std::thread::spawn(move || site.answer());
+        }
+    }
+
+    fn answer(&self) {
         for request in self.server.incoming_requests() {
             if let Some(version) = request.url().strip_prefix(live::PATH) {
                 let version = version.trim_start_matches('?').parse().unwrap_or(0);
@@ -167,9 +170,9 @@ impl Site {
         }
     }
 
-    /// Lets one call of [`Site::answer`] return.
+    /// Ends its threads.
     pub fn stop(&self) {
-        self.server.unblock();
+        (0..WORKERS).for_each(|_| self.server.unblock());
     }
 
     fn page(&self, request: Request) -> std::io::Result<()> {

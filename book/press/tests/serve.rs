@@ -18,8 +18,7 @@ fn site() -> (tempfile::TempDir, Site, SocketAddr) {
     std::fs::write(root.join("css/a.css"), "p { color: red }").unwrap();
     let site = Site::listen(root, "127.0.0.1", 0).unwrap().with_engine(pretended_engine()).unwrap();
     let address = site.address().unwrap();
-    let answering = site.clone();
-    std::thread::spawn(move || answering.answer());
+    site.start();
     (folder, site, address)
 }
 
@@ -30,13 +29,19 @@ fn pretended_engine() -> Command {
     engine
 }
 
-/// Sends a request line as it is: a client library would tidy the path up.
-fn request(address: SocketAddr, line: &str) -> String {
+/// Sends a request line and the fields of its head as they are: a client library would tidy the path up.
+fn send(address: SocketAddr, line: &str, fields: &str, body: &str) -> String {
     let mut stream = TcpStream::connect(address).unwrap();
-    write!(stream, "{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
+    let length = body.len();
+    write!(stream, "{line} HTTP/1.1\r\n{fields}Content-Length: {length}\r\nConnection: close\r\n\r\n{body}")
+        .unwrap();
     let mut answer = String::new();
     stream.read_to_string(&mut answer).unwrap();
     answer
+}
+
+fn request(address: SocketAddr, line: &str) -> String {
+    send(address, line, "Host: localhost\r\n", "")
 }
 
 #[test]
@@ -55,17 +60,10 @@ fn pages_and_assets_have_their_types() {
 }
 
 #[test]
-fn what_is_not_there_gets_the_page_for_it() {
-    let (_folder, site, address) = site();
-    let page = request(address, "GET /none.html");
-    assert!(page.starts_with("HTTP/1.0 404 ") && page.contains("Nowhere"), "{page}");
-    site.stop();
-}
-
-#[test]
-fn nothing_outside_the_folder_is_served() {
+fn what_is_not_in_the_folder_gets_the_page_for_not_found() {
     let (_folder, site, address) = site();
     for path in [
+        "/none.html",
         "/../secret.txt",
         "/css/../../secret.txt",
         "/%2e%2e/secret.txt",
@@ -73,7 +71,7 @@ fn nothing_outside_the_folder_is_served() {
         "//../secret.txt",
     ] {
         let answer = request(address, &format!("GET {path}"));
-        assert!(answer.starts_with("HTTP/1.0 404 ") && !answer.contains("secret"), "{path}: {answer}");
+        assert!(answer.starts_with("HTTP/1.0 404 ") && answer.contains("Nowhere"), "{path}: {answer}");
     }
     site.stop();
 }
@@ -87,38 +85,18 @@ fn only_reading_is_allowed() {
     site.stop();
 }
 
-/// Asks the engine, with these fields in the request's head.
-fn play(address: SocketAddr, method: &str, fields: &str, body: &str) -> String {
-    let mut stream = TcpStream::connect(address).unwrap();
-    let length = body.len();
-    write!(
-        stream,
-        "{method} /play/run HTTP/1.1\r\n{fields}Content-Length: {length}\r\nConnection: close\r\n\r\n{body}"
-    )
-    .unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    answer
-}
-
 #[test]
 fn the_engine_answers_the_pages_of_this_book_only() {
     let (_folder, site, address) = site();
     let port = address.port();
     let ours = format!("Host: localhost:{port}\r\nOrigin: http://localhost:{port}\r\n");
-    let answer = play(address, "POST", &ours, "{\"version\":1,\"scenes\":true}");
+    let answer = send(address, "POST /play/run", &ours, "{\"version\":1,\"scenes\":true}");
     assert!(answer.starts_with("HTTP/1.0 200 ") && answer.contains("{\"asked\":{\"version\":1,"), "{answer}");
-    let lines = play(address, "POST", &ours, "{\n\"version\":2}");
+    let lines = send(address, "POST /play/run", &ours, "{\n\"version\":2}");
     assert!(lines.contains("{\"asked\":{ \"version\":2}}"), "{lines}");
-    assert!(play(address, "GET", &ours, "").starts_with("HTTP/1.0 405 "));
+    assert!(send(address, "GET /play/run", &ours, "").starts_with("HTTP/1.0 405 "));
     // A page is told of the engine if it may ask it.
-    let page = |host: &str| {
-        let mut stream = TcpStream::connect(address).unwrap();
-        write!(stream, "GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        answer
-    };
+    let page = |host: &str| send(address, "GET /", &format!("Host: {host}\r\n"), "");
     assert!(page(&address.to_string()).contains("playEngine"));
     assert!(!page("example.org").contains("playEngine"));
     for others in [
@@ -130,7 +108,7 @@ fn the_engine_answers_the_pages_of_this_book_only() {
             "Host: localhost:{port}\r\nOrigin: http://localhost:{port}\r\nOrigin: http://example.org\r\n"
         ),
     ] {
-        let answer = play(address, "POST", &others, "{\"version\":1,\"scenes\":true}");
+        let answer = send(address, "POST /play/run", &others, "{\"version\":1,\"scenes\":true}");
         assert!(answer.starts_with("HTTP/1.0 403 ") && !answer.contains("asked"), "{others}{answer}");
     }
     site.stop();

@@ -1,5 +1,6 @@
 //! A pretend `ha-server` and `ha-cli` for the tests of the session runner: enough to be started, asked and
-//! killed, and nothing of Redis. (An example, because cargo builds those for `cargo test`.)
+//! killed, and nothing of Redis. It is the preprocessor of the tests' books, too. (An example, because cargo builds those
+//! for `cargo test`.)
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -9,6 +10,8 @@ fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     match arguments.as_slice() {
+        ["preprocess", "supports", _] => {}
+        ["preprocess"] => chapters::preprocess(std::io::stdin(), std::io::stdout()).expect("a book"),
         ["server", "--port", port] => serve(port),
         ["server", file] => {
             let config = std::fs::read_to_string(file).expect("the file");
@@ -18,16 +21,9 @@ fn main() {
             println!("*** FATAL CONFIG *** {rest:?}");
             std::process::exit(1);
         }
-        ["cli", "hang"] => {
+        ["cli", "-p", port, "hang"] => {
             println!("before");
-            let _ = std::io::stdin().read(&mut [0]);
-            loop {
-                std::thread::park();
-            }
-        }
-        ["cli", "-p", port, "beside"] => {
-            println!("before");
-            ask(port, &["SET", "beside", "runs"]);
+            ask(port, &["SET", "hang", "runs"]);
             loop {
                 std::thread::park();
             }
@@ -35,10 +31,10 @@ fn main() {
         ["cli", "-p", port] => {
             for line in std::io::stdin().lines() {
                 let line = line.expect("text");
-                ask(port, &line.split_whitespace().collect::<Vec<_>>());
+                println!("{}", ask(port, &line.split_whitespace().collect::<Vec<_>>()));
             }
         }
-        ["cli", "-p", port, words @ ..] => ask(port, words),
+        ["cli", "-p", port, words @ ..] => println!("{}", ask(port, words)),
         other => panic!("{other:?}"),
     }
 }
@@ -80,7 +76,7 @@ fn serve(port: &str) {
     }
 }
 
-fn ask(port: &str, words: &[&str]) {
+fn ask(port: &str, words: &[&str]) -> String {
     let Ok(mut stream) = TcpStream::connect(format!("127.0.0.1:{port}")) else {
         println!("Could not connect to Redis at 127.0.0.1:{port}: Connection refused");
         std::process::exit(1);
@@ -89,5 +85,5 @@ fn ask(port: &str, words: &[&str]) {
     stream.shutdown(Shutdown::Write).expect("it is open");
     let mut reply = String::new();
     stream.read_to_string(&mut reply).expect("a reply");
-    println!("{reply}");
+    reply
 }

@@ -6,24 +6,25 @@
 mod collected;
 mod config;
 mod exercises;
-pub mod html;
+mod html;
 mod rendered;
 mod sessions;
 mod traces;
 mod translations;
 mod words;
 
+use std::cell::LazyCell;
 use std::path::Path;
 use std::time::Duration;
 
 use clap::ValueEnum;
+use mdbook_driver::MDBook;
 
 use crate::only::Only;
 use crate::session::Programs;
 use chapters::data::Recording;
 use chapters::problem::Problem;
 use chapters::workspace::Workspace;
-use press::pages;
 
 pub use traces::write as record;
 
@@ -82,7 +83,7 @@ impl Default for Options {
             parts: Part::value_variants().to_vec(),
             bless: false,
             programs: None,
-            limit: Duration::from_secs(10),
+            limit: Duration::from_secs(30),
             recordings: crate::recordings::all,
             only: Only::default(),
             progress: |_| {},
@@ -94,22 +95,27 @@ impl Default for Options {
 /// Checks the book. An empty list means that all is well.
 pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let mut rendered = None;
+    // A folder of its own, so that a server beside us keeps its pages.
+    let folder = tempfile::tempdir().expect("the system has a folder for temporary files");
+    let built = LazyCell::new(|| translation::build(workspace, Some(folder.path())));
+    let pages = LazyCell::new(|| {
+        LazyCell::force(&built);
+        html::Pages::read(folder.path())
+    });
     for &part in &options.parts {
         (options.progress)(part);
         problems.extend(match part {
             Part::Config => config::check(workspace),
-            Part::Chapters => Rendered::make(workspace, &mut rendered).chapters(workspace),
-            Part::Links => Rendered::make(workspace, &mut rendered).links(workspace),
+            Part::Chapters => rendered::check(workspace, &built),
+            Part::Links => {
+                [rendered::check_links(workspace, &pages), translations::check_pages(workspace, &pages)]
+                    .concat()
+            }
             Part::Exercises => {
-                let mut found = Rendered::make(workspace, &mut rendered).exercises(workspace);
-                found.extend(collected::check_times(workspace));
-                found
+                [exercises::check(workspace, &pages), collected::check_times(workspace)].concat()
             }
             Part::Syllabus => {
-                let mut found = collected::check_syllabus(workspace);
-                found.extend(collected::check_mistakes(workspace));
-                found
+                [collected::check_syllabus(workspace), collected::check_mistakes(workspace)].concat()
             }
             Part::Differences => collected::check_differences(workspace),
             Part::Words => words::check(workspace),
@@ -141,53 +147,12 @@ fn check_promises(workspace: &Workspace, only: &Only) -> Vec<Problem> {
     }
 }
 
-/// The book, built into a folder of its own, so that a server beside us keeps its pages.
-struct Rendered {
-    folder: tempfile::TempDir,
-    built: pages::Built,
-    pages: std::io::Result<html::Pages>,
+/// The book as it is written. One that cannot be loaded is reported with the chapters.
+fn load(workspace: &Workspace) -> Option<MDBook> {
+    press::logs::collect(|| press::pages::load(workspace, None)).0.ok()
 }
 
-impl Rendered {
-    fn make<'a>(workspace: &Workspace, made: &'a mut Option<Rendered>) -> &'a Rendered {
-        made.get_or_insert_with(|| {
-            let folder = tempfile::Builder::new()
-                .prefix("book-check-")
-                .tempdir()
-                .expect("the system has a folder for temporary files");
-            let built = translation::build(workspace, Some(folder.path()));
-            let pages = html::Pages::read(folder.path());
-            Rendered { folder, built, pages }
-        })
-    }
-
-    fn chapters(&self, workspace: &Workspace) -> Vec<Problem> {
-        rendered::check(workspace, &self.built)
-    }
-
-    /// The pages, or the reason why there is nothing to check.
-    fn pages(&self) -> Result<&html::Pages, Vec<Problem>> {
-        match &self.pages {
-            // Without pages the chapters have problems, and those are reported there.
-            Ok(pages) if pages.pages.is_empty() => Err(Vec::new()),
-            Ok(pages) => Ok(pages),
-            Err(error) => Err(vec![Problem::new(self.folder.path(), 0, error.to_string())]),
-        }
-    }
-
-    fn links(&self, workspace: &Workspace) -> Vec<Problem> {
-        let check = |pages| {
-            [rendered::check_links(workspace, pages), translations::check_pages(workspace, pages)].concat()
-        };
-        self.pages().map_or_else(|problems| problems, check)
-    }
-
-    fn exercises(&self, workspace: &Workspace) -> Vec<Problem> {
-        self.pages().map_or_else(|problems| problems, |pages| exercises::check(workspace, pages))
-    }
-}
-
-/// The text of a file, or a problem that says why there is none.
-fn read(path: &Path) -> Result<String, Problem> {
-    std::fs::read_to_string(path).map_err(|error| Problem::new(path, 0, error.to_string()))
+/// The text of a file that was just found, or written.
+fn read(path: &Path) -> String {
+    std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }

@@ -1,6 +1,5 @@
 //! `cargo book check | look | record`, which `cargo book` passes on to this program.
 
-use std::io::{BufReader, BufWriter, stdin, stdout};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -51,21 +50,6 @@ enum Task {
         #[arg(value_name = "NAME")]
         names: Vec<String>,
     },
-    /// As `chapters` does, for the tests of the checks
-    #[command(hide = true)]
-    Preprocess {
-        #[command(subcommand)]
-        question: Option<Question>,
-    },
-}
-
-#[derive(Subcommand)]
-enum Question {
-    /// Ask whether a renderer is supported
-    Supports {
-        /// The renderer
-        renderer: String,
-    },
 }
 
 fn main() -> ExitCode {
@@ -97,13 +81,6 @@ fn run(task: Task) -> Result<ExitCode> {
             done.iter().chain(&nothing).for_each(|line| println!("{line}"));
             Ok(ExitCode::SUCCESS)
         }
-        Task::Preprocess { question: Some(Question::Supports { renderer }) } => {
-            Ok(if renderer == "html" { ExitCode::SUCCESS } else { ExitCode::FAILURE })
-        }
-        Task::Preprocess { question: None } => {
-            chapters::preprocess(BufReader::new(stdin().lock()), BufWriter::new(stdout().lock()))?;
-            Ok(ExitCode::SUCCESS)
-        }
     }
 }
 
@@ -129,21 +106,11 @@ fn check(workspace: &Workspace, mut options: check::Options) -> ExitCode {
     options.progress = |part| eprintln!("checking {part:?}");
     options.remark = |line| println!("{line}");
     let problems = check::run(workspace, &options);
-    for problem in &problems {
-        println!("{problem}");
-    }
+    problems.iter().for_each(|problem| println!("{problem}"));
     match problems.len() {
-        0 => {
-            println!("the book is in order");
-            ExitCode::SUCCESS
-        }
-        1 => {
-            println!("1 problem");
-            ExitCode::FAILURE
-        }
-        count => {
-            println!("{count} problems");
-            ExitCode::FAILURE
-        }
+        0 => println!("the book is in order"),
+        1 => println!("1 problem"),
+        count => println!("{count} problems"),
     }
+    if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

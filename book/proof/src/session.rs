@@ -7,5 +7,5 @@ mod process;
 mod programs;
 mod run;
 
-pub use programs::Programs;
+pub use programs::{Programs, on_path};
 pub use run::{Edit, Outcome, Runner};

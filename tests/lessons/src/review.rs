@@ -1,6 +1,6 @@
 //! When a question counts as understood, and when it is asked again.
 //!
-//! `book/src/quiz/review.js` has the same rules for the page. A test in `book/proof/tests/quiz.rs` compares the two.
+//! `book/src/quiz/review.js` has the same rules for the page. A test in `book/proof/tests/proof/quiz.rs` compares the two.
 
 use serde::{Deserialize, Serialize};
 

@@ -93,52 +93,29 @@ mod tests {
 
     #[test]
     fn numbers_are_written_as_a_person_would() {
-        let shown: Vec<String> = [
-            (Unit::Bytes, 0.0),
-            (Unit::Bytes, 1023.0),
-            (Unit::Bytes, 1024.0),
-            (Unit::Bytes, 1_048_576.0),
-            (Unit::Bytes, 1_048_000.0),
-            (Unit::Bytes, 5_400_000.0),
-            (Unit::BytesPerSecond, 1536.0),
-            (Unit::BitsPerSecond, 640.0),
-            (Unit::BitsPerSecond, 18_240_000.0),
-            (Unit::BitsPerSecond, 999_600_000.0),
-            (Unit::Millis, 0.0),
-            (Unit::Millis, 0.25),
-            (Unit::Millis, 250.0),
-            (Unit::Millis, 2500.0),
-            (Unit::Millis, 60_000.0),
-            (Unit::Millis, 900_000.0),
-            (Unit::Number, 12.0),
-            (Unit::Number, 0.333_33),
-            (Unit::Number, 1_234_567.0),
-            (Unit::Percent, 12.5),
-        ]
-        .map(|(unit, value)| unit.show(value))
-        .to_vec();
-        let wanted = [
-            "0 B",
-            "1023 B",
-            "1 KiB",
-            "1 MiB",
-            "1023 KiB",
-            "5.15 MiB",
-            "1.5 KiB/s",
-            "640 b/s",
-            "18.2 Mb/s",
-            "1 Gb/s",
-            "0",
-            "250 µs",
-            "250 ms",
-            "2.5 s",
-            "60 s",
-            "15 min",
-            "12",
-            "0.33",
-            "1,234,567",
-            "12.5 %",
-        ];
-        assert_eq!(shown, wanted);
+        for (unit, value, shown) in [
+            (Unit::Bytes, 0.0, "0 B"),
+            (Unit::Bytes, 1023.0, "1023 B"),
+            (Unit::Bytes, 1024.0, "1 KiB"),
+            (Unit::Bytes, 1_048_576.0, "1 MiB"),
+            (Unit::Bytes, 1_048_000.0, "1023 KiB"),
+            (Unit::Bytes, 5_400_000.0, "5.15 MiB"),
+            (Unit::BytesPerSecond, 1536.0, "1.5 KiB/s"),
+            (Unit::BitsPerSecond, 640.0, "640 b/s"),
+            (Unit::BitsPerSecond, 18_240_000.0, "18.2 Mb/s"),
+            (Unit::BitsPerSecond, 999_600_000.0, "1 Gb/s"),
+            (Unit::Millis, 0.0, "0"),
+            (Unit::Millis, 0.25, "250 µs"),
+            (Unit::Millis, 250.0, "250 ms"),
+            (Unit::Millis, 2500.0, "2.5 s"),
+            (Unit::Millis, 60_000.0, "60 s"),
+            (Unit::Millis, 900_000.0, "15 min"),
+            (Unit::Number, 12.0, "12"),
+            (Unit::Number, 0.333_33, "0.33"),
+            (Unit::Number, 1_234_567.0, "1,234,567"),
+            (Unit::Percent, 12.5, "12.5 %"),
+        ] {
+            assert_eq!(unit.show(value), shown);
+        }
     }
 }

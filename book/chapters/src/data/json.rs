@@ -25,28 +25,25 @@ impl Recording {
         let value: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
         match value.get("kind").and_then(Value::as_str) {
             None => Trace::from_json(text).map(Recording::Run),
-            Some("plot") => {
-                let plot: Plot = read(value)?;
-                plot.check()?;
-                Ok(Recording::Plot(plot))
-            }
-            Some("table") => {
-                let table: Table = read(value)?;
-                table.check()?;
-                Ok(Recording::Table(table))
-            }
+            Some("plot") => read(value, Plot::check),
+            Some("table") => read(value, Table::check),
             Some(other) => Err(format!("a recording of unknown kind \"{other}\"")),
         }
     }
 }
 
-fn read<T: DeserializeOwned>(value: Value) -> Result<T, String> {
-    serde_json::from_value(value).map_err(|error| error.to_string())
+fn read<T: DeserializeOwned + Into<Recording>>(
+    value: Value,
+    check: fn(&T) -> Result<(), String>,
+) -> Result<Recording, String> {
+    let content = serde_json::from_value(value).map_err(|error| error.to_string())?;
+    check(&content).map(|()| content.into())
 }
 
 /// One line for each field, and for each element of a field that is a list of lists or objects.
 fn lines(kind: &str, content: &impl Serialize) -> String {
-    let value = serde_json::to_value(content).expect("plain data");
+    let mut value = serde_json::to_value(content).expect("plain data");
+    shorten_numbers(&mut value);
     let fields = value.as_object().expect("a struct");
     let mut text = format!("{{\n\"kind\": {}", json!(kind));
     for (name, field) in fields {
@@ -64,44 +61,12 @@ fn lines(kind: &str, content: &impl Serialize) -> String {
 }
 
 /// A number that is whole is written without `.0`.
-pub(super) mod number {
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    pub(in super::super) fn serialize<S: Serializer>(value: &f64, to: S) -> Result<S::Ok, S::Error> {
-        value_of(*value).serialize(to)
-    }
-
-    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<f64, D::Error> {
-        f64::deserialize(from)
-    }
-
-    pub(super) fn value_of(value: f64) -> serde_json::Value {
-        // Up to here every whole number is exact.
-        match value.fract() == 0.0 && value.abs() <= 9_007_199_254_740_992.0 {
-            true => serde_json::json!(value as i64),
-            false => serde_json::json!(value),
-        }
-    }
-}
-
-/// Points are written as `[x, y]`.
-pub(super) mod points {
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    use super::number::value_of;
-
-    pub(in super::super) fn serialize<S: Serializer>(
-        points: &[(f64, f64)],
-        to: S,
-    ) -> Result<S::Ok, S::Error> {
-        let points: Vec<_> = points.iter().map(|&(x, y)| [value_of(x), value_of(y)]).collect();
-        points.serialize(to)
-    }
-
-    pub(in super::super) fn deserialize<'de, D: Deserializer<'de>>(
-        from: D,
-    ) -> Result<Vec<(f64, f64)>, D::Error> {
-        Vec::deserialize(from)
+fn shorten_numbers(value: &mut Value) {
+    match (value.as_f64(), value) {
+        (Some(number), value) if number == number as i64 as f64 => *value = json!(number as i64),
+        (_, Value::Array(items)) => items.iter_mut().for_each(shorten_numbers),
+        (_, Value::Object(fields)) => fields.values_mut().for_each(shorten_numbers),
+        _ => {}
     }
 }
 

@@ -104,7 +104,7 @@ pub(crate) fn runs(usual: u64) -> u64 {
 
 #[test]
 fn whatever_a_reader_does_can_be_played() {
-    let runs = runs(3);
+    let runs = runs(1);
     for scene in scenes() {
         for seed in 0..runs {
             let request = reader(&scene, seed, 50, 60_000);

@@ -9,19 +9,15 @@ use mdbook_driver::builtin_preprocessors::CmdPreprocessor;
 use mdbook_driver::config::{Config, HtmlConfig};
 use mdbook_preprocessor::{Preprocessor, PreprocessorContext};
 
-use super::read;
+use super::{load, read};
 use chapters::expand;
 use chapters::language::English;
 use chapters::problem::{Problem, line_of};
 use chapters::workspace::Workspace;
-use press::pages;
 
 pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     let file = workspace.book.join("book.toml");
-    let text = match read(&file) {
-        Ok(text) => text,
-        Err(problem) => return vec![problem],
-    };
+    let text = read(&file);
     let config = match Config::from_str(&text) {
         Ok(config) => config,
         Err(error) => {
@@ -29,20 +25,17 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
             return vec![Problem::new(&file, line_of_error(&text, &message), message)];
         }
     };
-    let mut problems = Vec::new();
-    let mut problem = |needle: &str, what: String| {
-        problems.push(Problem::new(&file, line_of(&text, needle), what));
-    };
     // mdBook reads this section by the same type, but only logs that it cannot.
     if let Err(error) = config.get::<HtmlConfig>("output.html") {
         let message = error.root_cause().to_string();
-        problems.push(Problem::new(
+        return vec![Problem::new(
             &file,
             line_of_error(&text, &message),
             format!("[output.html]: {message}"),
-        ));
-        return problems;
+        )];
     }
+    let mut problems = Vec::new();
+    let mut problem = |needle: &str, what| problems.push(Problem::new(&file, line_of(&text, needle), what));
     for name in config.outputs::<toml::Table>().unwrap_or_default().into_keys().filter(|name| name != "html")
     {
         problem(&format!("[output.{name}"), format!("[output.{name}]: the press only makes HTML"));
@@ -62,7 +55,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
 }
 
 /// The line that an error is about: by its position, or by the key it names.
-fn line_of_error(text: &str, message: &str) -> usize {
+pub(super) fn line_of_error(text: &str, message: &str) -> usize {
     let behind = |start: &str| message.split_once(start).map(|(_, rest)| rest);
     let by_position = behind("at line ").and_then(|rest| rest.split([',', ' ']).next()?.parse().ok());
     let by_key = || {
@@ -75,17 +68,12 @@ fn line_of_error(text: &str, message: &str) -> usize {
 /// Runs the commands of `[preprocessor.*]` as plain mdBook does, and compares what ours makes of the book.
 pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
     let file = workspace.book.join("book.toml");
-    let (text, loaded) = match read(&file) {
-        Ok(text) => (text, press::logs::collect(|| pages::load(workspace, None)).0),
-        Err(problem) => return vec![problem],
-    };
-    // A book that cannot be loaded is reported with the chapters.
-    let Ok(loaded) = loaded else { return Vec::new() };
+    let Some(loaded) = load(workspace) else { return Vec::new() };
     let tables: BTreeMap<String, toml::Table> = loaded.config.preprocessors().unwrap_or_default();
     let mut problems = Vec::new();
     for (name, table) in tables {
         let Some(command) = table.get("command").and_then(|command| command.as_str()) else { continue };
-        let line = line_of(&text, command);
+        let line = line_of(&read(&file), command);
         let external = CmdPreprocessor::new(name.clone(), command.into(), loaded.root.clone(), false);
         let mut problem = |what: String| problems.push(Problem::new(&file, line, what));
         match external.supports_renderer("html") {

@@ -1,6 +1,6 @@
 //! A verdict sends its reader to a section of the book: that section must be there.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::html::Pages;
 use super::read;
@@ -9,14 +9,12 @@ use chapters::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace, pages: &Pages) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for file in declarations(&workspace.root.join("solutions")) {
-        let text = match read(&file) {
-            Ok(text) => text,
-            Err(problem) => {
-                problems.push(problem);
-                continue;
-            }
-        };
+    // Without pages the chapters have problems, and those are reported there.
+    if pages.pages.is_empty() {
+        return problems;
+    }
+    for file in crate::files(&workspace.root, "solutions/*/exercises/*.toml") {
+        let text = read(&file);
         let line = line_of(&text, "chapter");
         let declared = toml::from_str::<toml::Table>(&text);
         let what =
@@ -38,19 +36,4 @@ fn missing(pages: &Pages, chapter: &str) -> Option<String> {
         Some(found) if found.ids.contains(section) => None,
         Some(_) => Some(format!("`{page}` has no section `#{section}`")),
     }
-}
-
-/// Every `solutions/ROOM/exercises/*.toml`, in order.
-fn declarations(solutions: &Path) -> Vec<PathBuf> {
-    let below = |folder: &Path| -> Vec<PathBuf> {
-        let entries = std::fs::read_dir(folder).into_iter().flatten();
-        entries.filter_map(|entry| Some(entry.ok()?.path())).collect()
-    };
-    let mut found: Vec<PathBuf> = below(solutions)
-        .iter()
-        .flat_map(|room| below(&room.join("exercises")))
-        .filter(|path| path.extension().is_some_and(|extension| extension == "toml"))
-        .collect();
-    found.sort();
-    found
 }

@@ -13,14 +13,14 @@ use html5ever::tokenizer::{
 
 /// What a page says about itself and others.
 #[derive(Debug, Default)]
-pub struct Page {
+pub(super) struct Page {
     /// Every name that a fragment may point to.
-    pub ids: BTreeSet<String>,
+    pub(super) ids: BTreeSet<String>,
     links: Vec<Link>,
     /// The names of its scenes, quizzes and other elements of our own, in their order.
-    pub elements: Vec<String>,
+    pub(super) elements: Vec<String>,
     /// How often `{{#` stands in its text.
-    pub directives: usize,
+    pub(super) directives: usize,
 }
 
 #[derive(Debug)]
@@ -33,46 +33,39 @@ struct Link {
 
 /// A link that leads nowhere.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Dead {
+pub(super) struct Dead {
     /// The page, from the output folder.
-    pub page: PathBuf,
+    pub(super) page: PathBuf,
     /// The line in the rendered page.
-    pub line: usize,
+    pub(super) line: usize,
     /// The link as it stands there.
-    pub target: String,
+    pub(super) target: String,
     /// What is wrong with it.
-    pub what: String,
+    pub(super) what: String,
 }
 
 /// All pages of a rendered book, by their path from the output folder.
 #[derive(Debug, Default)]
-pub struct Pages {
+pub(super) struct Pages {
     /// The HTML pages.
-    pub pages: BTreeMap<PathBuf, Page>,
+    pub(super) pages: BTreeMap<PathBuf, Page>,
     root: PathBuf,
 }
 
 impl Pages {
     /// Reads every HTML file below `root`.
-    pub fn read(root: &Path) -> std::io::Result<Pages> {
-        let mut pages = BTreeMap::new();
-        let mut folders = vec![root.to_path_buf()];
-        while let Some(folder) = folders.pop() {
-            for entry in std::fs::read_dir(folder)? {
-                let path = entry?.path();
-                if path.is_dir() {
-                    folders.push(path);
-                } else if path.extension().is_some_and(|extension| extension == "html") {
-                    let name = path.strip_prefix(root).expect("found below it").to_path_buf();
-                    pages.insert(name, Page::parse(&std::fs::read_to_string(&path)?));
-                }
-            }
+    pub(super) fn read(root: &Path) -> Pages {
+        let page = |path: PathBuf| {
+            (path.strip_prefix(root).expect("found below it").to_path_buf(), Page::parse(&super::read(&path)))
+        };
+        Pages {
+            pages: crate::files(root, "**/*.html").into_iter().map(page).collect(),
+            root: root.to_path_buf(),
         }
-        Ok(Pages { pages, root: root.to_path_buf() })
     }
 
     /// Every link that leads nowhere, page by page.
-    pub fn dead_links(&self) -> Vec<Dead> {
+    pub(super) fn dead_links(&self) -> Vec<Dead> {
         let mut dead = Vec::new();
         for (page, content) in &self.pages {
             for link in &content.links {
@@ -200,7 +193,7 @@ mod tests {
             std::fs::create_dir_all(folder.path().join(name).parent().unwrap()).unwrap();
             std::fs::write(folder.path().join(name), text).unwrap();
         }
-        let pages = Pages::read(folder.path()).unwrap();
+        let pages = Pages::read(folder.path());
         pages
             .dead_links()
             .iter()

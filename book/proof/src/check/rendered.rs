@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use super::config::line_of_error;
 use super::html::{Dead, Pages};
+use super::read;
 use chapters::problem::{Problem, line_of};
 use chapters::workspace::Workspace;
 use press::pages::Built;
@@ -15,16 +17,10 @@ pub(super) fn check(workspace: &Workspace, built: &Built) -> Vec<Problem> {
         problems.push(Problem::new(&config, 0, format!("mdBook gives up: {failure}")));
     }
     for logged in &built.logged {
-        let line =
-            std::fs::read_to_string(&config).map_or(0, |text| line_of_unknown_key(&text, &logged.message));
+        let line = line_of_error(&read(&config), &logged.message);
         problems.push(Problem::new(&config, line, format!("mdBook says: {}", logged.message)));
     }
     problems
-}
-
-fn line_of_unknown_key(text: &str, message: &str) -> usize {
-    let key = message.split_once("unknown field `").and_then(|(_, rest)| rest.split('`').next());
-    key.map_or(0, |key| line_of(text, key))
 }
 
 /// Links that lead nowhere, and directives that nobody carried out.
@@ -34,7 +30,7 @@ pub(super) fn check_links(workspace: &Workspace, pages: &Pages) -> Vec<Problem> 
     let mut problems = Vec::new();
     for (page, content) in &pages.pages {
         let Some(source) = source_of(page) else { continue };
-        let text = std::fs::read_to_string(&source).unwrap_or_default();
+        let text = read(&source);
         if content.directives > text.matches("\\{{#").count() {
             let open = |line: &str| line.replace("\\{{#", "").contains("{{#");
             let line = text.lines().position(open).map_or(0, |index| index + 1);
@@ -48,10 +44,7 @@ pub(super) fn check_links(workspace: &Workspace, pages: &Pages) -> Vec<Problem> 
     let dead = if of_chapters.is_empty() { of_others } else { of_chapters };
     problems.extend(dead.iter().map(|dead| {
         let (file, line) = match source_of(&dead.page) {
-            Some(source) => {
-                let line = line_of_link(&source, dead);
-                (source, line)
-            }
+            Some(source) => (source.clone(), line_of_link(&source, dead)),
             None => (PathBuf::from(&dead.page), dead.line),
         };
         Problem::new(file, line, format!("the link `{}` {}", dead.target, dead.what))
@@ -61,7 +54,7 @@ pub(super) fn check_links(workspace: &Workspace, pages: &Pages) -> Vec<Problem> 
 
 /// The line of the chapter with a link that was found in its page: mdBook turns `.md` into `.html`.
 fn line_of_link(source: &Path, dead: &Dead) -> usize {
-    let text = std::fs::read_to_string(source).unwrap_or_default();
+    let text = read(source);
     let as_written = dead.target.replace(".html", ".md");
     [as_written.as_str(), dead.target.as_str()]
         .iter()

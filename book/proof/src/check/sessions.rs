@@ -1,81 +1,73 @@
 //! The terminal sessions of all chapters, really run.
 
-use std::path::Path;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Mutex;
 
-use super::{Options, read};
-use crate::session::{Edit, Programs, Runner};
+use super::{Options, load, read};
+use crate::session::{Edit, Outcome, Programs, Runner};
 use chapters::problem::Problem;
 use chapters::session::{self, Block};
 use chapters::workspace::Workspace;
-use press::pages;
 
-/// How many chapters run side by side: their sessions mostly wait for timers.
-const LANES: usize = 3;
+/// How many sessions run side by side: they mostly wait for timers, and each has ports and a folder of its own.
+const LANES: usize = 6;
+
+/// The blocks of each session, by its chapter and its name.
+type Sessions = BTreeMap<(PathBuf, String), Vec<Block>>;
 
 pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
-    // A book that cannot be loaded is reported with the chapters.
-    let (Ok(book), _) = press::logs::collect(|| pages::load(workspace, None)) else { return Vec::new() };
-    let mut chapters = Vec::new();
+    let Some(book) = load(workspace) else { return Vec::new() };
+    let mut sessions = Sessions::new();
     for chapter in book.book.chapters() {
-        let Some(path) = &chapter.source_path else { continue };
-        let blocks = session::blocks(&chapter.content);
-        if !blocks.is_empty() && options.only.takes(&path.to_string_lossy()) {
-            chapters.push((workspace.src().join(path), blocks));
+        let is_meant = |path: &&PathBuf| options.only.takes(&path.to_string_lossy());
+        let Some(path) = chapter.source_path.as_ref().filter(is_meant) else { continue };
+        for block in session::blocks(&chapter.content) {
+            sessions.entry((workspace.src().join(path), block.name.clone())).or_default().push(block);
         }
     }
-    if chapters.is_empty() {
+    if sessions.is_empty() {
         return Vec::new();
     }
-    let programs = match &options.programs {
-        Some(programs) => programs.clone(),
-        None => match Programs::build(&workspace.root) {
-            Ok(programs) => programs,
-            Err(error) => {
-                return vec![Problem::new(
-                    &workspace.root,
-                    0,
-                    format!("the programs for the sessions cannot be built: {error:#}"),
-                )];
-            }
-        },
-    };
-    let runner = Runner { programs, limit: options.limit };
-    let run_lane = |lane: usize| -> Vec<Problem> {
-        let share = chapters.iter().skip(lane).step_by(LANES);
-        share.flat_map(|(file, blocks)| run_chapter(&runner, file, blocks, options.bless)).collect()
-    };
-    std::thread::scope(|scope| {
-        let lanes: Vec<_> = (0..LANES).map(|lane| scope.spawn(move || run_lane(lane))).collect();
-        lanes.into_iter().flat_map(|lane| lane.join().expect("a session reports its problems")).collect()
-    })
-}
-
-fn run_chapter(runner: &Runner, file: &Path, blocks: &[Block], bless: bool) -> Vec<Problem> {
-    let mut names: Vec<&str> = Vec::new();
-    for block in blocks {
-        if !names.contains(&block.name.as_str()) {
-            names.push(&block.name);
+    let programs = match options.programs.clone().map_or_else(|| Programs::find(&workspace.root), Ok) {
+        Ok(programs) => programs,
+        Err(error) => {
+            return vec![Problem::new(
+                &workspace.root,
+                0,
+                format!("the sessions have no programs: {error:#}"),
+            )];
         }
-    }
+    };
     let mut problems = Vec::new();
-    let mut edits = Vec::new();
-    for name in names {
-        let blocks: Vec<&Block> = blocks.iter().filter(|block| block.name == name).collect();
-        let outcome = runner.run(&blocks);
-        let blessed = |line: usize| bless && outcome.edits.iter().any(|edit| edit.after == line);
+    let mut edits: BTreeMap<&PathBuf, Vec<Edit>> = BTreeMap::new();
+    for ((file, name), outcome) in run_all(&Runner { programs, limit: options.limit }, &sessions) {
+        let blessed = |line: usize| options.bless && outcome.edits.iter().any(|edit| edit.after == line);
         let left = outcome.problems.iter().filter(|(line, _)| !blessed(*line));
         problems
             .extend(left.map(|(line, what)| Problem::new(file, *line, format!("session {name}: {what}"))));
-        edits.extend(outcome.edits);
+        edits.entry(file).or_default().extend(outcome.edits);
     }
-    if bless && !edits.is_empty() {
-        let written = read(file).and_then(|text| {
-            let text = edited(&text, &edits);
-            std::fs::write(file, text).map_err(|error| Problem::new(file, 0, error.to_string()))
-        });
-        problems.extend(written.err());
+    for (file, edits) in edits.iter().filter(|(_, edits)| options.bless && !edits.is_empty()) {
+        let written = std::fs::write(file, edited(&read(file), edits));
+        problems.extend(written.err().map(|error| Problem::new(file, 0, error.to_string())));
     }
+    problems.sort();
     problems
+}
+
+/// Runs them side by side. The longest begin, so that none of them runs alone at the end.
+fn run_all<'a>(runner: &Runner, sessions: &'a Sessions) -> Vec<(&'a (PathBuf, String), Outcome)> {
+    let mut waiting: Vec<_> = sessions.iter().collect();
+    waiting.sort_by_key(|(_, blocks)| Reverse(blocks.iter().map(|block| block.steps.len()).sum::<usize>()));
+    let waiting = Mutex::new(waiting.into_iter());
+    let next = || waiting.lock().expect("nobody panics while holding it").next();
+    let lane = || std::iter::from_fn(next).map(|(id, blocks)| (id, runner.run(blocks))).collect::<Vec<_>>();
+    std::thread::scope(|scope| {
+        let lanes: Vec<_> = (0..LANES).map(|_| scope.spawn(lane)).collect();
+        lanes.into_iter().flat_map(|lane| lane.join().expect("a session reports its problems")).collect()
+    })
 }
 
 /// `text` with the output of some commands replaced.

@@ -1,6 +1,6 @@
 //! The recordings under `book/src/traces`, and the measured tables in `measured` below it.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -20,7 +20,7 @@ pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) 
         Err(_) => return vec![Problem::new(folder, 0, "recording panics; the message is above")],
     };
     let mut problems = Vec::new();
-    let mut fresh = BTreeMap::new();
+    let mut fresh = BTreeSet::new();
     for (name, recording) in &recorded {
         let file = folder.join(format!("{name}.json"));
         let text = recording.to_json();
@@ -37,18 +37,17 @@ pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) 
             }
             Ok(_) => {}
         }
-        if fresh.insert(*name, text).is_some() {
+        if !fresh.insert(*name) {
             problems.push(Problem::new(&file, 0, "two recordings have this name"));
         }
     }
     for (file, name) in named(&folder, only) {
-        if !fresh.contains_key(&*name) {
+        if !fresh.contains(&*name) {
             problems.push(Problem::new(&file, 0, "no recording makes this file"));
         }
     }
-    for file in files(&folder.join("measured")) {
-        let text = std::fs::read_to_string(&file).unwrap_or_default();
-        let what = match Recording::from_json(&text) {
+    for file in crate::files(&folder, "measured/*.json") {
+        let what = match Recording::from_json(&super::read(&file)) {
             Ok(Recording::Table(table)) if table.measured.is_some() => continue,
             Ok(_) => "a measured table says with which command, on what machine and when".into(),
             Err(what) => what,
@@ -85,17 +84,7 @@ pub fn write(workspace: &Workspace, recordings: Recordings, only: &Only) -> io::
 /// The files of the recordings that are meant, with the recordings' names.
 fn named(folder: &Path, only: &Only) -> Vec<(PathBuf, String)> {
     let name = |file: &PathBuf| file.file_stem().map(|name| name.to_string_lossy().into_owned());
-    let files = files(folder).into_iter();
+    let files = crate::files(folder, "*.json").into_iter();
     let named = files.filter_map(|file| name(&file).map(|name| (file, name)));
     named.filter(|(_, name)| only.takes(name)).collect()
-}
-
-fn files(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).into_iter().flatten();
-    let mut files: Vec<_> = entries
-        .filter_map(|entry| Some(entry.ok()?.path()))
-        .filter(|path| path.extension().is_some_and(|extension| extension == "json"))
-        .collect();
-    files.sort();
-    files
 }

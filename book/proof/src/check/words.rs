@@ -3,9 +3,8 @@
 //! Searched are texts that people read: the chapters, the starters' documentation, what exercises declare, and what suites and tools
 //! print. Code is not: a released type or field keeps its name, and so do the titles of exercises.
 
-use std::path::{Path, PathBuf};
-
 use chapters::catalog::Catalog;
+use chapters::markdown;
 use chapters::problem::Problem;
 use chapters::workspace::Workspace;
 
@@ -50,15 +49,8 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
         ("tests/score/src/*.rs", strings),
         ("tests/workbook/src/**/*.rs", strings),
     ] {
-        for file in files(root, pattern) {
-            let text = match read(&file) {
-                Ok(text) => text,
-                Err(problem) => {
-                    problems.push(problem);
-                    continue;
-                }
-            };
-            for (line, text) in texts(&text) {
+        for file in crate::files(root, pattern) {
+            for (line, text) in texts(&read(&file)) {
                 let text = titles.iter().fold(text, |text, title| text.replace(title, ""));
                 problems
                     .extend(coined(&text).map(|(word, better)| {
@@ -68,11 +60,6 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
         }
     }
     problems
-}
-
-fn files(root: &Path, pattern: &str) -> Vec<PathBuf> {
-    let pattern = root.join(pattern).to_string_lossy().into_owned();
-    glob::glob(&pattern).into_iter().flatten().flatten().collect()
 }
 
 /// The coined words of a line, each once.
@@ -97,36 +84,25 @@ fn without_code(text: &str) -> String {
 }
 
 fn prose(text: &str) -> Vec<(usize, String)> {
-    outside_of_code(numbered(text, |_| true))
+    markdown::prose(text).map(|(line, text)| (line, text.to_string())).collect()
 }
 
+/// Documentation comments are Markdown, too. Every other line counts as an empty one.
 fn documentation(text: &str) -> Vec<(usize, String)> {
-    let is_doc = |text: &str| ["///", "//!"].iter().any(|start| text.trim_start().starts_with(start));
-    outside_of_code(numbered(text, is_doc))
-}
-
-/// Without code blocks.
-fn outside_of_code(mut lines: Vec<(usize, String)>) -> Vec<(usize, String)> {
-    let mut is_code = false;
-    lines.retain(|(_, text)| {
-        let is_fence = text.trim_start_matches([' ', '>', '/', '!']).starts_with("```");
-        is_code ^= is_fence;
-        !is_code && !is_fence
-    });
-    lines
+    let docs = text
+        .lines()
+        .map(|line| line.trim_start())
+        .map(|line| line.strip_prefix("///").or(line.strip_prefix("//!")));
+    prose(&docs.map(Option::unwrap_or_default).collect::<Vec<_>>().join("\n"))
 }
 
 /// The texts of an exercise that a learner sees.
 fn declared(text: &str) -> Vec<(usize, String)> {
     let is_text = |text: &str| ["rule = ", "why = ", "    \""].iter().any(|start| text.starts_with(start));
-    numbered(text, is_text)
-}
-
-fn numbered(text: &str, is_wanted: impl Fn(&str) -> bool) -> Vec<(usize, String)> {
     (1..)
         .zip(text.lines())
-        .filter(|(_, text)| is_wanted(text))
-        .map(|(line, text)| (line, text.to_string()))
+        .filter(|(_, text)| is_text(text))
+        .map(|(line, text)| (line, text.into()))
         .collect()
 }
 

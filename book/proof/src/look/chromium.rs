@@ -10,22 +10,22 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::text;
+use crate::session::on_path;
 
 /// Names under which it is installed.
 const NAMES: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 
 /// When it has not answered for so long it never will. Far more than a loaded machine needs.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_secs(180);
 
-/// After so long without a word about a page that is being opened, it is looked at.
-const QUIET: Duration = Duration::from_secs(5);
-
-/// How often a page is asked for.
-const ATTEMPTS: usize = 4;
+/// What costs more than our pages do: the pages that the browser has of its own, and a new process for each page that is opened.
+const NEEDLESS: &str = "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,\
+                        PreloadTopChromeWebUI,Translate,OptimizationHints,MediaRouter,\
+                        BackForwardCache,RenderDocument,SpareRendererForSitePerProcess";
 
 /// The browser, with one page. Dropping it ends it.
 pub struct Chromium {
@@ -42,13 +42,7 @@ pub struct Chromium {
 
 /// The program, if one is installed.
 pub fn find() -> Option<PathBuf> {
-    if let Some(chosen) = std::env::var_os("CHROMIUM") {
-        return Some(chosen.into());
-    }
-    let folders = std::env::var_os("PATH")?;
-    let folders: Vec<PathBuf> = std::env::split_paths(&folders).collect();
-    let candidates = NAMES.iter().flat_map(|name| folders.iter().map(move |folder| folder.join(name)));
-    candidates.into_iter().find(|path| path.is_file())
+    std::env::var_os("CHROMIUM").map(PathBuf::from).or_else(|| NAMES.into_iter().find_map(on_path))
 }
 
 impl Chromium {
@@ -61,13 +55,14 @@ impl Chromium {
         let profile = tempfile::Builder::new().prefix("book-look-").tempdir()?;
         let mut command = Command::new("sh");
         command.args(["-c", "exec \"$@\" 3<&0 4>&1 >/dev/null 2>&1 </dev/null", "sh"]).arg(program);
+        command.args(["--headless", "--remote-debugging-pipe", "--disable-gpu", "--no-first-run", NEEDLESS]);
         command.args([
-            "--headless",
-            "--remote-debugging-pipe",
-            "--disable-gpu",
-            "--no-first-run",
-            "--mute-audio",
+            "--disable-site-isolation-trials",
+            "--renderer-process-limit=1",
+            "--disable-component-update",
         ]);
+        // Its helpers give up if they are not started within 15 seconds, which a loaded machine may need.
+        command.arg(format!("--ipc-connection-timeout={}", PATIENCE.as_secs()));
         // Nobody else's pages are opened here; in containers its sandbox cannot be set up.
         command.args(["--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking"]);
         command.args(["--disable-extensions", "--disable-sync", "--font-render-hinting=none"]);
@@ -94,7 +89,7 @@ impl Chromium {
         let target = browser.call("Target.createTarget", &json!({ "url": "about:blank" }))?;
         let target = json!({ "targetId": target["targetId"], "flatten": true });
         browser.session = text(&browser.call("Target.attachToTarget", &target)?, "/sessionId").to_string();
-        for domain in ["Page", "Runtime", "Log", "Network"] {
+        for domain in ["Page", "Runtime", "Log"] {
             browser.call(&format!("{domain}.enable"), &json!({}))?;
         }
         // Before the first page is opened: what is enabled while a page loads can miss its last event.
@@ -135,46 +130,31 @@ impl Chromium {
         }
     }
 
-    /// Opens a page and waits until it has loaded. What happened before is forgotten.
+    /// Opens a page in a window of this width, and waits until it has loaded. What happened before is forgotten.
     ///
     /// # Errors
     /// If it cannot be opened.
-    pub fn open(&mut self, url: &str) -> Result<()> {
+    pub fn open(&mut self, url: &str, width: u32) -> Result<()> {
         // Nothing of the page before may still be under way, and complain later.
-        self.call("Page.navigate", &json!({ "url": "about:blank" }))?;
-        // A busy browser sometimes drops a navigation that follows another one at once, and says nothing.
-        for _ in 0..ATTEMPTS {
-            self.events.clear();
-            let opened = self.call("Page.navigate", &json!({ "url": url }))?;
-            if let Some(error) = opened.get("errorText") {
-                bail!("{}", error.as_str().unwrap_or("it cannot be opened"));
-            }
-            if self.has_loaded(&opened["loaderId"])? {
-                return Ok(());
-            }
-        }
-        bail!("the page never finishes loading")
+        self.load("about:blank")?;
+        self.events.clear();
+        let metrics = json!({ "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 600 });
+        self.call("Emulation.setDeviceMetricsOverride", &metrics)?;
+        self.load(url)
     }
 
-    /// Waits for a navigation to end. False if nothing was heard of it for a while and the page says that it is not
-    /// there.
-    fn has_loaded(&mut self, loader: &Value) -> Result<bool> {
+    fn load(&mut self, url: &str) -> Result<()> {
+        let opened = self.call("Page.navigate", &json!({ "url": url }))?;
+        if let Some(error) = opened["errorText"].as_str() {
+            bail!("{error}");
+        }
         let is_loaded = |event: &Value| {
-            event["method"] == "Page.lifecycleEvent"
-                && event["params"]["name"] == "load"
-                && event["params"]["loaderId"] == *loader
+            event["params"]["name"] == "load" && event["params"]["loaderId"] == opened["loaderId"]
         };
         while !self.events.iter().any(is_loaded) {
-            match self.messages.recv_timeout(QUIET) {
-                Ok(event) => self.events.push(event),
-                Err(RecvTimeoutError::Timeout) => {
-                    let there = "document.readyState === 'complete' && location.href !== 'about:blank'";
-                    return Ok(self.value(there)? == json!(true));
-                }
-                Err(RecvTimeoutError::Disconnected) => bail!("the browser has ended"),
-            }
+            self.events.push(self.next().with_context(|| format!("{url} never finishes loading"))?);
         }
-        Ok(true)
+        Ok(())
     }
 
     /// The value of a script, which may be a promise.
@@ -214,6 +194,8 @@ impl Chromium {
                         .collect();
                     complaints.push(format!("console {}: {}", text(params, "/type"), words.join(" ")));
                 }
+                // A busy browser asks for the icon of a page when that is gone, and refuses it. That it exists is a matter of links.
+                "Log.entryAdded" if params["entry"].to_string().contains("/favicon") => {}
                 "Log.entryAdded" if ["error", "warning"].contains(&text(params, "/entry/level")) => {
                     let (what, url) = (text(params, "/entry/text"), text(params, "/entry/url"));
                     // The port is another one each time.
@@ -233,7 +215,7 @@ impl Chromium {
     pub fn picture(&mut self) -> Result<Vec<u8>> {
         let params = json!({ "format": "png", "captureBeyondViewport": true });
         let picture = self.call("Page.captureScreenshot", &params)?;
-        decoded(text(&picture, "/data")).context("not a picture")
+        BASE64_STANDARD.decode(text(&picture, "/data")).context("not a picture")
     }
 }
 
@@ -249,38 +231,7 @@ impl Drop for Chromium {
     }
 }
 
-/// Base64, as the protocol sends pictures.
-fn decoded(text: &str) -> Option<Vec<u8>> {
-    let mut bytes = Vec::with_capacity(text.len() / 4 * 3);
-    let (mut bits, mut count) = (0_u32, 0);
-    for digit in text.trim_end_matches('=').bytes() {
-        let value = match digit {
-            b'A'..=b'Z' => digit - b'A',
-            b'a'..=b'z' => digit - b'a' + 26,
-            b'0'..=b'9' => digit - b'0' + 52,
-            b'+' => 62,
-            b'/' => 63,
-            _ => return None,
-        };
-        (bits, count) = (bits << 6 | u32::from(value), count + 6);
-        if count >= 8 {
-            count -= 8;
-            bytes.push((bits >> count) as u8);
-            bits &= (1 << count) - 1;
-        }
-    }
-    Some(bytes)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::decoded;
-
-    #[test]
-    fn base64() {
-        assert_eq!(decoded("TWFu").unwrap(), b"Man");
-        assert_eq!(decoded("TWE=").unwrap(), b"Ma");
-        assert_eq!(decoded("/+8A").unwrap(), [255, 239, 0]);
-        assert_eq!(decoded("T?"), None);
-    }
+/// The text of a field, or nothing.
+fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
+    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }

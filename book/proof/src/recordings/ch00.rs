@@ -3,16 +3,14 @@
 //! The server is a toy with a handful of commands, but its decoder and encoder are the ones of the chapter.
 
 mod registry;
-mod script;
 
 use std::collections::BTreeMap;
 
 use bytes::BytesMut;
-use core_types::{Args, Protocol, Reply, show_command, write_command};
+use core_types::{Args, Millis, Protocol, Reply, show_bytes, show_command, write_command};
 use sim::Trace;
+use sim::trace::Kind;
 use solution_0::{CommandDecoder, Encoder, Limits};
-
-use script::{Script, show};
 
 /// From one end of the wire to the other, in milliseconds.
 const WIRE: u64 = 5;
@@ -35,7 +33,7 @@ pub(super) fn all() -> Vec<(&'static str, Trace)> {
 
 /// A server that takes each read for one command, which nearly always works.
 fn torn() -> Trace {
-    let mut script = Script::default();
+    let mut trace = Trace::default();
     let mut store = BTreeMap::new();
     let set = command(&["SET", "name", &"Ada ".repeat(500)]);
     // What a packet of an Ethernet holds.
@@ -43,14 +41,14 @@ fn torn() -> Trace {
     for (at, read) in [(5, command(&["SET", "name", "Ada"])), (20, first.to_vec()), (21, second.to_vec())] {
         let mut decoder = CommandDecoder::new();
         let mut out = BytesMut::new();
-        script.message(at - WIRE, at, "client", "server", show(&read));
+        send(&mut trace, at - WIRE, "client", show(&read));
         match decoder.decode(&read, &Limits::DEFAULT) {
             Ok(Some(_)) => answer(decoder.args(&read), &mut store, &mut out),
             _ => Encoder::new(&mut out, Protocol::Resp2).error("ERR this is not a command"),
         }
-        script.message(at, at + WIRE, "server", "client", show(&out));
+        send(&mut trace, at, "server", show(&out));
     }
-    script.play("One read, one command")
+    in_order(trace, "One read, one command")
 }
 
 /// Three commands sent at once, which the network delivers in pieces of its own choosing.
@@ -58,15 +56,15 @@ fn pieces() -> Trace {
     let commands =
         [command(&["SET", "name", "Ada"]), command(&["INCR", "visits"]), command(&["GET", "name"])];
     let bytes = commands.concat();
-    let mut script = Script::default();
+    let mut trace = Trace::default();
     let mut server = Server::new(Limits::DEFAULT);
     let mut start = 0;
     for (index, end) in [9, 40, 61, bytes.len()].into_iter().enumerate() {
         let sent = 4 * index as u64;
-        server.receive(&mut script, sent, sent + WIRE, &bytes[start..end]);
+        server.receive(&mut trace, sent, &bytes[start..end]);
         start = end;
     }
-    script.play("Three commands in four pieces")
+    in_order(trace, "Three commands in four pieces")
 }
 
 /// What the runs about pipelining do.
@@ -74,7 +72,7 @@ const THREE: [&[&str]; 3] = [&["SET", "name", "Ada"], &["INCR", "visits"], &["GE
 
 /// Commands in groups: those of a group are sent together, and answered before the next group is sent.
 fn exchange(title: &str, groups: &[&[&[&str]]]) -> Trace {
-    let mut script = Script::default();
+    let mut trace = Trace::default();
     let mut store = BTreeMap::new();
     for (index, group) in groups.iter().enumerate() {
         let at = 2 * WIRE * index as u64;
@@ -86,35 +84,62 @@ fn exchange(title: &str, groups: &[&[&[&str]]]) -> Trace {
             }
         }
         let shown: Vec<String> = group.iter().map(|words| words.join(" ")).collect();
-        script.message(at, at + WIRE, "client", "server", shown.join(" · "));
-        script.message(at + WIRE, at + 2 * WIRE, "server", "client", show(&out));
+        send(&mut trace, at, "client", shown.join(" · "));
+        send(&mut trace, at + WIRE, "server", show(&out));
     }
-    script.play(title)
+    in_order(trace, title)
 }
 
 /// A few bytes that announce half an exabyte, and what the decoder keeps for them.
 fn claims() -> Trace {
-    let mut script = Script::default();
+    let mut trace = Trace::default();
     let mut server = Server::new(Limits::DEFAULT);
     for (at, piece) in [(5, &b"*1000000000\r\n"[..]), (15, b"$500000000\r\n"), (25, b"hello?")] {
-        server.receive(&mut script, at - WIRE, at, piece);
-        server.say_what_it_holds(&mut script, at);
+        server.receive(&mut trace, at - WIRE, piece);
+        server.say_what_it_holds(&mut trace, at);
     }
-    script.note(50, None, "another connection, to a server that wants a password first");
-    Server::new(Limits::UNAUTHENTICATED).receive(&mut script, 60, 65, b"*1000000000\r\n");
-    script.play("Claims")
+    trace.note(Millis(50), None, "another connection, to a server that wants a password first");
+    Server::new(Limits::UNAUTHENTICATED).receive(&mut trace, 60, b"*1000000000\r\n");
+    in_order(trace, "Claims")
 }
 
 /// What a person types into `telnet`.
 fn inline() -> Trace {
-    let mut script = Script::default();
+    let mut trace = Trace::default();
     let mut server = Server::new(Limits::DEFAULT);
     let lines = ["PING", "", "SET greeting \"hello world\"", "GET greeting", "GET \"greeting"];
     for (index, line) in lines.iter().enumerate() {
         let at = 20 * index as u64;
-        server.receive(&mut script, at, at + WIRE, format!("{line}\r\n").as_bytes());
+        server.receive(&mut trace, at, format!("{line}\r\n").as_bytes());
     }
-    script.play("Typed by hand")
+    in_order(trace, "Typed by hand")
+}
+
+/// The client or the server sends something, which takes the time of the wire.
+fn send(trace: &mut Trace, at: u64, from: &str, label: String) {
+    let id = trace.send(Millis(at), from, if from == "client" { "server" } else { "client" }, label);
+    trace.receive(Millis(at + WIRE), id);
+}
+
+/// What was written down in any order, in the order of time. A message's number is its place among the events.
+fn in_order(mut trace: Trace, title: &str) -> Trace {
+    trace.events.sort_by_key(|event| event.at);
+    let mut places = BTreeMap::new();
+    for (place, event) in (0..).zip(&mut trace.events) {
+        if let Kind::Send { id, .. } | Kind::Receive { id } = &mut event.kind {
+            *id = *places.entry(*id).or_insert(place);
+        }
+    }
+    Trace { title: title.into(), ..trace }
+}
+
+/// Bytes as they are shown: long ones by their beginning and their length.
+fn show(bytes: &[u8]) -> String {
+    let shown = match bytes.len() {
+        ..=64 => show_bytes(bytes),
+        length => format!("{}… ({length} bytes)", show_bytes(&bytes[..48])),
+    };
+    shown.replace("\\\"", "\"")
 }
 
 fn command(words: &[&str]) -> Vec<u8> {
@@ -136,8 +161,9 @@ impl Server {
         Server { limits, decoder: CommandDecoder::new(), buffer: Vec::new(), store: BTreeMap::new() }
     }
 
-    fn receive(&mut self, script: &mut Script, sent: u64, at: u64, piece: &[u8]) {
-        script.message(sent, at, "client", "server", show(piece));
+    fn receive(&mut self, trace: &mut Trace, sent: u64, piece: &[u8]) {
+        let at = sent + WIRE;
+        send(trace, sent, "client", show(piece));
         self.buffer.extend_from_slice(piece);
         let mut out = BytesMut::new();
         let error = loop {
@@ -148,7 +174,7 @@ impl Server {
                     let shown = show_command(args.iter());
                     let shown =
                         if args.is_empty() { "nothing to do".into() } else { format!("runs {shown}") };
-                    script.note(at, Some("server"), shown);
+                    trace.note(Millis(at), Some("server"), shown);
                     self.buffer.drain(..taken);
                 }
                 Ok(None) => break None,
@@ -157,16 +183,20 @@ impl Server {
         };
         if let Some(error) = error {
             Encoder::new(&mut out, Protocol::Resp2).error(&format!("ERR Protocol error: {error}"));
-            script.note(at, Some("server"), "closes the connection");
+            trace.note(Millis(at), Some("server"), "closes the connection");
         }
         if !out.is_empty() {
-            script.message(at, at + WIRE, "server", "client", show(&out));
+            send(trace, at, "server", show(&out));
         }
     }
 
-    fn say_what_it_holds(&self, script: &mut Script, at: u64) {
+    fn say_what_it_holds(&self, trace: &mut Trace, at: u64) {
         let (held, kept) = (self.buffer.len(), self.decoder.memory());
-        script.note(at, Some("server"), format!("holds {held} bytes received, {kept} bytes set aside"));
+        trace.note(
+            Millis(at),
+            Some("server"),
+            format!("holds {held} bytes received, {kept} bytes set aside"),
+        );
     }
 }
 

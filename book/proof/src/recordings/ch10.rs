@@ -18,17 +18,13 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use chapters::data::{Cell, Recording, Table};
 
-    fn scripts() -> Scripts {
-        Scripts::of("ch10").unwrap()
-    }
-
-    fn logbook(name: &str) -> Table {
-        let Recording::Table(table) = scripts().get(name).unwrap().record().unwrap() else {
-            panic!("{name} has a logbook")
-        };
+    /// A table as the page shows it. `cargo book check` finds that it is what a run of today gives.
+    fn recorded(name: &str) -> Table {
+        let file = format!("{}/../src/traces/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        let recording = Recording::from_json(&std::fs::read_to_string(file).unwrap());
+        let Ok(Recording::Table(table)) = recording else { panic!("{name} is no table") };
         table
     }
 
@@ -56,17 +52,17 @@ mod tests {
 
     #[test]
     fn what_the_page_says_of_the_drills_is_in_their_logbooks() {
-        let kill = logbook("ch10-kill");
+        let kill = recorded("ch10-kill");
         assert!(when(&kill, "a: `ROLE`: master") < when(&kill, "s2: log: `+odown"), "s2 does not lead");
         let (open, converted) = (when(&kill, "client: hears `OK`"), when(&kill, "master: `ROLE`: slave"));
         assert!((10_000.0..12_000.0).contains(&(converted - open)), "{open} {converted}");
-        let partition = logbook("ch10-partition");
+        let partition = recorded("ch10-partition");
         let stops = when(&partition, "A: log: `Cluster state changed: fail`");
         assert!(stops < when(&partition, "Failover election won"), "A stops first, this time");
         assert!(when(&partition, "client 2: hears `CLUSTERDOWN") < stops);
-        let buffer = logbook("ch10-full-buffer");
+        let buffer = recorded("ch10-full-buffer");
         assert!(when(&buffer, "`sync_full:3`") > when(&buffer, "CONFIG SET") && when(&buffer, "up`") > 0.0);
-        let clock = logbook("ch10-clock");
+        let clock = recorded("ch10-clock");
         assert!(when(&clock, "client: hears `(nil)`") > when(&clock, "the master's clock"));
         let back = when(&clock, "set back");
         assert!(rows(&clock).iter().all(|(at, _)| *at <= back), "nothing is seen behind it");
@@ -74,7 +70,7 @@ mod tests {
 
     #[test]
     fn what_the_page_says_of_disks_is_in_their_logbooks() {
-        let slow = logbook("ch10-disk-slow");
+        let slow = recorded("ch10-disk-slow");
         let [replaced, well, converted] =
             ["a: `ROLE`: master", "as fast as ever", "master: `ROLE`: slave"].map(|what| when(&slow, what));
         let since = |at: f64, from: f64| at - from;
@@ -86,7 +82,7 @@ mod tests {
         assert_eq!(words, None, "it says nothing of its disk");
         let heard = lines.iter().filter(|(at, text)| text == "client: hears `OK`" && *at > replaced - 1.0);
         assert_eq!(heard.count(), 5, "it goes on to acknowledge");
-        let full = logbook("ch10-disk-full");
+        let full = recorded("ch10-disk-full");
         let refused = when(&full, "client: hears `MISCONF");
         assert!(when(&full, "master: `PING`: `MISCONF") <= refused && refused < when(&full, "+sdown"));
         assert!(when(&full, "+sdown") < when(&full, "a: `ROLE`: master"));
@@ -95,20 +91,20 @@ mod tests {
 
     #[test]
     fn what_the_page_says_of_costs_is_counted() {
-        let disk = disks::slow_disk();
+        let disk = recorded("ch10-slow-disk");
         let ping = |when: &str| numbers(&disk, &format!("`always`: a `PING` {when}"))[3];
         assert!(numbers(&disk, "`everysec`")[3] >= 3000.0 && ping("behind a write") >= 3000.0);
         assert!(ping("between two") < 10.0);
         let syncs = numbers(&disk, "`everysec`, if only `fsync` takes so long");
         assert!(syncs.iter().all(|longest| *longest < 10.0), "{syncs:?}");
-        let election = disks::election(&scripts()).unwrap();
+        let election = recorded("ch10-disk-election");
         for whose in ["the voters': B and C", "the replica's"] {
             let took = numbers(&election, whose);
             let later = took.iter().map(|at| (at - took[0]).round()).collect::<Vec<_>>();
             // Of 12 s there is none: it stands there in words.
             assert_eq!(later, [0.0, 999.0, 2999.0, 5999.0], "{whose}: later by what the disk takes, once");
         }
-        let ways = numbers::maintenance(&scripts()).unwrap();
+        let ways = recorded("ch10-maintenance");
         let [planned, forced, plug] = [
             "`CLUSTER FAILOVER`, then stop it",
             "`CLUSTER FAILOVER FORCE`, then stop it",

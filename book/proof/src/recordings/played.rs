@@ -37,7 +37,9 @@ const STATES: [(&str, &str); 4] = [
 /// The run of each scene in the book.
 pub(super) fn all(only: &Only) -> Vec<(&'static str, Recording)> {
     let chapters = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src");
-    let scenes = scene::all(&chapters).expect("the chapters can be read");
+    let read = |file| std::fs::read_to_string(file).expect("the chapters can be read");
+    let scenes: Vec<Scene> =
+        crate::files(&chapters, "*.md").into_iter().flat_map(|file| scene::all(&read(file))).collect();
     // Names are made here once, and a recording lasts as long as the program.
     let name = |scene: &Scene| scene.recording().map(|name| &*name.leak());
     let meant = scenes.iter().filter_map(|scene| Some((name(scene).filter(|name| only.takes(name))?, scene)));

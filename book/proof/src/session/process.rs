@@ -3,35 +3,35 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How long to wait between two looks at something that cannot wake us.
 const PAUSE: Duration = Duration::from_millis(5);
+/// The longest pause. Each look may be a new process, and many of them would take the processor from what is awaited.
+const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
 /// Time that is left for something.
 #[derive(Clone, Copy)]
-pub(super) struct Deadline(std::time::Instant);
+pub(super) struct Deadline {
+    begin: Instant,
+    limit: Duration,
+}
 
 #[expect(clippy::disallowed_methods, reason = "real processes run on the real clock")]
 impl Deadline {
     pub(super) fn after(limit: Duration) -> Deadline {
-        Deadline(std::time::Instant::now() + limit)
+        Deadline { begin: Instant::now(), limit }
     }
 
     /// None once it has passed.
     pub(super) fn left(self) -> Option<Duration> {
-        self.0.checked_duration_since(std::time::Instant::now()).filter(|left| !left.is_zero())
+        self.limit.checked_sub(self.begin.elapsed()).filter(|left| !left.is_zero())
     }
 
-    /// Lets a moment pass. False once the deadline has.
+    /// Lets a moment pass: a tenth of the time so far. False once the deadline has passed.
     pub(super) fn pause(self) -> bool {
-        match self.left() {
-            Some(left) => {
-                std::thread::sleep(PAUSE.min(left));
-                true
-            }
-            None => false,
-        }
+        let pause = (self.begin.elapsed() / 10).clamp(PAUSE, LONGEST_PAUSE);
+        self.left().map(|left| std::thread::sleep(pause.min(left))).is_some()
     }
 }
 
@@ -52,16 +52,8 @@ pub(super) struct Process {
 
 impl Process {
     /// Starts `command`, whose output and errors are read together.
-    pub(super) fn start(command: Command) -> Result<Process, String> {
-        Process::begin(command, Stdio::null())
-    }
-
-    /// Starts a `command` that reads what is typed ([`Process::type_line`]).
-    pub(super) fn start_to_type(command: Command) -> Result<Process, String> {
-        Process::begin(command, Stdio::piped())
-    }
-
-    fn begin(mut command: Command, input: Stdio) -> Result<Process, String> {
+    /// With a pipe as its `input`, lines can be typed at it.
+    pub(super) fn start(mut command: Command, input: Stdio) -> Result<Process, String> {
         let failed = |error: std::io::Error| format!("cannot start it: {error}");
         let (reader, writer) = std::io::pipe().map_err(failed)?;
         command.stdin(input).stdout(writer.try_clone().map_err(failed)?).stderr(writer);

@@ -7,6 +7,9 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
+/// The programs of the package `server`.
+const OURS: [&str; 3] = ["ha-server", "ha-cli", "ha-proxy"];
+
 /// Programs that come with Redis. A session that needs one is skipped where it is not installed.
 const OF_REDIS: [&str; 2] = ["redis-server", "redis-cli"];
 
@@ -56,9 +59,7 @@ impl CommandLine {
         let program = words.next().ok_or("an empty command")?;
         Ok(CommandLine { program, arguments: words.collect() })
     }
-}
 
-impl CommandLine {
     /// It goes on until it is ended.
     pub(super) fn is_server(&self) -> bool {
         SERVERS.contains(&self.program.as_str())
@@ -66,44 +67,23 @@ impl CommandLine {
 }
 
 impl Programs {
-    /// No programs; see [`Programs::with`].
-    pub fn new() -> Programs {
-        Programs::default()
-    }
-
     /// Adds a program: its path, and arguments that always come first.
     pub fn with(mut self, name: &str, command: impl IntoIterator<Item = impl Into<OsString>>) -> Programs {
         self.by_name.insert(name.into(), command.into_iter().map(Into::into).collect());
         self
     }
 
-    /// Builds `ha-server` and `ha-cli` with cargo, for the development profile, where `cargo test` has them too.
-    pub fn build(root: &Path) -> Result<Programs> {
-        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let output = Command::new(cargo)
-            .args([
-                "build",
-                "--quiet",
-                "--package",
-                "server",
-                "--bins",
-                "--message-format=json-render-diagnostics",
-            ])
-            .current_dir(root)
-            .stderr(Stdio::inherit())
-            .output()
-            .context("cannot run cargo")?;
-        ensure!(output.status.success(), "`cargo build --package server` failed");
-        let mut programs = Programs::new();
-        for line in String::from_utf8_lossy(&output.stdout).lines() {
-            let message: serde_json::Value = serde_json::from_str(line).unwrap_or_default();
-            let name = message["target"]["name"].as_str();
-            if let (Some(name), Some(path)) = (name, message["executable"].as_str()) {
-                programs = programs.with_installed(name, path.into());
-            }
-        }
-        for name in ["ha-server", "ha-cli"] {
-            ensure!(programs.by_name.contains_key(name), "package `server` has no program `{name}`");
+    /// Our programs, from the folder `HA_BIN_DIR` or else built with cargo, and those of Redis that are installed.
+    pub fn find(root: &Path) -> Result<Programs> {
+        let folder =
+            std::env::var_os("HA_BIN_DIR").map_or_else(|| build(root), |folder| Ok(folder.into()))?;
+        // A session runs in a folder of its own.
+        let folder = std::path::absolute(folder)?;
+        let mut programs = Programs::default();
+        for name in OURS {
+            let path =
+                in_folder(&folder, name).with_context(|| format!("no `{name}` in {}", folder.display()))?;
+            programs = programs.with_installed(name, path);
         }
         let installed = OF_REDIS.iter().filter_map(|name| Some((name, on_path(name)?)));
         Ok(installed.fold(programs, |programs, (name, path)| programs.with_installed(name, path)))
@@ -138,11 +118,32 @@ impl Programs {
     }
 }
 
+/// Builds our programs for the development profile, where `cargo test` has them too. Returns their folder.
+fn build(root: &Path) -> Result<PathBuf> {
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.args([
+        "build",
+        "--quiet",
+        "--package",
+        "server",
+        "--bins",
+        "--message-format=json-render-diagnostics",
+    ]);
+    let output = cargo.current_dir(root).stderr(Stdio::inherit()).output().context("cannot run cargo")?;
+    ensure!(output.status.success(), "`cargo build --package server` failed");
+    let mut messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
+    let folder =
+        messages.find_map(|message| Some(Path::new(message.ok()?["executable"].as_str()?).parent()?.into()));
+    folder.context("package `server` has no programs")
+}
+
 /// Where a program is installed.
-fn on_path(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    let file = format!("{name}{}", std::env::consts::EXE_SUFFIX);
-    std::env::split_paths(&path).map(|folder| folder.join(&file)).find(|path| path.is_file())
+pub fn on_path(name: &str) -> Option<PathBuf> {
+    std::env::split_paths(&std::env::var_os("PATH")?).find_map(|folder| in_folder(&folder, name))
+}
+
+fn in_folder(folder: &Path, name: &str) -> Option<PathBuf> {
+    Some(folder.join(format!("{name}{}", std::env::consts::EXE_SUFFIX))).filter(|path| path.is_file())
 }
 
 #[cfg(test)]
@@ -151,7 +152,7 @@ mod tests {
 
     #[test]
     fn only_redis_may_be_missing() {
-        let programs = Programs::new().with("redis-cli", ["x"]);
+        let programs = Programs::default().with("redis-cli", ["x"]);
         assert_eq!(programs.missing("redis-server --port 7000"), Some("redis-server".into()));
         for here in ["redis-cli -p 7000 PING", "ha-cli PING", "rm x", "'"] {
             assert_eq!(programs.missing(here), None, "{here}");

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
-use std::process::Command;
+use std::process::Stdio;
 use std::time::Duration;
 
 use regex::Regex;
@@ -47,7 +47,7 @@ pub struct Edit {
 
 impl Runner {
     /// Runs the blocks of one session in order. Whatever it starts has ended when this returns.
-    pub fn run(&self, blocks: &[&Block]) -> Outcome {
+    pub fn run(&self, blocks: &[Block]) -> Outcome {
         let mut outcome = Outcome::default();
         if let Some((line, program)) = self.missing(blocks) {
             let name = blocks.first().map_or("", |block| &block.name);
@@ -58,18 +58,10 @@ impl Runner {
             }
             return outcome;
         }
-        let folder = match tempfile::Builder::new().prefix("book-session-").tempdir() {
-            Ok(folder) => folder,
-            Err(error) => {
-                outcome.problems.push((0, format!("no folder for the session: {error}")));
-                return outcome;
-            }
-        };
-        let texts = blocks.iter().flat_map(|block| &block.steps).flat_map(|step| step.action.texts());
         let mut stage = Stage {
             runner: self,
-            folder,
-            ports: Ports::beside(texts),
+            folder: tempfile::tempdir().expect("the system has a folder for temporary files"),
+            ports: Ports::beside(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
             background: Vec::new(),
             client: None,
@@ -86,8 +78,7 @@ impl Runner {
         }
         for block in blocks {
             for step in &block.steps {
-                let done = stage.end_client_before(&step.action).and_then(|()| stage.step(block, step));
-                if let Err(what) = done {
+                if let Err(what) = stage.step(block, step) {
                     // What follows builds on this step: one problem, not twenty.
                     stage.outcome.problems.push((step.line, what));
                     return stage.outcome;
@@ -101,7 +92,7 @@ impl Runner {
     }
 
     /// The first line that needs a program of Redis that is not there, and its name.
-    fn missing(&self, blocks: &[&Block]) -> Option<(usize, String)> {
+    fn missing(&self, blocks: &[Block]) -> Option<(usize, String)> {
         let steps = blocks.iter().flat_map(|block| &block.steps);
         steps
             .filter_map(|step| Some((step.line, step.action.command()?)))
@@ -122,11 +113,6 @@ fn takes_commands(address: &SocketAddr, limit: Duration) -> bool {
 
 /// Ends the output of a command that is interrupted; or stands where one that ran beside the others was, and said more.
 const BREAK: &str = "^C";
-
-/// What was printed, with the ports and ids of the page.
-fn on_page(ports: &Ports, masks: &Masks, line: &str) -> String {
-    masks.ids.on_the_page(&ports.on_the_page(line))
-}
 
 /// A session on its way.
 struct Stage<'a> {
@@ -152,6 +138,7 @@ impl Stage<'_> {
     fn step(&mut self, block: &Block, step: &Step) -> Result<(), String> {
         match &step.action {
             Action::Shown { command, expected, at, stays } => {
+                self.end_client()?;
                 let is_server = CommandLine::parse(command)?.is_server();
                 let is_interrupted = expected.iter().rfind(|line| !line.trim().is_empty());
                 let is_interrupted = is_interrupted.is_some_and(|line| line.trim() == BREAK);
@@ -251,13 +238,13 @@ impl Stage<'_> {
         compare::learn_ids(expected, actual, &mut self.masks);
     }
 
-    /// A command as it is run here.
-    fn prepared(&mut self, command: &str) -> Result<Command, String> {
+    /// Starts a command as it is run here.
+    fn spawn(&mut self, command: &str, input: Stdio) -> Result<Process, String> {
         let line = CommandLine::parse(command)?;
         let mut program = self.runner.programs.command(&line.program, &line.arguments)?;
         program.args(line.arguments.iter().map(|word| self.on_this_machine(word)));
         program.current_dir(self.folder.path());
-        Ok(program)
+        Process::start(program, input)
     }
 
     fn on_this_machine(&mut self, text: &str) -> String {
@@ -267,8 +254,7 @@ impl Stage<'_> {
 
     /// Starts a client that stays. It says nothing before something is typed.
     fn open(&mut self, command: &str) -> Result<Vec<String>, String> {
-        let program = self.prepared(command)?;
-        self.client = Some((Process::start_to_type(program)?, 0));
+        self.client = Some((self.spawn(command, Stdio::piped())?, 0));
         Ok(Vec::new())
     }
 
@@ -276,46 +262,31 @@ impl Stage<'_> {
     /// complained of at the end.
     fn type_line(&mut self, line: &str, expected: &[String]) -> Result<Vec<String>, String> {
         let line = self.on_this_machine(line);
-        let deadline = Deadline::after(self.limit);
-        let (process, seen) = self.client.as_mut().ok_or("the client has ended")?;
+        let (mut process, seen) = self.client.take().ok_or("the client has ended")?;
         process.type_line(&line)?;
-        let (ports, masks, before) = (&self.ports, &self.masks, *seen);
-        let translated = |lines: &[String]| -> Vec<String> {
-            lines[before..].iter().map(|line| on_page(ports, masks, line)).collect()
-        };
-        let output = process.output(deadline, |lines| {
-            lines.len() > before && compare::matches(expected, &translated(lines), masks)
+        let output = process.output(Deadline::after(self.limit), |lines| {
+            lines.len() > seen && compare::matches(expected, &self.on_page(&lines[seen..]), &self.masks)
         });
-        *seen = output.len();
-        Ok(translated(&output))
+        self.client = Some((process, output.len()));
+        Ok(self.on_page(&output[seen..]))
     }
 
-    /// The next step may be for the client that is there; if not, it ends.
-    fn end_client_before(&mut self, action: &Action) -> Result<(), String> {
-        match action {
-            Action::Shown { .. } => self.end_client(),
-            _ => Ok(()),
-        }
-    }
-
+    /// Ends the client that lines were typed at, if there is one.
     fn end_client(&mut self) -> Result<(), String> {
         let Some((mut process, seen)) = self.client.take() else { return Ok(()) };
         process.stop_typing();
         let output = process.output(Deadline::after(self.limit), |_| false);
-        match output.get(seen) {
+        match self.on_page(&output).get(seen) {
             None => Ok(()),
-            Some(line) => Err(format!(
-                "the client above prints more than the page shows: `{}`",
-                self.on_page_line(line)
-            )),
+            Some(line) => Err(format!("the client above prints more than the page shows: `{line}`")),
         }
     }
 
     /// Starts a command that runs beside the others, until the session ends.
     fn in_background(&mut self, command: &str) -> Result<Vec<String>, String> {
-        let program = self.prepared(command)?;
+        let process = self.spawn(command, Stdio::null())?;
         let shown = command.trim_end_matches('&').trim().to_owned();
-        self.background.push((shown, Process::start(program)?));
+        self.background.push((shown, process));
         Ok(Vec::new())
     }
 
@@ -333,14 +304,8 @@ impl Stage<'_> {
         }
         // What it shall have said by now may still be on its way.
         let awaited = expected.iter().take_while(|line| line.trim() != BREAK).cloned().collect::<Vec<_>>();
-        let (ports, masks) = (&self.ports, &self.masks);
-        let translated =
-            |lines: &[String]| lines.iter().map(|line| on_page(ports, masks, line)).collect::<Vec<_>>();
-        let before = process
-            .output(Deadline::after(self.limit), |lines| {
-                compare::matches(&awaited, &translated(lines), masks)
-            })
-            .len();
+        let is_said = |lines: &[String]| compare::matches(&awaited, &self.on_page(lines), &self.masks);
+        let before = process.output(Deadline::after(self.limit), is_said).len();
         process.interrupt();
         let deadline = Deadline::after(self.limit);
         let mut output = process.output(deadline, |_| false);
@@ -361,13 +326,9 @@ impl Stage<'_> {
             .interrupt
             .take()
             .ok_or("when is it interrupted? Put `#interrupt command ~ regex` above it")?;
-        let program = self.prepared(command)?;
         let deadline = Deadline::after(self.limit);
-        let mut process = Process::start(program)?;
-        loop {
-            if self.once(&question)?.0.iter().any(|line| until.is_match(line)) {
-                break;
-            }
+        let mut process = self.spawn(command, Stdio::null())?;
+        while !self.once(&question)?.0.iter().any(|line| until.is_match(line)) {
             if let Some(status) = process.ended() {
                 return Err(format!("`{command}` had ended ({status}) before `{question}` said `{until}`"));
             }
@@ -385,15 +346,10 @@ impl Stage<'_> {
         Ok(output)
     }
 
-    fn on_page_line(&self, line: &str) -> String {
-        on_page(&self.ports, &self.masks, line)
-    }
-
     /// Runs a command to its end. Returns its output with the page's ports, and whether it succeeded.
     fn once(&mut self, command: &str) -> Result<(Vec<String>, bool), String> {
-        let program = self.prepared(command)?;
         let deadline = Deadline::after(self.limit);
-        let mut process = Process::start(program)?;
+        let mut process = self.spawn(command, Stdio::null())?;
         let output = process.output(deadline, |_| false);
         let status = process
             .wait(deadline)
@@ -401,8 +357,9 @@ impl Stage<'_> {
         Ok((self.on_page(&output), status.success()))
     }
 
+    /// What was printed, with the ports and ids of the page.
     fn on_page(&self, output: &[String]) -> Vec<String> {
-        output.iter().map(|line| self.on_page_line(line)).collect()
+        output.iter().map(|line| self.masks.ids.on_the_page(&self.ports.on_the_page(line))).collect()
     }
 
     /// Starts a server and waits until it takes commands and has printed what is expected. True if it has
@@ -418,9 +375,16 @@ impl Stage<'_> {
         // Each server has a folder of its own, as if on a machine of its own: no shared dump.rdb.
         let home = self.folder.path().join(page_port.to_string());
         std::fs::create_dir_all(&home).map_err(|error| error.to_string())?;
-        self.prepare(&mut program, &line, &home);
+        program.current_dir(home);
+        for (index, word) in line.arguments.iter().enumerate() {
+            let in_folder = self.folder.path().join(word);
+            match index == 0 && !word.starts_with('-') && in_folder.is_file() {
+                true => program.arg(in_folder),
+                false => program.arg(self.ports.on_this_machine(word)),
+            };
+        }
         let deadline = Deadline::after(self.limit);
-        let mut process = Process::start(program)?;
+        let mut process = Process::start(program, Stdio::null())?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         loop {
             if process.ended().is_some() {
@@ -435,25 +399,10 @@ impl Stage<'_> {
                 return Err(format!("`{command}` takes no commands"));
             }
         }
-        let (ports, masks) = (&self.ports, &self.masks);
-        let output = process.output(deadline, |lines| {
-            let lines: Vec<String> = lines.iter().map(|line| on_page(ports, masks, line)).collect();
-            compare::follows(expected, &lines, masks)
-        });
-        let output = self.on_page(&output);
+        let output =
+            process.output(deadline, |lines| compare::follows(expected, &self.on_page(lines), &self.masks));
         self.servers.insert(page_port, process);
-        Ok((output, false))
-    }
-
-    fn prepare(&mut self, program: &mut Command, line: &CommandLine, home: &std::path::Path) {
-        program.current_dir(home);
-        for (index, word) in line.arguments.iter().enumerate() {
-            let in_folder = self.folder.path().join(word);
-            match index == 0 && !word.starts_with('-') && in_folder.is_file() {
-                true => program.arg(in_folder),
-                false => program.arg(self.ports.on_this_machine(word)),
-            };
-        }
+        Ok((self.on_page(&output), false))
     }
 
     /// The port that a server is told to use, by flag or in its configuration file.

@@ -1,8 +1,5 @@
 //! A small book in a folder of its own, for the tests.
 
-// Each test file uses its part of this.
-#![allow(dead_code, reason = "each test file uses its part")]
-
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -23,14 +20,14 @@ create-missing = false
 smart-punctuation = true
 ";
 
-/// What plain mdBook needs beside it; the command is this crate's own program.
+/// What plain mdBook needs beside it.
 pub(crate) fn preprocessor(command: &str) -> String {
     format!("\n[preprocessor.{}]\nbefore = [\"links\"]\ncommand = '{command}'\n", chapters::NAME)
 }
 
-/// The command of our own program.
+/// The command of our own preprocessor.
 pub(crate) fn our_command() -> String {
-    format!("\"{}\" preprocess", env!("CARGO_BIN_EXE_proof"))
+    format!("\"{}\" preprocess", pretend().display())
 }
 
 /// A book that is removed when it goes out of scope.
@@ -82,18 +79,19 @@ impl SmallBook {
 
     /// What the sessions say, with our pretend programs.
     pub(crate) fn sessions(&self, bless: bool, limit: Duration) -> Vec<String> {
-        let programs = Some(pretend());
+        let as_program = |word: &str| [pretend(), word.into()];
+        let programs = Some(
+            Programs::default().with("ha-server", as_program("server")).with("ha-cli", as_program("cli")),
+        );
         self.check_with(Options { parts: vec![Part::Sessions], programs, bless, limit, ..Options::default() })
     }
 }
 
-/// `examples/pretend.rs` under the names of our programs. Cargo builds examples beside the tests.
-fn pretend() -> Programs {
+/// `examples/pretend.rs`. Cargo builds examples beside the tests.
+fn pretend() -> PathBuf {
     let test = std::env::current_exe().expect("the path of this test");
     let target = test.parent().and_then(Path::parent).expect("target/debug/deps");
     let path = target.join("examples").join(format!("pretend{}", std::env::consts::EXE_SUFFIX));
     assert!(path.is_file(), "{} is missing: `cargo build -p proof --examples`", path.display());
-    Programs::new()
-        .with("ha-server", [path.as_os_str(), "server".as_ref()])
-        .with("ha-cli", [path.as_os_str(), "cli".as_ref()])
+    path
 }

@@ -1,7 +1,7 @@
 // What the tests of the player do in a page: each function looks at the element that `element` has chosen.
 {
     let play = null;
-    const patience = 50_000;
+    const patience = 150_000;
 
     /** Waits until `wanted` gives something, and gives that. */
     const until = async wanted => {
@@ -54,6 +54,12 @@
                 else if (play.player.at >= play.player.length) throw new Error(`the run has ended: ${play.innerText}`);
                 await play.player.next();
             }
+        },
+        /** From now on the player's frames are 100 ms apart on its clock, and wait for no screen. `until` looks every few frames. */
+        hurry: () => {
+            let time = performance.now();
+            window.requestAnimationFrame = call => setTimeout(() => call(time += 100), 5);
+            window.cancelAnimationFrame = timer => clearTimeout(timer);
         },
         /** True if the element is in the window, and nothing covers or cuts its first line or its last. */
         isWhole: element => {

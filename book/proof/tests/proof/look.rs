@@ -1,26 +1,25 @@
-//! `look` finds what only a browser sees. Without Chromium these tests say so and pass, unless it is demanded.
+//! `look` finds what only a browser sees.
 
-mod common;
-
-use common::SmallBook;
 use press::pages;
-use proof::look::{self, Options, chromium};
+use proof::look::{self, Options};
 
-/// What is wrong with a book of one chapter; `None` if there is no browser to look with.
-fn complaints(chapter: &str) -> Option<Vec<String>> {
-    if chromium::find().is_none() {
-        assert!(std::env::var_os("HA_REQUIRE_CHROMIUM").is_none(), "Chromium is required, and not installed");
-        eprintln!("skipped: no Chromium here");
-        return None;
-    }
+use crate::reader::has_chromium;
+use crate::small_book::SmallBook;
+
+/// What is wrong with the one page that has `name` in its name, in a book of one chapter.
+fn look_at(name: &str, chapter: &str) -> anyhow::Result<Vec<String>> {
     let book = SmallBook::new(chapter);
     let output = book.path("out");
     let built = pages::build(&book.workspace(), Some(&output));
     assert!(built.is_good(), "{:#?}", built.report(&book.workspace()));
-    let options = Options { page: Some("a.html".into()), ..Options::default() };
-    let (pages, problems) = look::run(&output, &options).expect("a browser that answers");
+    let (pages, problems) = look::run(&output, &Options { page: Some(name.into()), ..Options::default() })?;
     assert_eq!(pages, 1);
-    Some(problems.iter().map(ToString::to_string).collect())
+    Ok(problems.iter().map(ToString::to_string).collect())
+}
+
+/// `None` if there is no browser to look with.
+fn complaints(chapter: &str) -> Option<Vec<String>> {
+    has_chromium().then(|| look_at("a.html", chapter).expect("a browser that answers"))
 }
 
 #[test]
@@ -49,9 +48,9 @@ fn each_mistake_is_named() {
         ("console error: told 7", "light-wide"),
         ("a script fails: Uncaught ReferenceError: undefined_function", "light-wide"),
     ] {
-        let found = found.iter().find(|line| line.starts_with("a.html: ") && line.contains(what));
-        let line = found.unwrap_or_else(|| panic!("nobody says: {what}"));
-        assert!(line.contains(views), "{line}");
+        let is_it =
+            |line: &String| line.starts_with("a.html: ") && line.contains(what) && line.contains(views);
+        assert!(found.iter().any(is_it), "nobody says {what} in {views}: {found:#?}");
     }
     assert!(
         !found.iter().any(|line| line.contains("wide)") && line.contains("beyond the page")),
@@ -61,11 +60,7 @@ fn each_mistake_is_named() {
 
 #[test]
 fn a_page_that_does_not_exist_is_no_page_that_looks_right() {
-    let book = SmallBook::new("# A\n");
-    let output = book.path("out");
-    assert!(pages::build(&book.workspace(), Some(&output)).is_good());
-    let options = Options { page: Some("nonsense".into()), ..Options::default() };
     // Before any browser is looked for.
-    let error = look::run(&output, &options).expect_err("there is no such page").to_string();
+    let error = look_at("nonsense", "# A\n").expect_err("there is no such page").to_string();
     assert!(error.contains("`nonsense`") && error.contains("a.html"), "{error}");
 }

@@ -2,7 +2,6 @@
 //!
 //! Nothing is really run: the only programs on the path are stand-ins that write down their name and their words. A shell
 //! that is not installed is skipped, unless `HA_REQUIRE_SHELLS` is set.
-#![cfg(unix)]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -12,7 +11,8 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use chapters::language::English;
-use chapters::session::{self, Console};
+use chapters::{markdown, session};
+use proof::files;
 use regex::Regex;
 
 /// Programs that commands name. `mark` comes after each command.
@@ -41,9 +41,7 @@ const OTHERS: [Shell; 2] =
 
 impl Shell {
     fn path(&self) -> Option<PathBuf> {
-        std::env::split_paths(&std::env::var_os("PATH")?)
-            .map(|dir| dir.join(self.name))
-            .find(|path| path.is_file())
+        proof::session::on_path(self.name)
     }
 
     /// What is typed for a program in `stand_ins` to take the place of one that the shell has itself.
@@ -101,13 +99,7 @@ fn in_blocks(text: &str) -> Vec<String> {
         Regex::new(r#"<span class="command( more)?">(.*?)</span>"#).expect("a fixed pattern")
     });
     let mut html: String = session::blocks(text).iter().map(|block| block.to_html(&English)).collect();
-    let mut lines = text.lines().enumerate();
-    while let Some((_, line)) = lines.next() {
-        if let Some(console) = Console::read(line) {
-            let body: Vec<_> = lines.by_ref().take_while(|(_, line)| !console.closes(line)).collect();
-            html += &console.to_html(&body);
-        }
-    }
+    html.extend(markdown::blocks(text, "console").map(|block| session::console(&block)));
     let mut commands: Vec<String> = Vec::new();
     for found in COMMAND.captures_iter(&html) {
         let text =
@@ -143,18 +135,6 @@ fn printed(source: &str) -> Vec<String> {
     found.map(|command| FILLED_IN.replace_all(&command, "1").into_owned()).collect()
 }
 
-/// Every file below `folder` with one of these endings.
-fn files(folder: &Path, endings: &[&str], found: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-        let path = entry.path();
-        if path.is_dir() {
-            files(&path, endings, found);
-        } else if path.extension().is_some_and(|ending| endings.iter().any(|known| ending == *known)) {
-            found.push(path);
-        }
-    }
-}
-
 /// All commands that people are told to type, and where.
 fn commands() -> BTreeMap<String, PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -163,14 +143,11 @@ fn commands() -> BTreeMap<String, PathBuf> {
         .chain(["labs/README.md", "solutions/README.md", "tests/README.md"])
         .map(|page| root.join(page))
         .collect();
-    files(&root.join("book/src"), &["md"], &mut pages);
-    let mut sources = Vec::new();
-    for folder in
-        ["tests/workbook/src", "tests/score/src", "book/press/src", "solutions/server/src/cli", "labs/given"]
-    {
-        files(&root.join(folder), &["rs"], &mut sources);
-    }
-    files(&root.join("solutions"), &["toml"], &mut sources);
+    pages.extend(files(&root, "book/src/*.md"));
+    let folders =
+        ["tests/workbook/src", "tests/score/src", "book/press/src", "solutions/server/src/cli", "labs/given"];
+    let mut sources = folders.map(|folder| files(&root.join(folder), "**/*.rs")).concat();
+    sources.extend(files(&root, "solutions/**/*.toml"));
     let mut commands = BTreeMap::new();
     let mut add = |found: Vec<String>, path: &Path| {
         commands.extend(found.into_iter().map(|command| (command, path.to_owned())));

@@ -1,14 +1,13 @@
 //! The terminal sessions are really run, and nothing they start stays.
 
-mod common;
-
 use std::net::TcpStream;
 use std::time::Duration;
 
-use common::SmallBook;
+use crate::small_book::SmallBook;
 
 const LONG: Duration = Duration::from_secs(20);
-const SHORT: Duration = Duration::from_millis(400);
+/// For a step that is meant to run out of time. `#limit 20` gives the steps around it more, and `#limit 0` returns to this.
+const SHORT: Duration = Duration::from_secs(2);
 
 const GOOD: &str = "\
 # A
@@ -71,33 +70,37 @@ fn output_that_differs_is_named_and_blessed() {
     assert_eq!(book.read("book/src/a.md"), GOOD);
 }
 
+/// Asserts that a session has one problem, and that it says this.
+#[track_caller]
+fn has_problem(chapter: &str, limit: Duration, what: &str) {
+    let problems = SmallBook::new(chapter).sessions(false, limit);
+    assert!(problems.len() == 1 && problems[0].contains(what), "{problems:?}");
+}
+
+/// A chapter in which a server runs before these steps.
+fn with_server(steps: &str) -> String {
+    format!("# A\n\n```session s\n#limit 20\n#start ha-server --port 7000\n#limit 0\n{steps}\n```\n")
+}
+
 #[test]
 fn a_command_that_hangs_is_stopped() {
-    let book = SmallBook::new("# A\n\n```session s\n$ ha-cli hang\nbefore\n```\n");
-    assert_eq!(
-        book.sessions(false, SHORT),
-        ["book/src/a.md:4: session s: `ha-cli hang` was stopped after 0.4 s"]
-    );
+    let what = "a.md:7: session s: `ha-cli -p 7000 hang` was stopped after 2 s";
+    has_problem(&with_server("$ ha-cli -p 7000 hang\nbefore"), SHORT, what);
 }
 
 #[test]
 fn a_wait_in_vain_ends() {
-    let book = SmallBook::new(
-        "# A\n\n```session s\n#start ha-server --port 7000\n#wait ha-cli -p 7000 GET a ~ x\n```\n",
-    );
-    let problems = book.sessions(false, SHORT);
-    assert_eq!(problems.len(), 1);
-    assert!(
-        problems[0].starts_with("book/src/a.md:5: session s: `ha-cli -p 7000 GET a` never said `x`"),
-        "{problems:?}"
-    );
+    let what = "a.md:7: session s: `ha-cli -p 7000 GET a` never said `x`";
+    has_problem(&with_server("#wait ha-cli -p 7000 GET a ~ x"), SHORT, what);
 }
 
 #[test]
 fn a_server_that_ends_at_once() {
-    let book = SmallBook::new("# A\n\n```session s\n#start ha-server --port 7000 --nonsense\n```\n");
-    let problems = book.sessions(false, LONG);
-    assert!(problems[0].contains("ended at once: *** FATAL CONFIG ***"), "{problems:?}");
+    has_problem(
+        &with_server("#start ha-server --port 7001 --nonsense"),
+        LONG,
+        "ended at once: *** FATAL CONFIG ***",
+    );
     // Where the page shows it, it is output like any other.
     let shown = "# A\n\n```session s\n$ ha-server --port 7000 --nonsense\n*** FATAL CONFIG *** [\"--port\", \"7000\", \"--nonsense\"]\n```\n";
     assert_eq!(SmallBook::new(shown).sessions(false, LONG), Vec::<String>::new());
@@ -110,9 +113,7 @@ fn other_programs_are_not_run() {
         ("ha-cli -p 7000 GET a | wc", "no shell"),
         ("ha-server --port 6379", "between 7000 and 7999"),
     ] {
-        let book = SmallBook::new(&format!("# A\n\n```session s\n$ {command}\n```\n"));
-        let problems = book.sessions(false, LONG);
-        assert!(problems.len() == 1 && problems[0].contains(what), "{problems:?}");
+        has_problem(&format!("# A\n\n```session s\n$ {command}\n```\n"), LONG, what);
     }
 }
 
@@ -120,11 +121,10 @@ fn other_programs_are_not_run() {
 fn nothing_stays_behind_an_error() {
     let book = SmallBook::new("");
     let file = book.path("port.txt");
-    let chapter = format!(
-        "# A\n\n```session s\n#start ha-server --port 7000\n#run ha-cli -p 7000 TELL '{}'\n$ rm x\n```\n",
-        file.display()
+    book.write(
+        "book/src/a.md",
+        &with_server(&format!("#run ha-cli -p 7000 TELL '{}'\n$ rm x", file.display())),
     );
-    book.write("book/src/a.md", &chapter);
     let problems = book.sessions(false, LONG);
     assert_eq!(problems.len(), 1, "{problems:?}");
     let port: u16 = book.read("port.txt").parse().expect("the server wrote its real port");
@@ -154,8 +154,8 @@ $ ha-cli -p 7001 OWN aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
 mine
 $ ha-cli -p 7000 SET b 2 &
 #wait ha-cli -p 7000 GET b ~ 2
-#interrupt ha-cli -p 7000 COUNT ~ [3-9]$
-$ ha-cli hang
+#interrupt ha-cli -p 7000 GET hang ~ runs
+$ ha-cli -p 7000 hang
 before
 ^C
 ```
@@ -169,48 +169,40 @@ fn clients_stay_ids_stand_for_others_and_commands_are_interrupted() {
 #[test]
 fn what_is_not_so_is_found_there_too() {
     for (from, to, what) in [
-        ("GET a\n1\n", "GET a\n2\n", "the page has `2`, the run has `1`"),
         (
             "mine\n$ ha-cli -p 7001",
             "not mine\n$ ha-cli -p 7001",
             "the page has `not mine`, the run has `mine`",
         ),
-        ("#interrupt ha-cli -p 7000 COUNT ~ [3-9]$\n", "", "when is it interrupted?"),
-        ("ha-cli hang\nbefore", "ha-cli -p 7000 GET b\n2", "before"),
+        ("#interrupt ha-cli -p 7000 GET hang ~ runs\n", "", "when is it interrupted?"),
+        ("7000 hang\nbefore", "7000 GET b\n2", "had ended"),
     ] {
-        let chapter = LONGER.replacen(from, to, 1);
-        assert_ne!(chapter, LONGER);
-        let problems = SmallBook::new(&chapter).sessions(false, SHORT * 3);
-        assert!(problems.len() == 1 && problems[0].contains(what), "{problems:?}");
+        has_problem(&LONGER.replacen(from, to, 1), LONG, what);
     }
+    let typed = with_server("$ ha-cli -p 7000\n127.0.0.1:7000> GET a\n2");
+    has_problem(&typed, SHORT, "the page has `2`, the run has `(nil)`");
 }
 
 #[test]
 fn a_client_says_no_more_than_the_page() {
     // The client answers twice; the page shows the first line only, and goes on.
-    let chapter = "# A\n\n```session s\n#start ha-server --port 7000\n$ ha-cli -p 7000\n127.0.0.1:7000> INFO\n# Replication\n```\n";
-    let problems = SmallBook::new(chapter).sessions(false, SHORT * 2);
-    // Whether the second line came together with the first one, or behind it, is up to the machine.
-    let expected =
-        ["prints more than the page shows: `port:7000`", "the page has no more, the run has `port:7000`"];
-    assert!(
-        problems.len() == 1 && expected.iter().any(|expected| problems[0].contains(expected)),
-        "{problems:?}"
-    );
+    // Whether the second line comes together with the first one, or behind it, is up to the machine: both problems name it.
+    has_problem(&with_server("$ ha-cli -p 7000\n127.0.0.1:7000> INFO\n# Replication"), SHORT, " `port:7000`");
 }
 
 const BESIDE: &str = "\
 # A
 
 ```session s
+#limit 20
 #start ha-server --port 7000
-$ ha-cli -p 7000 beside &
-#wait ha-cli -p 7000 GET beside ~ runs
+$ ha-cli -p 7000 hang &
+#wait ha-cli -p 7000 GET hang ~ runs
 $ ha-cli -p 7000 GET a
 (nil)
-$ ha-cli -p 7000 beside
+#limit 0
+$ ha-cli -p 7000 hang
 before
-OK
 ^C
 ```
 ";
@@ -218,8 +210,7 @@ OK
 #[test]
 fn a_command_that_ran_beside_the_others_is_interrupted_and_compared_at_last() {
     assert_eq!(SmallBook::new(BESIDE).sessions(false, LONG), Vec::<String>::new());
-    let problems = SmallBook::new(&BESIDE.replace("before", "never said")).sessions(false, SHORT * 10);
-    assert!(problems.len() == 1 && problems[0].contains("the page has `never said`"), "{problems:?}");
+    has_problem(&BESIDE.replace("before", "never said"), SHORT, "the page has `never said`");
 }
 
 #[test]

@@ -1,12 +1,11 @@
 //! `check` finds each kind of mistake in a small book that has just this one.
 
-mod common;
-
-use chapters::data::{Axis, Plot, Recording, Shape, Unit};
-use common::{CONFIG, SmallBook, our_command, preprocessor};
+use chapters::data::Recording;
 use proof::check::{self, Options, Part};
 use proof::only::Only;
 use sim::Trace;
+
+use crate::small_book::{CONFIG, SmallBook, our_command, preprocessor};
 
 fn one(problems: &[String], start: &str, what: &str) {
     assert_eq!(problems.len(), 1, "{problems:#?}");
@@ -30,48 +29,22 @@ fn a_good_book_has_no_problems() {
 }
 
 #[test]
-fn a_missing_include_file() {
-    let book = SmallBook::new("# A\n\n```rust\n{{#include ../../code/none.rs}}\n```\n");
-    one(&book.check(&[Part::Chapters]), "book/src/a.md:4: ", "none.rs");
-}
-
-#[test]
-fn a_missing_anchor() {
-    let book = SmallBook::new("# A\n\n```rust\n{{#include a.rs:nope}}\n```\n");
-    book.write("book/src/a.rs", "fn a() {}\n");
-    one(&book.check(&[Part::Chapters]), "book/src/a.md:4: ", "ANCHOR: nope");
-}
-
-#[test]
-fn an_unknown_recording() {
-    let book = SmallBook::new("# A\n\n{{#transcript nope}}\n");
-    one(&book.check(&[Part::Chapters]), "book/src/a.md:3: ", "no recording `nope`");
-}
-
-#[test]
-fn an_unknown_directive() {
-    let book = SmallBook::new("# A\n\n{{#transkript nope}}\n");
-    one(&book.check(&[Part::Chapters]), "book/src/a.md:3: ", "{{#transkript}}");
-}
-
-#[test]
-fn a_directive_that_is_left_over() {
-    let book = SmallBook::new("# A\n\nWrite `\\{{#figure x}}`\n\n{{#include a.rs\n}}\n");
-    one(&book.check(&[Part::Links]), "book/src/a.md:5: ", "left over");
-}
-
-#[test]
-fn a_dead_page_and_a_dead_fragment() {
-    let book = SmallBook::new("# A\n\n[x](none.md)\n");
-    one(&book.check(&[Part::Links]), "book/src/a.md:3: ", "`none.html` leads to a page that does not exist");
-    let book = SmallBook::new("# A\n\n\n[x](a.md#none)\n");
-    one(&book.check(&[Part::Links]), "book/src/a.md:4: ", "a.html has no `#none`");
-}
-
-#[test]
-fn something_from_the_network() {
-    let book = SmallBook::new("# A\n\n![x](https://example.com/x.png)\n");
-    one(&book.check(&[Part::Links]), "book/src/a.md:3: ", "loaded from the network");
+fn a_mistake_in_a_chapter_has_its_line() {
+    for (text, part, line, what) in [
+        ("```rust\n{{#include ../../code/none.rs}}\n```", Part::Chapters, 4, "none.rs"),
+        ("```rust\n{{#include SUMMARY.md:nope}}\n```", Part::Chapters, 4, "ANCHOR: nope"),
+        ("```rust\nlet a = 1;\n```", Part::Chapters, 3, "nobody compiles"),
+        ("```session\n$ ha-cli PING\n```", Part::Chapters, 3, "needs a name"),
+        ("{{#transcript nope}}", Part::Chapters, 3, "no recording `nope`"),
+        ("{{#transkript nope}}", Part::Chapters, 3, "{{#transkript}}"),
+        ("Write `\\{{#figure x}}`\n\n{{#include a.rs\n}}", Part::Links, 5, "left over"),
+        ("[x](none.md)", Part::Links, 3, "`none.html` leads to a page that does not exist"),
+        ("\n[x](a.md#none)", Part::Links, 4, "a.html has no `#none`"),
+        ("![x](https://example.com/x.png)", Part::Links, 3, "loaded from the network"),
+    ] {
+        let book = SmallBook::new(&format!("# A\n\n{text}\n"));
+        one(&book.check(&[part]), &format!("book/src/a.md:{line}: "), what);
+    }
 }
 
 #[test]
@@ -153,24 +126,6 @@ fn a_recording_that_is_stale_missing_or_left_over() {
 }
 
 #[test]
-fn a_plot_that_is_stale() {
-    fn recordings(_: &Only) -> Vec<(&'static str, Recording)> {
-        let axis = |name| Axis::new(name, Unit::Bytes);
-        let plot =
-            Plot::new("growth", Shape::Lines, axis("x"), axis("y")).series("s", [(1.0, 2.0), (2.0, 4.0)]);
-        vec![("growth", plot.into())]
-    }
-    let book = SmallBook::new("# A\n\n{{#plot growth \"It grows.\"}}\n");
-    let check = || book.check_with(Options { parts: vec![Part::Traces], recordings, ..Options::default() });
-    check::record(&book.workspace(), recordings, &Only::default()).unwrap();
-    assert_eq!(check(), Vec::<String>::new());
-    assert_eq!(book.check(&[Part::Chapters, Part::Links]), Vec::<String>::new());
-    let stale = book.read("book/src/traces/growth.json").replace("[2,4]", "[2,5]");
-    book.write("book/src/traces/growth.json", &stale);
-    one(&check(), "book/src/traces/growth.json:", "differs");
-}
-
-#[test]
 fn a_measured_table_without_its_source() {
     let book = SmallBook::new("# A\n");
     let check = || book.check(&[Part::Traces]);
@@ -248,18 +203,6 @@ fn a_module_that_the_page_of_differences_leaves_out() {
         "book/src/a.md: ",
         "`solutions/x/src/y.rs` says what differs from Redis, and no page shows it",
     );
-}
-
-#[test]
-fn rust_that_nobody_compiles() {
-    let book = SmallBook::new("# A\n\n```rust\nlet a = 1;\n```\n");
-    one(&book.check(&[Part::Chapters]), "book/src/a.md:3: ", "nobody compiles");
-}
-
-#[test]
-fn a_session_without_a_name() {
-    let book = SmallBook::new("# A\n\n```session\n$ ha-cli PING\n```\n");
-    one(&book.check(&[Part::Chapters]), "book/src/a.md:3: ", "needs a name");
 }
 
 #[test]

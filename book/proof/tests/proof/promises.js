@@ -7,7 +7,7 @@
     const shows = (element, text) => element.textContent.includes(text.replaceAll("`", ""));
     const showsRun = (element, { lines, outcome }) => [outcome, ...lines.map(line => line.text)].every(text => shows(element, text));
 
-    // The page's wait for an endless loop is cut short, and no other wait.
+    // The page's wait for an endless loop is cut short. For any other run it lasts, however busy the machine is.
     let isLooping = false;
     const [post, wait] = [Worker.prototype.postMessage, setTimeout];
     Worker.prototype.postMessage = function (request) {
@@ -15,7 +15,22 @@
         isLooping = acts.some(act => act.command === "LOOP" && act.at <= until);
         post.call(this, request);
     };
-    window.setTimeout = (call, time) => wait(call, isLooping && time > 10_000 ? 0 : time);
+    window.setTimeout = (call, time) => wait(call, time <= 10_000 ? time : isLooping ? 0 : 1e9);
+
+    const runInEngine = async request => {
+        const [{ ask }, { Run }] = await Promise.all(["engine", "run"].map(name => import(new URL(`play/${name}.js`, location))));
+        const answer = await ask(request);
+        require(!answer.error, `a run, not "${answer.error}"`);
+        return new Run(answer);
+    };
+    const runInPlayer = async (id, request) => {
+        const player = await playIt();
+        player.pause();
+        await player.compute(request.until);
+        require(player.started && !player.problem, `a run, not "${player.problem}"`);
+        require(id !== "limited-trust" || player.lines.some(line => line.text.includes("a node panics")), "a real panic that ends the run");
+        return player.run;
+    };
 
     Object.assign(window, {
         promises: () => JSON.parse(all("ha-promises")[0].dataset.block),
@@ -25,8 +40,8 @@
             if (!part(".fork-play").hidden) part(".fork-play").click();
             return (await until(() => part(".fork-player[ready]"))).player;
         },
-        /** The page shows the recorded fork, and its engine loses as many writes as the recording says. */
-        checkFork: async place => {
+        /** The page shows the recorded fork, and its engine loses as many writes as the recording says: in a player, or asked directly. */
+        checkFork: async (place, inPlayer) => {
             const { id, fork: name, exercise } = promises()[place];
             const fork = await (await fetch(`forks/${name}.json`)).json();
             await until(() => part(".fork"));
@@ -38,12 +53,8 @@
             require(part(".table-wrapper").scrollWidth <= part(".table-wrapper").clientWidth + 1, "a table that fits");
             const { request } = fork.without;
             if (!request) return;
-            const player = await playIt();
-            player.pause();
-            await player.compute(request.until);
-            const [played, drawn] = [player.run.tally(request.until).lost, all(".without i.lost").length];
-            require(player.started && !player.problem, `a run, not "${player.problem}"`);
-            require(id !== "limited-trust" || player.lines.some(line => line.text.includes("a node panics")), "a real panic that ends the run");
+            const run = await (inPlayer ? runInPlayer(id, request) : runInEngine(request));
+            const [played, drawn] = [run.tally(request.until).lost, all(".without i.lost").length];
             require(played === drawn || !fork.without.writes, `${drawn} lost writes, not ${played}`);
         },
         checkEnd: async (command, sentence) => {

@@ -1,0 +1,79 @@
+//! A chapter as lines of prose and fenced blocks. Whoever looks for a heading or a block goes through these, and so takes no
+//! example within a longer fence for one.
+
+/// A line with its number, counted from 1.
+pub type Line<'a> = (usize, &'a str);
+
+/// A piece of a chapter.
+pub enum Part<'a> {
+    /// A line outside of all blocks.
+    Prose(Line<'a>),
+    /// A block with its fences.
+    Fenced(Fenced<'a>),
+}
+
+/// A block between two fences.
+pub struct Fenced<'a> {
+    /// The number of its first line.
+    pub line: usize,
+    /// That line.
+    pub opening: &'a str,
+    /// The first word behind the fence: `rust,ignore`, `session`.
+    pub kind: &'a str,
+    /// What follows that word.
+    pub name: &'a str,
+    /// How many spaces stand before each of its lines.
+    pub indentation: usize,
+    /// The lines between the fences.
+    pub body: Vec<Line<'a>>,
+    /// Its last line, unless the chapter ends before.
+    pub closing: Option<&'a str>,
+}
+
+impl Fenced<'_> {
+    /// What stands between the fences.
+    pub fn text(&self) -> String {
+        self.body.iter().map(|(_, line)| *line).collect::<Vec<_>>().join("\n")
+    }
+}
+
+/// All pieces of a text, in order.
+pub fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
+    let mut lines = (1..).zip(text.lines()).peekable();
+    std::iter::from_fn(move || {
+        let (line, opening) = lines.next()?;
+        let Some((marks, info)) = fence(opening) else { return Some(Part::Prose((line, opening))) };
+        let closes = |text| fence(text).is_some_and(|(end, info)| end.starts_with(marks) && info.is_empty());
+        let body = std::iter::from_fn(|| lines.next_if(|(_, text)| !closes(text))).collect();
+        let (kind, name) = info.split_once(' ').unwrap_or((info, ""));
+        let indentation = opening.len() - opening.trim_start_matches(' ').len();
+        let closing = lines.next().map(|(_, text)| text);
+        Some(Part::Fenced(Fenced { line, opening, kind, name: name.trim(), indentation, body, closing }))
+    })
+}
+
+/// The blocks of one kind.
+pub fn blocks<'a>(text: &'a str, kind: &'a str) -> impl Iterator<Item = Fenced<'a>> {
+    parts(text).filter_map(move |part| match part {
+        Part::Fenced(block) if block.kind == kind => Some(block),
+        _ => None,
+    })
+}
+
+/// The lines outside of all blocks.
+pub fn prose(text: &str) -> impl Iterator<Item = Line<'_>> {
+    parts(text).filter_map(|part| if let Part::Prose(line) = part { Some(line) } else { None })
+}
+
+/// A line without its indentation and the marks of a quote.
+pub(crate) fn content(line: &str) -> &str {
+    line.trim_start_matches([' ', '>'])
+}
+
+/// The marks of a fence and the words behind them, if this line is one.
+fn fence(line: &str) -> Option<(&str, &str)> {
+    let line = content(line);
+    let info = line.trim_start_matches(if line.starts_with('~') { '~' } else { '`' });
+    let marks = &line[..line.len() - info.len()];
+    (marks.len() >= 3 && !info.contains('`')).then_some((marks, info.trim()))
+}

@@ -1,0 +1,116 @@
+//! From a scene's question to its answer: nothing is hidden, and no press is without effect.
+
+use serde_json::json;
+
+use crate::reader::{Reader, elements};
+
+#[test]
+fn a_reader_gets_from_each_question_to_its_answer() {
+    // One browser for all: to start it takes longer than most of these checks.
+    let Some(mut reader) = Reader::new() else { return };
+    every_answer_is_whole_and_play_goes_on_from_it(&mut reader);
+    a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(&mut reader);
+    acting_starts_time_and_a_run_that_goes_another_way_says_so(&mut reader);
+    the_picture_shows_what_the_answer_says(&mut reader);
+    paper_has_no_controls(&mut reader);
+}
+
+fn open(reader: &mut Reader, page: &str) {
+    reader.visit(&(format!("{page}.html"), 0), 1440, "");
+}
+
+fn every_answer_is_whole_and_play_goes_on_from_it(reader: &mut Reader) {
+    let mut right = Vec::new();
+    for scene in elements("ha-play").iter().filter(|(page, _)| page != "sandbox.html") {
+        reader.visit(scene, 360, "");
+        right.push(reader.value("player().block.answer"));
+        reader.click("part('[type=radio]')");
+        reader.value("stepUntil(answer)");
+        reader.holds("answer().startsWith(player().block.answer === 1 ? 'You guessed right' : 'Not quite')");
+        reader.holds("isWhole(part('.play-answer'))");
+        reader.holds("hiddenLines() === 0");
+        reader.holds("!part('.play').closest('.scene').nextElementSibling.matches('.outcome:not([open])')");
+
+        // A frame's time stamp can be earlier than the click. Here it always is.
+        reader.value("{ const real = requestAnimationFrame; window.requestAnimationFrame = call => real(now => call(now - 50)); null }");
+        reader.click("part('.play-toggle')");
+        reader.value("until(() => now() > player().settled.at + 200)");
+
+        if reader.value("player().block.again").is_object() {
+            reader.click("part('.play-results button')");
+            reader.value(
+                "stepUntil(() => player().block.again.results.every(text => answer().includes(text)))",
+            );
+        }
+        reader.is_calm();
+    }
+    for place in 1..=3 {
+        let count = right.iter().filter(|answer| **answer == place).count();
+        assert!(2 * count <= right.len(), "choice {place} is right in most questions");
+    }
+}
+
+fn a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(reader: &mut Reader) {
+    open(reader, "ch05-failing-over");
+    reader.click("part('label:last-child [type=radio]')");
+    open(reader, "ch05-failing-over");
+    reader.holds("part('label:last-child [type=radio]').checked");
+    reader.value("stepUntil(answer)");
+    reader.click("part('[data-host=s1]')");
+    reader.holds("part('[data-host=s1] .ring') !== null");
+    reader.press(&["ArrowLeft"]);
+    reader.value("until(() => player().at < player().settled.at)");
+    reader.press(&["ArrowRight"]);
+    reader.value("until(() => player().at === player().settled.at)");
+    reader.value("labelled('Recorded run').then(button => button.click())");
+    reader.holds("isWhole(part('.recorded figure'))");
+    reader.holds("[...part('.recorded').querySelectorAll('text')].some(text => text.textContent === 's1')");
+}
+
+fn acting_starts_time_and_a_run_that_goes_another_way_says_so(reader: &mut Reader) {
+    open(reader, "introduction");
+    for replica in ["replica-1", "replica-2"] {
+        reader.click(&format!("part('[data-host={replica}]')"));
+        reader.click("part('.play-hands button')");
+        reader.holds("player().playing");
+        reader.value(&format!("until(() => part('[data-host={replica}].dead') !== null)"));
+        reader.value("player().pause()");
+    }
+    reader.value("stepUntil(() => answer().includes('has ended without answering'))");
+    reader.click("part('.play-answer button')");
+    reader.value("until(() => !answer() && lines().length === 0)");
+}
+
+fn the_picture_shows_what_the_answer_says(reader: &mut Reader) {
+    // A vote travels for two milliseconds: it is seen only because time stops for it.
+    open(reader, "ch09-election");
+    reader.value("hurry()");
+    reader.click("first()");
+    reader.value("until(() => highlighted().startsWith('Vote for me'))");
+    reader.value("until(() => answer() && highlighted() === 'My vote,My vote')");
+
+    open(reader, "ch08-redirection");
+    reader.value("stepUntil(() => highlighted() === 'ASK')");
+    reader.holds("part('[data-host=B]').textContent.includes('arrives0 keys')");
+    reader.value("stepUntil(answer)");
+    reader.holds("part('[data-host=B]').textContent.includes('slots 1337')");
+
+    open(reader, "ch10-running-it");
+    reader.value("stepUntil(answer)");
+    reader.holds("['A', 'B'].every(host => part(`[data-host=${host}]`).textContent.includes('CLUSTERDOWN'))");
+}
+
+fn paper_has_no_controls(reader: &mut Reader) {
+    for (page, load) in
+        [("ch06-distributing-data.html", "experiment()"), ("ch05-failing-over.html", "scene(0)")]
+    {
+        reader.open(page, 1440);
+        reader.value(load);
+        reader.holds("[...document.querySelectorAll('pre.session, figure .table-wrapper')].every(box => box.scrollWidth <= box.clientWidth)");
+        reader.call("Emulation.setEmulatedMedia", json!({ "media": "print" }));
+        reader.holds(
+            "![...document.querySelectorAll('.scene :is(button, input)')].some(one => one.checkVisibility())",
+        );
+        reader.call("Emulation.setEmulatedMedia", json!({ "media": "" }));
+    }
+}

@@ -1,0 +1,112 @@
+//! "Take it away" and "Which promise is missing?": every promise and every riddle of the book.
+
+use std::fs;
+use std::process::Command;
+
+use press::serve::Site;
+use serde_json::json;
+
+use crate::reader::{PAGES, Reader, elements, on_disk, serve};
+
+const HELPERS: &str = include_str!("promises.js");
+const FAILOVER: &str = "ch05-failing-over.html";
+
+/// The promises that are taken away by hand, and get a player: one whose node panics, and one in chapters 5 and 9, with sentinels
+/// and in a cluster.
+const EXAMPLES: [&str; 2] = ["limited-trust", "a-majority-of-all"];
+
+fn open(reader: &mut Reader, page: &str, address: &str, element: &str) {
+    reader.open(&format!("{page}{address}"), 360);
+    reader.value(HELPERS);
+    reader.value(&format!("element('{element}')"));
+}
+
+#[test]
+fn every_promise_can_be_taken_away_and_played() {
+    let Some(mut reader) = Reader::new() else { return };
+    reader.call(
+        "Emulation.setEmulatedMedia",
+        json!({ "features": [{ "name": "prefers-reduced-motion", "value": "reduce" }] }),
+    );
+    let pages = elements("ha-promises");
+    assert_eq!(pages.len(), 11, "chapters 0 to 10");
+    for page in pages {
+        open(&mut reader, &page.0, "", "ha-promises");
+        let ids: Vec<String> =
+            serde_json::from_value(reader.value("promises().map(({ id }) => id)")).unwrap();
+        for (place, id) in ids.iter().enumerate() {
+            if proof::is_all_wanted() || EXAMPLES.contains(&id.as_str()) {
+                reader.click(&format!("toggle({place})"));
+                reader.value(&format!("checkFork({place}, true)"));
+            } else {
+                reader.value(&format!("toggle({place}).click(); checkFork({place}, false)"));
+            }
+            reader.is_calm();
+            reader.value(&format!("toggle({place}).focus()"));
+            reader.press(&["Enter"]);
+            reader.holds("part('.away, .fork') === null && location.hash === ''");
+        }
+    }
+    open(&mut reader, FAILOVER, "#without-a-majority-of-all", "ha-promises");
+    reader.holds("isWhole(part('.away')) && part('.away').innerText.startsWith('A majority of all')");
+    open(&mut reader, FAILOVER, "#without-<b>%", "ha-promises");
+    reader.holds(
+        "isWhole(part('[role=status]')) && part('[role=status]').innerText.includes('not in this chapter')",
+    );
+}
+
+#[test]
+fn the_riddles_of_each_chapter_can_be_told_apart() {
+    let Some(mut reader) = Reader::new() else { return };
+    let pages = elements("ha-riddle");
+    assert_eq!(pages.len(), 9, "chapters 1 to 9");
+    for page in pages {
+        open(&mut reader, &page.0, "", "ha-riddle");
+        println!("{}: {}", page.0, reader.value("checkRiddles()"));
+        reader.is_calm();
+    }
+
+    open(&mut reader, FAILOVER, "#riddle=cut.of", "ha-riddle");
+    reader.holds("part('[role=status]').innerText.includes('cut off')");
+    reader.click("first()");
+    let mut missing = reader.value("tryAll()");
+    for _ in 0..10 {
+        reader.value("labelled('Another riddle').then(button => button.click())");
+        let before = std::mem::replace(&mut missing, reader.value("tryAll()"));
+        assert_ne!(missing, before);
+    }
+    let address = reader.value("address()");
+    open(&mut reader, FAILOVER, address.as_str().expect("a text"), "ha-riddle");
+    assert_eq!(reader.value("tryAll()"), missing);
+    reader.value("playIt().then(() => null)");
+    reader.value("differently()");
+    assert_eq!(reader.value("address()"), address);
+}
+
+/// No promise's wrong answer loops on demand. So the worker itself loops or traps, in runs with a certain command.
+#[test]
+fn a_node_that_panics_or_loops_ends_its_run_and_the_page_goes_on() {
+    let Some(mut reader) = Reader::new() else { return };
+    let begun = "self.postMessage({ begun: true });";
+    let faulty = format!(
+        "{begun} const {{ acts = [], until }} = JSON.parse(request); \
+         const has = command => acts.some(act => act.command === command && act.at <= until); \
+         while (has('LOOP')); if (has('PANIC')) throw new WebAssembly.RuntimeError('unreachable');"
+    );
+    let copy = tempfile::tempdir().expect("a folder");
+    assert!(
+        Command::new("cp").arg("-R").arg(PAGES.join(".")).arg(copy.path()).status().expect("cp").success()
+    );
+    for file in ["play/worker.js", "play/offline.js"].map(|file| copy.path().join(file)) {
+        let text = fs::read_to_string(&file).expect("a script");
+        fs::write(&file, text.replace(begun, &faulty)).expect("a script");
+    }
+    let site = Site::listen(copy.path().into(), "127.0.0.1", 0).expect("a free port");
+    for url in [serve(site), on_disk(copy.path())] {
+        reader.url = url;
+        open(&mut reader, FAILOVER, "#without-a-majority-of-all", "ha-promises");
+        reader.value("checkEnd('PANIC', 'a node panics')");
+        reader.value("checkEnd('LOOP', 'a node computes without end')");
+        reader.is_calm();
+    }
+}

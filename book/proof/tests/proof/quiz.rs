@@ -1,0 +1,173 @@
+//! The questions of the book, answered in Chromium. The pages come from a disk, as for a reader without Rust.
+
+use std::fs;
+
+use chapters::workspace::Workspace;
+use lessons::review::{INTERVALS, Record};
+use serde_json::json;
+
+use crate::reader::{PAGES, Reader, on_disk};
+
+const CHAPTER: &str = "ch05-failing-over.html";
+const EXERCISE: &str = "select('[data-exercise=\"5.2\"]')";
+
+fn open(reader: &mut Reader, page: &str, width: u32) {
+    assert_eq!(reader.browser.complaints(), [""; 0]);
+    reader.open(page, width);
+}
+
+/// Opens the chapter at an exercise, with nothing answered yet.
+fn begin(reader: &mut Reader, width: u32) {
+    open(reader, CHAPTER, width);
+    reader.value(&format!("localStorage.clear(); {EXERCISE}"));
+}
+
+/// The names that a screen reader gets for the quiz's parts with this role.
+fn names(reader: &mut Reader, role: &str) -> Vec<String> {
+    let quiz = reader.call("Runtime.evaluate", json!({"expression": "quiz"}));
+    let tree = reader
+        .call("Accessibility.queryAXTree", json!({"objectId": quiz["result"]["objectId"], "role": role}));
+    let nodes = tree["nodes"].as_array().expect("a list");
+    nodes.iter().map(|node| node["name"]["value"].as_str().unwrap_or_default().to_string()).collect()
+}
+
+/// One test, because the browser takes longer to start than a part takes to run.
+#[test]
+fn the_quiz_in_the_page() {
+    let Some(reader) = &mut Reader::new() else { return };
+    let served = std::mem::replace(&mut reader.url, on_disk(&PAGES));
+    reader.helpers = include_str!("quiz.js");
+    // The quiz needs neither the player nor the engine: `load.js` takes them for loaded.
+    reader.call("Page.addScriptToEvaluateOnNewDocument", json!({"source": "window.isPlayLoading = true"}));
+    by_keyboard_with_a_screen_reader(reader);
+    the_rules_are_those_of_the_terminal(reader);
+    trying_every_choice_earns_nothing(reader);
+    ten_are_mixed_and_hard_ones_come_back(reader);
+    the_overview_counts_promises(reader);
+    storage_is_damaged_or_refused(reader);
+    on_a_phone(reader);
+    // A page from a disk cannot look into another tab.
+    reader.url = served;
+    in_two_tabs(reader);
+}
+
+#[test]
+fn questions_are_below_their_exercises_and_in_no_text() {
+    let read = |pattern| fs::read_to_string(proof::files(&PAGES, pattern).remove(0)).unwrap();
+    let (whole, index) = (read("print.html"), read("searchindex*.js"));
+    assert_eq!(whole.matches("data-mixed").count(), 11);
+    for chapter in 0..=10 {
+        let questions = lessons::questions::load(&Workspace::find().unwrap().root, chapter).unwrap();
+        for question in &questions {
+            assert!(whole.contains(&format!("data-exercise=\"{}\"", question.exercise)), "{}", question.id);
+        }
+        let text = questions[0].situation.split(['`', '\'', '"']).max_by_key(|part| part.len()).unwrap();
+        assert!(!whole.contains(text) && !index.contains(text), "{text}");
+    }
+}
+
+fn by_keyboard_with_a_screen_reader(reader: &mut Reader) {
+    begin(reader, 800);
+    reader.value("part('summary').focus()");
+    reader.press(&["Enter"]);
+    reader.value("opened");
+    let group = names(reader, "radiogroup").remove(0);
+    assert!(group.starts_with("Question 1 of") && group.ends_with('?'), "{group}");
+    assert_eq!(
+        json!(names(reader, "radio")),
+        reader.value("asked().choices.map(choice => plain(choice.text))")
+    );
+    assert_eq!(names(reader, "status").len(), 1);
+    reader.holds("asked().choices.every(choice => !quiz.textContent.includes(plain(choice.why)))");
+    reader.press(&["ArrowRight", "Tab", "ArrowRight", "Tab", "Enter"]);
+    reader.holds("part('[role=status]').textContent.includes(plain(asked().choices[1].why))");
+    reader.holds("part('[role=status] a').href.endsWith(asked().section)");
+    assert_eq!(names(reader, "button"), ["Next question"]);
+    reader.press(&["Enter"]);
+    reader.holds("document.activeElement.textContent.startsWith('Question 2 of')");
+    // Without a choice there is no answer.
+    reader.press(&["Tab", "Tab", "Enter"]);
+    reader.holds("part('[role=status]').textContent === ''");
+}
+
+fn the_rules_are_those_of_the_terminal(reader: &mut Reader) {
+    let at = 1_000_000_000;
+    let (mut cases, mut expected) = (Vec::new(), Vec::new());
+    for record in (0..6).flat_map(|streak| [0, 2].map(|misses| Record { streak, misses, at })) {
+        for now in INTERVALS.into_iter().flat_map(|wait| [at - wait, at + wait - 1, at + wait]) {
+            cases.push((record, now));
+            expected.push((record.priority(now) as u8, [true, false].map(|is| record.answered(is, now))));
+        }
+    }
+    let rules = "([record, now]) => [haQuiz.priority(record, now), [true, false].map(is => haQuiz.answered(record, is, now))]";
+    assert_eq!(reader.value(&format!("{}.map({rules})", json!(cases))), json!(expected));
+}
+
+fn trying_every_choice_earns_nothing(reader: &mut Reader) {
+    begin(reader, 800);
+    reader.value("unfold()");
+    reader.holds("play(false); play(true); understood() === 0");
+    reader.holds("anHourPasses(); play(true).length === understood() && understood() >= 3");
+}
+
+fn ten_are_mixed_and_hard_ones_come_back(reader: &mut Reader) {
+    begin(reader, 800);
+    reader.value(
+        "select('[data-mixed]'); var chaptersOf = round => round.map(one => one.exercise[0]).sort().join('')",
+    );
+    reader.holds(
+        "var missed = play(false); new Set(missed).size === 10 && /^[124]{5}5{5}$/.test(chaptersOf(missed))",
+    );
+    reader.holds("play(true).every(question => !missed.includes(question))");
+    reader.holds("anHourPasses(); play(true).every(question => missed.includes(question))");
+    reader.value("[1, 2, 3, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
+    assert_eq!(reader.value("chaptersOf(play(true))"), "3333355555");
+}
+
+fn the_overview_counts_promises(reader: &mut Reader) {
+    // The reader leaves in the middle of a round.
+    begin(reader, 800);
+    reader.value("unfold().then(() => answer(true))");
+    open(reader, "understood.html", 800);
+    reader.value("var [promises, answers] = document.querySelectorAll('ha-understood[data-chapter=\"5\"]')");
+    reader.holds("answers.textContent.startsWith('1 of ')");
+    reader.value(
+        "localStorage.clear(); select('[data-chapter=\"5\"][data-promise=a-majority-of-all]'); unfold()",
+    );
+    reader.holds("play(true); promises.textContent === '1 of 5'");
+}
+
+fn storage_is_damaged_or_refused(reader: &mut Reader) {
+    reader.value("questions().forEach(({ id }, index) => localStorage.setItem(`ha-quiz/question/${id}`, ['{', '7', '{\"streak\":1}'][index % 3]))");
+    open(reader, CHAPTER, 800);
+    reader.holds(&format!("{EXERCISE}; understood() === 0"));
+    reader.value(
+        "Object.defineProperty(window, 'localStorage', { get() { throw new Error('refused'); } }); unfold()",
+    );
+    reader.holds("answer(true); understood() === 1 && quiz.textContent.includes('does not store')");
+}
+
+fn on_a_phone(reader: &mut Reader) {
+    reader.call("Emulation.setTouchEmulationEnabled", json!({"enabled": true}));
+    begin(reader, 360);
+    for part in ["summary", "label", "button"] {
+        let finger = reader.value(&format!("var tapped = next(quiz, 'click'); target('{part}')"));
+        reader.call("Input.dispatchTouchEvent", json!({"type": "touchStart", "touchPoints": [finger]}));
+        reader.call("Input.dispatchTouchEvent", json!({"type": "touchEnd", "touchPoints": []}));
+        reader.value("Promise.all([tapped, opened])");
+    }
+    reader.holds(
+        "quiz.textContent.includes(plain(asked().choices[0].why)) && quiz.scrollWidth <= quiz.clientWidth",
+    );
+}
+
+fn in_two_tabs(reader: &mut Reader) {
+    begin(reader, 800);
+    reader.value("unfold()");
+    let open = "var tab = open(location.href); next(tab, 'load')";
+    reader.call("Runtime.evaluate", json!({"expression": open, "userGesture": true, "awaitPromise": true}));
+    reader.value("var changed = next(tab, 'storage'); answer(true); changed");
+    reader.holds("select('[data-exercise=\"5.2\"]', tab.document); understood() === 1");
+    reader.value("changed = next(window, 'storage'); unfold().then(() => answer(true)).then(() => changed)");
+    reader.holds(&format!("{EXERCISE}; understood() === 2"));
+}

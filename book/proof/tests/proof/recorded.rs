@@ -1,0 +1,75 @@
+//! The page of `cargo workbook show`: a run of whole nodes that is over, in the player.
+
+use std::path::Path;
+
+use core_types::Millis;
+use drill::{REST, Schedule, cut, kill, mend_all, pause, restart, resume, say};
+use press::serve::{Recorded, Site};
+use serde_json::{Value, json};
+use sim::Trace;
+use sim::nodes::drills::{Deployment, Drill, summary};
+
+use crate::reader::{PAGES, Reader, serve};
+
+/// Plays a day on which another node takes over, as the harness of lab 10 does, and keeps it as that does.
+fn record(file: &Path) {
+    let day = Schedule::new()
+        .at(Millis(1000), say("client", "SET order:1 <b>lamp</b>"))
+        .at(Millis(2000), cut(&["master", "client"], &[REST]))
+        .at(Millis(20_000), mend_all())
+        .at(Millis(25_000), pause("s1"))
+        .at(Millis(26_000), resume("s1"))
+        .at(Millis(27_000), kill("s2"))
+        .at(Millis(28_000), restart("s2"));
+    let mut whole = Trace::new("A write");
+    let mut drill = Drill::set(&Deployment::watched(2, 3, Millis(5)), 1, Some(&mut whole)).expect("a scene");
+    drill.play(&day).and_then(|()| drill.calm_down()).expect("they agree in the end");
+    let begin = drill.begin();
+    drop(drill);
+    let story = summary(&whole, begin, &["client"]);
+    let recorded =
+        |trace: &Trace| serde_json::from_str::<Value>(&trace.to_json()).expect("what was just written");
+    let run = json!({
+        "exercise": "10.1", "title": story.title, "rule": "The write is <lost>.",
+        "happened": "What was seen:", "details": ["it is there"], "yours": story.text_lines(),
+        "reference": null, "trace": recorded(&story), "whole": story.whole.as_deref().map(recorded),
+    });
+    std::fs::write(file, run.to_string()).expect("a file");
+}
+
+#[test]
+fn a_recorded_run_can_be_watched_and_nothing_else() {
+    let Some(mut reader) = Reader::new() else { return };
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    record(file.path());
+    let run = Recorded::read(file.path()).expect("a run");
+    reader.url = serve(Site::listen(PAGES.clone(), "127.0.0.1", 0).expect("a free port").with_run(run));
+    for width in [1280, 360] {
+        reader.visit(&("run.html".into(), 0), width, "");
+        for words in ["10.1 A write", "The write is <lost>.", "it is there", "This is a recorded run"] {
+            reader.shows("document.querySelector('main').innerText", words);
+        }
+        reader.value("first().click(); until(() => now() > 0)");
+        reader.value("player().pause()");
+        // What the picture shows at a moment of the run: the second master, a link that is cut, who is down.
+        for (at, picture, crosses) in [
+            (1500, "client, SET order:1, OK; s1", false),
+            (1500, "replica-1, follows master", false),
+            (10_000, "master, master", true),
+            (25_500, "s1, frozen", false),
+            (27_500, "s2, killed", false),
+        ] {
+            reader.value(&format!("player().jump({at})"));
+            reader.shows("part('.play-picture').getAttribute('aria-label')", picture);
+            reader.holds(&format!("(part('.play-cross') !== null) === {crosses}"));
+        }
+        reader.value("press('Back')");
+        reader.shows("lines()", "client → master: SET order:1");
+        reader.shows("lines()", "+switch-master");
+        reader.value("player().jump(1e6)");
+        reader.shows("lines()", "Here the rule is broken: it is there.");
+        // There is nothing to be done to it.
+        reader.holds("part('.play-hands, .play-terminal, .play-share') === null");
+        reader.is_calm();
+    }
+}

@@ -1,0 +1,132 @@
+//! Every scene of the book, played in Chromium as a reader does it: by mouse, by keyboard, on a telephone, and at random.
+
+use serde_json::json;
+
+use crate::reader::{PAGES, Reader, Scene, elements, on_disk};
+
+/// Pages whose scenes an address finds in different ways: one of two by its name, and any scene in the sandbox.
+const EXAMPLES: [&str; 2] = ["ch03-trees.html", "sandbox.html"];
+
+#[test]
+fn every_scene_is_played_and_shared() {
+    let Some(mut reader) = Reader::new() else { return };
+    for scene in elements("ha-play") {
+        println!("{scene:?}");
+        // By mouse, wide: start, step back, go on differently.
+        reader.visit(&scene, 1280, "");
+        reader.click("first()");
+        reader.value("until(() => lines().length > 0 || now() > 2500)");
+        reader.value("press('Next')");
+        let before = reader.value("lines()");
+        reader.value("press('Back')");
+        let done = reader.value("differently()");
+        assert!(
+            !before.to_string().contains(done.as_str().expect("a line")),
+            "{scene:?}: {done} after {before}"
+        );
+        reader.value("press('Next')");
+
+        // The figure of all messages is drawn when it is opened.
+        reader.value("part('.play-spacetime').parentElement.open = true");
+        reader.value("until(() => part('.play-spacetime .play-arrow') !== null)");
+        reader.is_calm();
+
+        if proof::is_all_wanted() || EXAMPLES.contains(&&*scene.0) {
+            its_address_shows_the_same_run(&mut reader, &scene);
+            by_keyboard_alone_on_a_telephone(&mut reader, &scene);
+        }
+    }
+}
+
+fn its_address_shows_the_same_run(reader: &mut Reader, scene: &Scene) {
+    let shown = reader.value("until(() => isInAddress() && shown())");
+    let address = reader.value("address()");
+    reader.visit(scene, 1280, address.as_str().expect("a text"));
+    assert_eq!(reader.value("shown()"), shown, "{scene:?}");
+    reader.is_calm();
+}
+
+fn by_keyboard_alone_on_a_telephone(reader: &mut Reader, scene: &Scene) {
+    reader.visit(scene, 360, "");
+    reader.value("before(first())");
+    reader.press(&["Tab"]);
+    reader.holds("document.activeElement === first()");
+    reader.press(&["Enter"]);
+    reader.value("until(() => now() > 2500)");
+    reader.is_calm();
+}
+
+#[test]
+fn every_experiment_answers_its_question_and_follows_its_controls() {
+    let Some(mut reader) = Reader::new() else { return };
+    for (page, width) in elements("ha-experiment").iter().flat_map(|(page, _)| [(page, 1280), (page, 360)]) {
+        reader.open(page, width);
+        reader.value("experiment()");
+        reader.click("first()");
+        let status = reader.value("until(answer)");
+        assert!(status.as_str().is_some_and(|status| status.len() > 50), "{page}: {status}");
+        let seen = reader.value("tried()");
+        assert!(seen.as_array().is_some_and(|seen| seen.len() == 3), "{page}: {seen}");
+        reader.is_calm();
+    }
+}
+
+#[test]
+fn a_book_that_is_opened_from_a_disk_can_be_played() {
+    let Some(mut reader) = Reader::new() else { return };
+    reader.url = on_disk(&PAGES);
+    let scene = elements("ha-play").remove(0);
+    reader.visit(&scene, 1280, "");
+    reader.click("first()");
+    reader.value("until(() => now() > 2500)");
+    reader.is_calm();
+}
+
+#[test]
+fn an_address_that_cannot_be_read_says_so_and_shows_the_scene_from_its_beginning() {
+    let Some(mut reader) = Reader::new() else { return };
+    let scene = elements("ha-play").remove(0);
+    for (address, what) in [
+        ("#play=1.tr1c.no-such-scene.1.2000~~~", "another scene"),
+        ("#play=1.0000.lost-write.1.2000~~~", "damaged"),
+        ("#play=1.ab", "damaged"),
+        ("#play=7.abcd.lost-write", "another version"),
+        ("#play=", "another version"),
+    ] {
+        reader.visit(&scene, 1280, address);
+        reader.shows("part('[role=status]').textContent", what);
+        assert_eq!(reader.value("lines()"), json!([]), "{address}");
+        reader.is_calm();
+    }
+}
+
+#[test]
+fn a_run_survives_its_address_and_becomes_a_schedule() {
+    let Some(mut reader) = Reader::new() else { return };
+    let scene = elements("ha-play").remove(0);
+    reader.visit(&scene, 1280, "");
+    assert_eq!(reader.value("misreadAddresses()"), json!([]));
+    let schedule = reader.value("odd().then(({ acts, schedule }) => schedule(acts, []))");
+    let wanted = r#"Schedule::new()
+    .at(Millis(2_001), cut(&["a", "b_c"], &[REST]))
+    .at(Millis(2_002), say("a", "SET \"~.é\" \u{0007}\\b"))
+    // You fill the disk of a.
+    .at(Millis(1_000_000), jump("a", -30000))
+    .at(Millis(1_000_001), mend_all())"#;
+    assert_eq!(schedule, json!(wanted));
+}
+
+/// `PLAY_SEEDS=200` plays as many as are wanted before something is released.
+#[test]
+fn whatever_a_reader_does_at_random_the_player_goes_on() {
+    let seeds = std::env::var("PLAY_SEEDS").map_or(2, |seeds| seeds.parse().expect("PLAY_SEEDS is a number"));
+    let Some(mut reader) = Reader::new() else { return };
+    let scenes = elements("ha-play");
+    for seed in 1..=seeds {
+        let scene = &scenes[seed % scenes.len()];
+        reader.visit(scene, if seed % 2 == 0 { 360 } else { 1280 }, "");
+        let slowest = reader.value(&format!("random({seed}, 50)"));
+        println!("seed {seed}, {scene:?}: the page was busy for {slowest} ms at most");
+        reader.is_calm();
+    }
+}

@@ -1,0 +1,112 @@
+//! The Chinese book in a browser. A text whose English has changed is English there, and that must not fail these tests: so they
+//! ask whether a part of the page is mostly Chinese, and not for its words.
+
+use chapters::workspace::Workspace;
+use serde_json::{Value, json};
+use translation::Elsewhere;
+
+use crate::reader::{PAGES, Reader, on_disk};
+
+const FAILOVER: &str = "ch05-failing-over.html";
+
+/// True if most of the elements have Chinese signs.
+const IS_CHINESE: &str = r"void (window.isChinese = selector => {
+    const all = [...document.querySelectorAll(selector)];
+    return 2 * all.filter(element => /\p{Script=Han}/u.test(element.textContent)).length > all.length;
+})";
+
+#[test]
+fn the_chinese_book_works_below_any_path_and_from_a_disk() {
+    let Some(mut reader) = Reader::new() else { return };
+    for url in [reader.url.clone(), on_disk(&PAGES)] {
+        reader.url = url;
+        a_scene_is_played_in_chinese_and_its_guess_holds_in_english(&mut reader);
+        forks_riddles_and_questions_are_chinese(&mut reader);
+        the_switch_stays_at_the_section(&mut reader);
+        words_without_spaces_are_found(&mut reader);
+    }
+}
+
+fn open(reader: &mut Reader, page: &str, address: &str) {
+    reader.open(&format!("zh-CN/{page}{address}"), 360);
+    reader.value(IS_CHINESE);
+}
+
+fn a_scene_is_played_in_chinese_and_its_guess_holds_in_english(reader: &mut Reader) {
+    open(reader, FAILOVER, "");
+    reader.value("scene(0)");
+    reader.click("part('.play-question').elements[player().block.answer - 1]");
+    reader.value("stepUntil(answer)");
+    reader.holds("answer().startsWith(haWords.texts['You guessed right.'] ?? 'You guessed right.')");
+    reader.holds(
+        "['.play-log .act', '.play-log .moment', '.play button', '.play-host .role'].every(isChinese)",
+    );
+    reader.is_calm();
+    // Some browsers have a storage for each file on a disk.
+    if reader.url.starts_with("http") {
+        reader.visit(&(FAILOVER.into(), 0), 360, "");
+        reader.holds("part('.play-question').elements[player().block.answer - 1].checked");
+    }
+}
+
+fn forks_riddles_and_questions_are_chinese(reader: &mut Reader) {
+    open(reader, FAILOVER, "#without-a-majority-of-all");
+    reader.value("element('ha-promises')");
+    reader.holds("isChinese('.fork p') && isChinese('.promise-toggle')");
+    open(reader, FAILOVER, "");
+    reader.value("element('ha-riddle')");
+    reader.click("first()");
+    reader.holds("isChinese('.riddle-choices button') && isChinese('.riddle-experiment p')");
+    reader.value("document.querySelector('ha-quiz[data-mixed] button').click()");
+    reader.holds("isChinese('ha-quiz summary') && isChinese('ha-quiz form :is(legend, label, button)')");
+    reader.holds("isChinese('#mdbook-help-popup p')");
+    reader.is_calm();
+}
+
+fn the_switch_stays_at_the_section(reader: &mut Reader) {
+    for (from, to) in [("zh-CN/", ""), ("", "zh-CN/")] {
+        reader.open(&format!("{from}{FAILOVER}"), 1440);
+        reader.value(
+            "document.getElementById('who-leads').scrollIntoView({ behavior: 'instant' }); scrollBy(0, 200)",
+        );
+        let target = reader.value("{ const link = document.querySelector('a.language'); link.dispatchEvent(new Event('pointerdown')); link.href }");
+        assert_eq!(target, json!(format!("{}{to}{FAILOVER}#who-leads", reader.url)));
+    }
+}
+
+fn words_without_spaces_are_found(reader: &mut Reader) {
+    let words = [("部分重同步", "ch02-"), ("哨兵", "ch04-"), ("脑裂", "ch05-"), ("PSYNC", "ch01-")];
+    // The index is the same on a disk: one word shows that it is loaded from there.
+    for (word, page) in &words[..if reader.url.starts_with("http") { words.len() } else { 1 }] {
+        open(reader, "introduction.html", &format!("?search={word}"));
+        reader.value("until(() => document.querySelector('#mdbook-searchresults li')).then(() => null)");
+        let first = "[...document.querySelectorAll('#mdbook-searchresults li')].slice(0, 5)";
+        reader.holds(&format!("{first}.some(result => result.firstChild.href.includes('/zh-CN/{page}'))"));
+        reader.holds(&format!(
+            "{first}.some(result => result.querySelector('.teaser em')?.textContent === '{word}')"
+        ));
+    }
+}
+
+#[test]
+fn what_the_engine_says_is_in_the_list_for_translators() {
+    let elsewhere = Elsewhere::read(&Workspace::find().expect("we are in it")).expect("the list");
+    let ask = |request: Value| serde_json::from_str::<Value>(&play::run(&request.to_string())).expect("JSON");
+    let list = |value: &Value| value.as_array().unwrap_or_else(|| panic!("no list: {value}")).clone();
+    let mut said = Vec::new();
+    for scene in list(&ask(json!({ "version": 1, "scenes": true }))) {
+        let host = &scene["hosts"][0]["name"];
+        let acts = json!([
+            { "at": 100, "do": "ask", "host": host, "command": "SHUTDOWN" },
+            { "at": 200, "do": "kill", "host": host },
+            { "at": 9000, "do": "restart", "host": host },
+        ]);
+        let run =
+            ask(json!({ "version": 1, "scene": scene["name"], "seed": 1, "until": 12_000, "acts": acts }));
+        said.extend([&scene["title"], &scene["about"], &run["answers"][0]["text"]].map(Value::clone));
+        said.extend(list(&scene["settings"]).iter().map(|setting| setting["label"].clone()));
+        said.extend(list(&run["moments"]).iter().map(|moment| moment["text"].clone()));
+    }
+    said.retain(|text| !elsewhere.knows(text.as_str().expect("a text")));
+    assert!(said.is_empty(), "book/po/{} lacks {said:#?}", Elsewhere::FILE);
+}
