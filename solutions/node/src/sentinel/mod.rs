@@ -37,7 +37,7 @@
 //!   with data, given by mistake, that node does not start again.
 //! - If the folder takes no new file, a sentinel writes over the old text of its file. Redis goes on without saving.
 //! - The small differences that remain in commands, files and hellos are listed at the heads of
-//!   `tests/system/tests/sentinel_*.rs`.
+//!   `tests/system/tests/sentinels/sentinel_*.rs`.
 
 mod act;
 mod commands;
