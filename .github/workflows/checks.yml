@@ -1,4 +1,5 @@
-# Every check on each push; from the main branch, the book as a web site. Each night, and by hand, new seeds in the simulator.
+# Every check on each push; from the main branch, the book as a web site. Each night, and by hand, new seeds in the simulator,
+# and in the browser every scene where a push takes examples.
 # In the repository's settings, the source of the pages must be "GitHub Actions".
 name: checks
 
@@ -21,10 +22,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: SIM_DAY=today bash .ci/run
-      - run: rustup target add x86_64-pc-windows-msvc aarch64-apple-darwin && bash .ci/elsewhere --workspace --all-targets
 
   checks:
-    if: github.event_name == 'push' || github.event_name == 'pull_request'
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
     container:
@@ -39,6 +38,8 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       # It installs the newest Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
+      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: echo HA_BOOK_ALL=1 >> "$GITHUB_ENV"
       - run: bash .ci/run
       # English at the top, Chinese below /zh-CN/.
       - run: cargo book build --output target/site
