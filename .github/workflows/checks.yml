@@ -39,7 +39,7 @@ jobs:
       # It installs the newest Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: echo HA_BOOK_ALL=1 >> "$GITHUB_ENV"
+        run: printf '%s\n' HA_BOOK_ALL=1 PLAY_RUNS=3 PLAY_SEEDS=3 >> "$GITHUB_ENV"
       - run: bash .ci/run
       # English at the top, Chinese below /zh-CN/.
       - run: cargo book build --output target/site
