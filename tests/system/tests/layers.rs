@@ -2,7 +2,7 @@
 //!
 //! This needs a server built from an untouched lab, which is no part of a usual build. `.ci/run` makes one
 //! (`cargo build -p server --features lab-1`) and names its directory in `HA_UNWRITTEN_DIR`. With all
-//! layers taken from solved labs, the other tests of this crate are run once more, by `HA_BIN_DIR`.
+//! layers taken from solved labs, some other tests of this crate are run once more, by `HA_BIN_DIR`.
 //!
 //! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and `HA_WORKBOOK` the
 //! program behind `cargo workbook`.

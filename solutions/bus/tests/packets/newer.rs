@@ -118,7 +118,7 @@ fn cut_short_anywhere_it_is_no_packet_and_the_next_one_is_read() {
 }
 
 /// Valkey marks light headers by the highest bit of the kind, and sends them only to those who say that they know them,
-/// which we do not; real ones are in `captured_valkey.rs`. On a packet that is long enough for a header that bit makes a kind
+/// which we do not; real ones are in `valkey.rs`. On a packet that is long enough for a header that bit makes a kind
 /// that does not exist.
 #[test]
 fn the_mark_of_a_light_header_makes_a_kind_that_does_not_exist() {
