@@ -66,7 +66,7 @@ fn a_wrong_rule_changes_nothing() {
 }
 
 #[test]
-fn whoever_loses_the_user_or_the_channel_loses_the_connection() {
+fn a_client_that_loses_its_user_or_its_channel_is_disconnected() {
     let mut process = Process::with("");
     let admin = process.client();
     process.send(admin, "ACL SETUSER bob on nopass &news +@all");

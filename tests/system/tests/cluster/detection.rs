@@ -93,7 +93,7 @@ fn the_word_of_ours_is_enough_for_redis_and_the_other_way_round() {
 
 /// One of three masters is left: it has doubts about both others, and nobody to agree with.
 #[test]
-fn whoever_is_left_alone_stops_and_declares_nobody_dead() {
+fn a_master_that_is_left_alone_stops_and_declares_nobody_dead() {
     for kind in both() {
         let mut cluster = Cluster::masters(&[kind; 3], &FLAGS[..2]);
         let ids = [0, 1, 2].map(|index| cluster.id(index));

@@ -1,6 +1,6 @@
 //! Sentinels of ours and of Redis in one quorum, over masters and replicas of both kinds.
 //!
-//! In each test the master is killed. All sentinels must agree on the replica with the lower priority, whoever led;
+//! In each test the master is killed. Whichever sentinel leads, all must agree on the replica with the lower priority;
 //! the other replica must follow it; and the old master, when it is back, must become its replica.
 
 use system::reply::bulk;

@@ -7,8 +7,8 @@
 //!
 //! - *unreceived*: it was a replica and has taken over. Then the write must come after what it had
 //!   received ([`SUCCESSOR`]): both positions are known, and compared where they are of one history.
-//! - *overruled*: whoever acknowledged it did so when another one served the slot already, and it did
-//!   not know. Or an operator has given the slot to somebody else, or has said whose epoch is greater.
+//! - *overruled*: a master acknowledged the write without knowing that another master already served the slot.
+//!   Or an operator has given the slot to another master, or has said whose epoch is greater.
 //! - *restarted*: it began anew, and had been alive when the write was sent.
 //!
 //! Nobody hears of a takeover before the disk has it. A process that dies before that has never served: when the node begins

@@ -5,7 +5,7 @@
 //! TILT, and one of 1.8 s never. A shorter one is longer than a `down-after-milliseconds` of 1000 all the same. It
 //! does no harm, because silence counts from a `PING` that has no answer: what was asked before the stall was answered
 //! during it, and those answers are read before anything is judged. Redis reads them a moment *after* its timer when it wakes from `SIGSTOP`
-//! (the wait for sockets is cut short by the signal), so it can hold an instance for down, falsely, for one run of
+//! (the wait for sockets is cut short by the signal), so it can wrongly consider an instance down for one run of
 //! the timer, if the stall began in the instant between a `PING` and its answer. Here the bytes that wait come first.
 
 use core_types::{Broken, Millis, Rng};
