@@ -50,7 +50,10 @@ pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &
     let verdict = verdict(&judgement);
     assert_eq!(first, Some(star), "the first star that {name} loses\n{verdict}");
     assert!(verdict.contains(words), "the verdict on {name} does not say \"{words}\"\n{verdict}");
-    assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
+    // Costs take all storms, and `compare` shows that they stay the same.
+    if star != Star::Lean {
+        assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
+    }
 }
 
 /// The stars and costs of several answers in the same storms, the reference first, as a table of the book:
