@@ -23,7 +23,12 @@ jobs:
       - uses: actions/checkout@v4
       - run: SIM_DAY=today bash .ci/run
 
+  # The parts of `.ci/run`, side by side.
   checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lints, tests, book]
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
     container:
@@ -40,10 +45,12 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: printf '%s\n' HA_BOOK_ALL=1 PLAY_RUNS=3 PLAY_SEEDS=3 >> "$GITHUB_ENV"
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.part }}
       # English at the top, Chinese below /zh-CN/.
-      - run: cargo book build --output target/site
-      - uses: actions/upload-pages-artifact@v3
+      - if: matrix.part == 'book'
+        run: cargo book build --output target/site
+      - if: matrix.part == 'book'
+        uses: actions/upload-pages-artifact@v3
         with:
           path: target/site
 
