@@ -9,10 +9,10 @@ use crate::reader::{PAGES, Reader, on_disk};
 
 const FAILOVER: &str = "ch05-failing-over.html";
 
-/// True if most of the elements have Chinese signs.
-const IS_CHINESE: &str = r"void (window.isChinese = selector => {
-    const all = [...document.querySelectorAll(selector)];
-    return 2 * all.filter(element => /\p{Script=Han}/u.test(element.textContent)).length > all.length;
+/// True if most of the texts, or of the elements, have Chinese signs.
+const IS_CHINESE: &str = r"void Object.assign(window, {
+    areChinese: texts => 2 * texts.filter(text => /\p{Script=Han}/u.test(text)).length > texts.length,
+    isChinese: selector => areChinese([...document.querySelectorAll(selector)].map(element => element.textContent)),
 })";
 
 #[test]
@@ -58,7 +58,13 @@ fn forks_riddles_and_questions_are_chinese(reader: &mut Reader) {
     reader.click("first()");
     reader.holds("isChinese('.riddle-choices button') && isChinese('.riddle-experiment p')");
     reader.value("document.querySelector('ha-quiz[data-mixed] button').click()");
-    reader.holds("isChinese('ha-quiz summary') && isChinese('ha-quiz form :is(legend, label, button)')");
+    reader.holds("isChinese('ha-quiz summary') && isChinese('ha-quiz form button')");
+    // The question on the screen is drawn by lot, and its choices may be commands or numbers: all questions count.
+    let questions = "haQuiz.bank.chapters.flatMap(chapter => chapter.questions)";
+    reader.holds(&format!("areChinese({questions}.map(question => question.situation))"));
+    reader.holds(&format!(
+        "areChinese({questions}.flatMap(question => question.choices.map(one => one.text)))"
+    ));
     reader.holds("isChinese('#mdbook-help-popup p')");
     reader.is_calm();
 }
