@@ -164,19 +164,27 @@ mod tests {
     #[test]
     #[cfg(target_os = "linux")]
     fn ps_tells_what_the_files_tell() {
+        use std::io::{Read, Write};
+        use std::process::Stdio;
+
         if Command::new("ps").output().is_err() {
             eprintln!("SKIPPED ps_tells_what_the_files_tell: ps not found");
             return;
         }
         let folder = std::env::temp_dir().join(format!("Ann O'Hara's {}", std::process::id()));
         std::fs::create_dir(&folder).expect("a folder with a difficult name");
-        std::os::unix::fs::symlink("/bin/sleep", folder.join("ha-server")).expect("a link");
-        let mut child = Command::new(folder.join("ha-server")).arg("60").spawn().expect("it runs");
+        std::os::unix::fs::symlink("/bin/cat", folder.join("ha-server")).expect("a link");
+        let mut command = Command::new(folder.join("ha-server"));
+        let mut child =
+            command.arg("-u").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
+        // A process has no command line at first. When it answers, it has one.
+        child.stdin.as_mut().expect("a pipe").write_all(b"?").expect("it listens");
+        child.stdout.as_mut().expect("a pipe").read_exact(&mut [0]).expect("it answers");
         let pid = Pid::from_child(&child);
         let found = [from_proc(), from_ps()].map(|all| all.into_iter().find(|server| server.pid == pid));
         child.kill().and_then(|()| child.wait()).expect("it ends");
         std::fs::remove_dir_all(&folder).expect("the folder can go");
-        assert!(found[0].as_ref().is_some_and(|server| server.line.ends_with("/ha-server 60")), "{found:?}");
+        assert!(found[0].as_ref().is_some_and(|server| server.line.ends_with("/ha-server -u")), "{found:?}");
         assert_eq!(found[0], found[1]);
     }
 }
