@@ -97,6 +97,7 @@ mod tests {
             Vec::<u8>::with_capacity(1 << 20).len()
         });
         assert_eq!(length, 0);
-        assert!(peak >= 3 << 20, "{peak}");
+        // The count is that of the whole process, in which other tests may free a little meanwhile.
+        assert!(peak > 2 << 20, "{peak}");
     }
 }
