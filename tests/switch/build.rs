@@ -35,6 +35,12 @@ fn main() -> Result<(), String> {
         let choices = mistakes::choices(&solution, &sources)?;
         modules += &generator.write_module(&layer.replace('-', "_"), sources, choices)?;
     }
+    let safeguards = Path::new(ROOT).join("solutions/safeguards");
+    watch(&safeguards);
+    let sources = copy::reference(&safeguards)?;
+    let choices = mistakes::declared_in(&safeguards.join("redis-7.0"), &sources)?;
+    generator.mark_as_redis(&choices);
+    modules += &generator.write_module("safeguards", sources, choices)?;
     files::write_if_changed(&out.join("layers.rs"), &(modules + &generator.table()))
 }
 

@@ -4,7 +4,10 @@
 
 use std::cell::Cell;
 
-use crate::NAMES;
+use crate::{AS_REDIS, NAMES};
+
+/// This name stands for all mistakes that Redis 7.0 makes: with it, no safeguard is in force.
+pub const REDIS_7_0: &str = "redis-7.0";
 
 /// A set of wrong answers. For each region it holds the number of a body; 0 is the usual one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,18 +30,23 @@ pub fn names() -> impl Iterator<Item = &'static str> {
     NAMES.iter().copied().flatten().copied()
 }
 
+/// The mistakes that a name stands for: itself, unless it is [`REDIS_7_0`].
+pub fn expand(name: &str) -> Vec<&str> {
+    if name == REDIS_7_0 { AS_REDIS.to_vec() } else { vec![name] }
+}
+
 impl Mistakes {
     /// The usual answer runs everywhere.
     pub const NONE: Mistakes = Mistakes([0; NAMES.len()]);
 
-    /// The set with these names, such as `5.2/half-is-enough`.
+    /// The set with these names, such as `5.2/half-is-enough` or [`REDIS_7_0`].
     ///
     /// # Errors
     /// If a name is unknown, or two of them replace the same body.
     pub fn named(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Mistakes, String> {
         let mut set = Mistakes::NONE;
-        for name in names {
-            let name = name.as_ref();
+        let names: Vec<_> = names.into_iter().collect();
+        for name in names.iter().flat_map(|name| expand(name.as_ref())) {
             let (region, body) = find(name).ok_or_else(|| format!("there is no wrong answer {name:?}"))?;
             let other = std::mem::replace(&mut set.0[region], body);
             if other != 0 && other != body {
@@ -70,7 +78,8 @@ impl Mistakes {
         let mut set = Mistakes::NONE;
         if cfg!(not(target_family = "wasm")) {
             let names = std::env::var("HA_MISTAKES").unwrap_or_default();
-            names.split(',').filter_map(find).for_each(|(region, body)| set.0[region] = body);
+            let names = names.split(',').flat_map(expand);
+            names.filter_map(find).for_each(|(region, body)| set.0[region] = body);
         }
         set
     }

@@ -5,6 +5,6 @@
 
 mod chosen;
 
-pub use chosen::{Guard, Mistakes, names};
+pub use chosen::{Guard, Mistakes, REDIS_7_0, expand, names};
 
 include!(concat!(env!("OUT_DIR"), "/layers.rs"));

@@ -44,6 +44,7 @@ fn crates_depend_on_those_further_down() {
         "redirection",
         "election",
         "running-it",
+        "safeguards",
     ];
     for chapter in chapters {
         let allowed = |name: &String| given.contains(&name.as_str());

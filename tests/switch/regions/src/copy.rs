@@ -71,12 +71,19 @@ pub struct Generator {
     folder: PathBuf,
     /// For each `match` so far, the names of its choices.
     names: Vec<Vec<String>>,
+    /// The choices that the name `redis-7.0` stands for.
+    as_redis: Vec<String>,
 }
 
 impl Generator {
     /// Everything is written below `folder`.
     pub fn new(folder: &Path) -> Generator {
-        Generator { folder: folder.to_path_buf(), names: Vec::new() }
+        Generator { folder: folder.to_path_buf(), names: Vec::new(), as_redis: Vec::new() }
+    }
+
+    /// Marks these choices as what Redis 7.0 does.
+    pub fn mark_as_redis(&mut self, choices: &[Choice]) {
+        self.as_redis.extend(choices.iter().map(|choice| choice.name.clone()));
     }
 
     /// Writes a lab as a crate of its own, with the switch in it, to `src`.
@@ -93,7 +100,8 @@ impl Generator {
             _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),
         };
         self.write_sources("src", sources, choices, usual, &module)?;
-        let code = include_str!("../../src/chosen.rs").replace("use crate::NAMES;\n", &self.table());
+        let code =
+            include_str!("../../src/chosen.rs").replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
         files::write_if_changed(&switch, &code)
     }
 
@@ -113,10 +121,11 @@ impl Generator {
         Ok(format!("#[allow(warnings, clippy::all)]\n#[path = {root:?}]\npub mod {name};\n"))
     }
 
-    /// The code of `NAMES`, by which the switch turns names into numbers.
+    /// The code of `NAMES`, by which the switch turns names into numbers, and of `AS_REDIS`.
     pub fn table(&self) -> String {
         let rows: String = self.names.iter().map(|names| format!("    &{names:?},\n")).collect();
-        format!("const NAMES: [&[&str]; {}] = [\n{rows}];\n", self.names.len())
+        let (count, as_redis) = (self.names.len(), &self.as_redis);
+        format!("const NAMES: [&[&str]; {count}] = [\n{rows}];\nconst AS_REDIS: &[&str] = &{as_redis:?};\n")
     }
 
     fn write_sources(

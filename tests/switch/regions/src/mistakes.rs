@@ -25,6 +25,11 @@ pub struct Mistake {
 
 /// The wrong answers of the solution in this folder that have code, as choices for its `sources`.
 pub fn choices(solution: &Path, sources: &[Source]) -> Result<Vec<Choice>, String> {
+    declared_in(&solution.join("exercises"), sources)
+}
+
+/// The same for the declarations in any folder.
+pub fn declared_in(folder: &Path, sources: &[Source]) -> Result<Vec<Choice>, String> {
     #[derive(Deserialize)]
     struct Exercise {
         id: String,
@@ -32,7 +37,7 @@ pub fn choices(solution: &Path, sources: &[Source]) -> Result<Vec<Choice>, Strin
         mistakes: Vec<Mistake>,
     }
     let mut choices = Vec::new();
-    for path in files::sorted_entries(&solution.join("exercises"))? {
+    for path in files::sorted_entries(folder)? {
         if path.extension().is_none_or(|extension| extension != "toml") {
             continue;
         }
