@@ -9,6 +9,7 @@
 //!   partition rather than lost, with a bounded buffer.
 //! - *A crash* kills a process, not its machine: peers get a reset (or what was sent, then the end), and files
 //!   keep what was synced ([`Disk`]).
+//!   The host may also lose its disk, or come back at another address.
 //! - *A pause* stops a process while its kernel goes on: connections are still accepted, bytes pile up.
 //! - *Clocks* differ by whole jumps; they don't drift. A clock that is set back does not prolong the sleep that a
 //!   process is in: how long that takes was decided before.
@@ -38,10 +39,15 @@ use net::{Address, Event, Net};
 pub struct HostId(pub usize);
 
 impl HostId {
-    /// The address that this host has in every world, so that a file can name a host before it is added.
+    /// The first address of this host in every world, so that a file can name a host before it is added.
     pub fn ip(self) -> String {
+        self.ip_after(0)
+    }
+
+    /// The host's address after so many [`Fault::ChangeAddress`].
+    fn ip_after(self, moves: u8) -> String {
         let number = self.0 + 1;
-        format!("10.0.{}.{}", number >> 8, number & 255)
+        format!("10.{moves}.{}.{}", number >> 8, number & 255)
     }
 }
 
@@ -108,6 +114,7 @@ struct Slot {
     skew: i64,
     paused: bool,
     restarts: u32,
+    disks_lost: u32,
     /// When it died last.
     died_at: Option<Millis>,
     /// What its kernel holds for it while it is paused.
@@ -153,7 +160,7 @@ impl<'t> World<'t> {
         if let Some(trace) = self.net.trace.as_deref_mut() {
             trace.host(name);
         }
-        self.net.addresses.push(Address { name: name.into(), ip: id.ip(), ports: ports.to_vec() });
+        self.net.addresses.push(Address { name: name.into(), ip: id.ip(), moves: 0, ports: ports.to_vec() });
         self.net.wires.add_host();
         let rng = self.net.rng.fork();
         self.slots.push(Slot {
@@ -164,6 +171,7 @@ impl<'t> World<'t> {
             skew: i64::try_from(self.net.profile.epoch.0).unwrap_or(i64::MAX),
             paused: false,
             restarts: 0,
+            disks_lost: 0,
             died_at: None,
             held: Vec::new(),
             choked: Vec::new(),
@@ -307,6 +315,11 @@ impl<'t> World<'t> {
         self.slots[id.0].restarts
     }
 
+    /// How often a host has lost its disk.
+    pub fn disks_lost(&self, id: HostId) -> u32 {
+        self.slots[id.0].disks_lost
+    }
+
     /// When the process on a host last crashed.
     pub fn died_at(&self, id: HostId) -> Option<Millis> {
         self.slots[id.0].died_at
@@ -315,6 +328,11 @@ impl<'t> World<'t> {
     /// A host's address, by which others can connect to it as well as by its name.
     pub fn ip(&self, id: HostId) -> &str {
         &self.net.addresses[id.0].ip
+    }
+
+    /// The host that has this IP address, or had it before a [`Fault::ChangeAddress`].
+    pub fn host_at(&self, ip: &str) -> Option<HostId> {
+        self.net.host_at(ip).map(|(host, _)| HostId(host))
     }
 
     /// True while the process runs, but stands still.

@@ -22,12 +22,20 @@ pub enum Fault {
     Resume(HostId),
     /// The process dies with all that was only in memory. Peers see a reset.
     Kill(HostId),
+    /// The process dies, if it is running, and the host loses all its files.
+    LoseDisk(HostId),
+    /// The process dies, if it is running, and the host gets a new IP address. It keeps its name and its files.
+    /// Nobody answers at the old address.
+    ChangeAddress(HostId),
     /// It starts again from its disk.
     Restart(HostId),
     /// The connections between two hosts break at once: each side hears of a reset, and what was on its way is lost.
     Reset(HostId, HostId),
     /// What goes between two hosts, in either direction, takes so long from now on.
     Slow(HostId, HostId, Millis),
+    /// On one of the open connections between two hosts, chosen at random, what the first host sends takes so
+    /// much longer from now on. What it sends later on another connection can arrive first.
+    Lag(HostId, HostId, Millis),
     /// What goes between two hosts takes as long as usual again.
     Fast(HostId, HostId),
     /// The host's clock jumps by so many milliseconds, forward or backward.
@@ -39,9 +47,11 @@ impl Fault {
     pub fn repair(self) -> Option<Fault> {
         match self {
             Fault::Cut(one, other) | Fault::CutOneWay(one, other) => Some(Fault::Heal(one, other)),
-            Fault::Slow(one, other, _) => Some(Fault::Fast(one, other)),
+            Fault::Slow(one, other, _) | Fault::Lag(one, other, _) => Some(Fault::Fast(one, other)),
             Fault::Pause(host) => Some(Fault::Resume(host)),
-            Fault::Kill(host) => Some(Fault::Restart(host)),
+            Fault::Kill(host) | Fault::LoseDisk(host) | Fault::ChangeAddress(host) => {
+                Some(Fault::Restart(host))
+            }
             Fault::Reset(..) | Fault::Jump(..) => None,
             Fault::Heal(..) | Fault::Fast(..) | Fault::Resume(_) | Fault::Restart(_) => None,
         }

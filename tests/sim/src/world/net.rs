@@ -13,7 +13,7 @@ use core_types::{Endpoint, Millis, Rng};
 
 use super::host::Conn;
 use super::wires::Wires;
-use super::{Fault, Profile};
+use super::{Fault, HostId, Profile};
 use crate::Trace;
 use crate::resp::RespLabeler;
 
@@ -53,6 +53,8 @@ pub(super) enum Item {
 pub(super) struct Stream {
     pub(super) items: VecDeque<(Millis, Item)>,
     last_arrival: Millis,
+    /// Added to the latency of everything that is written: see [`Fault::Lag`].
+    lag: Millis,
     /// An [`Event::Deliver`] for the head is in the queue.
     pub(super) scheduled: bool,
     /// Bytes in `items`.
@@ -72,6 +74,8 @@ pub(super) struct Stream {
 pub(super) struct Link {
     /// The hosts at both ends: the one that connected, the one that accepted.
     pub(super) hosts: [usize; 2],
+    /// Which of its addresses each host uses, as a value of [`Address::moves`].
+    moves: [u8; 2],
     /// True while the host at that end regards it as its own.
     pub(super) open: [bool; 2],
     /// The host that connected still waits for an answer.
@@ -87,10 +91,20 @@ pub(super) struct Link {
     message: Option<u64>,
 }
 
+impl Link {
+    /// Is this a fully open connection between the two hosts, whichever of them opened it?
+    fn joins(&self, a: usize, b: usize) -> bool {
+        let between = self.hosts == [a, b] || self.hosts == [b, a];
+        between && self.open == [true, true] && self.accepted && !self.connecting
+    }
+}
+
 /// Where a host can be found.
 pub(super) struct Address {
     pub(super) name: String,
     pub(super) ip: String,
+    /// How often the IP address has changed.
+    pub(super) moves: u8,
     pub(super) ports: Vec<u16>,
 }
 
@@ -146,12 +160,22 @@ impl<'t> Net<'t> {
         self.wires.latency(&mut self.rng, from, to)
     }
 
+    /// The host that has or had this IP address, and which of its addresses that is.
+    pub(super) fn host_at(&self, ip: &str) -> Option<(usize, u8)> {
+        self.addresses.iter().enumerate().find_map(|(host, address)| {
+            let former = || (0..address.moves).find(|moves| HostId(host).ip_after(*moves) == ip);
+            Some((host, if address.ip == ip { address.moves } else { former()? }))
+        })
+    }
+
     pub(super) fn connect(&mut self, from: usize, to: &Endpoint) -> Conn {
-        let found =
-            self.addresses.iter().position(|address| address.name == to.host || address.ip == to.host);
+        let named = self.addresses.iter().position(|address| address.name == to.host);
+        let target = named.map(|host| (host, self.addresses[host].moves)).or_else(|| self.host_at(&to.host));
+        let found = target.map(|(host, _)| host);
         let link = self.links.len() as u32;
         self.links.push(Link {
             hosts: [from, found.unwrap_or(from)],
+            moves: [self.addresses[from].moves, target.map_or(0, |(_, moves)| moves)],
             open: [true, false],
             connecting: true,
             accepted: false,
@@ -177,13 +201,14 @@ impl<'t> Net<'t> {
 
     /// A connection attempt arrives. `alive` tells whether the target's process runs.
     pub(super) fn syn(&mut self, link: u32, attempt: u32, alive: bool) {
-        let Link { hosts: [from, to], open: [open, _], port, started, .. } = self.links[link as usize];
+        let Link { hosts: [from, to], moves, open: [open, _], port, started, .. } = self.links[link as usize];
         if !open {
             self.refuse_message(link, "given up");
             return;
         }
         let latency = self.latency(to, from);
-        if self.blocked.contains(&(from, to)) || self.blocked.contains(&(to, from)) {
+        let has_moved = moves[1] != self.addresses[to].moves;
+        if has_moved || self.blocked.contains(&(from, to)) || self.blocked.contains(&(to, from)) {
             // Nobody answers. TCP tries again after 1, 2, 4, … seconds until it gives up.
             let again = self.now + Millis(1000 << attempt.min(8));
             let give_up = started + self.profile.connect_timeout;
@@ -266,7 +291,7 @@ impl<'t> Net<'t> {
         let size = if let Item::Bytes(bytes) = &item { bytes.len() } else { 0 };
         let departure = self.wires.departure(self.now, hosts[end], size);
         let stream = &mut self.links[link as usize].streams[end];
-        let arrival = stream.last_arrival.max(departure + latency);
+        let arrival = stream.last_arrival.max(departure + latency + stream.lag);
         stream.last_arrival = arrival;
         stream.items.push_back((arrival, item));
         self.schedule(link, end);
@@ -380,10 +405,8 @@ impl<'t> Net<'t> {
     /// The connections between two hosts break, with what was on its way.
     pub(super) fn reset_between(&mut self, a: usize, b: usize) {
         for link in 0..self.links.len() as u32 {
-            let Link { hosts, open, accepted, connecting, .. } = &self.links[link as usize];
-            let between = *hosts == [a, b] || *hosts == [b, a];
             // One that is not quite open yet is left alone: its first word would be lost on somebody who waits for it.
-            if !between || *open != [true, true] || !*accepted || *connecting {
+            if !self.links[link as usize].joins(a, b) {
                 continue;
             }
             for end in 0..2 {
@@ -392,6 +415,22 @@ impl<'t> Net<'t> {
                 self.push(link, end, Item::End { reset: true });
             }
         }
+    }
+
+    /// Delays what `from` writes on one of its open connections with `to`. Returns that connection's port.
+    pub(super) fn lag_one(&mut self, from: usize, to: usize, lag: Millis) -> Option<u16> {
+        let mut open: Vec<&mut Link> = self.links.iter_mut().filter(|link| link.joins(from, to)).collect();
+        let chosen = self.rng.below(open.len().max(1) as u64) as usize;
+        let link = open.get_mut(chosen)?;
+        link.streams[usize::from(link.hosts[1] == from)].lag = lag;
+        Some(link.port)
+    }
+
+    /// Ends the lag of all connections whose two hosts are `chosen`. Bytes in flight keep their arrival time.
+    pub(super) fn end_lag(&mut self, chosen: impl Fn([usize; 2]) -> bool) {
+        let streams =
+            self.links.iter_mut().filter(|link| chosen(link.hosts)).flat_map(|link| &mut link.streams);
+        streams.for_each(|stream| stream.lag = Millis::ZERO);
     }
 
     /// Traffic from one host to another is cut, or flows again.
@@ -419,7 +458,7 @@ impl<'t> Net<'t> {
     pub(super) fn address(&self, conn: Conn, end: usize) -> String {
         let link = &self.links[conn.link as usize];
         let port = if end == 0 { link.local_port } else { link.port };
-        format!("{}:{port}", self.addresses[link.hosts[end]].ip)
+        format!("{}:{port}", HostId(link.hosts[end]).ip_after(link.moves[end]))
     }
 
     fn record_write(&mut self, conn: Conn, start: u64, bytes: &[u8]) {

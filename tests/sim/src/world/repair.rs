@@ -3,7 +3,7 @@
 use core_types::{Broken, Millis};
 
 use super::net::Event;
-use super::{Conn, Fault, HostId, World};
+use super::{Conn, Disk, Fault, HostId, World};
 use crate::trace::Kind;
 
 impl World<'_> {
@@ -23,6 +23,7 @@ impl World<'_> {
             self.record_fault("all links are fast again".into());
             self.net.wires.make_usual();
         }
+        self.net.end_lag(|_| true);
         for id in self.hosts() {
             if self.slots[id.0].paused {
                 self.inflict(Fault::Resume(id))?;
@@ -70,6 +71,20 @@ impl World<'_> {
                 }
             }
             Fault::Kill(id) => self.kill(id),
+            Fault::LoseDisk(id) => {
+                self.kill(id);
+                self.record_fault(format!("{} loses its disk", self.name(id)));
+                let slot = &mut self.slots[id.0];
+                slot.disk = Disk::default();
+                slot.disks_lost += 1;
+            }
+            Fault::ChangeAddress(id) => {
+                self.kill(id);
+                let address = &mut self.net.addresses[id.0];
+                address.moves = address.moves.wrapping_add(1);
+                address.ip = id.ip_after(address.moves);
+                self.record_fault(format!("{} gets the address {}", self.name(id), self.ip(id)));
+            }
             Fault::Restart(id) => {
                 if self.slots[id.0].host.is_none() {
                     let (at, name) = (self.net.now, &self.net.addresses[id.0].name);
@@ -88,10 +103,19 @@ impl World<'_> {
                 let latency = (Millis(latency.0 / 2), latency);
                 self.set_latency(a, b, latency);
             }
+            Fault::Lag(from, to, lag) => {
+                if let Some(port) = self.net.lag_one(from.0, to.0, lag) {
+                    let (from, to) = (self.name(from), self.name(to));
+                    self.record_fault(format!(
+                        "lag, {lag}: {from} to {to}, on one connection to port {port}"
+                    ));
+                }
+            }
             Fault::Fast(a, b) => {
                 self.record_fault(format!("fast again: {} and {}", self.name(a), self.name(b)));
                 self.net.wires.set_latency(a.0, b.0, None);
                 self.net.wires.set_latency(b.0, a.0, None);
+                self.net.end_lag(|hosts| hosts == [a.0, b.0] || hosts == [b.0, a.0]);
             }
             Fault::Jump(id, by) => {
                 self.record_fault(format!("the clock of {} jumps by {by}ms", self.name(id)));

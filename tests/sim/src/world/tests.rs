@@ -298,6 +298,59 @@ fn a_slow_link_is_slow_until_it_is_fast_again() {
 }
 
 #[test]
+fn lag_delays_one_connection_and_not_the_other() {
+    let mut world = World::new(1, Profile::calm(), None);
+    let source = world.add("source", &[PORT], Source::new);
+    let sink = world.add("sink", &[PORT], |_| Sink::default());
+    world.start_all().expect("no rule is broken");
+    let call_back = |sink: &mut Sink, io: &mut Io<'_, '_>| {
+        let conn = io.connect(&Endpoint::new("source", PORT));
+        sink.conns.push((conn, 0));
+        Conn { end: 1, ..conn }
+    };
+    let second = world.act(sink, call_back).expect("no rule is broken").expect("up");
+    world.run_until(Millis(5)).expect("no rule is broken");
+    // The source opens its own connection later, so the lag falls on this one.
+    world.inflict(Fault::Lag(source, sink, Millis(500))).expect("no rule is broken");
+    world.act(source, |_: &mut Source, io| io.write(second, &[0])).expect("no rule is broken");
+    let arrived = |world: &World<'_>| world.get::<Sink>(sink).map(|sink| sink.conns[0].1);
+    world.run_until(Millis(500)).expect("no rule is broken");
+    assert!(arrived(&world) == Some(0) && received(&world, sink) > 0, "later bytes have overtaken it");
+    world.inflict(Fault::Fast(sink, source)).expect("no rule is broken");
+    world.act(source, |_: &mut Source, io| io.write(second, &[1])).expect("no rule is broken");
+    world.run_until(Millis(510)).expect("no rule is broken");
+    assert_eq!(arrived(&world), Some(2));
+}
+
+#[test]
+fn a_host_at_a_new_address_is_found_by_name_and_not_at_the_old_address() {
+    let (mut world, source, sink) = pair(1, Profile::calm(), None);
+    let mut plan = FaultPlan::none();
+    plan.during((Millis(1), Millis(2)), Fault::ChangeAddress(sink));
+    world.plan(&plan);
+    world.run_until(Millis(100)).expect("no rule is broken");
+    assert!(received(&world, sink) > 0);
+    assert_ne!(world.ip(sink), sink.ip());
+    assert_eq!([world.host_at(world.ip(sink)), world.host_at(&sink.ip())], [Some(sink); 2]);
+    let old = Endpoint::new(sink.ip(), PORT);
+    world.act(source, |_: &mut Source, io| io.connect(&old)).expect("no rule is broken");
+    world.run_for(Millis::from_secs(121)).expect("no rule is broken");
+    assert_eq!(world.get::<Source>(source).expect("up").refused, ["Connection timed out"]);
+}
+
+#[test]
+fn a_lost_disk_takes_synced_files_with_it() {
+    let (mut world, _, sink) = pair(1, Profile::calm(), None);
+    let save = |_: &mut Sink, io: &mut Io<'_, '_>| {
+        io.disk().write("file", b"data");
+        io.disk().sync("file");
+    };
+    world.act(sink, save).expect("no rule is broken");
+    world.inflict(Fault::LoseDisk(sink)).expect("no rule is broken");
+    assert_eq!((world.is_up(sink), world.disk(sink).size(), world.disks_lost(sink)), (false, 0, 1));
+}
+
+#[test]
 fn an_uplink_is_shared_by_all_connections_of_its_host() {
     let mut world = World::new(1, Profile::calm(), None);
     let one = world.add("source", &[], Source::new);
