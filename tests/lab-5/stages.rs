@@ -66,9 +66,14 @@ fn failovers(trace: &mut Trace) -> Result<(), Broken> {
         step(trace, &mut f, at, none, &timing);
     }
     let mut f = begin(trace, "5. the chosen replica does not become a master", 40_000, false);
-    for (at, facts) in
-        [(40_100, elected), (40_200, chosen), (44_000, connected), (49_000, connected), (49_001, connected)]
-    {
+    for (at, facts) in [
+        (40_100, elected),
+        (40_200, chosen),
+        (44_000, connected),
+        (47_000, connected),
+        (49_000, connected),
+        (49_001, connected),
+    ] {
         step(trace, &mut f, at, facts, &timing);
     }
     let mut f = begin(trace, "6. the other replicas take too long", 50_000, false);

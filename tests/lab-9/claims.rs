@@ -17,12 +17,23 @@ fn show_owners(owners: Owners<'_>) -> String {
 fn show_claim(trace: &mut Trace, owners: Owners<'_>, by: char, epoch: u64, claimed: &[u16], moving: &[u16]) {
     let set = slot_set(claimed.iter().copied());
     let importing = |slot: Slot| moving.contains(&slot.number());
-    let taken = won(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot), importing);
+    let mut taken = won(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot), importing);
+    taken.sort_unstable();
     let text = format!("owners {}; {by} claims {} in epoch {epoch}", show_owners(owners), list(claimed));
     let moves = if moving.is_empty() { String::new() } else { format!(" (we import {})", list(moving)) };
     trace.call(format!("{text}{moves}"), format!("wins {}", list(taken)));
-    let update = behind(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot));
-    trace.call(text, update.map_or("no update".into(), |owner| format!("UPDATE about {}", letter(&owner))));
+    let newer = owners
+        .iter()
+        .filter(|(number, owner, held)| claimed.contains(number) && *owner != by && *held > epoch);
+    let newer: BTreeSet<char> = newer.map(|&(_, owner, _)| owner).collect();
+    let update = match behind(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot)).as_ref().map(letter)
+    {
+        None => "no update".into(),
+        // All correct answers get the same line.
+        Some(owner) if newer.contains(&owner) => format!("UPDATE about {}", list(newer).replace(' ', " or ")),
+        Some(owner) => format!("UPDATE about {owner}"),
+    };
+    trace.call(text, update);
 }
 
 fn show_loss(trace: &mut Trace, loss: Loss, may_migrate: bool) {

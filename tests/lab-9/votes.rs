@@ -1,6 +1,6 @@
 // 9.3: the vote rule.
 
-/// A request and all that the voter looks at, in the order of the rule.
+/// A request and all that the voter looks at.
 #[derive(Clone, Copy)]
 struct Case {
     has_voice: bool,
@@ -32,17 +32,44 @@ const GOOD: Case = Case {
 
 fn show_refusal(refusal: Refusal) -> String {
     match refusal {
-        Refusal::NoVoice => "no: it has no vote".into(),
-        Refusal::OldEpoch { asked, current } => format!("no: epoch {asked} is older than {current}"),
-        Refusal::AlreadyVoted(epoch) => format!("no: already voted in epoch {epoch}"),
-        Refusal::IsMaster => "no: it is a master".into(),
-        Refusal::MasterUnknown => "no: its master is unknown".into(),
-        Refusal::MasterIsUp => "no: its master is up".into(),
-        Refusal::TooSoon { wait } => format!("no: {wait} too early"),
+        Refusal::NoVoice => "it has no vote".into(),
+        Refusal::OldEpoch { asked, current } => format!("epoch {asked} is older than {current}"),
+        Refusal::AlreadyVoted(epoch) => format!("already voted in epoch {epoch}"),
+        Refusal::IsMaster => "it is a master".into(),
+        Refusal::MasterUnknown => "its master is unknown".into(),
+        Refusal::MasterIsUp => "its master is up".into(),
+        Refusal::TooSoon { wait } => format!("{wait} too early"),
         Refusal::OldSlots { slot, held, asked } => {
-            format!("no: slot {slot} is @{held} here, asked @{asked}")
+            format!("slot {slot} is @{held} here, asked @{asked}")
         }
     }
+}
+
+/// Every refusal that is true of this case. An answer may give any of them.
+fn true_refusals(case: &Case) -> Vec<Refusal> {
+    let [asked, current, voted, config] = [case.asked, case.current, case.voted, case.config].map(Epoch);
+    let (is_up, wait) = match case.asker {
+        Asker::Replica { master_failed, voted_at } => {
+            (!master_failed, voted_at.map(|at| (at + Millis(2 * case.timeout)).since(NOW)))
+        }
+        _ => (false, None),
+    };
+    let newer_owner = |number: u16| {
+        let held = Epoch(case.owners[usize::from(number) - 1]?);
+        (held > config).then_some(Refusal::OldSlots { slot: slot(number), held, asked: config })
+    };
+    let refusals = [
+        (!case.has_voice).then_some(Refusal::NoVoice),
+        (asked < current).then_some(Refusal::OldEpoch { asked, current }),
+        (voted >= asked).then_some(Refusal::AlreadyVoted(voted)),
+        (case.asker == Asker::Master).then_some(Refusal::IsMaster),
+        (case.asker == Asker::OfUnknown).then_some(Refusal::MasterUnknown),
+        (is_up && !case.forced).then_some(Refusal::MasterIsUp),
+        wait.filter(|wait| *wait > Millis::ZERO).map(|wait| Refusal::TooSoon { wait }),
+        newer_owner(1),
+        newer_owner(2),
+    ];
+    refusals.into_iter().flatten().collect()
 }
 
 fn ask_for_vote(trace: &mut Trace, case: &Case) {
@@ -64,9 +91,14 @@ fn ask_for_vote(trace: &mut Trace, case: &Case) {
         2 => case.owners[1].map(Epoch),
         _ => Some(Epoch(99)),
     };
+    let refusals = true_refusals(case);
     let verdict = match answer(NOW, &voter, case.asker, &request, owner) {
         Answer::Grant(epoch) => format!("the vote of epoch {epoch}"),
-        Answer::Refuse(refusal) => show_refusal(refusal),
+        // All correct answers get the same line.
+        Answer::Refuse(refusal) if refusals.contains(&refusal) => {
+            format!("no: {}", refusals.into_iter().map(show_refusal).collect::<Vec<_>>().join(", or "))
+        }
+        Answer::Refuse(refusal) => format!("no: {}", show_refusal(refusal)),
     };
     let mut text = match case.asker {
         Asker::Master => "a master asks".to_string(),
@@ -104,7 +136,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     let cases = [
         GOOD,
         Case { has_voice: false, ..GOOD },
-        Case { asked: 7, ..GOOD },
+        Case { asked: 7, voted: 6, ..GOOD },
         Case { voted: 8, asker: voted(10), ..GOOD },
         Case { voted: 8, ..GOOD },
         Case { asker: up, ..GOOD },
@@ -122,7 +154,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
         Case { owners: [None, None], config: 0, ..GOOD },
         Case { voted: 3, ..GOOD },
         Case { owners: [Some(5), Some(5)], forced: true, ..GOOD },
-        // Several reasons: the first counts.
+        // Several reasons: any of them will do.
         Case { has_voice: false, asked: 7, voted: 8, ..GOOD },
         Case { asked: 7, voted: 8, asker: up, ..GOOD },
         Case { voted: 8, asker: up, ..GOOD },

@@ -14,7 +14,7 @@ pub struct Catalog {
     pub exercises: Vec<Exercise>,
     /// The design tasks of the labs that have one.
     pub tasks: Vec<Exercise>,
-    /// The labs that the shortest way through the book leaves out.
+    /// The labs that the main path through the book leaves out.
     pub detours: Vec<u32>,
     /// The files they were read from.
     pub files: Vec<PathBuf>,

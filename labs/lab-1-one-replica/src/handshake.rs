@@ -9,9 +9,7 @@
 //! replica → master   PSYNC ? -1
 //! ```
 //!
-//! The replica sends each command when the previous one has been answered. Only two answers can end the
-//! attempt: the one to `PING` (is this a Redis server, and will it talk to us?) and the one to `AUTH`. A master
-//! that does not understand a `REPLCONF` is merely old.
+//! The replica sends each command when the previous one has been answered.
 
 use core_types::{ArgsBuf, Millis, Offset, ReplId};
 
@@ -126,16 +124,12 @@ pub fn command(step: Step, config: &LinkConfig) -> ArgsBuf {
     ArgsBuf::from_parts(parts)
 }
 
-/// Decides what the replica does when `reply`, a line without its line end, has answered the command of `step`.
+/// Decides what the replica does when `reply` has answered the command of `step`. The chapter has the rules,
+/// under "The handshake".
 ///
-/// The commands follow in the order of [`Step`]. Leave out `AUTH` if there is no password, and
-/// `REPLCONF ip-address` if there is no address to announce. The replies:
-///
-/// - to `PING`: continue if it begins with `+`, or with one of three errors that only say "log in first" or "you may
-///   not run this command": `-NOAUTH`, `-NOPERM` and `-ERR operation not permitted`. Otherwise give up.
-/// - to `AUTH`: give up if it begins with `-`.
-/// - to a `REPLCONF`: continue, even after an error.
-/// - to `PSYNC`: synchronise, whatever it says.
+/// `reply` is a line without its line end, and may be anything, even empty. Only its beginning matters: an
+/// error begins with `-`, and more text may follow its code. The reply to `PSYNC` is not judged here:
+/// [`parse_psync_reply`] reads it.
 pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
     // <exercise 1.1>
     todo!("lab 1.1: The handshake")

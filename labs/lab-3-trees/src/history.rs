@@ -54,20 +54,20 @@ pub enum Past {
 }
 // ANCHOR_END: past
 
-/// The history of a node that is promoted at `offset`, and takes the replication ID `new`.
+/// The history of a node that is promoted at `offset`. `history` is what it had until now, with or without a
+/// secondary ID, and `new` is a replication ID that no node has used.
 ///
-/// Its data up to `offset` are also known by the ID that it had until now. It forgets any older ID.
+/// The chapter has the rules, under "The secondary replication ID".
 pub fn promoted(history: History, offset: Offset, new: ReplId) -> History {
     // <exercise 3.6 promoted>
     todo!("lab 3.6: A second name")
     // </exercise>
 }
 
-/// The history of a replica at `offset` that has been answered `+CONTINUE`, with the replication ID `told`, or without
-/// one.
+/// The history of a replica at `offset` that has been answered `+CONTINUE`. `told` is the replication ID in
+/// that answer; an old master names none.
 ///
-/// `None`: nothing changes, because the replica has this ID already, or because the answer named none. `Some`: it takes
-/// over the new ID. Its own replicas will be disconnected, and will come back and ask by the ID that they know.
+/// Returns `None` if the history stays as it is. After `Some`, the node disconnects its own replicas.
 pub fn continued(history: History, offset: Offset, told: Option<ReplId>) -> Option<History> {
     // <exercise 3.6 continued>
     todo!("lab 3.6: A second name")

@@ -43,21 +43,21 @@ impl Relay {
         Relay::default()
     }
 
-    /// This node has processed `bytes` of its master's stream: one complete command, or several. Appends to `out` what
-    /// it sends on now, to its replicas and into its own backlog.
+    /// This node has processed `bytes` of its master's stream: one complete command, or several. Appends to
+    /// `out` what it sends on now, to its replicas and into its own backlog. The chapter has the rules, under
+    /// "The relay".
     ///
-    /// `open_transaction` means that a `MULTI` is still open after these bytes. Its commands are queued and not
-    /// applied, and a replica below must never be ahead of this node. So buffer the bytes, and send them on when the
-    /// transaction is complete. If there are other commands before the `MULTI`, buffer these, too: they only arrive a
-    /// little later.
+    /// `open_transaction` means that a `MULTI` is still open after these bytes. Do not parse them: other
+    /// commands in the same call count as part of that transaction. `out` may already contain bytes, which
+    /// stay.
     pub fn applied(&mut self, bytes: &[u8], open_transaction: bool, out: &mut BytesMut) {
         // <exercise 3.5 applied>
         todo!("lab 3.5: The relay")
         // </exercise>
     }
 
-    /// The link to the master is broken. An open transaction was never applied, and the master will send it again from
-    /// its beginning.
+    /// The link to the master is broken. The next call of [`applied`](Relay::applied) has bytes of a new
+    /// link.
     pub fn reset(&mut self) {
         // <exercise 3.5 reset>
         todo!("lab 3.5: The relay")

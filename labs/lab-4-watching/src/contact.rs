@@ -49,18 +49,17 @@ impl Contact {
         self.connected_at = None;
     }
 
-    /// A `PING` was sent at `now`. Updates `pinged_at` and `unanswered_since`, as described at these fields.
+    /// A `PING` was sent at `now`. Earlier ones may still be waiting for a valid reply.
     pub fn pinged(&mut self, now: Millis) {
         // <exercise 4.2 pinged>
         todo!("lab 4.2: What proves life")
         // </exercise>
     }
 
-    /// A reply to a `PING` came at `now`.
+    /// A reply to a `PING` came at `now`. The chapter says what a reply proves, under "What proves life".
     ///
-    /// Every reply updates `heard_at`. Only a valid one updates `alive_at`, and it answers all `PING`s sent so far. Valid are
-    /// the simple string `PONG`, and errors with the code `LOADING` or `MASTERDOWN`. The code of an error is the text before
-    /// its first space.
+    /// `reply` may be any frame. `PONG` counts only as a simple string with exactly that text. An error is
+    /// known by its code, which is the text before its first space.
     pub fn answered(&mut self, now: Millis, reply: &Frame) {
         // <exercise 4.2 answered>
         todo!("lab 4.2: What proves life")

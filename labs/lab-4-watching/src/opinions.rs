@@ -31,7 +31,7 @@ impl Opinions {
         Opinions::default()
     }
 
-    /// The sentinel `who` has answered whether it considers the master down. Only its newest answer counts.
+    /// The sentinel `who` has answered whether it considers the master down. It may have answered before.
     pub fn heard(&mut self, now: Millis, who: RunId, down: bool) {
         // <exercise 4.7 heard>
         todo!("lab 4.7: Objectively down")
@@ -53,8 +53,8 @@ impl Opinions {
         self.by.get(who).is_some_and(|opinion| opinion.down)
     }
 
-    /// How many other sentinels consider the master down at `now`. An answer older than [`OPINION_LIFE`] times
-    /// [`Periods::ask`] does not count; at exactly that age it still does.
+    /// How many other sentinels consider the master down at `now`. An opinion that is exactly as old as its
+    /// life (see [`OPINION_LIFE`]) still counts.
     pub fn down(&self, now: Millis, periods: &Periods) -> usize {
         // <exercise 4.7 down>
         todo!("lab 4.7: Objectively down")
@@ -62,10 +62,10 @@ impl Opinions {
     }
 }
 
-/// Is this instance objectively down: do enough sentinels agree?
+/// Is this instance objectively down? The chapter has the rule, under "Objectively down".
 ///
-/// `own` is true if this sentinel itself considers the instance down, and `others` is the number of other sentinels that do.
-/// The `quorum` counts all of them, this one included.
+/// `own` is true if this sentinel itself considers the instance down, and `others` is the number of other
+/// sentinels that do.
 pub fn objectively_down(kind: Kind, own: bool, others: usize, quorum: usize) -> bool {
     // <exercise 4.7 objectively_down>
     todo!("lab 4.7: Objectively down")

@@ -5,16 +5,12 @@ use core_types::{Millis, Periods};
 use crate::contact::Contact;
 use crate::schedule::Kind;
 
-/// One sentinel's opinion: is this instance subjectively down?
+/// One sentinel's opinion: is this instance subjectively down? The chapter has the rules, under "Subjectively
+/// down".
 ///
-/// An instance of any kind is down when it has been silent for *longer* than `down_after`:
-///
-/// - If a `PING` is waiting for a valid reply, the instance has been silent since the oldest such `PING`, connected or not.
-/// - If none is waiting and there is no connection, it has been silent since its last valid reply.
-/// - If none is waiting and there is a connection, it is not silent.
-///
-/// A master is also down when it has reported the role of a replica for longer than `down_after` plus two
-/// [`Periods::info`]. `claims_replica_since` is when it began to. `None`: it does not.
+/// `claims_replica_since` is when the instance began to report the role of a replica; `None` if it does not.
+/// It may be set for an instance of any kind. An instance that has exactly reached a time limit is not down
+/// yet.
 pub fn subjectively_down(
     now: Millis,
     kind: Kind,

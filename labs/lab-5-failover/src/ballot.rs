@@ -47,12 +47,11 @@ impl VoteAnswer {
 }
 
 impl Ballot {
-    /// Answers a request for a vote.
+    /// Answers a request for a vote, and updates the ballot. The chapter has the rule, under "One vote an
+    /// epoch".
     ///
-    /// - An epoch that is greater than the current one becomes the current one, whatever happens to the vote.
-    /// - The candidate gets the vote if its epoch is the current one, and this sentinel has not yet voted in it.
-    ///   The first candidate that asks wins.
-    /// - The answer always names the last vote, whether it is new or old.
+    /// The request may be for any epoch: an old one, the current one or a new one. It may also be a
+    /// repetition, and then `voted` is false, because nothing has changed.
     pub fn request(&mut self, vote: Vote) -> VoteAnswer {
         // <exercise 5.1>
         todo!("lab 5.1: One vote an epoch")

@@ -23,19 +23,17 @@ pub fn crc16_by_hand(bytes: &[u8]) -> u16 {
 /// The characters around a hash tag in Redis Cluster. The operator of a proxy may choose others.
 pub const BRACES: [u8; 2] = *b"{}";
 
-/// The part of `key` that is hashed: the bytes between the first `open` and the first `close` after it.
+/// The part of `key` that is hashed. The chapter has the rule, under "Hash tags".
 ///
-/// If one of the two is missing, or if there is nothing between them, it is the whole key; no other pair is tried.
-/// `open` and `close` are [`BRACES`] in a cluster. A proxy's operator may choose other characters, or the same one
-/// twice.
+/// `open` and `close` are [`BRACES`] in a cluster. A proxy's operator may choose other characters, or the
+/// same one twice.
 pub fn hash_tag(key: &[u8], [open, close]: [u8; 2]) -> &[u8] {
     // <exercise 6.5 hash_tag>
     todo!("lab 6.5: A key's slot")
     // </exercise>
 }
 
-/// The slot of `key`: CRC16 of its [`hash_tag`] (between [`BRACES`]) modulo 16384. Every key has a slot, even the empty
-/// one.
+/// The slot of `key` in a cluster. Every key has a slot, even the empty one.
 ///
 /// Nodes call this for each command. So take the checksum from the crate, which has a table
 /// (`State::<XMODEM>::calculate`), and not from [`crc16_by_hand`].

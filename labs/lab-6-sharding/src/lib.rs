@@ -34,7 +34,12 @@
 //! - A command whose keys all live on one server is sent on whole, so that an `MSET` there stays atomic. Twemproxy
 //!   divides every `MGET` and `MSET`.
 //! - Failures of a server that is already ejected do not count ([`health`]). In Twemproxy they keep it out longer.
-//! - All of a server's name is hashed. Twemproxy cuts the names of points at 85 characters.
+//! - All of a server's name is hashed. Twemproxy cuts the names of points at 272 characters.
+//! - `-OOM`, `-LOADING` and `-BUSY` count as failures of a server, as in Twemproxy. `ha-proxy` passes such a
+//!   reply on; Twemproxy closes its connection to the server.
+//! - `ha-proxy` enforces `client_connections`, and takes at most 10,000 clients in all. It closes a client with
+//!   more than 1 GiB of unfinished command or of unread replies (the pool settings `client_query_buffer_limit`
+//!   and `client_output_buffer_limit`, in bytes).
 
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
 // generated code: `cargo workbook reset N.M` puts a body back.

@@ -97,8 +97,11 @@ impl Ring {
         &self.points
     }
 
-    /// The server that owns `hash`: the one with the first point at this position or after it. After the last point the
-    /// circle begins again. `None` if there are no points.
+    /// The server that owns `hash`, or `None` if there are no points. The chapter has the rule, under "Points
+    /// on a circle".
+    ///
+    /// A hash that is exactly on a point belongs to that point. Of several points at one position, the first
+    /// counts.
     pub fn owner(&self, hash: u32) -> Option<usize> {
         // <exercise 6.3>
         todo!("lab 6.3: Who owns a hash")

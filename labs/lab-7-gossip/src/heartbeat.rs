@@ -43,17 +43,12 @@ pub struct Due {
 }
 // ANCHOR_END: contact
 
-/// What to do about a member at this cron tick. `timeout` is the node timeout.
+/// What to do about a member at this cron tick. `timeout` is the node timeout. The chapter has the rules,
+/// under "Silence".
 ///
-/// - `ping`: the member's last answer is older than half the timeout. A member that still owes an answer is not pinged
-///   again, and a ping needs a connection.
-/// - `reconnect`: a ping has gone unanswered for more than half the timeout, and no packet has arrived for as long.
-///   Only a connection that is older than a whole timeout is replaced.
-/// - `suspect`: a ping has gone unanswered for more than the timeout, and no packet has arrived for as long, with or
-///   without a connection.
-///
-/// Exactly half a timeout, or exactly a whole one, is not yet *more*. Half of an odd timeout is rounded down. When a
-/// connection is replaced, `ping_sent` keeps the time of the first ping.
+/// More than one thing can be due at once. A limit is passed only when *more* than that time has gone by, and
+/// half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
+/// first ping.
 pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
     todo!("lab 7.2: Silence")

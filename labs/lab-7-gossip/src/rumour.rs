@@ -109,18 +109,11 @@ pub struct Belief {
 /// Another name for [`GossipEntry`].
 pub type Rumour = GossipEntry;
 
-/// What this node, at `now`, accepts from the entry `rumour`. `teller_votes`: the sender is a member, a master, and
-/// owns slots.
+/// What this node, at `now`, accepts from the entry `rumour`. `teller_votes`: the sender is a member, a
+/// master, and owns slots. The chapter has the rules, under "What gossip may change".
 ///
-/// The three results do not depend on each other:
-///
-/// - `report`: only voters report, and a node accepts no report about itself. An entry that calls the member well is a
-///   report, too.
-/// - `heard`: the sender's `pong_received`, if it is later than this node's. It is ignored if anything suggests that
-///   the member is down: the sender has flagged it, this node is waiting for its answer, or a master reports it. This
-///   node's own flag does not matter: if the member owes no answer, it has just answered, which will clear the flag. A
-///   time more than `AHEAD` in the future comes from a wrong clock, and is ignored as well.
-/// - `take_address`: this node has flagged the member, the sender has not, and the sender knows another address.
+/// The three results do not depend on each other. A time more than `AHEAD` in the future comes from a wrong
+/// clock, and is not accepted.
 pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: bool) -> Belief {
     // <exercise 7.5>
     todo!("lab 7.5: What to make of a rumour")

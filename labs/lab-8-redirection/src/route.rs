@@ -170,11 +170,10 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
     // </exercise>
 }
 
-/// The answer for a slot that is not moving: serve the command, or send the client to the slot's owner with `MOVED`.
+/// The answer for a slot that is not moving: [`Route::Serve`] or [`Route::Moved`]. The chapter has the rule,
+/// under "Serve, or say where".
 ///
-/// `READONLY` makes a difference only at a replica of the owner, and only for commands that do not write.
-///
-/// (The slot has an owner: [`refused`] comes first.)
+/// This node may be a master or a replica, of any master. The slot has an owner: [`refused`] comes first.
 pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // <exercise 8.2>
     todo!("lab 8.2: Serve, or say where")
@@ -183,15 +182,12 @@ pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
 
 /// The answer for a slot that is leaving this node, or arriving here. `None`: decide as [`at_rest`].
 ///
-/// The chapter says what the source and the target answer. These are the special cases:
+/// The chapter says what the source and the target answer, under "A slot on the move". These are the edge
+/// cases:
 ///
 /// - `view.moving.to` counts only if this node owns the slot. Otherwise it is left over from an earlier move.
-/// - After `ASKING`, the target serves a command with a single key even if it does not have the key: the source does
-///   not have it either, or it would not have sent the client.
-/// - If a command after `ASKING` names several keys, and the target lacks any of them, that key may still be at the
-///   source: `TryAgain`.
 /// - The source and the target serve `MIGRATE` in any case.
-/// - Call `held` only if the answer depends on it, and never for a slot that is not moving.
+/// - `held` looks the keys up, which takes time. Never call it for a slot that is not moving.
 pub fn on_the_move<N: Copy + Eq>(
     asked: &Asked,
     view: &View<N>,

@@ -6,13 +6,15 @@
 
 use core_types::{Epoch, NodeId, Slot, SlotSet};
 
-/// Which of the claimed slots change their owner, as this node sees it. `by` is the claimant and `epoch` its
-/// configuration epoch.
+/// Which of the claimed slots change their owner, as this node sees it: each once, in any order. `by` is the
+/// claimant and `epoch` its configuration epoch. The chapter has the rules for this file, under "Whose slot
+/// it is".
 ///
-/// `owner` tells a slot's owner with its configuration epoch. `None` means that the slot is free: it has no owner, or
-/// its owner no longer lists it. A claim wins free slots, and slots whose owner's epoch is smaller. It wins neither
-/// slots that the claimant already owns, nor slots that this node is importing: their keys are just arriving here, and
-/// `CLUSTER SETSLOT` will settle who owns them.
+/// `owner` tells a slot's owner with its configuration epoch; that may be the claimant itself. `None` means
+/// that the slot has no owner, or that its owner no longer lists it.
+///
+/// No claim wins a slot that this node is `importing`: its keys are just arriving here, and `CLUSTER SETSLOT`
+/// will settle who owns it.
 pub fn won(
     claimed: &SlotSet,
     by: NodeId,
@@ -25,9 +27,11 @@ pub fn won(
     // </exercise>
 }
 
-/// If the claim is out of date: the node about which the claimant should get an `UPDATE`. That is the owner of the
-/// first claimed slot that belongs to another node with a greater epoch. One answer is enough, because an update lists
-/// all slots of that owner, and the next heartbeat shows what else is out of date.
+/// If the claim is out of date: the node about which the claimant should get an `UPDATE`, which is never the
+/// claimant itself. The arguments are those of [`won`].
+///
+/// If there are several such nodes, return any one. An update lists all slots of that owner, and the next
+/// heartbeat shows what else is out of date.
 pub fn behind(
     claimed: &SlotSet,
     by: NodeId,
@@ -52,10 +56,10 @@ pub struct Loss {
 }
 // ANCHOR_END: loss
 
-/// Does this node become a replica of the claimant? Yes, if the claim has taken its last slot.
+/// Does this node become a replica of the claimant? `may_migrate` is `cluster-allow-replica-migration`.
 ///
-/// If replicas may not migrate (`cluster-allow-replica-migration no`), there is one more condition: the claimant claims
-/// only the slots that it has taken from this node. Then it has taken the old master's place, and has no other data.
+/// The node asks this after any claim, including one that has taken nothing from it, and even if it has no
+/// slots.
 pub fn follows(loss: &Loss, may_migrate: bool) -> bool {
     // <exercise 9.7 follows>
     todo!("lab 9.7: Whose slot it is")

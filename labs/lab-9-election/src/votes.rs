@@ -85,7 +85,7 @@ pub enum Refusal {
         /// The voter's current epoch.
         current: Epoch,
     },
-    /// The voter has voted in this epoch.
+    /// The voter has used up its vote. The epoch is its `last_vote_epoch`.
     AlreadyVoted(Epoch),
     /// The asker is a master.
     IsMaster,
@@ -100,7 +100,7 @@ pub enum Refusal {
     },
     /// The voter knows a newer owner of one of the slots.
     OldSlots {
-        /// The first such slot.
+        /// Any such slot.
         slot: Slot,
         /// Its owner's configuration epoch.
         held: Epoch,
@@ -130,18 +130,11 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// Does the voter vote for the asker? It refuses for the first of these reasons that applies:
+/// Does the voter vote for the asker? The chapter has its reasons to refuse, under "The vote". If several of
+/// them apply, return any one.
 ///
-/// 1. The voter is not a master with slots.
-/// 2. The request's epoch is smaller than the current one.
-/// 3. The voter has already voted in the current epoch.
-/// 4. The asker is a master, its master is unknown, or its master has not failed. A forced request overrides the last
-///    of these three, and nothing else in this list.
-/// 5. Less than two node timeouts ago, the voter voted for a replica of the same master.
-/// 6. A slot in the request has an owner whose configuration epoch is greater than `request.config_epoch`.
-///
-/// `owner_epoch` tells the configuration epoch of a slot's owner, as the voter knows it; `None` if the slot has no
-/// owner. (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`)
+/// `owner_epoch` tells the configuration epoch of a slot's owner, as the voter knows it; `None` if the slot
+/// has no owner. (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`)
 pub fn answer(
     now: Millis,
     voter: &Voter,

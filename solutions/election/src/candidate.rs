@@ -146,24 +146,20 @@ pub struct Candidate {
 // ANCHOR_END: candidate
 
 impl Candidate {
-    /// One step of the election: what is to be done, if anything. The first of these that applies decides:
+    /// One step of the election: returns the one thing that is to be done now, and updates the candidate. The
+    /// chapter has the course of an attempt, under "The candidate: counting a majority".
     ///
-    /// 1. There is no reason for an election: the replica has no master with slots, or that master has not failed, or
-    ///    the replica abstains. A manual failover that is [`Ready`](ByHand::Ready) overrides the last two. Return
-    ///    `None`, and keep the state as it is.
-    /// 2. Its data is too old, and no manual failover is ready: [`Reason::DataAge`].
-    /// 3. No election has been scheduled, or the last one was due more than [`retry_time`] ago: schedule a new one,
-    ///    `delay` from now and without votes. If a manual failover has begun, schedule it for now, with rank 0.
-    /// 4. It has not asked yet, its rank has grown, and no manual failover has begun: wait [`RANK_DELAY`] longer for
-    ///    each additional sibling that is ahead. (A smaller rank changes nothing.)
-    /// 5. It is too early to ask: [`Reason::Delay`].
-    /// 6. It was due to ask more than [`auth_timeout`] ago: [`Reason::Expired`].
-    /// 7. It has not asked yet: ask, in the epoch after the current one. The request is forced if a manual failover has
-    ///    begun.
-    /// 8. More than half of the voters have voted for it: it wins. Forget this election.
-    /// 9. Otherwise: [`Reason::Votes`].
+    /// - A replica that does not stand for election keeps its state as it is. The result is `None`, or
+    ///   [`Reason::DataAge`] if nothing but the age of its data prevents it.
+    /// - A call that schedules or postpones an election does not also ask, even if the time has come. An attempt
+    ///   that has expired before the replica could ask can still be postponed.
+    /// - The replica may ask at exactly `at`. An attempt is past [`auth_timeout`] or [`retry_time`] only when
+    ///   *more* than that time has gone by. `now.since(at)` is zero while `at` is in the future.
+    /// - After [`Act::Win`], nothing of the election is left in the candidate.
     ///
-    /// A manual failover that is [`Ready`](ByHand::Ready) has begun, too.
+    /// A manual failover is an operator's order. While there is one, in either state of [`ByHand`], a new
+    /// attempt has no delay and rank 0, no attempt is postponed, and the request is forced. Once it is
+    /// [`Ready`](ByHand::Ready), the replica stands for election whenever there is something to take over.
     pub fn step(&mut self, now: Millis, view: &View) -> Option<Act> {
         // <exercise 9.5 step>
         let (begun, ready) = (view.by_hand != ByHand::No, view.by_hand == ByHand::Ready);
@@ -204,9 +200,11 @@ impl Candidate {
         // </exercise>
     }
 
-    /// A vote has arrived (`FAILOVER_AUTH_ACK`), in a packet whose current epoch is `epoch`. Does it count? Yes, if the
-    /// replica has asked, the voter is a master with slots (`has_voice`), `epoch` is not smaller than that of the
-    /// election, and this voter has not been counted before.
+    /// A vote has arrived (`FAILOVER_AUTH_ACK`). Notes it if it counts for the election in which the replica
+    /// has asked, and returns whether it does. Only [`step`](Candidate::step) looks at the time.
+    ///
+    /// `has_voice`: the voter is a master with slots. `epoch` is the voter's current epoch, which may have
+    /// grown since it voted. A vote may arrive at any moment, and more than once.
     pub fn hear_vote(&mut self, voter: NodeId, has_voice: bool, epoch: Epoch) -> bool {
         // <exercise 9.5 hear_vote>
         has_voice && self.asked.is_some_and(|asked| epoch >= asked) && self.votes.insert(voter)

@@ -11,8 +11,9 @@ use solution_9::manual::{Manual, Way};
 use solution_9::rank::{RANDOM_DELAY, delay, rank};
 use solution_9::votes::{Asker, Request, Step, Voter, answer, steps};
 
+mod other_answers;
+
 /// The ground on which the exercises are tried.
-#[expect(dead_code, reason = "of the whole suite only its elections are of use here")]
 mod ground {
     use solution_9 as lab;
     include!("../../../tests/lab-9/suite.rs");

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use core_types::{Epoch, RunId};
 
-/// Returns the number of votes that a leader needs: a majority of all `known` sentinels, or `quorum` if that is
-/// greater. `known` counts all sentinels that this one knows, dead or alive, and itself.
+/// Returns the number of votes that a leader needs. The chapter has the rule, under "Who leads".
+///
+/// `known` counts all sentinels that this one knows, dead or alive, and itself. `quorum` is the operator's
+/// setting, and may be any number from 1.
 pub fn votes_needed(known: usize, quorum: usize) -> usize {
     // <exercise 5.2 votes_needed>
     quorum.max(known / 2 + 1)
@@ -20,9 +22,8 @@ pub fn losses_survived(known: usize, quorum: usize) -> usize {
 
 /// Returns the candidate that the sentinel `me` votes for when it stands for election in `epoch`.
 ///
-/// `votes` has the last known vote of each other sentinel: the candidate, and the epoch. `me` votes for the candidate
-/// with the most votes in this epoch, on a tie for the one with the smallest run ID. If no other sentinel has voted in
-/// this epoch, `me` votes for itself.
+/// `votes` has the last known vote of each other sentinel: the candidate, and the epoch. It may be empty.
+/// Between equally good candidates, the smallest run ID wins, so that all sentinels choose the same one.
 pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
     // <exercise 5.2 favourite>
     let of_epoch = || votes.iter().filter(|(_, at)| *at == epoch).map(|(candidate, _)| *candidate);
@@ -33,8 +34,8 @@ pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
 
 /// Returns the leader of `epoch`, if there is one.
 ///
-/// `votes` has the last known vote of each other sentinel, and `own` is this sentinel's last vote. Votes of other
-/// epochs do not count. `known` and `quorum` are those of [`votes_needed`].
+/// `votes` has the last known vote of each other sentinel, and `own` is this sentinel's last vote. Any of
+/// them may be from another epoch. `known` and `quorum` are those of [`votes_needed`].
 pub fn leader(
     epoch: Epoch,
     own: Option<(RunId, Epoch)>,

@@ -100,19 +100,16 @@ impl Failover {
         Failover { epoch, stage: Stage::WaitElection, since: now, forced }
     }
 
-    /// Moves the failover on by at most one stage, and returns what to do, or `None` to wait. `since` is the moment
-    /// when the current stage began. After an act that gives up, or [`Act::SwitchOver`], the failover is over, and
-    /// `step` is not called again.
+    /// Moves the failover on by at most one stage, and returns what to do, or `None` to wait. The chapter has
+    /// the stages and their time limits, under "The failover state machine".
     ///
-    /// - `WaitElection`: go on when this sentinel is elected, or the failover is forced. Otherwise give up when the
-    ///   time for the election is over.
-    /// - `ChooseReplica`: go on if there is a choice. Otherwise give up at once.
-    /// - `SendNoOne`: go on when the replica is connected. Give up after more than `failover-timeout`.
-    /// - `WaitPromotion`: go on when the replica's `INFO` says "master". Give up after more than `failover-timeout`.
-    /// - `Rewire`: wait while the promoted replica is down. Go on with [`Act::SwitchOver`] when all others follow
-    ///   it, and with [`Act::RewireAll`] after more than `failover-timeout`. Until then, ask for
-    ///   [`Act::RewireNext`].
-    /// - `SwitchOver`: ask for [`Act::SwitchOver`]. This call comes only after [`Act::RewireAll`].
+    /// - Keep `stage` and `since` up to date. Both [`Act::SwitchOver`] and [`Act::RewireAll`] lead to
+    ///   [`Stage::SwitchOver`]. An act that gives up leaves the stage as it is.
+    /// - A stage has timed out after *more* than `timing.failover_timeout`. If what it waits for has
+    ///   happened, it succeeds, even if its time is up.
+    /// - `facts` may have any combination of values, including those that concern other stages.
+    /// - After an act that gives up, or [`Act::SwitchOver`], the failover is over, and `step` is not called
+    ///   again.
     pub fn step(&mut self, now: Millis, facts: &Facts, timing: &Timing) -> Option<Act> {
         // <exercise 5.5>
         let late = now.since(self.since) > timing.failover_timeout;

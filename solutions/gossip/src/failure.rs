@@ -26,11 +26,10 @@ pub struct Opinion {
 }
 // ANCHOR_END: opinion
 
-/// Whether this node now flags the member `FAIL` and tells all other nodes (`markNodeAsFailingIfNeeded` in Redis's
-/// `cluster.c`).
+/// Whether this node now flags the member `FAIL` and tells all other nodes (`markNodeAsFailingIfNeeded` in
+/// Redis's `cluster.c`). The chapter has the rules for this file, under "From PFAIL to FAIL".
 ///
-/// More than half of all voters must suspect the member, and so must this node itself. A replica has no vote, but it
-/// may be the first node that has enough reports. A failure is declared once, not at each further report.
+/// This node may be a voter or not, and the member may be flagged already.
 pub fn agreed(opinion: &Opinion) -> bool {
     // <exercise 7.7 agreed>
     let votes = opinion.reports + usize::from(opinion.i_vote);
@@ -38,11 +37,10 @@ pub fn agreed(opinion: &Opinion) -> bool {
     // </exercise>
 }
 
-/// Whether the `FAIL` flag is cleared from a member that has just answered a ping. `failed_for` is how long it has been
-/// flagged.
+/// Whether the `FAIL` flag is cleared from a member that has just answered a ping. `failed_for` is how long
+/// it has been flagged, and `timeout` is the node timeout.
 ///
-/// The flag of a member without slots is cleared at once. A master with slots keeps it until more than [`UNDO_AFTER`]
-/// node timeouts have passed, because its replicas may be holding an election.
+/// After exactly [`UNDO_AFTER`] node timeouts, the waiting time is not over yet.
 pub fn lifted(owns_slots: bool, failed_for: Millis, timeout: Millis) -> bool {
     // <exercise 7.7 lifted>
     !owns_slots || failed_for > Millis(timeout.0.saturating_mul(UNDO_AFTER))

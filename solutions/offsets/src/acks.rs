@@ -60,9 +60,8 @@ impl<K: Ord + Copy> Acks<K> {
 
     /// Notes that `replica` has sent `REPLCONF ACK offset`.
     ///
-    /// - A replica never has less than before, even if an old ACK arrives late.
-    /// - Every ACK shows that the replica is alive, whatever its offset.
-    /// - An ACK from a replica that is not online changes nothing.
+    /// The offset may be the same as in its last ACK, or even smaller. An ACK from a replica that is not
+    /// online changes nothing.
     pub fn heard(&mut self, now: Millis, replica: K, offset: Offset) {
         // <exercise 2.7 heard>
         if let Some(ack) = self.replicas.get_mut(&replica) {
@@ -145,12 +144,10 @@ pub enum WaitStep {
 }
 // ANCHOR_END: wait
 
-/// Decides what to do for a client that has called `WAIT`.
+/// Decides what to do for a client that has called `WAIT`. The chapter has the rules, under "Who has what".
 ///
-/// - The answer is the number of replicas that have the write. It may be greater or smaller than the number asked
-///   for.
-/// - The client gets it as soon as enough replicas have the write, at the deadline, or at once if it may not block.
-/// - The replicas are asked once for each `WAIT`.
+/// The number in an answer may be greater or smaller than the one asked for. At exactly the deadline, the
+/// time is up.
 pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: &Acks<K>) -> WaitStep {
     // <exercise 2.7 wait_step>
     let have_it = acks.count(wait.offset);

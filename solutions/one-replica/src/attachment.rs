@@ -133,10 +133,8 @@ impl Attachment {
         // </exercise>
     }
 
-    /// The last byte of the snapshot has left.
-    ///
-    /// A replica that knows the length comes online now. One that looks for a delimiter must first confirm, by an
-    /// [`ack`](Attachment::ack), that it found it. A replica that comes online gets everything that was buffered for it.
+    /// The last byte of the snapshot has left. Moves on to the next phase, and sends what the replica may get
+    /// in it.
     pub fn payload_sent(&mut self, out: &mut Vec<Bytes>) {
         // <exercise 1.4 payload_sent>
         if self.eof {
@@ -148,10 +146,10 @@ impl Attachment {
         // </exercise>
     }
 
-    /// The replica acknowledges that it has applied the stream up to `offset`.
+    /// The replica acknowledges that it has applied the stream up to `offset`. Keeps
+    /// [`acked`](Attachment::acked) up to date, and sends what the replica may get now.
     ///
-    /// In [`Phase::AwaitAck`] this brings it online; in any other phase it does not change the phase. In every phase the
-    /// master remembers the highest offset that was acknowledged.
+    /// An acknowledgement may come in any phase, and with a smaller offset than an earlier one.
     pub fn ack(&mut self, offset: Offset, out: &mut Vec<Bytes>) {
         // <exercise 1.4 ack>
         self.acked = self.acked.max(offset);

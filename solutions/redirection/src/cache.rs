@@ -118,22 +118,17 @@ impl Cache {
         Some(InFlightRequest { slot, to: to.clone(), asking: false, again: 0 })
     }
 
-    /// Decides what to do after an answer, and updates the request and the table.
+    /// Decides what to do after an answer, and updates the request and the table. The chapter says what each
+    /// answer means, under "A smart client".
     ///
-    /// | answer | next | to | `asking` | table |
-    /// |---|---|---|---|---|
-    /// | a reply | `Done` | | | |
-    /// | `MOVED` | `Send` | the named node | no | this slot is corrected, and the table is stale |
-    /// | `ASK` | `Send` | the named node | yes | |
-    /// | `TRYAGAIN` | `Wait` | the same node | as before | |
-    /// | `CLUSTERDOWN` | `Wait` | the same node | no | stale |
-    /// | broken | `Wait` | the next node in `places` | no | stale |
-    ///
-    /// After the last node in `places` comes the first one. The first one is also next if `places` does not have the
-    /// node that the command was sent to.
-    ///
-    /// A command is sent again at most [`MAX_ATTEMPTS`] times, whatever the reasons. After that the client gives up.
-    /// It still keeps what the last answer has taught it about the table.
+    /// - After [`Next::Send`] and [`Next::Wait`], the request says where the command goes next, and whether
+    ///   `ASKING` comes before it.
+    /// - A redirection may name a node that the client does not know yet. Only a node that enters the table
+    ///   is added to `places`; see [`Cache::place`].
+    /// - When a connection breaks, the nodes of `places` take turns, in their order. The first one comes
+    ///   after the last, and after a node that is not among them.
+    /// - A command is sent again at most [`MAX_ATTEMPTS`] times, whatever the reasons. When the client gives
+    ///   up, it still keeps what the last answer has taught it about the table.
     pub fn answered(&mut self, errand: &mut InFlightRequest, answer: &Answer) -> Next {
         // <exercise 8.6>
         if *answer == Answer::Reply {

@@ -13,10 +13,8 @@ pub struct Batch {
 }
 // ANCHOR_END: batch
 
-/// Divides a pipeline. `nodes` says for each command, in order, which node it belongs to.
-///
-/// Each node gets one batch, with its commands in the pipeline's order. The batches are in the order in which the
-/// pipeline first needs their nodes.
+/// Divides a pipeline into as few batches as possible, in any order. `nodes` says for each command, in order,
+/// which node it belongs to.
 pub fn batches(nodes: &[usize]) -> Vec<Batch> {
     // <exercise 6.7 batches>
     let mut batches: Vec<Batch> = Vec::new();
@@ -32,11 +30,10 @@ pub fn batches(nodes: &[usize]) -> Vec<Batch> {
     // </exercise>
 }
 
-/// Puts the replies back into the pipeline's order. For each of `batches`, `replies` has what its node has sent.
+/// Returns one entry for each command of the pipeline, in its order: the reply, or `None` if it is not known.
 ///
-/// A node answers its commands in order. If its connection has broken, there are fewer replies than commands: they
-/// belong to the first commands, and each of the others gets `None`, because it may have been executed or not. If there
-/// are more replies than commands, nobody knows which reply belongs where, and all commands of this batch get `None`.
+/// For each of `batches`, `replies` has what its node has sent. That may be fewer replies than the batch has
+/// commands, or more. The chapter says what that means, under "A pipeline for several nodes".
 pub fn restore<T>(batches: &[Batch], replies: Vec<Vec<T>>) -> Vec<Option<T>> {
     // <exercise 6.7 restore>
     let commands = batches.iter().map(|batch| batch.commands.len()).sum();

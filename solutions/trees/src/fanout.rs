@@ -71,14 +71,13 @@ impl<K: Ord + Copy> Fanout<K> {
         // </exercise>
     }
 
-    /// Sends the next bytes of `log` to `replica`: appends them to `out`, in order, and moves the replica's cursor
-    /// past them. Returns how many bytes that were.
+    /// Sends `replica` as much of `log` as it lacks and as fits into `room` bytes, by appending it to `out`.
+    /// Returns how many bytes that were. Over all calls, a replica gets each byte once, in order.
     ///
-    /// - Send as many bytes as the log has, but at most `room`. A piece that is too long must be cut.
-    /// - Append handles to the log's own memory, never copies.
+    /// - What is appended are handles to the log's own memory, never copies.
     /// - `out` may already contain pieces. They stay.
-    /// - A replica that is not attached gets nothing. Neither does one that needs bytes which the log has dropped: for
-    ///   these, [`StreamLog::read`] returns an empty piece.
+    /// - A replica that is not attached gets nothing. Neither does one that needs bytes which the log has
+    ///   dropped: for these, [`StreamLog::read`] returns an empty piece.
     pub fn take(&mut self, replica: K, log: &impl StreamLog, room: usize, out: &mut Vec<Bytes>) -> usize {
         // <exercise 3.2>
         let Some(cursor) = self.cursors.get_mut(&replica) else { return 0 };

@@ -44,12 +44,12 @@ impl Default for Limits {
     }
 }
 
-/// Reads the number of arguments. `line` is the text between `*` and the end of its line.
+/// Reads the number of arguments. `line` is the text between `*` and the end of its line, and may be
+/// anything. The chapter has the rules, under "Lengths are claims".
 ///
-/// - If it is not a number, or greater than `limits.multibulk`, the error is [`ProtocolError::InvalidMultibulkLength`].
-/// - If the client is not authenticated, a count above [`Limits::STRANGER_MULTIBULK`] is
-///   [`ProtocolError::UnauthenticatedMultibulkLength`].
-/// - A negative count is not an error. It announces no arguments, as 0 does.
+/// The limits are `limits.multibulk` and [`Limits::STRANGER_MULTIBULK`]; each is the greatest count that is
+/// allowed. The errors are [`ProtocolError::InvalidMultibulkLength`] and
+/// [`ProtocolError::UnauthenticatedMultibulkLength`].
 pub fn multibulk_count(line: &[u8], limits: &Limits) -> Result<usize, ProtocolError> {
     // <exercise 0.3 multibulk_count>
     match parse_integer(line) {
@@ -63,12 +63,11 @@ pub fn multibulk_count(line: &[u8], limits: &Limits) -> Result<usize, ProtocolEr
     // </exercise>
 }
 
-/// Reads the length of an argument. `line` is the text between `$` and the end of its line.
+/// Reads the length of an argument. `line` is the text between `$` and the end of its line, and may be
+/// anything.
 ///
-/// - If it is not a number, negative, or greater than `limits.bulk`, the error is [`ProtocolError::InvalidBulkLength`].
-///   (In a reply, a length of -1 means null. Commands have no nulls.)
-/// - If the client is not authenticated, a length above [`Limits::STRANGER_BULK`] is
-///   [`ProtocolError::UnauthenticatedBulkLength`].
+/// The limits are `limits.bulk` and [`Limits::STRANGER_BULK`]; each is the greatest length that is allowed.
+/// The errors are [`ProtocolError::InvalidBulkLength`] and [`ProtocolError::UnauthenticatedBulkLength`].
 pub fn bulk_length(line: &[u8], limits: &Limits) -> Result<usize, ProtocolError> {
     // <exercise 0.3 bulk_length>
     match parse_integer(line) {

@@ -1,0 +1,98 @@
+//! Where the chapter leaves a choice, an answer that chooses differently from the reference passes, too.
+
+use sim::trace::Trace;
+
+/// The suite, with answers to 9.3 and 9.7 that take everything in the opposite order.
+mod reversed {
+    include!("../../../../tests/lab-9/suite.rs");
+
+    mod lab {
+        pub(super) use solution_9::{age, candidate, epochs, manual, rank, takeover, wander};
+
+        pub(super) mod votes {
+            use core_types::{Epoch, Millis, Slot};
+            pub(crate) use solution_9::votes::*;
+
+            pub(crate) fn answer(
+                now: Millis,
+                voter: &Voter,
+                asker: Asker,
+                request: &Request<'_>,
+                owner_epoch: impl Fn(Slot) -> Option<Epoch>,
+            ) -> Answer {
+                let owned = request.slots.iter().filter_map(|slot| Some((slot, owner_epoch(slot)?)));
+                if let Some((slot, held)) = owned.filter(|(_, held)| *held > request.config_epoch).last() {
+                    return Answer::Refuse(Refusal::OldSlots { slot, held, asked: request.config_epoch });
+                }
+                let free_at = |voted_at: Millis| voted_at + voter.node_timeout + voter.node_timeout;
+                Answer::Refuse(match asker {
+                    Asker::Replica { voted_at: Some(at), .. } if now < free_at(at) => {
+                        Refusal::TooSoon { wait: free_at(at) - now }
+                    }
+                    Asker::Replica { master_failed: false, .. } if !request.forced => Refusal::MasterIsUp,
+                    Asker::OfUnknown => Refusal::MasterUnknown,
+                    Asker::Master => Refusal::IsMaster,
+                    _ if voter.last_vote_epoch >= request.epoch => {
+                        Refusal::AlreadyVoted(voter.last_vote_epoch)
+                    }
+                    _ if request.epoch < voter.current_epoch => {
+                        Refusal::OldEpoch { asked: request.epoch, current: voter.current_epoch }
+                    }
+                    _ if !voter.has_voice => Refusal::NoVoice,
+                    Asker::Replica { .. } => return Answer::Grant(request.epoch),
+                })
+            }
+        }
+
+        pub(super) mod claims {
+            use core_types::{Epoch, NodeId, Slot, SlotSet};
+            pub(crate) use solution_9::claims::*;
+
+            pub(crate) fn won(
+                claimed: &SlotSet,
+                by: NodeId,
+                epoch: Epoch,
+                owner: impl Fn(Slot) -> Option<(NodeId, Epoch)>,
+                importing: impl Fn(Slot) -> bool,
+            ) -> Vec<Slot> {
+                solution_9::claims::won(claimed, by, epoch, owner, importing).into_iter().rev().collect()
+            }
+
+            pub(crate) fn behind(
+                claimed: &SlotSet,
+                by: NodeId,
+                epoch: Epoch,
+                owner: impl Fn(Slot) -> Option<(NodeId, Epoch)>,
+            ) -> Option<NodeId> {
+                let owners = claimed.iter().filter_map(owner);
+                owners.filter_map(|(id, held)| (id != by && held > epoch).then_some(id)).last()
+            }
+        }
+    }
+}
+
+/// What the harness compares: the fixed scenario of an exercise, and one run for each seed.
+fn runs(suite: &[score::Check], id: &str) -> Vec<Trace> {
+    let check = suite.iter().find(|check| check.id == id).expect("the suite has this exercise");
+    let family = check.family.as_ref().expect("the exercise has seeds");
+    let seeds = std::iter::once(None).chain((0..family.seeds).map(Some));
+    let run = |seed| {
+        let mut trace = Trace::default();
+        match seed {
+            None => (check.scenario)(&mut trace),
+            Some(seed) => (family.run)(seed, &mut trace),
+        }
+        .expect("no rule is broken");
+        trace
+    };
+    seeds.map(run).collect()
+}
+
+#[test]
+fn any_true_refusal_and_any_order_of_slots_pass() {
+    for id in ["9.3", "9.7"] {
+        for (other, reference) in runs(&reversed::suite(), id).iter().zip(runs(&super::ground::suite(), id)) {
+            assert_eq!(*other, reference, "exercise {id}");
+        }
+    }
+}
