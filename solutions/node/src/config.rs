@@ -21,15 +21,20 @@
 //! - Directives that steer what does not exist here are checked, shown and without effect (see [`inert`]); the log of the
 //!   start lists them. What would be missed is refused by name: TLS and modules.
 //! - Values are text: one that is not UTF-8 is refused. Comments and users may be anything.
-//! - All lines that are wrong are named at once.
+//! - Up to 20 wrong lines are named at once. Files that include each other in a loop are refused, and `databases` is at most
+//!   1,048,576; Redis crashes in both cases.
+//! - Files that Redis 8 or Valkey 9 has rewritten can be read: their new names for old directives are accepted, and so are their
+//!   new tuning directives, without effect.
 //! - After `rename-command`, a command from a master or an append-only file is understood by its own name, too. Redis writes
 //!   that name there itself, as in `DEL` for an expired key, and cannot read it again.
 
 mod endpoints;
+mod error;
 mod inert;
 mod limits;
 mod load;
 mod mode;
+mod newer;
 mod process;
 mod renamed;
 mod rewrite;
@@ -46,8 +51,9 @@ use core_types::{Endpoint, LogLevel, Millis};
 use keyspace::{Classes, Compact};
 
 pub use endpoints::EndpointType;
+pub use error::{LoadError, WrongLine, excerpt};
 pub use limits::{Access, ClientsLimit, DisklessLoad, OutputLimit, Policy};
-pub use load::{LoadError, Source, WrongLine};
+pub use load::Source;
 pub use mode::Mode;
 pub use process::{OomScoreMode, ShutdownOn, Supervised};
 pub use runtime::Changed;

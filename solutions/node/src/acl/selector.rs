@@ -106,6 +106,8 @@ impl Selector {
             b"resetchannels" => (self.all_channels, self.channels) = (false, Vec::new()),
             b"allcommands" | b"+@all" => self.allow_all_commands(true),
             b"nocommands" | b"-@all" => self.allow_all_commands(false),
+            // Valkey 9.1 writes this for every user. Its rules that restrict databases stay errors.
+            b"alldbs" => {}
             _ => match rule {
                 [b'~', pattern @ ..] => self.add_keys(pattern, true, true)?,
                 [b'%', rest @ ..] => {

@@ -2,7 +2,7 @@
 //! nothing; the log of the start lists those that differ from Redis's default.
 
 use super::Config;
-use super::table::{Change, Directive, INT_MAX, Kind, directive, hidden, renamed};
+use super::table::{Change, Directive, INT_MAX, Kind, all, directive, hidden, renamed};
 use super::values::{self, WRONG_NUMBER};
 
 /// Which values a directive without effect takes.
@@ -44,11 +44,16 @@ impl Config {
             Kind::Inert { default, .. } => directive.show(self) != *default && !silent(directive.name),
             _ => false,
         };
-        INERT.iter().filter(changed).map(|directive| directive.name).collect()
+        all().filter(changed).map(|directive| directive.name).collect()
     }
 }
 
-const fn inert(name: &'static str, change: Change, shape: Shape, default: &'static str) -> Directive {
+pub(super) const fn inert(
+    name: &'static str,
+    change: Change,
+    shape: Shape,
+    default: &'static str,
+) -> Directive {
     directive(name, change, Kind::Inert { name, shape, default })
 }
 
@@ -90,8 +95,6 @@ pub(super) static INERT: &[Directive] = &[
     inert("bgsave_cpulist", AtStart, TEXT, ""),
     inert("bio_cpulist", AtStart, TEXT, ""),
     renamed("lua-time-limit", inert("busy-reply-threshold", Any, ANY, "5000")),
-    // A question of `valkey-cli` 9, whose servers can have several databases in a cluster.
-    hidden(inert("cluster-databases", AtStart, Shape::Number(1, 1), "1")),
     inert("crash-log-enabled", Any, YES_NO, "yes"),
     inert("crash-memcheck-enabled", Any, YES_NO, "yes"),
     inert("disable-thp", AtStart, YES_NO, "yes"),

@@ -1,11 +1,10 @@
-use std::fmt;
 use std::fmt::Write;
 use std::path::Path;
 
 use core_types::show_bytes;
 use solution_0::split_inline;
 
-use super::{Config, Mode, NAME, VERSION, table};
+use super::{Config, LoadError, Mode, WrongLine, table};
 
 /// A text that the driver must read for us: this crate opens no files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -16,60 +15,18 @@ pub enum Source<'a> {
     Stdin,
 }
 
-/// Why a configuration is not taken. [`fmt::Display`] gives what Redis prints.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum LoadError {
-    /// Lines that make no sense, one at least. Redis prints the first one on standard error.
-    Lines(Vec<WrongLine>),
-    /// A file that cannot be read. Redis logs this one.
-    File {
-        /// Its path as it was given.
-        path: String,
-        /// The system's reason.
-        why: String,
-    },
-    /// What is wrong with the file of users. Redis logs this, too.
-    Users(String),
-}
-
-/// A line that makes no sense.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct WrongLine {
-    /// The included file that it is in; empty for the configuration file itself and for the flags.
-    pub file: String,
-    /// Counted from 1. The flags follow the file, each a line of its own.
-    pub number: usize,
-    /// The line, without blanks at its ends.
-    pub text: String,
-    /// What is wrong with it.
-    pub why: String,
-}
-
-impl fmt::Display for LoadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            LoadError::Lines(lines) => {
-                write!(f, "\n*** FATAL CONFIG FILE ERROR ({NAME} {VERSION}) ***")?;
-                for WrongLine { file, number, text, why } in lines {
-                    let file = if file.is_empty() { "the configuration file" } else { file };
-                    write!(f, "\nReading {file}, at line {number}\n>>> '{text}'\n{why}")?;
-                }
-                Ok(())
-            }
-            LoadError::File { path, why } => write!(f, "Fatal error, can't open config file '{path}': {why}"),
-            LoadError::Users(why) => write!(f, "Aborting Redis startup because of ACL errors: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for LoadError {}
-
 /// Reads a source, or says why it cannot be read. A path with wildcards stands for all files that fit, one after the
 /// other, and there need not be any.
 type Read<'r> = &'r mut dyn FnMut(Source<'_>) -> Result<Vec<u8>, String>;
 
 /// How deep files may include each other. Redis has no limit and ends when its stack does.
-const DEEPEST: usize = 16;
+const MAX_DEPTH: usize = 16;
+
+/// How many `include` lines are followed in all. Without a loop, each level can still multiply their number.
+const MAX_INCLUDES: usize = 10_000;
+
+/// Reading stops at this many wrong lines: the file is probably not a configuration.
+const MAX_WRONG_LINES: usize = 20;
 
 impl Config {
     /// Reads a command line: `[file.conf] [--directive value …] [-]`, without the program's name.
@@ -171,6 +128,8 @@ struct Loader<'r> {
     /// The directives that were given.
     said: Vec<&'static str>,
     wrong: Vec<WrongLine>,
+    /// How many `include` lines were followed.
+    includes: usize,
     /// Lines that only make sense or not once all are read: those of a sentinel, and the last `replicaof`.
     sentinel: Vec<WrongLine>,
     replicaof: Option<WrongLine>,
@@ -184,6 +143,7 @@ impl<'r> Loader<'r> {
             read,
             said: Vec::new(),
             wrong: Vec::new(),
+            includes: 0,
             sentinel: Vec::new(),
             replicaof: None,
         }
@@ -211,13 +171,27 @@ impl<'r> Loader<'r> {
             let text = String::from_utf8_lossy(line).into_owned();
             let place = WrongLine { file: file.to_owned(), number: index + 1, text, why: String::new() };
             if let Err(why) = self.take_line(line, &place, depth)? {
+                if line.iter().any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace()) {
+                    return Err(self.stop_at(&place, "This is binary data, not a configuration file".into()));
+                }
+                if self.wrong.len() + 1 == MAX_WRONG_LINES {
+                    return Err(
+                        self.stop_at(&place, format!("{why}. Too many errors: the rest was not read"))
+                    );
+                }
                 self.wrong.push(WrongLine { why, ..place });
             }
         }
         Ok(())
     }
 
-    /// The outer error is a file that cannot be read, the inner one what is wrong with the line.
+    /// Ends the reading at this line. The error has the earlier wrong lines, too.
+    fn stop_at(&mut self, line: &WrongLine, why: String) -> LoadError {
+        self.wrong.push(WrongLine { why, ..line.clone() });
+        LoadError::Lines(std::mem::take(&mut self.wrong))
+    }
+
+    /// The outer error ends the reading; the inner one says what is wrong with the line.
     fn take_line(
         &mut self,
         line: &[u8],
@@ -237,10 +211,14 @@ impl<'r> Loader<'r> {
         let [name, values @ ..] = &words[..] else { return Ok(Ok(())) };
         let name = name.to_ascii_lowercase();
         match (&*name, values) {
-            ("include", [path]) if depth == DEEPEST => {
-                Ok(Err(format!("Files include each other without end: '{path}'")))
+            ("include", [path]) if depth == MAX_DEPTH => {
+                Err(self.stop_at(place, format!("Files include each other without end: '{path}'")))
+            }
+            ("include", [_]) if self.includes == MAX_INCLUDES => {
+                Err(self.stop_at(place, format!("More than {MAX_INCLUDES} files are included")))
             }
             ("include", [path]) => {
+                self.includes += 1;
                 let path = join(&self.config.dir, path);
                 let text = read_file(self.read, &path)?;
                 self.take_text(&text, &path, depth + 1)?;

@@ -1,6 +1,7 @@
 use solution_0::split_inline;
 
 use super::Config;
+use super::newer::NEWER;
 use super::table::{Directive, all, find};
 use crate::quoted::quoted;
 
@@ -52,7 +53,11 @@ impl Config {
         }
         // Behind the last line's end there is no further line.
         lines.pop_if(|line| line.is_empty());
-        let missing = all().filter(|directive| mode.has(directive) && !done.contains(&directive.name));
+        // Redis 7.0 could not read the file with a newer directive added.
+        let is_newer = |name: &str| NEWER.iter().any(|newer| newer.name == name);
+        let missing = all().filter(|directive| {
+            mode.has(directive) && !done.contains(&directive.name) && !is_newer(directive.name)
+        });
         let added = missing.flat_map(|directive| self.lines_of(directive, &defaults, everything));
         let mut added: Vec<Vec<u8>> = added.map(String::into_bytes).collect();
         added.extend(more.into_iter().cloned());

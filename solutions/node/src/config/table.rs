@@ -4,6 +4,7 @@ use super::Config;
 use super::endpoints::announced_name;
 use super::inert::{INERT, Shape};
 use super::limits;
+use super::newer::{self, NEWER};
 use super::process;
 use super::values::{self, Choice, WRONG_NUMBER};
 use super::words::{
@@ -88,11 +89,12 @@ impl Directive {
 
 /// All of them: those of the table below, and those without effect.
 pub(super) fn all() -> impl Iterator<Item = &'static Directive> {
-    DIRECTIVES.iter().chain(INERT)
+    DIRECTIVES.iter().chain(INERT).chain(NEWER)
 }
 
-/// The directive that goes by `name`, in either case, old names included.
+/// The directive that goes by `name`, in either case, older and newer names included.
 pub(super) fn find(name: &str) -> Option<&'static Directive> {
+    let name = newer::name_in_redis_7(name);
     all().find(|directive| {
         directive.name.eq_ignore_ascii_case(name)
             || directive.alias.is_some_and(|alias| alias.eq_ignore_ascii_case(name))
@@ -101,6 +103,9 @@ pub(super) fn find(name: &str) -> Option<&'static Directive> {
 
 /// A C `int`'s largest value: the upper bound of most numbers in Redis's own table.
 pub(super) const INT_MAX: i64 = i32::MAX as i64;
+
+/// Each database takes memory from the start, about 200 bytes.
+const MAX_DATABASES: i64 = 1 << 20;
 
 pub(super) const fn directive(name: &'static str, change: Change, kind: Kind) -> Directive {
     Directive { name, alias: None, change, hidden: false, kind }
@@ -263,7 +268,7 @@ static DIRECTIVES: &[Directive] = &[
     ),
     directive("cluster-require-full-coverage", Any, yes_no!(cluster_require_full_coverage)),
     directive("daemonize", AtStart, yes_no!(daemonize)),
-    directive("databases", AtStart, number!(databases, 1, INT_MAX)),
+    directive("databases", AtStart, number!(databases, 1, MAX_DATABASES)),
     directive("dbfilename", Protected, text!(dbfilename, plain_file_name)),
     directive("dir", Protected, text!(dir)),
     directive("enable-debug-command", AtStart, choice!(enable_debug_command)),

@@ -84,7 +84,7 @@ fn bad_lines_get_the_texts_of_redis() {
     assert_eq!(reason("port"), "wrong number of arguments");
     assert_eq!(reason("port 1 2"), "wrong number of arguments");
     assert_eq!(reason("port 70000"), "argument must be between 0 and 65535 inclusive");
-    assert_eq!(reason("databases 0"), "argument must be between 1 and 2147483647 inclusive");
+    assert_eq!(reason("maxmemory-samples 0"), "argument must be between 1 and 2147483647 inclusive");
     assert_eq!(
         reason("loglevel foo"),
         "argument(s) must be one of the following: debug, verbose, notice, warning"

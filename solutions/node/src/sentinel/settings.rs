@@ -276,7 +276,7 @@ fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result
     let value = values[0];
     match option {
         "parallel-syncs" => settings.parallel_syncs = usize::try_from(read_number(value)).unwrap_or(0),
-        "master-reboot-down-after-period" => {
+        "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
             let period = u64::try_from(read_number(value)).map_err(|_| "negative time parameter.")?;
             settings.reboot_down_after = Millis(period);
         }
@@ -310,6 +310,8 @@ fn is_option(name: &str) -> bool {
         "quorum",
         "rename-command",
         "master-reboot-down-after-period",
+        // Valkey's name for it.
+        "primary-reboot-down-after-period",
     ]
     .contains(&name)
 }
@@ -323,7 +325,9 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
     let done = match option {
         "down-after-milliseconds" => set(&mut settings.down_after, positive.map(Millis)),
         "failover-timeout" => set(&mut settings.failover_timeout, positive.map(Millis)),
-        "master-reboot-down-after-period" => set(&mut settings.reboot_down_after, number.map(Millis)),
+        "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
+            set(&mut settings.reboot_down_after, number.map(Millis))
+        }
         "parallel-syncs" => set(&mut settings.parallel_syncs, positive.map(|count| count as usize)),
         "quorum" => set(&mut settings.quorum, positive.map(|count| count as usize)),
         "notification-script" => set(&mut settings.notification_script, Some(text)),

@@ -31,6 +31,7 @@
 //! - **A second connection for snapshots** (`repl-rdb-channel`, `dual-channel-replication-enabled`) is used only if both sides know it.
 //! - **Light headers.** Valkey's nodes send one another shorter packets, and full ones to `ha-server`.
 
+mod configs;
 mod files;
 mod following;
 mod members;

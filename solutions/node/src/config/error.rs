@@ -1,0 +1,104 @@
+//! Why a configuration is refused.
+
+use std::fmt;
+
+use super::{NAME, VERSION};
+
+/// How many characters of a line an error quotes.
+const EXCERPT: usize = 300;
+
+/// Why a configuration is not taken. [`fmt::Display`] gives what Redis prints.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum LoadError {
+    /// Lines that make no sense, one at least. Redis prints the first one on standard error.
+    Lines(Vec<WrongLine>),
+    /// A file that cannot be read. Redis logs this one.
+    File {
+        /// Its path as it was given.
+        path: String,
+        /// The system's reason.
+        why: String,
+    },
+    /// What is wrong with the file of users. Redis logs this, too.
+    Users(String),
+}
+
+/// A line that makes no sense.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct WrongLine {
+    /// The included file that it is in; empty for the configuration file itself and for the flags.
+    pub file: String,
+    /// Counted from 1. The flags follow the file, each a line of its own.
+    pub number: usize,
+    /// The line, without blanks at its ends.
+    pub text: String,
+    /// What is wrong with it.
+    pub why: String,
+}
+
+impl fmt::Display for LoadError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LoadError::Lines(lines) => {
+                write!(f, "\n*** FATAL CONFIG FILE ERROR ({NAME} {VERSION}) ***")?;
+                for WrongLine { file, number, text, why } in lines {
+                    let file = if file.is_empty() { "the configuration file" } else { file };
+                    let (text, why) = (excerpt(text), excerpt(why));
+                    write!(f, "\nReading {file}, at line {number}\n>>> '{text}'\n{why}")?;
+                }
+                Ok(())
+            }
+            LoadError::File { path, why } => write!(f, "Fatal error, can't open config file '{path}': {why}"),
+            LoadError::Users(why) => write!(f, "Aborting Redis startup because of ACL errors: {why}"),
+        }
+    }
+}
+
+impl std::error::Error for LoadError {}
+
+/// A line of a file as it can be shown in a terminal: shortened, and with its control characters escaped.
+pub fn excerpt(line: &str) -> String {
+    let mut shown = String::new();
+    for (index, ch) in line.chars().enumerate() {
+        match ch {
+            _ if index == EXCERPT => return shown + "…",
+            _ if ch.is_control() && ch != '\t' => shown.extend(ch.escape_default()),
+            _ => shown.push(ch),
+        }
+    }
+    shown
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::config::{Config, Source};
+
+    fn error_of(read: impl Fn(&str) -> Vec<u8>) -> String {
+        let mut read = |source: Source<'_>| match source {
+            Source::File(path) => Ok(read(path)),
+            Source::Stdin => Ok(Vec::new()),
+        };
+        let error = Config::from_args(&["0"], &mut read).unwrap_err().to_string();
+        assert!(error.lines().count() < 70 && error.len() < 10_000, "{error}");
+        error
+    }
+
+    #[test]
+    fn includes_that_multiply_are_refused_at_once() {
+        assert!(error_of(|_| b"include *.conf\n".repeat(3)).contains("include each other without end"));
+        let tree = |path: &str| match path.parse::<u8>().unwrap() {
+            15 => Vec::new(),
+            level => format!("include {}\n", level + 1).repeat(10).into_bytes(),
+        };
+        assert!(error_of(tree).ends_with("More than 10000 files are included"));
+    }
+
+    #[test]
+    fn a_file_of_another_kind_gets_a_short_and_printable_error() {
+        let binary = error_of(|_| b"REDIS0010\xfa\x1b[2J\x06\n".repeat(1000));
+        assert!(binary.ends_with("not a configuration file") && !binary.contains('\x1b'), "{binary}");
+        assert!(error_of(|_| b"some prose\n".repeat(1000)).ends_with("the rest was not read"));
+        assert!(error_of(|_| b"x".repeat(1 << 20)).contains("xxx…'"));
+        assert!(error_of(|_| b"databases 2000000000".to_vec()).contains("between 1 and 1048576"));
+    }
+}

@@ -1,0 +1,66 @@
+//! Configuration files that a newer server has rewritten.
+
+use std::fs;
+
+use core_types::Frame;
+use system::reply::text_of;
+use system::topology::each_newer;
+use system::{Kind, Sentinel, Server, WATCHED, watching};
+
+/// Directives whose value belongs to one process, or that need a feature which these servers may not have.
+fn is_local(name: &str) -> bool {
+    ["tls-", "unixsocket", "replicaof", "slaveof", "port", "dir", "pidfile", "oom-score-adj-values"]
+        .iter()
+        .any(|start| name.starts_with(start))
+}
+
+#[test]
+fn ours_reads_every_old_directive_as_newer_ones_rewrite_it() {
+    let changed = [("masterauth", "sesame"), ("masteruser", "bob"), ("slowlog-log-slower-than", "7")];
+    let Frame::Array(words) = Server::start(Kind::Ours, &[]).run("CONFIG GET *") else { panic!("a list") };
+    // A server rewrites each directive that its file has, under the name that it prefers.
+    let pairs = words.chunks(2).map(|pair| (text_of(&pair[0]), text_of(&pair[1])));
+    let mut text: String = pairs
+        .filter(|(name, _)| !is_local(name))
+        .map(|(name, value)| format!("{name} {value:?}\n"))
+        .collect();
+    text += "user bob on >secret ~b:* &news +@read -keys (~c:* +get)\n";
+    each_newer(|newer| {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let path = folder.path().join("redis.conf");
+        fs::write(&path, &text).expect("the file is written");
+        let prelude = format!("set -- '{}' \"$@\"", path.display());
+        let writer = Server::start_in_shell(newer, &prelude, &[]);
+        changed.iter().for_each(|(name, value)| writer.configure(name, value));
+        writer.ok("CONFIG REWRITE");
+
+        let mut ours = Server::start_in_shell(Kind::Ours, &prelude, &[]);
+        for (name, value) in changed {
+            let Frame::Array(found) = ours.run(&format!("CONFIG GET {name}")) else { panic!("a list") };
+            assert_eq!(text_of(&found[1]), value, "{newer:?}: {name}");
+        }
+        ours.ok("AUTH bob secret");
+        // Our own rewrite replaces the line with the newer name, which would otherwise keep the old password.
+        ours.configure("masterauth", "changed");
+        ours.ok("CONFIG REWRITE");
+        assert!(!fs::read_to_string(&path).expect("the file").contains("sesame"), "{newer:?}");
+        ours.restart();
+    });
+}
+
+#[test]
+fn our_sentinel_reads_the_file_of_newer_ones() {
+    each_newer(|newer| {
+        let master = Server::start(Kind::Ours, &[]);
+        let lines = watching(master.port(), 2)
+            + &format!("sentinel master-reboot-down-after-period {WATCHED} 1234\n");
+        let writer = Sentinel::with_lines(newer, &lines);
+        writer.ok("SENTINEL FLUSHCONFIG");
+        let file = writer.file();
+        let shared = file.lines().filter(|line| !is_local(line));
+        let ours =
+            Sentinel::with_lines(Kind::Ours, &shared.map(|line| format!("{line}\n")).collect::<String>());
+        assert_eq!(ours.run("SENTINEL MYID"), writer.run("SENTINEL MYID"));
+        assert_eq!(ours.master_port(), Some(master.port()));
+    });
+}
