@@ -8,6 +8,7 @@ use std::error::Error;
 use std::fmt;
 
 use core_types::{Endpoint, Millis};
+use node::config::excerpt;
 use node::layers::sharding::{Distribution, Hash, HealthSettings};
 use toml::{Table, Value};
 
@@ -39,6 +40,12 @@ pub struct Pool {
     pub health: HealthSettings,
     /// Commands a second that the pool takes from all its clients together; `None` is any number.
     pub rate_limit: Option<u32>,
+    /// How many clients may be connected to this pool; `None` leaves only the limit of the whole proxy.
+    pub client_connections: Option<usize>,
+    /// How many bytes of an unfinished command are stored for one client.
+    pub client_query_buffer_limit: usize,
+    /// How many bytes of unread replies are stored for one client.
+    pub client_output_buffer_limit: usize,
     /// The password for the servers; clients must give it too.
     pub redis_auth: Option<String>,
     /// The database that is used at the servers.
@@ -77,7 +84,8 @@ pub struct ConfigError(String);
 
 impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        // An error quotes the file, whose lines may have any length and content.
+        f.write_str(&self.0.lines().map(excerpt).collect::<Vec<_>>().join("\n"))
     }
 }
 
@@ -160,6 +168,7 @@ mod tests {
             (" two", " 127.0.0.1:7000", "two are called"),
             ("listen", "lisen", "lisen"),
             ("\nservers", "\nhash_tag = \"{\"\nservers", "two characters"),
+            ("\nservers", "\nclient_query_buffer_limit = 1\nservers", "at least 1048576"),
             ("\nservers", "\nrate_limit = 0\nservers", "rate_limit"),
             ("\nservers", "\ndistribution = \"modulo\"\nservers", "none of ketama, modula, random"),
             ("\nservers", "\nredis = false\nservers", "Memcached"),
@@ -182,6 +191,24 @@ mod tests {
                 .contains("listens on 127.0.0.1:22121, like pool alpha")
         );
     }
+
+    #[test]
+    fn deep_nesting_gets_a_short_error() {
+        let indented: String = (0..2000).map(|depth| format!("{}a:\n", " ".repeat(depth))).collect();
+        for text in [
+            format!("a:\n  servers:\n    {}x\n", "- ".repeat(100_000)),
+            format!("a: {}", "[".repeat(100_000)),
+            format!("a: {}", "{a: ".repeat(100_000)),
+            indented,
+            format!("[a]\nservers = {}", "[".repeat(100_000)),
+            format!("[a]\nb = {}", "{b = ".repeat(100_000)),
+            format!("[a{}]", ".a".repeat(100_000)),
+        ] {
+            let error = Config::parse(&text).unwrap_err().to_string();
+            assert!(error.len() < 1500, "{} bytes", error.len());
+        }
+    }
+
     #[test]
     fn a_file_of_twemproxy_s_is_read() {
         let text = "# Our cache\nalpha:\n  listen: 127.0.0.1:22121\n  hash: md5\n  hash_tag: \"{}\"\n  \

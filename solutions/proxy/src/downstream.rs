@@ -55,7 +55,7 @@ impl Proxy {
         let pool = &mut self.pools[client.pool];
         let name = args.name();
         if own::is_http(name) {
-            client.hang_up();
+            client.hang_up(b"");
             if self.http_logged.is_none_or(|before| self.now >= before + HTTP_SILENCE) {
                 self.http_logged = Some(self.now);
                 let text = format!("pool {}: a client that speaks HTTP is hung up on", pool.config.name);
@@ -138,10 +138,42 @@ impl Proxy {
 
     /// Gives a client an answer, or a part of one.
     pub(crate) fn give(&mut self, link: LinkId, number: u64, part: u32, reply: &[u8]) {
-        if let Some(client) = self.links.client_mut(link) {
-            client.answered(number, part as usize, reply);
-            self.settle(link);
+        let Some(client) = self.links.client_mut(link) else { return };
+        if client.unread() + reply.len() > self.pools[client.pool].config.client_output_buffer_limit {
+            return self.close_over_output_limit(link);
         }
+        client.answered(number, part as usize, reply);
+        self.settle(link);
+    }
+
+    /// Closes a client for which more replies have arrived than the proxy may store.
+    pub(crate) fn close_over_output_limit(&mut self, link: LinkId) {
+        // A client that waits for no reply has been closed already.
+        let Some(client) = self.links.client_mut(link).filter(|client| !client.is_idle()) else { return };
+        let pool = &self.pools[client.pool].config;
+        let limit = pool.client_output_buffer_limit;
+        let why = format!("unread replies exceed client_output_buffer_limit ({limit} bytes)");
+        client.hang_up(format!("-ERR {why}\r\n").as_bytes());
+        let text = format!("pool {}: closing client {}: {why}", pool.name, client.id);
+        self.log(LogLevel::Warning, text);
+        self.settle(link);
+    }
+
+    /// Stores the unfinished command of a client, or closes the client if the command is too long.
+    pub(crate) fn keep_input(&mut self, link: LinkId, input: BytesMut) {
+        let Some(client) = self.links.client_mut(link) else { return };
+        let pool = &self.pools[client.pool].config;
+        let limit = pool.client_query_buffer_limit;
+        if input.len() <= limit {
+            client.input = input;
+        } else {
+            let why = format!("the command exceeds client_query_buffer_limit ({limit} bytes)");
+            client.answer(format!("-ERR {why}\r\n").as_bytes());
+            client.leaving = true;
+            let text = format!("pool {}: closing client {}: {why}", pool.name, client.id);
+            self.log(LogLevel::Warning, text);
+        }
+        self.settle(link);
     }
 
     /// Something has changed for a client: it may have something to read, may end, may go on.
@@ -151,12 +183,14 @@ impl Proxy {
             client.queued = true;
             self.writers.push_back(link);
         }
-        if client.leaving && client.is_idle() {
+        if client.leaving && client.is_idle() && !client.closing {
+            client.closing = true;
             self.outbox.push_back(Effect::Close { link });
         }
-        if client.paused && client.has_room() && !self.pools[client.pool].full {
+        if client.paused && client.has_room(&self.servers) {
             client.paused = false;
-            self.paused.retain(|paused| *paused != link);
+            client.full_server = None;
+            self.paused.remove(&link);
             self.resumed.push_back(link);
         }
     }

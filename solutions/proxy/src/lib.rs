@@ -15,15 +15,31 @@
 //! answer comes next; a client reads its answers in the order of its questions, so an answer that is early waits
 //! at the [client](client) until the ones before it are there.
 //!
+//! # Limits
+//!
+//! A client that passes a limit gets an error and is closed. The other clients are not affected.
+//!
+//! | limit | default | setting of a pool |
+//! |---|---|---|
+//! | bytes of an unfinished command | 1 GiB | `client_query_buffer_limit` |
+//! | bytes of unread replies | 1 GiB | `client_output_buffer_limit` |
+//! | clients of one pool | none | `client_connections` |
+//! | clients of all pools | [`MAX_CLIENTS`], or what the open file limit allows | |
+//!
+//! The proxy stops reading from a client long before its output limit. That is not enough, because the server links are
+//! shared: replies to commands that were already sent must be read, or every other client would wait behind them.
+//!
 //! # What it does not do
 //!
 //! Blocking commands, transactions, pub/sub and everything else that ties a client to one server or needs all
 //! keys together is refused with an error, and the connection stays usable. (Twemproxy closes it.) A command that was sent to a server that then failed may have been executed or not; the error says
 //! that the server failed, and nothing is sent twice.
 
+mod buffer;
 mod client;
 pub mod config;
 mod downstream;
+mod failure;
 mod frames;
 mod links;
 mod own;
@@ -34,4 +50,4 @@ mod server;
 mod upstream;
 
 pub use links::LinkId;
-pub use proxy::{Effect, Proxy};
+pub use proxy::{Effect, MAX_CLIENTS, Proxy};

@@ -1,17 +1,21 @@
 //! The proxy: what it does with each event.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
-use bytes::Buf;
 use core_types::{Endpoint, LogLevel, Millis, Protocol, Rng};
 use node::layers::sharding::{self, Distribution};
 
 use crate::LinkId;
+use crate::buffer::consume;
 use crate::client::Client;
 use crate::config::{self, Config, Spread};
+use crate::failure::Failure;
 use crate::links::{Link, Links};
 use crate::rate::Rate;
 use crate::server::Server;
+
+/// How many clients a proxy accepts by default, like a node's `maxclients`.
+pub const MAX_CLIENTS: usize = 10_000;
 
 /// What the proxy asks its driver to do, in this order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,7 +52,9 @@ pub struct Proxy {
     /// Clients that were told to wait, and may go on.
     pub(crate) resumed: VecDeque<LinkId>,
     /// Clients that wait.
-    pub(crate) paused: Vec<LinkId>,
+    pub(crate) paused: BTreeSet<LinkId>,
+    /// The limit on the clients of all pools together.
+    max_clients: usize,
     /// For pools in which any server will do.
     pub(crate) rng: Rng,
     /// How many clients there have been.
@@ -66,8 +72,8 @@ pub(crate) struct Pool {
     first: usize,
     /// No server has refused RESP3 yet.
     pub(crate) speaks_resp3: bool,
-    /// A server's queue is full: no client of this pool is read.
-    pub(crate) full: bool,
+    /// How many clients are connected to it.
+    clients: usize,
 }
 
 impl Pool {
@@ -105,7 +111,7 @@ impl Proxy {
             };
             let keys = sharding::Pool::new(named, distribution, pool.hash, pool.hash_tag, pool.health);
             let rate = pool.rate_limit.map(|limit| Rate::new(limit, now));
-            Pool { config: pool.clone(), keys, rate, first, speaks_resp3: true, full: false }
+            Pool { config: pool.clone(), keys, rate, first, speaks_resp3: true, clients: 0 }
         });
         let pools = pools.collect();
         let mut proxy = Proxy {
@@ -116,7 +122,8 @@ impl Proxy {
             outbox: VecDeque::new(),
             writers: VecDeque::new(),
             resumed: VecDeque::new(),
-            paused: Vec::new(),
+            paused: BTreeSet::new(),
+            max_clients: MAX_CLIENTS,
             rng: Rng::new(now.0),
             clients_seen: 0,
             http_logged: None,
@@ -130,12 +137,26 @@ impl Proxy {
         proxy
     }
 
-    /// A client has connected to the pool of this index in the configuration.
+    /// Replaces the limit of [`MAX_CLIENTS`]. A driver lowers it if the process may not open that many files.
+    pub fn set_max_clients(&mut self, limit: usize) {
+        self.max_clients = limit;
+    }
+
+    /// A client has connected to the pool of this index in the configuration. One too many gets an error and is closed.
     pub fn accept(&mut self, now: Millis, pool: usize) -> LinkId {
         self.now = now;
-        let open = self.pools[pool].config.redis_auth.is_none();
         self.clients_seen += 1;
-        self.links.add(Link::Client(Box::new(Client::new(pool, self.clients_seen, open))))
+        let Pool { config, clients, .. } = &mut self.pools[pool];
+        let mut client = Client::new(pool, self.clients_seen, config.redis_auth.is_none());
+        if self.links.clients() >= self.max_clients
+            || config.client_connections.is_some_and(|limit| *clients >= limit)
+        {
+            client.hang_up(b"-ERR max number of clients reached\r\n");
+        }
+        *clients += 1;
+        let link = self.links.add(Link::Client(Box::new(client)));
+        self.settle(link);
+        link
     }
 
     /// How many clients are connected.
@@ -146,10 +167,10 @@ impl Proxy {
     /// May more be read from this connection? If not, [`Proxy::poll_resumed`] names it when it may.
     pub fn accepts_input(&mut self, link: LinkId) -> bool {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return true };
-        let accepts = client.has_room() && !self.pools[client.pool].full;
+        let accepts = client.has_room(&self.servers);
         if !accepts && !client.paused {
             client.paused = true;
-            self.paused.push(link);
+            self.paused.insert(link);
         }
         accepts
     }
@@ -177,12 +198,9 @@ impl Proxy {
                 } else {
                     input.extend_from_slice(bytes);
                     let used = self.commands(link, &input);
-                    input.advance(used);
+                    consume(&mut input, used);
                 }
-                if let Some(client) = self.links.client_mut(link) {
-                    client.input = input;
-                    self.settle(link);
-                }
+                self.keep_input(link, input);
             }
         }
     }
@@ -204,7 +222,7 @@ impl Proxy {
         self.now = now;
         if let Some(Link::Server(index)) = self.links.get(link) {
             let index = *index;
-            self.server_failed(index, why);
+            self.server_failed(index, Failure::Connect(why));
         }
     }
 
@@ -214,10 +232,13 @@ impl Proxy {
         if let Some(Link::Server(index)) = self.links.get(link) {
             let index = *index;
             if self.servers[index].link == Some(link) {
-                self.server_failed(index, "it closed the connection");
+                self.server_failed(index, Failure::Closed);
             }
         }
-        self.links.remove(link);
+        if let Some(Link::Client(client)) = self.links.remove(link) {
+            self.pools[client.pool].clients -= 1;
+            self.paused.remove(&link);
+        }
     }
 
     pub(crate) fn log(&mut self, level: LogLevel, text: String) {
@@ -252,14 +273,16 @@ impl Proxy {
         self.now = now;
         match self.links.get_mut(link) {
             Some(Link::Client(client)) => {
-                client.out.advance(bytes);
+                client.sent(bytes);
                 self.settle_paused(link);
             }
             Some(Link::Server(index)) => {
                 let server = &mut self.servers[*index];
-                server.out.advance(bytes);
-                let pool = server.pool;
-                self.make_room(pool);
+                let was_full = !server.has_room();
+                consume(&mut server.out, bytes);
+                if was_full && server.has_room() {
+                    self.resume_clients();
+                }
             }
             None => {}
         }
@@ -288,7 +311,7 @@ impl Proxy {
             let timeout = self.pools[server.pool].config.timeout;
             let oldest = server.tickets.front();
             if timeout.zip(oldest).is_some_and(|(timeout, oldest)| now >= oldest.since + timeout) {
-                self.server_failed(index, "it did not answer in time");
+                self.server_failed(index, Failure::Timeout);
             }
         }
         for index in 0..self.pools.len() {

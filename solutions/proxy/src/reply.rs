@@ -80,6 +80,11 @@ impl Scanner {
         Ok(Some(end))
     }
 
+    /// Returns how many bytes of an unfinished reply are scanned. The next call of [`Scanner::end`] gets only the rest.
+    pub(crate) fn discard_scanned(&mut self) -> usize {
+        std::mem::take(&mut self.at)
+    }
+
     fn owe(&mut self, more: u64) -> Result<(), NoReply> {
         self.missing = self.missing.saturating_add(more);
         if self.missing > ELEMENTS { Err(NoReply) } else { Ok(()) }

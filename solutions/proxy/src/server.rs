@@ -6,6 +6,7 @@ use bytes::BytesMut;
 use core_types::{Millis, Protocol};
 
 use crate::LinkId;
+use crate::failure::Failure;
 use crate::reply::Scanner;
 
 /// A server that owes so many bytes of commands is fed no more: the clients that want it wait.
@@ -26,6 +27,8 @@ pub(crate) struct Server {
     pub(crate) queued: bool,
     pub(crate) input: BytesMut,
     pub(crate) scanner: Scanner,
+    /// The current reply is too large for its client, and is discarded as it arrives.
+    pub(crate) discarding: bool,
     /// Whose answer comes next.
     pub(crate) tickets: VecDeque<Ticket>,
 }
@@ -43,7 +46,7 @@ pub(crate) enum Requester {
     /// Part `part` of command `number` of a client.
     Client { client: LinkId, number: u64, part: u32 },
     /// The proxy itself, before anything else; what it means if the server refuses.
-    Greeting(&'static str),
+    Greeting(Failure<'static>),
 }
 
 impl Server {
@@ -60,8 +63,9 @@ impl Server {
     pub(crate) fn unlink(&mut self) -> VecDeque<Ticket> {
         self.link = None;
         self.connected = false;
-        self.out.clear();
-        self.input.clear();
+        self.out = BytesMut::new();
+        self.input = BytesMut::new();
+        self.discarding = false;
         self.scanner = Scanner::default();
         std::mem::take(&mut self.tickets)
     }

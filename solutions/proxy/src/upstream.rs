@@ -1,15 +1,13 @@
 //! The servers' side: commands go out, answers come in, and some never come.
 
-use bytes::Buf;
 use core_types::{LogLevel, Protocol};
 
 use crate::Proxy;
+use crate::buffer::consume;
+use crate::failure::{Failure, is_unavailable};
 use crate::links::Link;
 use crate::proxy::Effect;
-use crate::server::{Requester, Server, Ticket};
-
-/// Why a link that speaks RESP3 ends with an older server.
-const NO_RESP3: &str = "it speaks RESP2 only: let the client use protocol 2";
+use crate::server::{Requester, Ticket};
 
 impl Proxy {
     /// Asks for a link to a server, and has it say first what makes it ours.
@@ -24,13 +22,13 @@ impl Proxy {
             server.tickets.push_back(Ticket { requester: Requester::Greeting(refused), since: self.now });
         };
         if let Some(password) = &pool.redis_auth {
-            greet(&["AUTH", password], "it does not take the password of redis_auth");
+            greet(&["AUTH", password], Failure::WrongPassword);
         }
         if server.protocol == Protocol::Resp3 {
-            greet(&["HELLO", "3"], NO_RESP3);
+            greet(&["HELLO", "3"], Failure::NoResp3);
         }
         if pool.redis_db != 0 {
-            greet(&["SELECT", &pool.redis_db.to_string()], "it does not have the database of redis_db");
+            greet(&["SELECT", &pool.redis_db.to_string()], Failure::NoDatabase);
         }
     }
 
@@ -42,8 +40,11 @@ impl Proxy {
         let server = &mut self.servers[index];
         server.out.extend_from_slice(bytes);
         server.tickets.push_back(Ticket { requester, since: self.now });
-        if !server.has_room() {
-            self.pools[server.pool].full = true;
+        if !server.has_room()
+            && let Requester::Client { client, .. } = requester
+            && let Some(client) = self.links.client_mut(client)
+        {
+            client.full_server = Some(index);
         }
         if server.connected && !server.queued {
             server.queued = true;
@@ -58,7 +59,7 @@ impl Proxy {
             self.take_replies(index, bytes).map(|used| input.extend_from_slice(&bytes[used..]))
         } else {
             input.extend_from_slice(bytes);
-            self.take_replies(index, &input).map(|used| input.advance(used))
+            self.take_replies(index, &input).map(|used| consume(&mut input, used))
         };
         match outcome {
             Ok(()) => self.servers[index].input = input,
@@ -66,83 +67,110 @@ impl Proxy {
         }
     }
 
-    pub(crate) fn take_replies(&mut self, index: usize, bytes: &[u8]) -> Result<usize, &'static str> {
+    /// Hands on the complete replies at the start of `bytes`. Returns how many bytes are no longer needed.
+    fn take_replies(&mut self, index: usize, bytes: &[u8]) -> Result<usize, Failure<'static>> {
         let mut used = 0;
         loop {
             let server = &mut self.servers[index];
             let rest = &bytes[used..];
-            let end = match server.scanner.end(rest) {
-                Ok(Some(end)) => end,
-                Ok(None) => return Ok(used),
-                Err(_) => return Err("it sent something that is no reply"),
+            let Some(end) = server.scanner.end(rest).map_err(|_| Failure::Malformed)? else {
+                return Ok(used + self.discard_oversized(index, rest)?);
             };
             let reply = &rest[..end];
             used += end;
-            if reply.starts_with(b">") {
-                // RESP3 lets a server speak unasked. It answers nobody.
-                continue;
-            }
-            let (pool, place) = (server.pool, server.place);
-            let Some(ticket) = server.tickets.pop_front() else {
-                return Err("it sent a reply that nobody asked for");
-            };
-            self.pools[pool].keys.answered(place);
-            match ticket.requester {
-                Requester::Client { client, number, part } => self.give(client, number, part, reply),
-                Requester::Greeting(_) if reply.starts_with(b"-NOAUTH") => {
-                    return Err("it wants a password, and the pool has no redis_auth");
-                }
-                Requester::Greeting(refused) if reply.starts_with(b"-") => return Err(refused),
-                Requester::Greeting(_) => {}
+            if std::mem::take(&mut server.discarding) {
+                server.tickets.pop_front();
+            } else if !reply.starts_with(b">") {
+                // A RESP3 push message answers no command, and is skipped.
+                self.take_reply(index, reply)?;
             }
         }
     }
 
-    /// What a server owes will not come: everybody who waits for it is told.
-    pub(crate) fn server_failed(&mut self, index: usize, why: &str) {
+    fn take_reply(&mut self, index: usize, reply: &[u8]) -> Result<(), Failure<'static>> {
+        let server = &mut self.servers[index];
+        let (pool, place) = (server.pool, server.place);
+        let requester = server.tickets.front().ok_or(Failure::UnexpectedReply)?.requester;
+        match requester {
+            Requester::Client { client, number, part } => {
+                server.tickets.pop_front();
+                match is_unavailable(reply) {
+                    true => self.count_failure(pool, place),
+                    false => self.pools[pool].keys.answered(place),
+                }
+                self.give(client, number, part, reply);
+            }
+            Requester::Greeting(_) if is_unavailable(reply) => return Err(Failure::Unavailable),
+            Requester::Greeting(_) if reply.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
+            Requester::Greeting(failure) if reply.starts_with(b"-") => return Err(failure),
+            // A successful handshake does not reset the count of failures: a server that is loading accepts it, too.
+            Requester::Greeting(_) => drop(server.tickets.pop_front()),
+        }
+        Ok(())
+    }
+
+    /// Closes the client of an unfinished reply that is already over the output limit, and keeps the shared link usable by
+    /// skipping the reply. Returns how many bytes of it can be dropped now.
+    fn discard_oversized(&mut self, index: usize, reply: &[u8]) -> Result<usize, Failure<'static>> {
+        let server = &mut self.servers[index];
+        if !server.discarding {
+            if reply.len() <= self.pools[server.pool].config.client_output_buffer_limit {
+                return Ok(0);
+            }
+            let ticket = server.tickets.front().filter(|_| !reply.starts_with(b">"));
+            let Some(Requester::Client { client, .. }) = ticket.map(|ticket| ticket.requester) else {
+                return Err(Failure::UnexpectedReply);
+            };
+            server.discarding = true;
+            self.close_over_output_limit(client);
+        }
+        Ok(self.servers[index].scanner.discard_scanned())
+    }
+
+    /// Ends the link to a server. Every client that waits for a reply from it gets an error.
+    pub(crate) fn server_failed(&mut self, index: usize, why: Failure<'_>) {
         let server = &mut self.servers[index];
         let Some(link) = server.link else { return };
         let (pool, place) = (server.pool, server.place);
         server.queued = false;
         let owed = server.unlink();
         self.outbox.push_back(Effect::Close { link });
-        let (name, at) = {
-            let pool = &self.pools[pool].config;
-            (pool.name.clone(), pool.servers[place].at.clone())
-        };
+        let config = &self.pools[pool].config;
+        let (name, at) = (&config.name, &config.servers[place].at);
+        let error = format!("-ERR the proxy's server {at} failed: {why}\r\n");
         // A server may end a connection that nobody uses; that is no failure.
         if !owed.is_empty() {
             let text = format!("pool {name}: server {at} failed: {why} ({} answers are missing)", owed.len());
             self.log(LogLevel::Warning, text);
-            if why == NO_RESP3 {
-                // It is well. From now on clients hear of it when they ask for the protocol.
-                self.pools[pool].speaks_resp3 = false;
-            } else if self.pools[pool].keys.failed(self.now, place) {
-                let time = self.pools[pool].config.health.retry_timeout;
-                let text = format!("pool {name}: server {at} is ejected for {} ms", time.0);
-                self.log(LogLevel::Warning, text);
+            match why {
+                // The server is healthy. From now on `HELLO 3` is refused.
+                Failure::NoResp3 => self.pools[pool].speaks_resp3 = false,
+                _ => self.count_failure(pool, place),
             }
         }
-        let text = format!("-ERR the proxy's server {at} failed: {why}\r\n");
-        self.make_room(pool);
+        self.resume_clients();
         for ticket in owed {
             if let Requester::Client { client, number, part } = ticket.requester {
-                self.give(client, number, part, text.as_bytes());
+                self.give(client, number, part, error.as_bytes());
             }
         }
     }
 
-    /// A server has taken something: the clients of its pool may go on.
-    pub(crate) fn make_room(&mut self, pool: usize) {
-        if !self.pools[pool].full {
-            return;
+    /// Counts a failure of a server, which may eject it.
+    fn count_failure(&mut self, pool: usize, server: usize) {
+        let pool = &mut self.pools[pool];
+        if pool.keys.failed(self.now, server) {
+            let config = &pool.config;
+            let (at, time) = (&config.servers[server].at, config.health.retry_timeout);
+            let text = format!("pool {}: server {at} is ejected for {} ms", config.name, time.0);
+            self.log(LogLevel::Warning, text);
         }
-        let has_room = |server: &Server| server.pool != pool || server.has_room();
-        if self.servers.iter().all(has_room) {
-            self.pools[pool].full = false;
-            for link in self.paused.clone() {
-                self.settle(link);
-            }
+    }
+
+    /// A server's queue has room again, so the clients that filled it can be read.
+    pub(crate) fn resume_clients(&mut self) {
+        for link in self.paused.clone() {
+            self.settle(link);
         }
     }
 }

@@ -113,6 +113,10 @@ impl Stage {
     }
 }
 
+fn bulk(size: usize) -> String {
+    format!("${size}\r\n{}\r\n", "x".repeat(size))
+}
+
 fn get(key: &str) -> String {
     format!("*2\r\n$3\r\nGET\r\n${}\r\n{key}\r\n", key.len())
 }
@@ -407,8 +411,7 @@ fn who_does_not_read_is_not_served() {
     let client = stage.client();
     assert!(stage.proxy.accepts_input(client));
     stage.say(client, "GET a\r\n");
-    let size = 2 << 20;
-    stage.answer(1, &format!("${size}\r\n{}\r\n", "x".repeat(size)));
+    stage.answer(1, &bulk(2 << 20));
     assert!(!stage.proxy.accepts_input(client));
     assert_eq!(stage.proxy.poll_resumed(), None);
     stage.take(client);
@@ -420,9 +423,109 @@ fn who_does_not_read_is_not_served() {
     }
     assert!(!stage.proxy.accepts_input(client));
     let other = stage.client();
+    assert!(stage.proxy.accepts_input(other), "it may want another server");
+    stage.say(other, "GET a\r\n");
     assert!(!stage.proxy.accepts_input(other));
     stage.asked(1);
-    assert!(stage.proxy.accepts_input(client) && stage.proxy.accepts_input(other));
+    assert_eq!([stage.proxy.poll_resumed(), stage.proxy.poll_resumed()], [Some(client), Some(other)]);
+}
+
+#[test]
+fn an_endless_command_closes_only_its_client() {
+    let mut stage = Stage::new("client_query_buffer_limit = 1048576", 1);
+    let (client, other) = (stage.client(), stage.client());
+    stage.say(client, "GET a\r\n*100000\r\n");
+    for _ in 0..20 {
+        stage.say(client, &bulk(60_000));
+    }
+    stage.say(other, "GET b\r\n");
+    stage.answer(1, ":1\r\n:2\r\n");
+    assert_eq!(
+        stage.take(client),
+        ":1\r\n-ERR the command exceeds client_query_buffer_limit (1048576 bytes)\r\n"
+    );
+    assert_eq!((stage.take(other), stage.closed), (":2\r\n".to_owned(), vec![client]));
+}
+
+const OUTPUT_LIMIT: &str = "client_output_buffer_limit = 1048576";
+const OVER_OUTPUT_LIMIT: &str = "-ERR unread replies exceed client_output_buffer_limit (1048576 bytes)\r\n";
+
+#[test]
+fn unread_replies_close_only_their_client_and_no_reply_is_cut() {
+    let mut stage = Stage::new(OUTPUT_LIMIT, 1);
+    let (client, other) = (stage.client(), stage.client());
+    stage.say(client, &get("a").repeat(10));
+    stage.say(other, "GET b\r\n");
+    stage.answer(1, &bulk(300_000));
+    stage.proxy.sent(stage.now, client, 100);
+    stage.answer(1, &(bulk(300_000).repeat(9) + ":2\r\n"));
+    assert!(stage.take(client) == format!("{}{OVER_OUTPUT_LIMIT}", &bulk(300_000)[100..]));
+    assert_eq!((stage.take(other), stage.closed), (":2\r\n".to_owned(), vec![client]));
+}
+
+#[test]
+fn replies_behind_a_slow_server_count_as_unread() {
+    let mut stage = Stage::new(OUTPUT_LIMIT, 2);
+    let (one, two) = (stage.key_at(1), stage.key_at(2));
+    for command in [get(&two), format!("MGET {one} {two}\r\n")] {
+        let client = stage.client();
+        stage.say(client, &(get(&one) + &command.repeat(4)));
+        stage.answer(2, &format!("*1\r\n{}", bulk(300_000)).repeat(4));
+        assert_eq!(stage.take(client), OVER_OUTPUT_LIMIT);
+    }
+}
+
+#[test]
+fn one_endless_reply_is_skipped_on_the_shared_link() {
+    let mut stage = Stage::new(OUTPUT_LIMIT, 1);
+    let (client, other) = (stage.client(), stage.client());
+    stage.say(client, "LRANGE a 0 -1\r\n");
+    stage.say(other, "GET b\r\n");
+    let reply = format!("*10\r\n{}", bulk(300_000).repeat(10));
+    let (first, rest) = reply.split_at(2_000_000);
+    stage.answer(1, first);
+    assert_eq!(stage.take(client), OVER_OUTPUT_LIMIT);
+    stage.answer(1, &format!("{rest}:2\r\n"));
+    assert_eq!((stage.take(other), stage.closed), (":2\r\n".to_owned(), vec![client]));
+}
+
+#[test]
+fn one_client_too_many_is_refused_until_another_leaves() {
+    for (settings, max_clients) in [("client_connections = 2", 10), ("client_connections = 0", 2)] {
+        let mut stage = Stage::new(settings, 1);
+        stage.proxy.set_max_clients(max_clients);
+        let [first, _, third] = [(); 3].map(|()| stage.client());
+        stage.settle();
+        assert_eq!(stage.take(third), "-ERR max number of clients reached\r\n");
+        stage.say(first, "QUIT\r\n");
+        let fourth = stage.client();
+        stage.say(fourth, "PING\r\n");
+        assert_eq!((stage.take(fourth), stage.closed), ("+PONG\r\n".to_owned(), vec![third, first]));
+    }
+}
+
+#[test]
+fn errors_about_the_state_of_a_server_count_as_failures() {
+    for (error, ejected) in [("OOM", true), ("LOADING", true), ("BUSY", true), ("BUSYKEY", false)] {
+        let mut stage = Stage::new("auto_eject_hosts = true\nserver_failure_limit = 2", 1);
+        let client = stage.client();
+        stage.say(client, "SET a 1\r\nSET a 1\r\n");
+        let replies = format!("-{error} no\r\n").repeat(2);
+        stage.answer(1, &replies);
+        assert_eq!(stage.take(client), replies);
+        assert_eq!(stage.log.iter().any(|line| line.contains("is ejected")), ejected, "{error}");
+    }
+}
+
+#[test]
+fn a_full_server_is_not_mistaken_for_one_without_resp3() {
+    let mut stage = Stage::new("", 1);
+    let client = stage.client();
+    stage.say(client, "HELLO 3\r\nGET a\r\n");
+    stage.answer(1, "-ERR max number of clients reached\r\n");
+    assert!(stage.take(client).ends_with("it is loading, busy or full\r\n"));
+    stage.say(client, "HELLO 3\r\n");
+    assert!(stage.take(client).starts_with('%'));
 }
 
 /// Servers answer `ECHO`-like: what they were asked, so that every reply can be recognised.

@@ -6,20 +6,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use core_types::{Endpoint, Millis};
 use node::ConnId;
 use tokio::net::{TcpSocket, TcpStream};
-use tokio::time::Sleep;
 
 use crate::driver::{Driver, resolve};
 use crate::socket::{Reader, Socket};
-use crate::tasks::ConnState;
+use crate::tasks::{ConnState, Linger};
 use crate::{clock, reason};
-
-/// How long the peer of a connection that we close may take to read the rest of what we said.
-const LAST_WORDS: Duration = Duration::from_secs(1);
 
 /// How many writes in a row a connection may do before others have their turn.
 const WRITES_IN_A_ROW: usize = 16;
@@ -34,8 +29,7 @@ pub(crate) struct Connection {
     now: Option<Millis>,
     /// The node was told of the end already; the socket is only held, for a peer that is cut off.
     is_held: bool,
-    /// Runs once we are closing and the peer does not read.
-    patience: Option<Pin<Box<Sleep>>>,
+    linger: Linger,
 }
 
 /// What a task found out about its socket.
@@ -51,7 +45,7 @@ enum Output {
 impl Connection {
     pub(crate) fn new(driver: Rc<Driver>, stream: Socket, id: ConnId, state: Rc<ConnState>) -> Connection {
         let socket = state.attach(stream);
-        Connection { driver, socket, id, state, now: None, is_held: false, patience: None }
+        Connection { driver, socket, id, state, now: None, is_held: false, linger: Linger::default() }
     }
 
     /// Reads and hands on until the socket has nothing more for us. Writing is the driver's, but for what
@@ -138,10 +132,7 @@ impl Connection {
             // Dropping the socket closes it.
             Output::Empty => Poll::Ready(Ok(())),
             Output::More => yield_turn(cx),
-            Output::Blocked => {
-                let patience = self.patience.get_or_insert_with(|| Box::pin(tokio::time::sleep(LAST_WORDS)));
-                patience.as_mut().poll(cx).map(Ok)
-            }
+            Output::Blocked => self.linger.poll(cx).map(Ok),
         }
     }
 }

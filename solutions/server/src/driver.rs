@@ -175,7 +175,7 @@ impl Driver {
         loop {
             let (kind, accepted) = poll_fn(|cx| self.listeners.poll_accept(cx)).await;
             match accepted {
-                Ok((socket, peer)) => self.accept(socket, peer, kind),
+                Ok((socket, peer)) => self.accept(socket, peer, kind).wait_if_refused().await,
                 Err(error) => {
                     let why = reason(&error);
                     let (level, what) = match kind {
@@ -190,7 +190,7 @@ impl Driver {
         }
     }
 
-    fn accept(self: &Rc<Self>, socket: Socket, peer: Peer, kind: PortKind) {
+    fn accept(self: &Rc<Self>, socket: Socket, peer: Peer, kind: PortKind) -> Rc<ConnState> {
         match &socket {
             Socket::Tcp(stream) => self.prepare(stream),
             #[cfg(unix)]
@@ -203,7 +203,8 @@ impl Driver {
         };
         let state = self.connections.add(id);
         self.settle();
-        spawn_local(Connection::new(Rc::clone(self), socket, id, state));
+        spawn_local(Connection::new(Rc::clone(self), socket, id, Rc::clone(&state)));
+        state
     }
 
     /// Writes what the connections have to say, for ever.

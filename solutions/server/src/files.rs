@@ -1,13 +1,16 @@
 //! Files and directories that the configuration names.
 
 use std::fs::{File, OpenOptions, TryLockError};
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use node::config::{Config, LoadError, Source};
 
 use crate::meters::may_run;
 use crate::reason;
+
+/// The largest configuration file, in bytes. The limit is for mistakes: a snapshot, a log or a device in its place.
+const MAX_CONFIG_SIZE: usize = 64 * 1024 * 1024;
 
 /// Reads the command line and the files it names.
 pub(crate) fn load_config(args: &[String]) -> Result<Config, LoadError> {
@@ -35,22 +38,33 @@ fn is_called_sentinel() -> bool {
 fn read(source: Source<'_>) -> Result<Vec<u8>, String> {
     let read = match source {
         Source::File(path) if path.contains(['*', '?', '[']) => read_matching(path),
-        Source::File(path) => std::fs::read(path),
-        Source::Stdin => {
-            let mut bytes = Vec::new();
-            std::io::stdin().lock().read_to_end(&mut bytes).map(|_| bytes)
-        }
+        Source::File(path) => read_config(Path::new(path)),
+        Source::Stdin => read_limited(io::stdin().lock(), Vec::new()),
     };
     read.map_err(|error| reason(&error))
 }
 
+/// Reads a configuration file, unless it is too large to be one.
+pub(crate) fn read_config(path: &Path) -> io::Result<Vec<u8>> {
+    read_limited(File::open(path)?, Vec::new())
+}
+
+/// Appends all of `source` to `bytes`.
+fn read_limited(source: impl Read, mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
+    source.take(MAX_CONFIG_SIZE as u64 + 1).read_to_end(&mut bytes)?;
+    if bytes.len() > MAX_CONFIG_SIZE {
+        return Err(io::Error::other(format!("it is larger than {} MiB", MAX_CONFIG_SIZE >> 20)));
+    }
+    Ok(bytes)
+}
+
 /// All files that fit, one after the other in the order of their names.
-fn read_matching(pattern: &str) -> std::io::Result<Vec<u8>> {
+fn read_matching(pattern: &str) -> io::Result<Vec<u8>> {
     let as_a_shell = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::new() };
     let mut bytes = Vec::new();
     // As in Redis, a pattern that makes no sense fits nothing.
     for path in glob::glob_with(pattern, as_a_shell).into_iter().flatten() {
-        bytes.extend(std::fs::read(path?)?);
+        bytes = read_limited(File::open(path?)?, bytes)?;
         bytes.push(b'\n');
     }
     Ok(bytes)
@@ -111,9 +125,10 @@ pub(crate) fn lock_cluster_file(config: &Config) -> Result<Option<File>, String>
     }
     let name = &config.cluster_config_file;
     let path = format!("{name}.lock");
-    let cannot =
-        |error: &std::io::Error| format!("Can't lock the cluster config file {name}: {}", reason(error));
-    let file = OpenOptions::new().create(true).append(true).open(path).map_err(|error| cannot(&error))?;
+    let cannot = |error: &io::Error| format!("Can't lock the cluster config file {name}: {}", reason(error));
+    // Windows cannot lock a file that is open only for appending.
+    let file = OpenOptions::new().create(true).write(true).truncate(false).open(path);
+    let file = file.map_err(|error| cannot(&error))?;
     match file.try_lock() {
         Ok(()) => Ok(Some(file)),
         Err(TryLockError::WouldBlock) => Err(format!(

@@ -13,12 +13,12 @@ use std::rc::Rc;
 
 use clap::Parser;
 use core_types::LogLevel;
-use proxy::Proxy;
 use proxy::config::{Config, Pool};
+use proxy::{MAX_CLIENTS, Proxy};
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::log::Log;
-use crate::{allocator, clock, reason, unwritten};
+use crate::{allocator, clock, files, limits, reason, signals, unwritten};
 use driver::Driver;
 
 /// Spreads keys over several servers, and looks like one.
@@ -46,14 +46,19 @@ pub fn main() -> ExitCode {
 
 fn run(options: &Options) -> Result<(), String> {
     let path = options.config.display();
-    let text = std::fs::read_to_string(&options.config);
-    let text = text.map_err(|error| format!("cannot read {path}: {}", reason(&error)))?;
+    let bytes = files::read_config(&options.config);
+    let bytes = bytes.map_err(|error| format!("cannot read {path}: {}", reason(&error)))?;
+    let text = String::from_utf8(bytes).map_err(|_| format!("cannot read {path}: it is not UTF-8 text"))?;
     let config = Config::parse(&text).map_err(|error| format!("{path}: {error}"))?;
     if options.test_conf {
         println!("{path}: the file is right, pools: {}", config.pools.len());
         return Ok(());
     }
     let log = Log::default();
+    // Each pool has a listener, and a RESP2 and a RESP3 link to each server.
+    let sockets = config.pools.iter().map(|pool| 1 + 2 * pool.servers.len()).sum();
+    let max_clients = limits::allowed_clients(MAX_CLIENTS, sockets, &log, 'P');
+    let max_clients = max_clients.ok_or("the limit on open files is too low")?;
     let mut listeners = Vec::new();
     for Pool { name, listen, .. } in &config.pools {
         let failed = |error| format!("pool {name}: cannot listen on {listen}: {}", reason(&error));
@@ -71,12 +76,14 @@ fn run(options: &Options) -> Result<(), String> {
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| format!("cannot start: {error}"))?;
-    LocalSet::new().block_on(&runtime, serve(config, listeners, log))
+    let mut proxy = Proxy::new(&config, clock::now());
+    proxy.set_max_clients(max_clients);
+    LocalSet::new().block_on(&runtime, serve(proxy, listeners, log))
 }
 
 /// Serves until a signal comes.
-async fn serve(config: Config, listeners: Vec<TcpListener>, log: Log) -> Result<(), String> {
-    let driver = Driver::new(Proxy::new(&config, clock::now()), log);
+async fn serve(proxy: Proxy, listeners: Vec<TcpListener>, log: Log) -> Result<(), String> {
+    let driver = Driver::new(proxy, log);
     for (pool, listener) in listeners.into_iter().enumerate() {
         let listener =
             listener.set_nonblocking(true).and_then(|()| tokio::net::TcpListener::from_std(listener));
@@ -85,7 +92,8 @@ async fn serve(config: Config, listeners: Vec<TcpListener>, log: Log) -> Result<
     }
     spawn_local(Rc::clone(&driver).write_all());
     spawn_local(Rc::clone(&driver).keep_time());
-    let mut signals = crate::signals::Signals::new();
+    signals::ignore_twemproxy_signals();
+    let mut signals = signals::Signals::new();
     if crate::start::ends_with_parent() {
         tokio::select! {
             _ = signals.next() => {}

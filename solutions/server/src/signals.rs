@@ -45,3 +45,14 @@ impl Signals {
         }
     }
 }
+
+/// Twemproxy survives these signals, and scripts for its logs send them. By default they would end or suspend the process.
+pub(crate) fn ignore_twemproxy_signals() {
+    #[cfg(unix)]
+    for number in [libc::SIGUSR1, libc::SIGUSR2, libc::SIGTTIN, libc::SIGTTOU] {
+        use tokio::signal::unix::{SignalKind, signal};
+
+        // The handler stays installed when the listener is dropped.
+        let _ = signal(SignalKind::from_raw(number));
+    }
+}

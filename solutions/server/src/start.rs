@@ -82,8 +82,9 @@ pub fn main(args: &[String]) -> ExitCode {
         config.pidfile = "/var/run/redis.pid".into();
     }
     announce(&config, &log, args.is_empty());
-    if !limits::make_room_for_clients(&mut config, &log) {
-        return ExitCode::FAILURE;
+    match limits::allowed_clients(config.maxclients, 0, &log, 'M') {
+        Some(allowed) => config.maxclients = allowed,
+        None => return ExitCode::FAILURE,
     }
     let Some(opened) = listen::open_all(&config, &log) else { return ExitCode::FAILURE };
     let _lock = match files::lock_cluster_file(&config) {

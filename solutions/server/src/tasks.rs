@@ -4,21 +4,25 @@
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::rc::Rc;
-use std::task::{Poll, Waker};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use core_types::Millis;
 use node::ConnId;
 use proxy::LinkId;
 use tokio::sync::Notify;
+use tokio::time::Sleep;
 
 use crate::clock;
 use crate::socket::{Reader, Socket, Writer};
 
 /// Size of the read buffer that all connections share, in bytes: as much as one read takes from a socket.
 const SCRATCH: usize = 64 * 1024;
+
+/// How long the peer of a connection that we close may take to read the remaining output.
+const LINGER: Duration = Duration::from_secs(1);
 
 /// The read buffer. Its bytes are the machine's before the task that read them gives way.
 pub(crate) fn scratch() -> RefCell<Box<[u8]>> {
@@ -82,6 +86,14 @@ impl ConnState {
         outcome.await
     }
 
+    /// Lets the task of a refused client close its socket before the next client is accepted. Otherwise a burst of refused
+    /// clients would use up the file descriptors that are reserved for files and for outgoing connections.
+    pub(crate) async fn wait_if_refused(&self) {
+        if self.closing.get() {
+            tokio::task::yield_now().await;
+        }
+    }
+
     /// Writes what the socket takes at once, and says how much that was. The rest is for the connection's own task, which
     /// can wait for the socket. `None`: there was nothing to try.
     pub(crate) fn write_at_once(&self, pending: &[u8]) -> Option<usize> {
@@ -103,6 +115,17 @@ impl ConnState {
             self.blocked.set(true);
             self.waker.wake();
         }
+    }
+}
+
+/// Limits how long a closing connection waits for its peer to read the remaining output.
+#[derive(Default)]
+pub(crate) struct Linger(Option<Pin<Box<Sleep>>>);
+
+impl Linger {
+    /// `Ready` when the time is over. It runs from the first call.
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.0.get_or_insert_with(|| Box::pin(tokio::time::sleep(LINGER))).as_mut().poll(cx)
     }
 }
 

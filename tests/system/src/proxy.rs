@@ -24,11 +24,30 @@ impl Proxy {
     /// # Panics
     /// If it does not answer; with its log.
     pub fn start(kind: ProxyKind, settings: &[(&str, &str)], servers: &[u16]) -> Proxy {
+        Proxy::start_with(kind, settings, servers, |command| command)
+    }
+
+    /// The same with a hard limit on open files.
+    pub fn start_with_file_limit(limit: usize, servers: &[u16]) -> Proxy {
+        Proxy::start_with(ProxyKind::Ours, &[], servers, |proxy| {
+            let mut shell = Command::new("sh");
+            shell.arg("-c").arg(format!("ulimit -n {limit}\nexec \"$0\" \"$@\""));
+            shell.arg(proxy.get_program()).args(proxy.get_args());
+            shell
+        })
+    }
+
+    fn start_with(
+        kind: ProxyKind,
+        settings: &[(&str, &str)],
+        servers: &[u16],
+        wrap: impl FnOnce(Command) -> Command,
+    ) -> Proxy {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let port = free_port();
         let file = dir.path().join("pools");
         std::fs::write(&file, yaml(port, settings, servers)).expect("a configuration file");
-        let mut process = Process::spawn(command(kind, &file, dir.path()), port, dir);
+        let mut process = Process::spawn(wrap(command(kind, &file, dir.path())), port, dir);
         process.wait_for_answer().expect("the proxy starts");
         Proxy(process)
     }

@@ -7,6 +7,12 @@ use serde::Deserialize;
 
 use super::{Pool, Server, Spread};
 
+/// The default of both buffer limits: twice the largest value, like a node's `client-query-buffer-limit`.
+const BUFFER_LIMIT: usize = 1 << 30;
+
+/// The lowest buffer limit, as in a node.
+const MIN_BUFFER_LIMIT: usize = 1 << 20;
+
 /// The settings as they stand in the file. All of Twemproxy's are known, so that its files can be used.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -25,7 +31,9 @@ pub(super) struct RawPool {
     redis_db: Option<u32>,
     preconnect: Option<bool>,
     backlog: Option<u32>,
-    client_connections: Option<u32>,
+    client_connections: Option<usize>,
+    client_query_buffer_limit: Option<usize>,
+    client_output_buffer_limit: Option<usize>,
     server_connections: Option<u32>,
     tcpkeepalive: Option<bool>,
     servers: Vec<String>,
@@ -70,6 +78,14 @@ impl RawPool {
         if self.rate_limit == Some(0) {
             return Err("rate_limit: leave it out for no limit; 0 would let nothing pass".into());
         }
+        for (name, limit) in [
+            ("client_query_buffer_limit", self.client_query_buffer_limit),
+            ("client_output_buffer_limit", self.client_output_buffer_limit),
+        ] {
+            if limit.is_some_and(|limit| limit < MIN_BUFFER_LIMIT) {
+                return Err(format!("{name}: it must be at least {MIN_BUFFER_LIMIT} bytes"));
+            }
+        }
         if self.servers.is_empty() {
             return Err("servers: a pool needs at least one".into());
         }
@@ -85,7 +101,6 @@ impl RawPool {
         }
         let without_effect = [
             ("backlog", self.backlog.is_some()),
-            ("client_connections", self.client_connections.is_some()),
             ("server_connections", self.server_connections.is_some_and(|count| count != 1)),
             ("tcpkeepalive", self.tcpkeepalive.is_some()),
         ];
@@ -100,6 +115,9 @@ impl RawPool {
             timeout: self.timeout.filter(|time| *time > 0).map(Millis),
             health,
             rate_limit: self.rate_limit,
+            client_connections: self.client_connections.filter(|limit| *limit > 0),
+            client_query_buffer_limit: self.client_query_buffer_limit.unwrap_or(BUFFER_LIMIT),
+            client_output_buffer_limit: self.client_output_buffer_limit.unwrap_or(BUFFER_LIMIT),
             redis_auth: self.redis_auth,
             redis_db: self.redis_db.unwrap_or(0),
             preconnect: self.preconnect.unwrap_or(false),

@@ -9,6 +9,9 @@ use toml::{Table, Value};
 /// Settings that are text, even if they look like a number.
 const TEXTS: [&str; 5] = ["listen", "hash", "hash_tag", "distribution", "redis_auth"];
 
+/// A valid file has three levels: pools, settings and the list of servers. The limit keeps the recursion off the end of the stack.
+const MAX_DEPTH: usize = 16;
+
 /// Is this a file of Twemproxy's? Such a file begins with the name of a pool and a colon.
 pub(super) fn is_twemproxy(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim);
@@ -21,7 +24,7 @@ pub(super) fn read(text: &str) -> Result<Table, String> {
     let mut reader = Reader { events: Parser::new_from_str(text), line: 1 };
     loop {
         match reader.next()? {
-            Event::MappingStart(..) => return reader.table(),
+            Event::MappingStart(..) => return reader.table(1),
             Event::StreamEnd => return Ok(Table::new()),
             Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd => {}
             _ => return Err(reader.wrong("the name of a pool and a colon are expected")),
@@ -52,7 +55,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Names with their values, up to the end of the mapping that has begun.
-    fn table(&mut self) -> Result<Table, String> {
+    fn table(&mut self, depth: usize) -> Result<Table, String> {
         let mut table = Table::new();
         loop {
             let name = match self.next()? {
@@ -64,12 +67,15 @@ impl<'a> Reader<'a> {
                 return Err(self.wrong(&format!("{name} is there twice")));
             }
             let event = self.next()?;
-            let value = self.value(event, TEXTS.contains(&&*name))?;
+            let value = self.value(event, TEXTS.contains(&&*name), depth)?;
             table.insert(name, value);
         }
     }
 
-    fn value(&mut self, event: Event<'a>, is_text: bool) -> Result<Value, String> {
+    fn value(&mut self, event: Event<'a>, is_text: bool, depth: usize) -> Result<Value, String> {
+        if depth > MAX_DEPTH {
+            return Err(self.wrong(&format!("values are nested more than {MAX_DEPTH} levels deep")));
+        }
         Ok(match event {
             Event::Scalar(text, ..) if text.is_empty() => return Err(self.wrong("a value is missing")),
             Event::Scalar(text, ..) if !is_text => match (text.parse(), text.parse()) {
@@ -78,13 +84,13 @@ impl<'a> Reader<'a> {
                 _ => Value::String(text.into_owned()),
             },
             Event::Scalar(text, ..) => Value::String(text.into_owned()),
-            Event::MappingStart(..) => Value::Table(self.table()?),
+            Event::MappingStart(..) => Value::Table(self.table(depth + 1)?),
             Event::SequenceStart(..) => {
                 let mut values = Vec::new();
                 loop {
                     match self.next()? {
                         Event::SequenceEnd => break Value::Array(values),
-                        event => values.push(self.value(event, true)?),
+                        event => values.push(self.value(event, true, depth + 1)?),
                     }
                 }
             }

@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use super::driver::{Driver, prepare};
 use crate::driver::resolve;
 use crate::socket::{Reader, Socket};
-use crate::tasks::ConnState;
+use crate::tasks::{ConnState, Linger};
 use crate::{clock, reason};
 
 pub(super) struct Connection {
@@ -21,6 +21,7 @@ pub(super) struct Connection {
     socket: Reader,
     link: LinkId,
     state: Rc<ConnState>,
+    linger: Linger,
 }
 
 impl Connection {
@@ -31,7 +32,7 @@ impl Connection {
         state: Rc<ConnState>,
     ) -> Connection {
         let socket = state.attach(Socket::Tcp(stream));
-        Connection { driver, socket, link, state }
+        Connection { driver, socket, link, state, linger: Linger::default() }
     }
 
     /// Reads and hands on until the socket has nothing more for us. `Ready` at the end of the connection.
@@ -41,7 +42,7 @@ impl Connection {
                 // Pending: the socket takes no more right now. A peer that is leaving may still send.
                 let written = self.write(cx);
                 if self.state.closing.get() {
-                    return written;
+                    return if written.is_ready() { written } else { self.linger.poll(cx).map(Ok) };
                 }
                 if let Poll::Ready(outcome) = written {
                     outcome?;
@@ -84,6 +85,8 @@ impl Connection {
             }
             let written = ready!(socket.poll_write(cx, pending))?;
             proxy.sent(clock::now(), self.link, written);
+            // A slow client that still reads gets all its replies.
+            self.linger = Linger::default();
             drop(proxy);
             self.driver.settle();
         }

@@ -82,7 +82,9 @@ impl Driver {
                     prepare(&stream);
                     let link = self.proxy.borrow_mut().accept(clock::now(), pool);
                     let state = self.connections.add(link);
-                    spawn_local(Connection::new(Rc::clone(&self), stream, link, state));
+                    self.settle();
+                    spawn_local(Connection::new(Rc::clone(&self), stream, link, Rc::clone(&state)));
+                    state.wait_if_refused().await;
                 }
                 Err(error) => {
                     self.log.line('P', LogLevel::Warning, &format!("cannot accept: {}", reason(&error)));

@@ -87,6 +87,61 @@ fn a_large_value_passes_in_both_directions() {
     assert_eq!(client.call(&["GET", "big"]), Frame::Bulk(value.into()));
 }
 
+/// Our proxy, and Twemproxy if it is installed.
+fn both_kinds() -> Vec<ProxyKind> {
+    let twemproxy = redis_tool_or_skip("nutcracker").map(|_| ProxyKind::Twemproxy);
+    [ProxyKind::Ours].into_iter().chain(twemproxy).collect()
+}
+
+#[test]
+fn a_server_that_is_out_of_memory_is_ejected_as_by_twemproxy() {
+    for kind in both_kinds() {
+        let servers = servers(2);
+        servers[1].configure("maxmemory", "1");
+        let settings = [("hash", "md5"), ("auto_eject_hosts", "true"), ("server_failure_limit", "1")];
+        let proxy = Proxy::start(kind, &settings, &ports(&servers));
+        let refused = (0..100).filter(|n| proxy.client().run(&format!("SET key:{n} 1")) != ok());
+        assert_eq!(refused.count(), 1, "{kind:?}");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn the_signals_for_twemproxy_s_log_do_not_stop_it() {
+    let servers = servers(1);
+    for kind in both_kinds() {
+        let proxy = Proxy::start(kind, &[], &ports(&servers));
+        for signal in ["-USR1", "-USR2", "-HUP", "-TTIN", "-TTOU"] {
+            system::bounded::signal(proxy.pid(), signal);
+            proxy.client().ok("SET key 1");
+        }
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn clients_beyond_the_file_limit_are_refused_and_the_others_are_served() {
+    let servers = servers(1);
+    let proxy = Proxy::start_with_file_limit(64, &ports(&servers));
+    let mut clients: Vec<_> = (0..120).map(|_| proxy.client()).collect();
+    let refusal = clients[119].next_reply().expect("a reply");
+    assert_eq!(refusal, Frame::Error("ERR max number of clients reached".into()));
+    // The link to the server is opened only now.
+    clients[0].ok("SET key 1");
+}
+
+#[test]
+fn a_client_that_does_not_read_is_closed_and_the_others_are_served() {
+    let servers = servers(1);
+    let proxy = Proxy::start(ProxyKind::Ours, &[("client_output_buffer_limit", "4000000")], &ports(&servers));
+    let (mut idle, mut other) = (proxy.client(), proxy.client());
+    assert_eq!(other.set("big", &vec![b'x'; 1 << 20]), ok());
+    idle.send("GET big\r\n".repeat(100).as_bytes()).expect("it is sent");
+    wait::until("the end of the idle client", || other.info("connected_clients") == "1");
+    assert!(proxy.log().contains("exceed client_output_buffer_limit"), "{}", proxy.log());
+    assert_eq!(other.integer("STRLEN big"), 1 << 20);
+}
+
 /// Either finds what the other has written. (How each hash and distribution places keys is compared in `distribution.rs`.)
 #[test]
 fn twemproxy_may_stand_beside_it() {

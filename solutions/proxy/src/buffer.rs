@@ -1,0 +1,14 @@
+//! Consuming a connection's buffer.
+
+use bytes::{Buf, BytesMut};
+
+/// An empty buffer with this much capacity is freed, so that one large value does not cost memory for ever.
+const LARGE: usize = 4 * 1024 * 1024;
+
+/// Removes the first `count` bytes.
+pub(crate) fn consume(buffer: &mut BytesMut, count: usize) {
+    buffer.advance(count);
+    if buffer.is_empty() && buffer.try_reclaim(LARGE) {
+        *buffer = BytesMut::new();
+    }
+}
