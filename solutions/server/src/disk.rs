@@ -12,20 +12,24 @@
 //!
 //! A file that is read comes in pieces. There are never more than a few on their way, so that a large file
 //! takes no more memory than a small one, and the driver serves others between two pieces.
+//!
+//! Every operation keeps to the rules of Windows on all systems: a file is synced or truncated only through a handle with write
+//! access, which append mode does not give. The system test `windows_rules` enforces this on Linux.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
+use std::time::Duration;
 
 use node::{FileEffect, FileEvent, FileId};
 
 use crate::driver::Driver;
-use crate::reason;
+use crate::{clock, reason};
 
 /// Bytes of a file that are read and loaded at a time.
 const PIECE: usize = 64 * 1024;
@@ -264,7 +268,7 @@ impl Worker {
             FileEffect::Create { file, name } => {
                 self.open(file, name, File::options().write(true).create(true).truncate(true));
             }
-            FileEffect::Open { file, name } => self.open(file, name, File::options().append(true)),
+            FileEffect::Open { file, name } => self.open(file, name, File::options().write(true)),
             FileEffect::Append { file, bytes, sync } => {
                 self.with(file, |open| self.shared.append(open, &bytes, sync));
             }
@@ -278,7 +282,7 @@ impl Worker {
                 self.answer(file, overwrite(&name, &bytes).unwrap_or_else(|error| failed(&error)));
             }
             FileEffect::SyncNamed { file, name } => {
-                let synced = File::open(name).and_then(|file| file.sync_data());
+                let synced = File::options().write(true).open(name).and_then(|file| file.sync_data());
                 self.answer(file, synced.map_or_else(|error| failed(&error), |()| FileEvent::Synced));
             }
             FileEffect::Commit { file, to } => {
@@ -306,9 +310,14 @@ impl Worker {
         let folder = Path::new(&name).parent().filter(|folder| !folder.as_os_str().is_empty());
         let opened = folder.map_or(Ok(()), fs::create_dir_all).and_then(|()| options.open(&name));
         let too_long = lock(&self.shared.too_long).remove(&name);
-        let opened = opened.and_then(|file| match too_long {
-            Some(length) if file.metadata()?.len() > length => file.set_len(length).map(|()| file),
-            _ => Ok(file),
+        let opened = opened.and_then(|mut file| {
+            if let Some(length) = too_long
+                && file.metadata()?.len() > length
+            {
+                file.set_len(length)?;
+            }
+            file.seek(SeekFrom::End(0))?;
+            Ok(file)
         });
         match opened {
             Ok(opened) => {
@@ -359,7 +368,7 @@ fn overwrite(name: &str, bytes: &[u8]) -> io::Result<Event> {
 fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {
     open.file.sync_all()?;
     let Some(to) = to else { return Ok(()) };
-    fs::rename(&open.name, to)?;
+    rename(&open.name, to)?;
     // A new name is on the disk once its folder is.
     #[cfg(unix)]
     {
@@ -367,4 +376,21 @@ fn commit(open: &Open, to: Option<&str>) -> io::Result<()> {
         File::open(folder.unwrap_or(Path::new(".")))?.sync_all()?;
     }
     Ok(())
+}
+
+/// Windows refuses a rename while another program, such as a virus scanner, has one of the files open. That passes quickly, so
+/// the rename is tried again for up to a second.
+fn rename(from: &str, to: &str) -> io::Result<()> {
+    const ERROR_ACCESS_DENIED: i32 = 5;
+    const ERROR_SHARING_VIOLATION: i32 = 32;
+    let in_use = |error: &io::Error| {
+        cfg!(windows) && matches!(error.raw_os_error(), Some(ERROR_ACCESS_DENIED | ERROR_SHARING_VIOLATION))
+    };
+    for _ in 0..50 {
+        match fs::rename(from, to) {
+            Err(error) if in_use(&error) => clock::pause(Duration::from_millis(20)),
+            outcome => return outcome,
+        }
+    }
+    fs::rename(from, to)
 }

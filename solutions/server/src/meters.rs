@@ -2,8 +2,6 @@
 
 use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
-use std::fs::File;
-use std::io::Read;
 #[cfg(not(unix))]
 use std::path::Path;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -110,7 +108,7 @@ impl Meters for ProcessMeters {
     }
 
     fn fill_with_secrets(&self, bytes: &mut [u8]) -> bool {
-        File::open("/dev/urandom").and_then(|mut source| source.read_exact(bytes)).is_ok()
+        getrandom::fill(bytes).is_ok()
     }
 
     fn resident_memory(&self) -> u64 {

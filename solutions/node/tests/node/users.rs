@@ -12,6 +12,11 @@ fn denied(command: &str) -> String {
 }
 
 #[test]
+fn no_password_is_generated_without_the_random_source_of_the_system() {
+    assert_eq!(Process::with("").run("ACL GENPASS"), "-ERR the system has no source of random numbers\r\n");
+}
+
+#[test]
 fn each_kind_of_permission_is_enforced() {
     let mut process = Process::with("");
     let admin = process.client();

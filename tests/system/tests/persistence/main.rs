@@ -6,3 +6,4 @@ mod full_disk;
 mod saving_together;
 mod snapshots;
 mod users_file;
+mod windows_rules;

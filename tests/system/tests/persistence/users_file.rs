@@ -27,6 +27,16 @@ const FILES: [&[u8]; 18] = [
 ];
 
 #[test]
+fn generated_passwords_have_the_requested_length_and_differ() {
+    alike(|kind| {
+        let server = Server::start(kind, &[]);
+        let [one, other, short] =
+            ["ACL GENPASS", "ACL GENPASS", "ACL GENPASS 5"].map(|line| server.text(line));
+        vec![(one.len(), one == other, short.len())]
+    });
+}
+
+#[test]
 fn a_start_and_acl_load_make_the_same_of_a_file() {
     alike(|kind| {
         let folder = tempfile::tempdir().expect("a temporary folder");

@@ -148,7 +148,8 @@ fn make_password(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let digits = (bits as usize).div_ceil(4);
     let mut bytes = vec![0; digits.div_ceil(2)];
     if !node.gauges.meters.fill_with_secrets(&mut bytes) {
-        bytes.fill_with(|| node.rng.below(256) as u8);
+        // The node's own generator is seeded: other values that it has produced, such as the run ID, would reveal the password.
+        return conn.encoder().error("ERR the system has no source of random numbers");
     }
     let password: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     conn.encoder().bulk(&password.as_bytes()[..digits]);

@@ -174,8 +174,7 @@ impl Node {
     /// not at all. Nothing is left of one that could not be written.
     pub(crate) fn write_whole(&mut self, file: FileId, path: &str, bytes: Bytes) {
         self.persistence.beside.insert(file);
-        let (folder, name) = path.rsplit_once('/').unwrap_or((".", path));
-        self.file(FileEffect::Create { file, name: format!("{folder}/temp-{name}") });
+        self.file(FileEffect::Create { file, name: temporary_name(path) });
         self.file(FileEffect::Append { file, bytes, sync: false });
         self.file(FileEffect::Commit { file, to: Some(path.to_string()) });
     }
@@ -201,5 +200,23 @@ impl Node {
             self.in_replication(|context| context.start_due_snapshot());
             self.check_rewrite_size();
         }
+    }
+}
+
+/// The name of a temporary file in the same folder as `path`, which may be a path of Windows.
+fn temporary_name(path: &str) -> String {
+    let (folder, name) = path.rfind(['/', '\\']).map_or(("./", path), |index| path.split_at(index + 1));
+    format!("{folder}temp-{name}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::temporary_name;
+
+    #[test]
+    fn a_temporary_file_is_in_the_folder_of_its_target() {
+        assert_eq!(temporary_name("nodes.conf"), "./temp-nodes.conf");
+        assert_eq!(temporary_name("/etc/redis/users.acl"), "/etc/redis/temp-users.acl");
+        assert_eq!(temporary_name(r"C:\redis\sentinel.conf"), r"C:\redis\temp-sentinel.conf");
     }
 }
