@@ -1,5 +1,5 @@
 # Every check on each push; from the main branch, the book as a web site. Each night, and by hand, new seeds in the simulator,
-# and in the browser every scene where a push takes examples.
+# the part `nightly`, and in the browser every scene where a push takes examples.
 # In the repository's settings, the source of the pages must be "GitHub Actions".
 name: checks
 
@@ -20,7 +20,7 @@ jobs:
     container: rust:1.95-bookworm
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: SIM_DAY=today bash .ci/run
 
   # The parts of `.ci/run`, side by side.
@@ -28,7 +28,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lints, tests, book]
+        part: >-
+          ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+          && '["lints", "tests", "book", "nightly"]' || '["lints", "tests", "book"]') }}
     runs-on: ubuntu-latest
     # Debian has everything that `.ci/run` installs, and a fixed release of Rust has no new lints.
     container:
@@ -37,7 +39,7 @@ jobs:
       options: --shm-size=1g
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
       # The files belong to the runner's user, and git asks about that.
       - run: git config --global --add safe.directory "$PWD"
@@ -50,7 +52,7 @@ jobs:
       - if: matrix.part == 'book'
         run: cargo book build --output target/site
       - if: matrix.part == 'book'
-        uses: actions/upload-pages-artifact@v3
+        uses: actions/upload-pages-artifact@v5
         with:
           path: target/site
 
@@ -66,7 +68,7 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install 1.95 --profile minimal --no-self-update && rustup default 1.95
       - run: bash .ci/reader
 
@@ -82,4 +84,4 @@ jobs:
       url: ${{ steps.pages.outputs.page_url }}
     steps:
       - id: pages
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

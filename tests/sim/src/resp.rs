@@ -199,10 +199,11 @@ fn read_front(mode: &mut Mode, bytes: &[u8]) -> Read {
 fn read_message(bytes: &[u8]) -> Read {
     match bytes[0] {
         b'\n' => Read::Message(1, Some("\\n".into())),
-        b'*' if let Some((words, len)) = command(bytes) => {
-            Read::Message(len, Some(show_command(words.iter().map(Vec::as_slice))))
-        }
-        b'*' | b'+' | b'-' | b':' | b'$' | b'%' | b'~' | b'>' | b'_' | b',' | b'#' | b'(' | b'=' | b'!' => {
+        b'*' => match command(bytes) {
+            Some((words, len)) => Read::Message(len, Some(show_command(words.iter().map(Vec::as_slice)))),
+            None => frame(bytes, DEPTH),
+        },
+        b'+' | b'-' | b':' | b'$' | b'%' | b'~' | b'>' | b'_' | b',' | b'#' | b'(' | b'=' | b'!' => {
             frame(bytes, DEPTH)
         }
         _ => {

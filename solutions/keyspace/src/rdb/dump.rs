@@ -82,8 +82,11 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
     let mut build = Build::new(code, &means).expect("the type is known");
     let mut input = Input::new(Options::default().longest_string);
     input.push(rest);
-    match build.step(&mut input, &means) {
-        Ok(Some(_)) if let Some(name) = build.unsupported() => Err(BadDump::Unsupported(name)),
+    let built = build.step(&mut input, &means);
+    if let (Ok(Some(_)), Some(name)) = (&built, build.unsupported()) {
+        return Err(BadDump::Unsupported(name));
+    }
+    match built {
         Ok(Some(value)) if value.is_empty_collection() => {
             let name = kind::name(code, version).unwrap_or("value");
             Err(BadDump::Format(RdbErrorKind::Value(name, "it has no elements")))
