@@ -191,8 +191,7 @@ impl Site {
         let (status, path) = match files::find(&self.root, request.url()) {
             _ if run.is_some() => (200, self.root.join("404.html")),
             Found::File(path) => (200, path),
-            Found::Folder => {
-                let target = format!("{}/", request.url());
+            Found::Folder(target) => {
                 let response = Response::empty(301).with_header(header("Location", &target));
                 return respond(request, response);
             }

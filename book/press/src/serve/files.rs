@@ -7,15 +7,16 @@ use std::path::{Path, PathBuf};
 pub(super) enum Found {
     /// This file.
     File(PathBuf),
-    /// A folder, but without the slash at the end that its links count from.
-    Folder,
+    /// A folder, but without the slash at the end that its links count from. This is the URL to redirect to.
+    Folder(String),
     /// Nothing that we serve.
     Nothing,
 }
 
 /// The file below `root` for the path and query `url`.
 pub(super) fn find(root: &Path, url: &str) -> Found {
-    let path = percent_decoded(url.split(['?', '#']).next().unwrap_or_default());
+    let (encoded, query) = url.split_at(url.find(['?', '#']).unwrap_or(url.len()));
+    let path = percent_decoded(encoded);
     let Some(below) = path.strip_prefix('/') else { return Found::Nothing };
     let mut file = root.to_path_buf();
     for part in below.split('/').filter(|part| !part.is_empty()) {
@@ -27,7 +28,8 @@ pub(super) fn find(root: &Path, url: &str) -> Found {
     }
     if file.is_dir() {
         if !below.is_empty() && !below.ends_with('/') {
-            return Found::Folder;
+            // To a browser, a location that starts with `//` names another host.
+            return Found::Folder(format!("/{}/{query}", encoded.trim_start_matches('/')));
         }
         file.push("index.html");
     }
@@ -94,7 +96,9 @@ mod tests {
         assert_eq!(find(&root, "/"), Found::File(root.join("index.html")));
         assert_eq!(find(&root, "/?x=/../"), Found::File(root.join("index.html")));
         assert_eq!(find(&root, "/sub/%C3%A9%20a.css"), Found::File(root.join("sub/é a.css")));
-        assert_eq!(find(&root, "/sub"), Found::Folder);
+        for (url, target) in [("/sub", "/sub/"), ("//sub", "/sub/"), ("///sub?a=1", "/sub/?a=1")] {
+            assert_eq!(find(&root, url), Found::Folder(target.into()));
+        }
         for wrong in [
             "/../secret.txt",
             "/%2e%2e/secret.txt",
