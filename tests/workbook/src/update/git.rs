@@ -1,6 +1,7 @@
 //! Updates in a learner's clone: fetches the newest release, and adds the update to the clone's history.
 
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -65,9 +66,18 @@ impl Git {
     pub(crate) fn fetch(&self, remote: &str) -> Result<String, String> {
         let fetched = self.ask(&["fetch", "--quiet", "--no-tags", remote, "HEAD"]);
         fetched.and_then(|_| self.ask(&["rev-parse", "FETCH_HEAD"])).map_err(|why| {
-            let url = self.ask(&["remote", "get-url", remote]).unwrap_or_default();
-            format!("the newest release cannot be fetched from {remote} ({url}): {why}. Nothing was changed")
+            let remote = self.describe(remote);
+            format!("the newest release cannot be fetched from {remote}: {why}. Nothing was changed")
         })
+    }
+
+    /// The name and the URL of a remote, without a token that the URL may contain.
+    pub(crate) fn describe(&self, remote: &str) -> String {
+        let url = self.ask(&["remote", "get-url", remote]).unwrap_or_default();
+        match url.strip_prefix("https://").and_then(|rest| rest.split_once('@')) {
+            Some((_, address)) => format!("{remote} (https://{address})"),
+            None => format!("{remote} ({url})"),
+        }
     }
 
     pub(crate) fn head(&self) -> Result<String, String> {
@@ -132,6 +142,15 @@ impl Git {
             }
         }
         Ok(String::from_utf8_lossy(&run(&mut commit)?).trim().to_string())
+    }
+}
+
+/// Why [`Git::of`] fails in a folder that has a `.git`: git is not installed, or refuses the folder.
+pub(crate) fn why_unusable(root: &Path) -> String {
+    match (Git { root: root.to_path_buf() }).command(&["rev-parse"]).output() {
+        Err(error) if error.kind() == ErrorKind::NotFound => "git is not installed".to_string(),
+        Err(error) => format!("git does not run: {error}"),
+        Ok(_) => "git cannot read it (`git status` says why)".to_string(),
     }
 }
 

@@ -33,11 +33,17 @@ use crate::handout::Handout;
 use crate::progress::Progress;
 use crate::repo::Repo;
 
+/// How to update without a remote.
+const INSTALL: &str = "The newest `workbook` program brings the newest release along: run `cargo install --git URL workbook`, and \
+                       then `workbook update` in this folder";
+
 /// A release that can be had.
 struct Release {
     tree: Tree,
     /// Its commit, if it came by git.
     commit: Option<String>,
+    /// What to say if the copy already has this release: where we looked, and where a newer one may be.
+    up_to_date: String,
 }
 
 /// Brings the copy to the newest release, or only tells what would happen.
@@ -47,7 +53,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
         git.require_quiet()?;
     }
     let _lock = if check { None } else { Some(copies::lock(repo)?) };
-    let release = newest(git.as_ref())?;
+    let release = newest(git.as_ref(), &repo.root)?;
     let unfinished = Copies::unfinished(repo)?;
     let read = |path: &Path| match &unfinished {
         Some((copies, _)) => copies.read(path),
@@ -66,7 +72,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
     };
     let plan = plan::plan(&files, &base, handout.is_some(), &read)?;
     if plan.write.0.is_empty() && plan.remove.is_empty() && unfinished.is_none() {
-        say!("  You have the newest release.");
+        say!("  {}", release.up_to_date);
         return Ok(());
     }
     print_plan(&base, &since, &plan, check);
@@ -96,7 +102,7 @@ pub(crate) fn update(repo: &Repo, check: bool) -> Result<(), String> {
 }
 
 /// The newest release: by git where there is a remote, else what this program brings along.
-fn newest(git: Option<&Git>) -> Result<Release, String> {
+fn newest(git: Option<&Git>, root: &Path) -> Result<Release, String> {
     let carried = carried::tree()?;
     if let Some((git, remote)) = git.and_then(|git| Some((git, git.remote()?))) {
         let commit = git.fetch(&remote)?;
@@ -105,14 +111,26 @@ fn newest(git: Option<&Git>) -> Result<Release, String> {
         let is_behind =
             |carried: &Tree| Ok::<_, String>(Releases::of(carried)?.is_after(&Releases::of(&tree)?));
         if !carried.as_ref().map(is_behind).transpose()?.unwrap_or(false) {
-            return Ok(Release { tree, commit: Some(commit) });
+            let mut up_to_date = format!("{} has nothing newer.", git.describe(&remote));
+            if remote != "upstream" {
+                up_to_date += " If that is your own fork, add the workbook's repository and update again: \
+                               git remote add upstream URL";
+            }
+            return Ok(Release { tree, commit: Some(commit), up_to_date });
         }
     }
-    carried.map(|tree| Release { tree, commit: None }).ok_or_else(|| {
-        "there is no remote to fetch a newer release from. Install the newest workbook, which brings one along, and run it \
-         here: cargo install --git URL workbook, then `workbook update`"
-            .to_string()
-    })
+    let Some(tree) = carried else { return Err(format!("{}. {INSTALL}", why_no_remote(git, root))) };
+    let up_to_date = format!("The release that came with this program has nothing newer. {INSTALL}");
+    Ok(Release { tree, commit: None, up_to_date })
+}
+
+/// Why no release can be fetched.
+fn why_no_remote(git: Option<&Git>, root: &Path) -> String {
+    match git {
+        Some(_) => "this clone has no remote to fetch a newer release from".to_string(),
+        None if !root.join(".git").exists() => "this folder is not a git clone".to_string(),
+        None => format!("this folder is a git clone, but {}", git::why_unusable(root)),
+    }
 }
 
 /// What the copy came from: by git's history, or by its files.

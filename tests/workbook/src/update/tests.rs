@@ -120,6 +120,32 @@ fn answers_on_a_branch_get_a_merge() {
 }
 
 #[test]
+fn an_update_with_nothing_to_do_names_the_remote_that_it_asked() {
+    let world = World::new();
+    let root = world.path("mine");
+    let said = || newest(Git::of(&root).as_ref(), &root).map(|release| release.up_to_date);
+    let origin = said().expect("a release");
+    assert!(origin.starts_with("origin (") && origin.ends_with("git remote add upstream URL"), "{origin}");
+    world.git("mine", &["remote", "rename", "origin", "upstream"]);
+    assert!(said().expect("a release").ends_with("remote) has nothing newer."));
+    world.git("mine", &["remote", "set-url", "upstream", "https://token@localhost/workbook"]);
+    assert_eq!(
+        Git::of(&root).expect("a clone").describe("upstream"),
+        "upstream (https://localhost/workbook)"
+    );
+}
+
+#[test]
+fn a_clone_that_git_cannot_read_is_not_called_one_without_a_remote() {
+    let world = World::new();
+    let root = world.path("mine");
+    fs::remove_file(root.join(".git/HEAD")).expect("it was there");
+    assert!(why_no_remote(Git::of(&root).as_ref(), &root).contains("git cannot read it"));
+    fs::remove_dir_all(root.join(".git")).expect("it was there");
+    assert_eq!(why_no_remote(None, &root), "this folder is not a git clone");
+}
+
+#[test]
 fn without_a_network_nothing_is_touched() {
     let world = World::new();
     world.answer();
