@@ -99,6 +99,7 @@ fn the_append_only_file_is_rewritten_and_truncated() {
     wait_for_rewrite(&server);
     server.run("BGREWRITEAOF");
     wait_for_rewrite(&server);
+    server.ok("CONFIG REWRITE");
     server.ok("SET before 1");
 
     // After a restart the file is reopened. A write that fits only in part is then cut off again.
