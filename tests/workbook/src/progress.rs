@@ -221,7 +221,11 @@ mod tests {
         assert!(!files.is_empty());
         for file in files {
             let text = repo::read(&file).unwrap();
-            assert_eq!(toml::from_str::<Progress>(&text).unwrap().to_text(&[]), text, "{}", file.display());
+            let mut stored: toml::Table = text.parse().unwrap();
+            // The summary is calculated from the questions of the current book.
+            stored.remove("summary");
+            let written = toml::from_str::<Progress>(&text).unwrap().to_text(&[]);
+            assert_eq!(written.parse::<toml::Table>().unwrap(), stored, "{}", file.display());
         }
     }
 
