@@ -147,7 +147,8 @@ fn read_mistakes(names: &[&str]) -> Result<Mistakes, Invalid> {
             "Your own code runs in place of the wrong answer {name}: serve the book without --mine."
         ));
     }
-    Mistakes::named(names).map_err(|wrong| format!("The wrong answers: {wrong}."))
+    Mistakes::named(names.iter().chain(&[switch::REDIS_7_0]))
+        .map_err(|wrong| format!("The wrong answers: {wrong}."))
 }
 
 fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Invalid> {

@@ -14,7 +14,7 @@ pub struct BusNode {
     cluster: Cluster,
     config: Config,
     rng: Rng,
-    follows: bool,
+    follows: Option<Endpoint>,
 }
 
 /// What a [`BusNode`] asks for. It numbers its connections itself, the accepted ones included.
@@ -49,7 +49,7 @@ impl BusNode {
     pub fn new(config: Config, nodes_conf: &str, seed: u64, now: Millis) -> Result<BusNode, &'static str> {
         let cluster = Cluster::from_file(nodes_conf.as_bytes(), now, &mut Vec::new());
         let cluster = cluster.map_err(|corrupt| corrupt.0)?.ok_or("there is nothing in it")?;
-        let mut node = BusNode { cluster, config, rng: Rng::new(seed), follows: false };
+        let mut node = BusNode { cluster, config, rng: Rng::new(seed), follows: None };
         node.enter(now, |context| context.configure());
         node.enter(now, |context| context.start_bus());
         Ok(node)
@@ -101,12 +101,13 @@ impl BusNode {
                 Output::Connect { link, to } => effects.push(BusEffect::Connect { link: link.0, to }),
                 Output::Send { link, packet, .. } => effects.push(BusEffect::Send { link: link.0, packet }),
                 Output::Close { link } => effects.push(BusEffect::Close { link: link.0 }),
-                Output::Follow(_) => self.follows = true,
-                Output::Lead(_) => self.follows = false,
+                Output::Follow(master) => self.follows = Some(master),
+                Output::Lead(_) => self.follows = None,
                 // The rest is for the data, the clients and the log.
                 Output::Log { .. }
                 | Output::DropChannels(_)
                 | Output::DeleteKeys(_)
+                | Output::MasterVerified
                 | Output::DeleteAllKeys
                 | Output::ResumeWrites
                 | Output::PauseLater { .. } => {}
@@ -124,9 +125,8 @@ impl BusNode {
         let data = Data {
             keys: 0,
             offset: Offset(0),
-            announced_offset: Offset(0),
+            is_receiving: false,
             is_loading: false,
-            is_replica: self.follows,
             is_incomplete: false,
             is_migrating: false,
             master_link: MasterLink::Up { heard: now },
@@ -137,6 +137,7 @@ impl BusNode {
             config: &self.config,
             rng: &mut self.rng,
             data,
+            upstream: self.follows.as_ref(),
             keys_in: &|_| 0,
             is_waiting: &|_| false,
         };

@@ -21,18 +21,20 @@ pub struct Known {
     pub epoch: Epoch,
     /// How long ago the receiver learned that epoch.
     pub age: Millis,
-    /// The configuration epoch of the previous packet on the same connection.
+    /// The greatest configuration epoch in earlier packets on the same connection.
     pub on_this_link: Epoch,
 }
 
 /// Was this packet overtaken by newer information about its sender? Then its role, slots and offset are ignored.
 ///
-/// A current epoch never decreases. A configuration epoch may, when the sender follows another master. Such a packet is
-/// believed if its connection has already delivered the known epoch, or if that epoch is older than the node timeout.
+/// A connection keeps its packets in order, so one that has delivered the known epoch is up to date. On any other, a
+/// smaller current epoch proves that the packet is older. A smaller configuration epoch only suggests it, because the
+/// sender may follow another master by now: such a packet is believed once the known epoch is a node timeout old.
 pub fn is_stale(packet: Epochs, known: Known, node_timeout: Millis) -> bool {
     // <exercise 11.4 is_stale>
-    let link_lags = known.on_this_link < known.epoch && known.age <= node_timeout;
-    packet.current < known.epoch || (packet.config < known.epoch && link_lags)
+    let looks_older =
+        packet.current < known.epoch || (packet.config < known.epoch && known.age <= node_timeout);
+    known.on_this_link < known.epoch && looks_older
     // </exercise>
 }
 

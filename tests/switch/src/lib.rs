@@ -7,4 +7,9 @@ mod chosen;
 
 pub use chosen::{Guard, Mistakes, REDIS_7_0, expand, names};
 
+/// The set with which a node behaves as Redis 7.0 does: see [`REDIS_7_0`].
+pub fn as_redis() -> Mistakes {
+    Mistakes::named([REDIS_7_0]).expect("Redis makes one mistake in each region")
+}
+
 include!(concat!(env!("OUT_DIR"), "/layers.rs"));

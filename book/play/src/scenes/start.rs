@@ -19,8 +19,10 @@ impl Setup {
         self.hosts.count(Role::Operator) > 0
     }
 
-    /// Starts all hosts, and returns when they know each other.
+    /// Starts all hosts, and returns when they know each other. A scene shows what Redis does, so its hosts have no
+    /// safeguards.
     pub(crate) fn start(&self, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
+        let _as_redis = switch::as_redis().enter();
         let quorum = self.quorum.unwrap_or(self.hosts.count(Role::Sentinel) / 2 + 1);
         // A reader can type a command that makes a large value, and a page has little memory.
         let mut lines = Settings::new().nodes("save \"\"").nodes("proto-max-bulk-len 1mb");

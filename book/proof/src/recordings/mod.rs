@@ -48,8 +48,9 @@ const CHAPTERS: [(&str, Record); 11] = [
     ("ch10", ch10::all),
 ];
 
-/// The recordings that are meant, with their names.
+/// The recordings that are meant, with their names. They show what Redis does, so their nodes have no safeguards.
 pub fn all(only: &Only) -> Recorded {
+    let _as_redis = switch::as_redis().enter();
     let mut all = Vec::new();
     for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_take_of(chapter)) {
         let recorded =

@@ -20,15 +20,21 @@
 //! - Votes for one master's place are void when the replica follows another.
 //! - `TAKEOVER` takes a new epoch in any case. In Redis 7.0 a replica that has restarted takes its master's epoch for its
 //!   own, and claims the slots in that.
+//! - A replica that has not synchronised with its present shard announces offset 0 and does not stand for election, unless
+//!   an operator forces it. In Redis it can win with the offset of its old shard, and the shard loses all its data.
+//! - Replicas with equal offsets are ranked by ID. In Redis they have the same rank, and may split the votes.
+//! - A replica that was refused by voters which it can reach holds another election after about a second, and then at
+//!   growing intervals. Redis waits for four node timeouts.
 
-use core_types::{Epoch, LogLevel, Millis, NodeId};
+use core_types::{Epoch, LogLevel, Millis, NodeId, Offset};
 
-use super::{Cluster, Context, Flag};
+use super::{Cluster, Context, Flag, Member};
 use crate::layers::election::age::{Validity, too_old};
 use crate::layers::election::candidate::{Act, ByHand, Candidate, Reason, View};
 use crate::layers::election::manual::{Manual, Pause};
 use crate::layers::election::rank::{RANDOM_DELAY, delay, rank};
 use crate::layers::election::takeover::{Step, takeover};
+use crate::layers::safeguards::history::{Turn, break_tie};
 
 /// The same reason is logged so often (`CLUSTER_CANT_FAILOVER_RELOG_PERIOD` in Redis's `cluster.h`).
 const RELOG: Millis = Millis::from_secs(5 * 60);
@@ -40,7 +46,13 @@ const PATIENCE: Millis = Millis(5_000);
 /// [`Cluster::current_epoch`] and [`Cluster::last_vote_epoch`].
 #[derive(Debug, Default)]
 pub(crate) struct Election {
-    candidate: Candidate,
+    pub(super) candidate: Candidate,
+    /// From when on it checks whether the election is lost: see `retry`.
+    pub(super) check: Option<Millis>,
+    /// How many elections it has lost in a row.
+    pub(super) lost: u32,
+    /// The log has said that this replica lacks its shard's data.
+    said_no_data: bool,
     /// When its delay is over.
     delayed_until: Option<Millis>,
     /// As a replica: an operator wants it to take over.
@@ -62,6 +74,7 @@ impl Election {
     /// Whatever was scheduled or asked for is void: another election begins.
     pub(super) fn begin_anew(&mut self) {
         self.candidate = Candidate::default();
+        (self.check, self.lost) = (None, 0);
     }
 
     /// A vote. Does it count?
@@ -125,6 +138,7 @@ impl Context<'_> {
     }
 
     fn stand_for_election(&mut self) {
+        self.say_if_no_data();
         // By hand there is no delay: one thing follows the other.
         while let Some(view) = self.election_view() {
             let now = self.now;
@@ -133,13 +147,21 @@ impl Context<'_> {
             if let Some(Act::Schedule { .. } | Act::Postpone { .. }) = act {
                 cluster.election.delayed_until = cluster.election.candidate.at.filter(|at| *at > now);
             }
+            if let Some(Act::Schedule { .. } | Act::Postpone { .. } | Act::Ask { .. }) = act {
+                self.schedule_check();
+            }
+            let cluster = &mut *self.cluster;
             match act {
                 None => {
                     cluster.election.reason = None;
+                    // An election whose cause is gone must not delay the next one.
+                    if cluster.election.check.is_some() {
+                        cluster.election.begin_anew();
+                    }
                     return;
                 }
                 Some(Act::Schedule { at, rank }) => {
-                    let (wait, offset) = (at.since(now).0, self.data.offset);
+                    let (wait, offset) = (at.since(now).0, self.ranked_offset());
                     let text = format!(
                         "Start of election delayed for {wait} milliseconds (rank #{rank}, offset {offset})."
                     );
@@ -167,29 +189,34 @@ impl Context<'_> {
                     self.log(LogLevel::Warning, "Failover election won: I'm the new master.");
                     return self.take_over(epoch);
                 }
-                Some(Act::Wait(reason)) => return self.say_why_not(reason),
+                Some(Act::Wait(reason)) => {
+                    let lacks_votes = matches!(reason, Reason::Votes | Reason::Expired);
+                    if !(lacks_votes && self.abandon_lost_election()) {
+                        return self.say_why_not(reason);
+                    }
+                }
             }
         }
     }
 
     /// What a replica knows when it looks at its election; `None`: we are no replica of a known master.
     fn election_view(&mut self) -> Option<View> {
-        let cluster = &*self.cluster;
-        let (config, myself) = (self.config, cluster.myself());
-        let master = cluster.member(&myself.master?).filter(|_| !myself.is_master())?;
-        let mine = self.data.offset;
-        let siblings = cluster.replicas_of(master.id).filter(|replica| !replica.is_myself());
-        let rank = rank(mine, siblings.map(|replica| (replica.offset, replica.flags.has(Flag::NoFailover))));
+        self.cluster.my_master()?;
+        let random = Millis(self.rng.below(RANDOM_DELAY.0));
+        let (cluster, config) = (&*self.cluster, self.config);
+        let master = cluster.my_master()?;
+        let Turn { rank, random } = self.turn(master, random);
         let validity = Validity {
             node_timeout: config.cluster_node_timeout,
             ping_period: config.repl_ping_replica_period,
             factor: u64::from(config.cluster_replica_validity_factor),
         };
-        let random = Millis(self.rng.below(RANDOM_DELAY.0));
         Some(View {
-            has_cause: !master.slots().is_empty(),
+            has_cause: !master.slots().is_empty() || self.imports_first_slot(),
             master_failed: master.has_failed(),
-            abstains: config.cluster_replica_no_failover || self.data.is_incomplete,
+            abstains: config.cluster_replica_no_failover
+                || self.data.is_incomplete
+                || !self.may_replace(master),
             too_old: too_old(self.now, self.data.master_link, &validity),
             by_hand: cluster.election.by_hand(),
             rank,
@@ -198,6 +225,35 @@ impl Context<'_> {
             voters: cluster.voters().count(),
             node_timeout: config.cluster_node_timeout,
         })
+    }
+
+    /// The offset by which this replica is ranked.
+    fn ranked_offset(&self) -> Offset {
+        if self.has_shard_data() { self.data.offset } else { Offset(0) }
+    }
+
+    /// Our place among the replicas of this master.
+    fn turn(&self, master: &Member, random: Millis) -> Turn {
+        let mine = self.ranked_offset();
+        let siblings = || self.cluster.replicas_of(master.id).filter(|replica| !replica.is_myself());
+        let abstains = |sibling: &Member| sibling.flags.has(Flag::NoFailover);
+        let rank = rank(mine, siblings().map(|sibling| (sibling.offset, abstains(sibling))));
+        let is_up =
+            |sibling: &Member| !sibling.is_failing() && sibling.link.is_some_and(|link| link.connected);
+        let rivals = siblings().filter(|sibling| is_up(sibling) && !abstains(sibling));
+        let rivals: Vec<_> = rivals.map(|sibling| (sibling.id, sibling.offset)).collect();
+        break_tie(Turn { rank, random }, (self.cluster.me(), mine), &rivals)
+    }
+
+    /// Once for each failure of our master.
+    fn say_if_no_data(&mut self) {
+        let failed = self.cluster.my_master().filter(|master| master.has_failed() && master.is_voter());
+        let lacks_data = failed.is_some_and(|master| !self.may_replace(master));
+        if !std::mem::replace(&mut self.cluster.election.said_no_data, lacks_data) && lacks_data {
+            let text = "Currently unable to failover: This replica has not synchronized with its shard, and would \
+                        replace the shard's data with its own. CLUSTER FAILOVER FORCE overrides this.";
+            self.log(LogLevel::Warning, text);
+        }
     }
 
     fn say_why_not(&mut self, reason: Reason) {
@@ -213,6 +269,9 @@ impl Context<'_> {
 
     /// Takes the master's place, in a configuration of this epoch. (`clusterFailoverReplaceYourMaster`)
     pub(super) fn take_over(&mut self, epoch: Epoch) {
+        if !self.has_shard_data() {
+            self.cluster.replicated.clear();
+        }
         let cluster = &*self.cluster;
         let (mine, head) = (cluster.myself().config_epoch, cluster.head_of(cluster.myself()));
         for step in takeover(mine, epoch, head.slots()) {
@@ -227,6 +286,7 @@ impl Context<'_> {
                 Step::Claim(slots) => {
                     let me = cluster.me();
                     slots.iter().for_each(|slot| cluster.assign(slot, me));
+                    self.continue_migrations();
                 }
                 // Packets from here on wait until the change is on the disk.
                 Step::Save => cluster.must_sync_takeover(),

@@ -12,7 +12,7 @@ impl Cluster {
         self.todo.update_health = false;
         let failed = self.members().filter(|member| member.has_failed());
         let uncovered: usize = failed.map(|member| member.slots().len()).sum();
-        let is_well = |member: &&super::Member| !member.has_failed() && !member.may_have_failed();
+        let is_well = |member: &&super::Member| !member.is_failing();
         let seen = Seen {
             i_am_master: self.myself().is_master(),
             voters: self.voters().count(),
@@ -30,6 +30,7 @@ impl Cluster {
 impl Context<'_> {
     /// The consequences of what has changed in an event. `nodes.conf` is written by the node.
     pub(crate) fn settle(&mut self) {
+        self.note_sync();
         self.settle_election();
         self.check_health();
     }
@@ -55,6 +56,7 @@ impl Context<'_> {
         if !self.cluster.health.ok {
             self.update_health();
         }
+        self.leave_sub_replica();
         self.follow_master();
     }
 

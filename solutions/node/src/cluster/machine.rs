@@ -21,6 +21,8 @@ pub(crate) struct Context<'a> {
     pub(crate) config: &'a Config,
     pub(crate) rng: &'a mut Rng,
     pub(crate) data: Data,
+    /// The address that this node replicates from, if it does.
+    pub(crate) upstream: Option<&'a Endpoint>,
     /// How many keys there are in a slot.
     pub(crate) keys_in: &'a dyn Fn(Slot) -> usize,
     /// Does a packet that we have sent on this connection still wait for our own disk?
@@ -32,11 +34,9 @@ pub(crate) struct Context<'a> {
 pub(crate) struct Data {
     pub(crate) keys: usize,
     pub(crate) offset: Offset,
-    /// The offset that others hear of: 0 while a snapshot is being received, so that no member asks this replica.
-    pub(crate) announced_offset: Offset,
+    /// A snapshot is being received. Others hear of offset 0 meanwhile, so that no client is sent to this replica.
+    pub(crate) is_receiving: bool,
     pub(crate) is_loading: bool,
-    /// The node follows a master.
-    pub(crate) is_replica: bool,
     /// Something that its master has could not be applied.
     pub(crate) is_incomplete: bool,
     /// `MIGRATE` has sent keys away, and they have not arrived yet.
@@ -66,6 +66,8 @@ pub(crate) enum Output {
     },
     /// Replicate the data of the master at this address.
     Follow(Endpoint),
+    /// The replication link leads to our master, and may begin its handshake.
+    MasterVerified,
     /// Follow no master any more; the log says why.
     Lead(&'static str),
     /// Clients that listen to channels of these slots are told that they are served elsewhere.

@@ -5,12 +5,18 @@
 //! then stands for election at once, with the words that voters shall not mind that the master is alive. The clients'
 //! writes lie where they are. When the master hears that it has been replaced, it becomes a replica, goes through them
 //! again, and sends each to the new master.
+//!
+//! # Differences from Redis
+//!
+//! - A replica has caught up only while its link is up. In Redis a replica that has never synchronised takes over
+//!   without the data if both offsets are 0.
 
 use core_types::{Args, LogLevel, NodeId, Offset};
 
 use super::arguments::Refusal;
 use super::{Context, LinkId, Output};
 use crate::layers::election::manual::{Manual, Master, Start, Way, begin, pause};
+use crate::layers::safeguards::history::switchover_offset;
 
 /// `CLUSTER FAILOVER [FORCE | TAKEOVER]`
 pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
@@ -59,7 +65,9 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
 impl Context<'_> {
     /// As a replica: the master has told where it paused. Have we got there?
     pub(super) fn catch_up_by_hand(&mut self) {
-        let applied = self.data.offset;
+        let Some(applied) = switchover_offset(self.data.offset, self.synced_master().is_some()) else {
+            return;
+        };
         let cluster = &mut *self.cluster;
         if cluster.election.manual.as_mut().is_some_and(|manual| manual.catch_up(applied)) {
             cluster.todo.election = true;

@@ -5,6 +5,8 @@ use core_types::{Epoch, Millis, NodeId, Offset, SlotSet};
 
 use super::LinkId;
 use crate::layers::gossip::reports::Reports;
+use crate::layers::safeguards::history::ShardId;
+use crate::layers::safeguards::identity::is_watched;
 use crate::layers::sharding::to_wire;
 
 /// A node of the cluster.
@@ -26,6 +28,12 @@ pub(crate) struct Member {
     pub(crate) master: Option<NodeId>,
     /// The epoch of its slots. A replica shows its master's.
     pub(crate) config_epoch: Epoch,
+    /// The configuration epoch that came with its present role, and when we learned that epoch.
+    pub(super) role_epoch: (Epoch, Millis),
+    /// A replica is in its master's shard, and stays in it when it is promoted. Set by `Cluster::add`.
+    pub(super) shard: ShardId,
+    /// It was named in `CLUSTER MEET`, and has not connected to us yet.
+    pub(super) is_invited: bool,
     /// Changed through `Cluster::assign` alone.
     pub(super) slots: SlotSet,
     /// These slots as they look on the wire, when they were last asked for. See [`bitmap`](Member::bitmap).
@@ -34,6 +42,8 @@ pub(crate) struct Member {
     pub(crate) ping_sent: Millis,
     /// When it last answered; zero for never.
     pub(crate) pong_received: Millis,
+    /// When we sent the last ping that it has answered, and when the answer came.
+    pub(super) last_answer: (Millis, Millis),
     /// When it last said anything at all.
     pub(crate) data_received: Millis,
     /// When it was marked as failed.
@@ -48,8 +58,8 @@ pub(crate) struct Member {
     pub(crate) inbound: Option<Link>,
     /// Which masters say that it fails, and since when. (`fail_reports`)
     pub(crate) fail_reports: Reports,
-    /// Of a master: when we last gave our vote to one of its replicas. (`voted_time`)
-    pub(crate) voted_at: Option<Millis>,
+    /// Of a master: when we last gave our vote to one of its replicas, and to which. (`voted_time`)
+    pub(crate) last_vote: Option<(Millis, NodeId)>,
     /// Of a master: since when it has had no replica left, in the eyes of this node. (`orphaned_time`)
     pub(crate) orphan_since: Option<Millis>,
 }
@@ -76,10 +86,14 @@ impl Member {
             hostname: String::new(),
             master: None,
             config_epoch: Epoch(0),
+            role_epoch: (Epoch(0), now),
+            shard: ShardId(0),
+            is_invited: false,
             slots: SlotSet::new(),
             drawn: None,
             ping_sent: Millis::ZERO,
             pong_received: Millis::ZERO,
+            last_answer: (Millis::ZERO, Millis::ZERO),
             data_received: Millis::ZERO,
             failed_at: Millis::ZERO,
             offset: Offset(0),
@@ -87,7 +101,7 @@ impl Member {
             link: None,
             inbound: None,
             fail_reports: Reports::new(),
-            voted_at: None,
+            last_vote: None,
             orphan_since: None,
         }
     }
@@ -127,6 +141,23 @@ impl Member {
     /// We alone think that it is down.
     pub(crate) fn may_have_failed(&self) -> bool {
         self.flags.has(Flag::MaybeFail)
+    }
+
+    /// It is flagged `PFAIL` or `FAIL`.
+    pub(crate) fn is_failing(&self) -> bool {
+        self.has_failed() || self.may_have_failed()
+    }
+
+    /// Does its silence make it `PFAIL`?
+    pub(super) fn is_watched(&self) -> bool {
+        !self.is_myself() && is_watched(self.flags.has(Flag::Handshake), !self.flags.has(Flag::NoAddress))
+    }
+
+    /// It has this role in this epoch.
+    pub(super) fn set_role_epoch(&mut self, epoch: Epoch, now: Millis) {
+        if self.role_epoch.0 != epoch {
+            self.role_epoch = (epoch, now);
+        }
     }
 }
 

@@ -7,6 +7,7 @@ use super::arguments::{Refusal, integer_at, known_at, text_at};
 use super::state::Forgotten;
 use super::{Context, Flag, Output};
 use crate::layers::election::epochs::without_vote;
+use crate::layers::safeguards::roles::announces_master;
 use crate::layers::wire::parse_integer;
 
 /// For so long no gossip adds a member again that was removed here
@@ -67,10 +68,7 @@ pub(crate) fn replicate(context: &mut Context<'_>, args: Args<'_>) -> Result<(),
     if myself.is_master() && (!myself.slots().is_empty() || context.data.keys > 0) {
         return Err("ERR To set a master the node must be empty and without assigned slots.".into());
     }
-    context.set_master(id);
-    let cluster = &mut *context.cluster;
-    cluster.todo.update_health = true;
-    cluster.must_sync();
+    context.change_master(id);
     Ok(())
 }
 
@@ -94,6 +92,8 @@ pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Ref
     let me = cluster.me();
     cluster.migrating.clear();
     cluster.importing.clear();
+    cluster.replicated.clear();
+    cluster.leave_shard(me);
     let others: Vec<NodeId> = cluster.members().map(|member| member.id).filter(|id| *id != me).collect();
     cluster.unassign_all(&me);
     others.into_iter().for_each(|id| context.remove_member(id));
@@ -196,6 +196,7 @@ impl Context<'_> {
         if cluster.myself().is_master() {
             cluster.migrating.clear();
             cluster.importing.clear();
+            cluster.upstream.data = Some(cluster.myself().shard);
         }
         let myself = cluster.myself_mut();
         myself.flags.clear(Flag::Master);
@@ -204,6 +205,7 @@ impl Context<'_> {
         let before = myself.master.replace(id);
         cluster.note_replicas_of(before);
         cluster.note_replicas_of(Some(id));
+        cluster.join_shard(cluster.me());
         if before != Some(id) {
             // Votes for the place of another master are none for this one's.
             cluster.election.begin_anew();
@@ -217,6 +219,16 @@ impl Context<'_> {
         self.forget_failover_by_hand();
     }
 
+    /// The same, and the change is on the disk before the other members hear of it.
+    pub(super) fn change_master(&mut self, id: NodeId) {
+        let before = self.cluster.myself().master;
+        self.set_master(id);
+        self.cluster.must_sync();
+        if announces_master(before, id) {
+            self.tell_all();
+        }
+    }
+
     /// We are a master from now on, of no slots yet. (`clusterSetNodeAsMaster` for ourselves)
     pub(super) fn become_master(&mut self, why: &'static str) {
         let cluster = &mut *self.cluster;
@@ -227,23 +239,8 @@ impl Context<'_> {
         cluster.note_replicas_of(before);
         cluster.todo.update_health = true;
         cluster.must_save();
-        if self.data.is_replica {
+        if self.upstream.is_some() {
             self.ask(Output::Lead(why));
         }
-    }
-
-    /// After a start, or when our master's address is known at last or has changed: follows it.
-    pub(crate) fn follow_master(&mut self) {
-        let cluster = &*self.cluster;
-        let myself = cluster.myself();
-        if myself.is_master() || self.data.is_loading || self.data.is_replica {
-            return;
-        }
-        let Some(master) = myself.master.and_then(|id| cluster.member(&id)) else { return };
-        if master.ip.is_empty() || master.flags.has(Flag::NoAddress) {
-            return;
-        }
-        let at = Endpoint::new(master.ip.clone(), master.port);
-        self.ask(Output::Follow(at));
     }
 }

@@ -7,6 +7,8 @@
 //! - `bus`: what nodes say to one another.
 //! - `health`: whether the cluster serves, in the eyes of this node. The decision is chapter 7's.
 //! - `candidate`, `voter`, `manual`, `replica_migration`: which replica takes a master's place. The decisions are chapter 9's.
+//! - `upstream`, `retry`, `open_migrations`: a replica's link and data, lost elections, and failovers during a slot
+//!   migration. The decisions are the [safeguards](crate::layers::safeguards).
 //! - `membership`, `slots`: what an operator changes; `show`: what an operator sees; `arguments`: how either is asked for; `view`: what
 //!   the simulator sees.
 //!
@@ -26,11 +28,14 @@ pub(crate) mod manual;
 mod member;
 pub(crate) mod membership;
 pub(crate) mod nodes_file;
+mod open_migrations;
 mod owners;
 mod replica_migration;
+mod retry;
 mod show;
 pub(crate) mod slots;
 mod state;
+mod upstream;
 mod view;
 mod voter;
 

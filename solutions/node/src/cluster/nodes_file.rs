@@ -148,6 +148,9 @@ impl Cluster {
         }
         let followed: BTreeSet<NodeId> = cluster.members().filter_map(|member| member.master).collect();
         followed.into_iter().for_each(|master| cluster.note_replicas_of(Some(master)));
+        let ids: Vec<NodeId> = cluster.members().map(|member| member.id).collect();
+        // Twice, for replicas of replicas.
+        ids.iter().chain(&ids).for_each(|id| cluster.join_shard(*id));
         let newest = cluster.members().map(|member| member.config_epoch).max().unwrap_or_default();
         cluster.current_epoch = cluster.current_epoch.max(newest);
         Ok(Some(cluster))
@@ -168,6 +171,7 @@ impl Cluster {
             member.hostname = line.hostname;
             (member.ping_sent, member.pong_received) = (line.ping_sent, line.pong_received);
             member.config_epoch = line.epoch;
+            member.set_role_epoch(line.epoch, now);
             if member.has_failed() {
                 member.failed_at = now;
             }

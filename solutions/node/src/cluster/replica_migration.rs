@@ -6,6 +6,7 @@ use core_types::{LogLevel, NodeId};
 
 use super::{Cluster, Context, Flag};
 use crate::layers::election::wander::{MigrationCandidate, Replica, Shard, destination, is_orphan};
+use crate::layers::safeguards::roles::announces_master;
 
 impl Context<'_> {
     /// Ten times a second: notes which masters have lost their replicas, and moves to one of them if that is our part.
@@ -34,6 +35,9 @@ impl Context<'_> {
         if let Some(target) = destination(now, &replica, &shards) {
             self.log(LogLevel::Warning, format!("Migrating to orphaned master {target}"));
             self.set_master(target);
+            if announces_master(Some(master), target) {
+                self.tell_all();
+            }
         }
     }
 }

@@ -103,14 +103,17 @@ impl Context<'_> {
     }
 
     fn offset_of(&self, member: &Member) -> u64 {
-        if member.is_myself() { self.data.announced_offset.0 } else { member.offset.0 }
+        if member.is_myself() { self.announced_offset().0 } else { member.offset.0 }
     }
 
     /// One node of a stretch: how it is named by preference, its port, its id, and how else it is known.
     fn show_endpoint(&self, reply: &mut Encoder<'_>, member: &Member) {
         let preferred = self.config.cluster_preferred_endpoint_type;
         reply.array(4);
-        self.show_name(reply, member);
+        match preferred {
+            EndpointType::Unknown => reply.null(),
+            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
+        }
         reply.integer(member.port.into());
         reply.bulk(member.id.as_str().as_bytes());
         let ip = (preferred != EndpointType::Ip).then_some(("ip", &member.ip));
@@ -118,13 +121,6 @@ impl Context<'_> {
             .then_some(("hostname", &member.hostname));
         let more: Vec<_> = ip.into_iter().chain(name).collect();
         reply.fields(&more);
-    }
-
-    fn show_name(&self, reply: &mut Encoder<'_>, member: &Member) {
-        match self.config.cluster_preferred_endpoint_type {
-            EndpointType::Unknown => reply.null(),
-            _ => reply.bulk(preferred_name(self.config, member).as_bytes()),
-        }
     }
 
     /// `CLUSTER SHARDS`
@@ -156,7 +152,7 @@ impl Context<'_> {
     fn show_member(&self, reply: &mut Encoder<'_>, member: &Member) {
         let offset = self.offset_of(member);
         let health = match () {
-            () if member.has_failed() || member.may_have_failed() => "fail",
+            () if member.is_failing() => "fail",
             () if !member.is_master() && offset == 0 => "loading",
             () => "online",
         };
@@ -164,8 +160,7 @@ impl Context<'_> {
         reply.field("id", member.id.as_str());
         reply.number_field("port", member.port.into());
         reply.field("ip", &member.ip);
-        reply.bulk(b"endpoint");
-        self.show_name(reply, member);
+        reply.field("endpoint", preferred_name(self.config, member));
         if !member.hostname.is_empty() {
             reply.field("hostname", &member.hostname);
         }

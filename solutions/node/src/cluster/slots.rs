@@ -111,10 +111,7 @@ pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refus
     if let Some(owner) =
         state.owner.filter(|_| left_without && context.config.cluster_allow_replica_migration)
     {
-        let text = format!("Configuration change detected. Reconfiguring myself as a replica of {owner}");
-        context.log(LogLevel::Warning, text);
-        context.set_master(owner);
-        context.cluster.must_sync();
+        context.follow_claimant(owner);
     }
     if effects.bump_epoch && context.bump_config_epoch() {
         context.log(LogLevel::Warning, format!("configEpoch updated after importing slot {slot}"));
@@ -178,7 +175,7 @@ impl Context<'_> {
         cluster.health.started = self.now;
         cluster.todo.update_health = true;
         if !cluster.myself().is_master() {
-            return;
+            return self.note_loaded_data();
         }
         let me = cluster.me();
         let mut lines = Vec::new();

@@ -21,8 +21,11 @@ use super::bus::Bus;
 use super::candidate::Election;
 use super::machine::Output;
 use super::member::{Flag, Member};
+use super::open_migrations::Replicated;
 use super::owners::Owners;
+use super::upstream::Upstream;
 use crate::layers::gossip::health::Serving;
+use crate::layers::safeguards::history::ShardId;
 
 /// The cluster as this node sees it.
 #[derive(Debug)]
@@ -38,6 +41,11 @@ pub(crate) struct Cluster {
     pub(crate) migrating: BTreeMap<Slot, NodeId>,
     /// Slots of others whose keys are on their way to us.
     pub(crate) importing: BTreeMap<Slot, NodeId>,
+    /// Both kinds, as the replication stream has them.
+    pub(crate) replicated: Replicated,
+    pub(super) upstream: Upstream,
+    /// The number of the last shard that was made. Ours is 0 at first.
+    last_shard: u64,
     /// The greatest epoch that any member has told us of.
     pub(crate) current_epoch: Epoch,
     /// The epoch of the last election in which we voted: never twice in one.
@@ -108,6 +116,9 @@ impl Cluster {
             orphaned: SlotSet::new(),
             migrating: BTreeMap::new(),
             importing: BTreeMap::new(),
+            replicated: Replicated::default(),
+            upstream: Upstream::default(),
+            last_shard: 0,
             current_epoch: Epoch(0),
             last_vote_epoch: Epoch(0),
             health: Serving::starting(now),
@@ -167,8 +178,26 @@ impl Cluster {
     /// Adds a member. It must be new; and it has no slots yet.
     pub(crate) fn add(&mut self, member: Member) {
         debug_assert!(member.slots().is_empty(), "slots are given by assign");
-        let before = self.members.insert(member.id, member);
+        let id = member.id;
+        let before = self.members.insert(id, member);
         debug_assert!(before.is_none(), "a member is added once");
+        self.leave_shard(id);
+    }
+
+    /// Puts a member into a new shard of its own.
+    pub(super) fn leave_shard(&mut self, id: NodeId) {
+        self.last_shard += 1;
+        if let Some(member) = self.members.get_mut(&id) {
+            member.shard = ShardId(self.last_shard);
+        }
+    }
+
+    /// Puts a member into its master's shard.
+    pub(super) fn join_shard(&mut self, id: NodeId) {
+        let shard = self.member(&id).map(|member| self.head_of(member).shard);
+        if let Some((member, shard)) = self.members.get_mut(&id).zip(shard) {
+            member.shard = shard;
+        }
     }
 
     /// Removes a member, with its slots and with what it has said of others. Never ourselves.

@@ -1,9 +1,29 @@
 //! This node as a voter: a replica asks for its vote.
+//!
+//! # Differences from Redis
+//!
+//! - After a vote, a master refuses other replicas of the same master only while the first one may still be taking over,
+//!   and it never refuses a manual failover for that reason. Redis refuses all of them for two node timeouts.
+//! - A replica that is refused for an old configuration epoch gets an `UPDATE`. In Redis 7.0 a replica that missed its
+//!   master's last epoch is refused for ever.
 
-use core_types::{LogLevel, NodeId};
+use core_types::{LogLevel, Millis, NodeId};
 
-use super::Context;
-use crate::layers::election::votes::{Answer, Asker, Request, Step, Voter, answer, last_used, steps};
+use super::{Cluster, Context, Member};
+use crate::layers::election::votes::{
+    Answer, Asker, Refusal, Request, Step, Voter, answer, last_used, steps,
+};
+use crate::layers::safeguards::elections::{LastVote, sends_update, vote_delays_next};
+
+impl Cluster {
+    /// When we last voted for a replica of this master, if that vote still delays the next one.
+    fn delaying_vote(&self, master: &Member, forced: bool) -> Option<Millis> {
+        let (at, candidate) = master.last_vote?;
+        let candidate = self.member(&candidate).filter(|candidate| !candidate.is_failing());
+        let vote = LastVote { at, candidate_heard: candidate.map(|candidate| candidate.data_received) };
+        vote_delays_next(vote, forced).then_some(at)
+    }
+}
 
 impl Context<'_> {
     /// A replica asks for our vote. The promise is on the disk before the vote leaves.
@@ -15,7 +35,10 @@ impl Context<'_> {
         let asker = match replaced.and_then(|id| cluster.member(&id)) {
             _ if member.is_master() => Asker::Master,
             None => Asker::OfUnknown,
-            Some(master) => Asker::Replica { master_failed: master.has_failed(), voted_at: master.voted_at },
+            Some(master) => Asker::Replica {
+                master_failed: master.has_failed(),
+                voted_at: cluster.delaying_vote(master, request.forced),
+            },
         };
         let voter = Voter {
             has_voice: cluster.myself().is_voter(),
@@ -33,6 +56,12 @@ impl Context<'_> {
         {
             self.log(LogLevel::Warning, format!("Failover auth denied to {sender}: {why}"));
         }
+        if let Answer::Refuse(Refusal::OldSlots { slot, held, asked }) = answer
+            && sends_update(asked, held)
+            && let Some(owner) = self.cluster.owner(slot)
+        {
+            self.send_update(sender, owner);
+        }
         for step in steps(current, request.epoch, answer) {
             let cluster = &mut *self.cluster;
             match step {
@@ -40,7 +69,7 @@ impl Context<'_> {
                 Step::Note(epoch) => {
                     cluster.last_vote_epoch = epoch;
                     if let Some(master) = replaced.and_then(|id| cluster.member_mut(&id)) {
-                        master.voted_at = Some(now);
+                        master.last_vote = Some((now, sender));
                     }
                 }
                 // Packets from here on wait until the change is on the disk.

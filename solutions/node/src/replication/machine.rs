@@ -60,6 +60,8 @@ pub enum Output {
     BeginSnapshot,
     /// Hand a snapshot without keys to [`Context::empty_snapshot`].
     EmptySnapshot(ConnId),
+    /// A replica continues from the backlog.
+    ReplicaContinues,
 
     /// Connect to the master. The answer is [`Context::link_connected`] or [`Context::link_failed`].
     Connect(Endpoint),
@@ -73,10 +75,14 @@ pub enum Output {
     Load(Bytes),
     /// It is complete. If it is sound, it replaces the data. The answer is [`Context::snapshot_loaded`].
     FinishLoad,
+    /// It has replaced the data.
+    DataReplaced,
     /// The rest of it will not come.
     DiscardLoad,
     /// Apply these bytes of the stream, by [`Replication::begin_batch`].
     Apply(Bytes),
+    /// The stream has a `PING` with this argument.
+    Note(Bytes),
 
     /// Answer this client's `WAIT` with this number of replicas.
     AnswerWait(ConnId, usize),

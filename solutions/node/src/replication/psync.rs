@@ -79,6 +79,7 @@ impl Context<'_> {
     /// It has everything up to `from`, and goes on there.
     fn attach_at(&mut self, client: Client, from: Offset, asked: i64) {
         self.replication.syncs.partial += 1;
+        self.ask(Output::ReplicaContinues);
         let (name, behind) = (client.name(), self.replication.offset().since(from));
         self.notice(format!(
             "Partial resynchronization request from {name} accepted. Sending {behind} bytes of backlog starting from \

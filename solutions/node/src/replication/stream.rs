@@ -9,10 +9,10 @@
 //! context.end_batch(batch)
 //! ```
 
-use bytes::{Buf, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use core_types::{Args, ArgsBuf};
 
-use super::{Context, Replication};
+use super::{Context, Output, Replication};
 use crate::layers::one_replica::{Apply, StreamReader};
 use crate::layers::trees::Relay;
 use crate::layers::wire::{CommandDecoder, Limits};
@@ -174,6 +174,9 @@ impl Context<'_> {
     fn count(&mut self, args: Args<'_>, length: usize) -> Option<usize> {
         match self.replication.upstream.as_mut()?.reader.apply(args, length) {
             Apply::Run { db } => return Some(db),
+            Apply::Nothing if args.len() == 2 && args.is(0, "PING") => {
+                self.ask(Output::Note(Bytes::copy_from_slice(&args[1])));
+            }
             Apply::Nothing => {}
             Apply::Ack(offset) => self.acknowledge(offset),
         }

@@ -65,6 +65,7 @@ impl Context<'_> {
             self.upstream_changed(trees::Upstream::Replaced);
             self.replication.history = trees::resynchronised(position.id);
             self.replication.log = None;
+            self.ask(Output::DataReplaced);
             self.come_in_step();
         }
         self.with_link(|link, now, out| link.loaded(now, result.map(drop), out));

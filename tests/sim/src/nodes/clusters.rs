@@ -70,7 +70,7 @@ pub const RIGHT_TO_VOTE: &str =
     "only a master with slots votes, and only for a replica whose master has failed";
 /// See the [module](self).
 pub const ONE_FOR_EACH_MASTER: &str =
-    "a voter votes for at most one replica of a master within two node timeouts";
+    "after a vote, a voter gives the replica time to take over before it votes for a sibling";
 /// See the [module](self).
 pub const RANK: &str = "before it asks for votes, a replica waits half a second, plus a second for each replica that is ahead of it";
 /// See the [module](self).

@@ -1,6 +1,7 @@
 //! Where a node is, and what it is called: announced to the others, changed while it runs, changed by a restart; in
 //! clusters of ours and of Redis.
 
+use core_types::Frame;
 use system::compare::alike;
 use system::{Cluster, Server, both, free_port, wait};
 
@@ -31,12 +32,9 @@ fn what_a_node_announces_is_shown_by_all() {
         wait_for_place(&cluster, &id, &format!("127.0.0.1:{port}@{bus_port},one.example.org"));
         for server in &cluster.servers[1..] {
             server.ok("CONFIG SET cluster-preferred-endpoint-type hostname");
-            assert_eq!(
-                server.run("GET {b}1"),
-                core_types::Frame::Error(format!("MOVED 3300 one.example.org:{port}"))
-            );
+            assert_eq!(server.run("GET {b}1"), Frame::Error(format!("MOVED 3300 one.example.org:{port}")));
             server.ok("CONFIG SET cluster-preferred-endpoint-type unknown-endpoint");
-            assert_eq!(server.run("GET {b}1"), core_types::Frame::Error(format!("MOVED 3300 :{port}")));
+            assert_eq!(server.run("GET {b}1"), Frame::Error(format!("MOVED 3300 :{port}")));
             server.ok("CONFIG SET cluster-preferred-endpoint-type ip");
         }
         first.configure("cluster-announce-hostname", "");
@@ -49,10 +47,7 @@ fn what_a_node_announces_is_shown_by_all() {
 
         first.configure("cluster-announce-ip", "127.0.0.2");
         wait_for_place(&cluster, &id, &format!("127.0.0.2:{port}@{bus_port}"));
-        assert_eq!(
-            cluster.servers[1].run("GET {b}1"),
-            core_types::Frame::Error(format!("MOVED 3300 127.0.0.2:{port}"))
-        );
+        assert_eq!(cluster.servers[1].run("GET {b}1"), Frame::Error(format!("MOVED 3300 127.0.0.2:{port}")));
         cluster.wait_until_up();
         // Without an announced address it is where its packets come from.
         first.configure("cluster-announce-ip", "");
@@ -117,6 +112,36 @@ fn a_node_shows_what_it_announces_as_redis_does() {
             format!("{name} {value}: {answer:?} {line}")
         };
         settings.map(view_with).into()
+    });
+}
+
+#[test]
+fn each_endpoint_type_is_shown_as_redis_does() {
+    alike(|kind| {
+        let cluster = Cluster::masters(&[kind; 3], &[]);
+        let (owner, asked) = (&cluster.servers[0], &cluster.servers[1]);
+        let (id, port) = (cluster.id(0), owner.port_text());
+        // The part of a reply that is about the owner.
+        let about_owner = |command| {
+            let Frame::Array(entries) = asked.run(command) else { panic!("{command} is an array") };
+            entries
+                .iter()
+                .map(|entry| format!("{entry:?}"))
+                .find(|entry| entry.contains(&id))
+                .expect("it is listed")
+        };
+        let mut seen = Vec::new();
+        for hostname in ["", "one.example.org"] {
+            owner.configure("cluster-announce-hostname", hostname);
+            wait::until("the hostname to be known", || place(asked, &id).ends_with(hostname));
+            for endpoint_type in ["ip", "hostname", "unknown-endpoint"] {
+                asked.configure("cluster-preferred-endpoint-type", endpoint_type);
+                let redirection = format!("{:?}", asked.run("GET {b}1"));
+                let replies = [about_owner("CLUSTER SHARDS"), about_owner("CLUSTER SLOTS"), redirection];
+                seen.extend(replies.map(|reply| reply.replace(&id, "ID").replace(&port, "PORT")));
+            }
+        }
+        seen
     });
 }
 

@@ -1,10 +1,14 @@
 //! Ten times a second: are the connections there, which members need a ping, which are silent for too long?
 
-use core_types::NodeId;
+use core_types::{Millis, NodeId};
 
 use crate::cluster::{Context, Flag, Member};
 use crate::layers::gossip::handshake::patience;
 use crate::layers::gossip::heartbeat::{Contact, Due, LOOK_AROUND, LOOKS_PER_EXTRA_PING, due, extra_ping};
+use crate::layers::safeguards::identity::repeats_meet;
+
+/// A node that has received a `MEET` usually connects to its sender within this time.
+const MEET_TIME: Millis = Millis(1000);
 
 impl Context<'_> {
     /// The node has its state, and begins to talk.
@@ -24,6 +28,7 @@ impl Context<'_> {
         self.open_missing_links();
         if self.cluster.bus.ticks.is_multiple_of(LOOKS_PER_EXTRA_PING) {
             self.ping_one_more();
+            self.repeat_meets();
         }
         self.ping_silent_members();
     }
@@ -79,15 +84,20 @@ impl Context<'_> {
         }
     }
 
+    /// Our `MEET` may have been lost, or the handshake that it began at the other node.
+    fn repeat_meets(&mut self) {
+        let is_due =
+            |member: &&Member| repeats_meet(!member.is_invited) && self.now.since(member.since) > MEET_TIME;
+        let due: Vec<NodeId> = self.cluster.members().filter(is_due).map(|member| member.id).collect();
+        due.into_iter().for_each(|id| self.send_heartbeat_to(id, bus::Kind::Meet));
+    }
+
     fn ping_silent_members(&mut self) {
         let (now, timeout) = (self.now, self.config.cluster_node_timeout);
-        let is_pinged = |member: &&Member| {
-            !member.is_myself() && !member.flags.has(Flag::NoAddress) && !member.flags.has(Flag::Handshake)
-        };
         let dues: Vec<(NodeId, Due)> = self
             .cluster
             .members()
-            .filter(is_pinged)
+            .filter(|member| member.is_watched())
             // While our packets to a member wait for our own disk, it has not been asked, and is not silent. To close its
             // connection would lose those packets, votes among them. Redis stands still meanwhile, and sends before it looks.
             .filter(|member| member.link.is_none_or(|link| !(self.is_waiting)(link.id)))
@@ -111,7 +121,11 @@ impl Context<'_> {
 fn contact(member: &Member) -> Contact {
     Contact {
         linked: member.link.map(|link| link.created),
-        ping_sent: member.ping_sent,
+        // A member without an address cannot be pinged, and has owed an answer since its last packet.
+        ping_sent: match member.flags.has(Flag::NoAddress) && member.ping_sent == Millis::ZERO {
+            true => member.data_received.max(member.since),
+            false => member.ping_sent,
+        },
         pong_received: member.pong_received,
         data_received: member.data_received,
     }

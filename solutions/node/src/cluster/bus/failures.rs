@@ -19,7 +19,7 @@ impl Context<'_> {
     pub(super) fn suspect(&mut self, id: NodeId) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&id) else { return };
-        if !member.may_have_failed() && !member.has_failed() {
+        if !member.is_failing() {
             member.flags.set(Flag::MaybeFail);
             cluster.todo.update_health = true;
             self.log(LogLevel::Debug, format!("*** NODE {id} possibly failing"));
@@ -90,6 +90,7 @@ impl Context<'_> {
         let Some(id) = self.cluster.member_of_link(link).map(|member| member.id) else { return };
         let Some(member) = self.cluster.member_mut(&id) else { return };
         member.pong_received = now;
+        member.last_answer = (member.ping_sent, now);
         member.ping_sent = Millis::ZERO;
         let owns_slots = member.is_master() && !member.slots().is_empty();
         if member.may_have_failed() {

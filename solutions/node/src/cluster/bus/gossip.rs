@@ -106,6 +106,7 @@ impl Context<'_> {
         member.flags.set(Flag::Handshake);
         if meet {
             member.flags.set(Flag::Meet);
+            member.is_invited = true;
         }
         (member.ip, member.port, member.bus_port) = (ip, port, bus_port);
         cluster.add(member);
@@ -115,7 +116,7 @@ impl Context<'_> {
 fn known_of(member: &mut Member, now: Millis, timeout: Millis) -> Known {
     Known {
         myself: member.is_myself(),
-        failing: member.has_failed() || member.may_have_failed(),
+        failing: member.is_failing(),
         waiting: member.ping_sent != Millis::ZERO,
         reported: member.fail_reports.count(now, timeout) > 0,
         pong_received: member.pong_received,

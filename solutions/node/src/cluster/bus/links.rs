@@ -1,6 +1,6 @@
 //! Connections of the bus: one that we open to each member, and one that each member opens to us.
 
-use core_types::{Endpoint, LogLevel, Millis, NodeId};
+use core_types::{Endpoint, Epoch, LogLevel, Millis, NodeId};
 
 use crate::cluster::{Cluster, Context, Flag, Link, LinkId, Member, Output};
 use crate::layers::gossip::heartbeat::LOOK_AROUND;
@@ -14,6 +14,8 @@ pub(crate) struct BusLink {
     /// The other node has opened it.
     pub(super) inbound: bool,
     created: Millis,
+    /// The greatest configuration epoch in the packets that have arrived on it.
+    pub(super) config_epoch: Epoch,
     /// The addresses of its two ends, as the connection has them.
     pub(super) our_ip: String,
     pub(super) its_ip: String,
@@ -30,7 +32,10 @@ impl Context<'_> {
         bus.last_link += 1;
         let id = LinkId(bus.last_link);
         let (our_ip, its_ip) = (our_ip.to_string(), its_ip.to_string());
-        bus.links.insert(id, BusLink { member, inbound, created: self.now, our_ip, its_ip });
+        bus.links.insert(
+            id,
+            BusLink { member, inbound, created: self.now, config_epoch: Epoch(0), our_ip, its_ip },
+        );
         id
     }
 
@@ -99,6 +104,7 @@ impl Context<'_> {
             before.inbound.take_if(|link| link.id == id);
         }
         let Some(member) = self.cluster.member_mut(&speaker) else { return };
+        member.is_invited = false;
         let older = member.inbound.replace(Link { id, created, connected: true });
         // The member has connected anew, and sends nothing more on the old connection.
         if let Some(older) = older {

@@ -50,6 +50,16 @@
 //!   `CLUSTER FORGET` at a node of ours concerns this node alone, as in Redis 7.0.
 //! - Heartbeats that are due while a connection is being made are not queued: the ping that follows when it stands says
 //!   the same. Everything else is, and comes before that ping.
+//! - A member whose address now belongs to another node is flagged `PFAIL` and `FAIL` like any silent member. Redis 7.0 stops
+//!   watching it, so a master that comes back with a new ID is never replaced.
+//! - A replica begins to synchronise only after its master has answered on the bus, and follows a new address that it learns
+//!   from gossip. A replica of Redis copies whichever node listens at the old address.
+//! - `MEET` is repeated until the other node has connected. Redis sends it once.
+//! - A packet that was overtaken by a newer one does not change its sender's role or slots. In Redis 7.0 it can undo a
+//!   promotion.
+//! - When a master says that it now follows its successor, its slots pass to the successor. In Redis 7.0 they have no owner
+//!   until the successor's own heartbeat arrives.
+//! - A replica tells all members at once when it follows another master, and does not stay a replica of a replica.
 
 mod cron;
 mod election;

@@ -5,6 +5,7 @@ use core_types::{LogLevel, Millis, NodeId};
 
 use crate::cluster::{Context, Flag, Flags, LinkId};
 use crate::layers::gossip::handshake::{Expected, Greeting, Introduction, introduced, welcome};
+use crate::layers::safeguards::roles::{Epochs, Known, is_stale};
 
 impl Context<'_> {
     /// The member that has sent a packet: one whose id we know, and not this node itself.
@@ -17,13 +18,14 @@ impl Context<'_> {
 
     /// A whole packet, whose lengths and ids make sense. A client's message in it is the node's to deliver.
     pub(crate) fn receive(&mut self, link: LinkId, packet: &Packet<'_>, sender: Option<NodeId>) {
+        let is_current = sender.is_none_or(|sender| !self.is_overtaken(link, sender, &packet.header));
         if let Some(sender) = sender {
-            self.note_header(sender, &packet.header);
+            self.note_header(sender, &packet.header, is_current);
             self.note_pause(sender, &packet.header);
         }
         match (packet.kind, packet.body, sender) {
             (kind, Body::Beat(beat), _) => {
-                self.receive_heartbeat(link, kind, &packet.header, &beat, sender);
+                self.receive_heartbeat(link, kind, &packet.header, &beat, sender, is_current);
             }
             (_, Body::Fail(about), Some(sender)) => self.receive_failure(sender, about),
             (_, Body::Fail(about), None) => {
@@ -42,16 +44,37 @@ impl Context<'_> {
         }
     }
 
+    /// Do we know something newer about the sender than this packet says?
+    fn is_overtaken(&mut self, link: LinkId, sender: NodeId, header: &Header<'_>) -> bool {
+        let Some((epoch, since)) = self.cluster.member(&sender).map(|member| member.role_epoch) else {
+            return false;
+        };
+        let Some(link) = self.cluster.bus.links.get_mut(&link) else { return false };
+        let on_this_link = link.config_epoch;
+        link.config_epoch = on_this_link.max(header.config_epoch);
+        let packet = Epochs { current: header.current_epoch, config: header.config_epoch };
+        is_stale(
+            packet,
+            Known { epoch, age: self.now.since(since), on_this_link },
+            self.config.cluster_node_timeout,
+        )
+    }
+
     /// What any packet tells of its sender.
-    fn note_header(&mut self, sender: NodeId, header: &Header<'_>) {
+    fn note_header(&mut self, sender: NodeId, header: &Header<'_>, is_current: bool) {
         let now = self.now;
         let cluster = &mut *self.cluster;
         cluster.current_epoch = cluster.current_epoch.max(header.current_epoch);
         let Some(member) = cluster.member_mut(&sender) else { return };
         member.data_received = now;
+        if !is_current {
+            return;
+        }
         member.offset = header.offset;
         member.offset_at = now;
-        if header.config_epoch > member.config_epoch {
+        // A replica sends its master's epoch, which must not defend slots that we still list as the sender's.
+        let is_demoted = header.master.is_some_and(|master| master != sender) && member.is_voter();
+        if header.config_epoch > member.config_epoch && !is_demoted {
             member.config_epoch = header.config_epoch;
             cluster.must_save();
         }
@@ -64,6 +87,7 @@ impl Context<'_> {
         header: &Header<'_>,
         beat: &Beat<'_>,
         sender: Option<NodeId>,
+        is_current: bool,
     ) {
         let greeting = match kind {
             Kind::Meet => Greeting::Meet,
@@ -104,8 +128,18 @@ impl Context<'_> {
         if is_answer {
             self.note_answer(link);
         }
-        self.receive_role(sender, header);
-        self.receive_slots(sender, header);
+        if is_answer || kind == Kind::Ping {
+            self.confirm_address(sender);
+        }
+        if is_current {
+            self.receive_role(sender, header);
+            self.receive_slots(sender, header);
+        } else {
+            self.log(
+                LogLevel::Verbose,
+                format!("Ignoring the role and slots in a stale packet from {sender}"),
+            );
+        }
         if welcome.listen {
             self.receive_gossip(&beat.gossip, Some(sender));
         }

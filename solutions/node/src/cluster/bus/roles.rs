@@ -6,6 +6,7 @@ use core_types::{Epoch, LogLevel, NodeId, Slot, SlotSet};
 use crate::cluster::{Cluster, Context, Flag, Output};
 use crate::layers::election::claims::{Loss, behind, follows, won};
 use crate::layers::election::epochs::yields;
+use crate::layers::safeguards::roles::slots_follow_demotion;
 use crate::layers::sharding::from_wire;
 
 impl Context<'_> {
@@ -13,10 +14,20 @@ impl Context<'_> {
     pub(super) fn receive_role(&mut self, sender: NodeId, header: &Header<'_>) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&sender) else { return };
+        let epoch_before = member.role_epoch.0;
+        member.set_role_epoch(header.config_epoch.min(header.current_epoch), self.now);
         let Some(master) = header.master.filter(|master| *master != sender) else {
+            // A promotion brings a new epoch. A replica that becomes a master without one was reset.
+            if !member.is_master() && header.config_epoch <= epoch_before && count(header.slots) == 0 {
+                cluster.leave_shard(sender);
+            }
             return cluster.set_as_master(sender);
         };
+        self.pass_slots_on(sender, master, header);
+        let cluster = &mut *self.cluster;
+        let Some(member) = cluster.member_mut(&sender) else { return };
         if member.is_master() || !member.flags.has(Flag::Replica) {
+            member.config_epoch = member.config_epoch.max(header.config_epoch);
             member.flags.clear(Flag::Master);
             member.flags.clear(Flag::MigrateTo);
             member.flags.set(Flag::Replica);
@@ -30,6 +41,21 @@ impl Context<'_> {
             }
         }
         self.cluster.set_master_of(sender, master);
+        self.cluster.join_shard(sender);
+    }
+
+    /// A member with slots says that it follows `master`, whose own claim we have not heard. The header repeats that
+    /// claim. Only the sender's slots change their owner: for the rest, a replica's view may be out of date.
+    fn pass_slots_on(&mut self, sender: NodeId, master: NodeId, header: &Header<'_>) {
+        let epoch = header.config_epoch;
+        let Some(old) = self.cluster.member(&sender).filter(|old| old.is_voter()) else { return };
+        let is_news =
+            self.cluster.member(&master).is_some_and(|new| !new.is_myself() && new.config_epoch <= epoch);
+        let passed: SlotSet =
+            from_wire(header.slots).iter().filter(|slot| old.slots().contains(*slot)).collect();
+        if is_news && !passed.is_empty() && slots_follow_demotion(old.config_epoch, epoch) {
+            self.take_relayed_claim(master, epoch, header.slots, &passed);
+        }
     }
 
     /// A member lists its slots, or its master's, and the epoch they are from.
@@ -39,8 +65,10 @@ impl Context<'_> {
         let (is_master, head) = (member.is_master(), cluster.head_of(member).id);
         if is_master {
             cluster.note_listed(&sender, header.slots);
+            self.redirect_migrations(sender, header.config_epoch, header.slots);
+            self.follow_importing_successor(sender, header.config_epoch);
         }
-        let Some(known) = cluster.member_mut(&head).map(|head| head.bitmap()) else { return };
+        let Some(known) = self.cluster.member_mut(&head).map(|head| head.bitmap()) else { return };
         // Nearly always it is what we know already; and otherwise only what is new can change anything.
         if *known != *header.slots {
             let mut fresh = *header.slots;
@@ -71,16 +99,26 @@ impl Context<'_> {
         let Some(member) = cluster.member_mut(&owner).filter(|member| member.config_epoch < epoch) else {
             return;
         };
-        member.config_epoch = epoch;
         if member.is_myself() {
+            member.config_epoch = epoch;
             // Our file has lost this epoch, or the sender lies. It must not be used for anything else.
             cluster.must_sync();
             return self.log(LogLevel::Warning, "Discarding UPDATE message about myself.");
         }
+        self.take_relayed_claim(owner, epoch, slots, &from_wire(slots));
+    }
+
+    /// Another node says that `owner` is a master with this epoch and these `slots`. Of those it may win the `claimed`.
+    fn take_relayed_claim(&mut self, owner: NodeId, epoch: Epoch, slots: &Bitmap, claimed: &SlotSet) {
+        let cluster = &mut *self.cluster;
+        let Some(member) = cluster.member_mut(&owner) else { return };
+        member.config_epoch = epoch;
+        member.set_role_epoch(epoch, self.now);
         cluster.set_as_master(owner);
         cluster.note_listed(&owner, slots);
         cluster.must_save();
-        self.take_claim(owner, epoch, &from_wire(slots), count(slots));
+        self.redirect_migrations(owner, epoch, slots);
+        self.take_claim(owner, epoch, claimed, count(slots));
     }
 
     /// Gives a master the slots that its claim wins, and draws the consequences if they were ours. `claimed` may leave out
@@ -109,22 +147,13 @@ impl Context<'_> {
             self.ask(Output::DropChannels(lost.clone()));
         }
         if follows(&loss, self.config.cluster_allow_replica_migration) {
-            let text =
-                format!("Configuration change detected. Reconfiguring myself as a replica of {claimant}");
-            self.log(LogLevel::Warning, text);
-            self.change_master(claimant);
+            self.follow_claimant(claimant);
         } else if let Some(top) = sub_replica_of {
-            self.log(LogLevel::Warning, format!("I'm a sub-replica! Reconfiguring myself to follow {top}"));
-            self.change_master(top);
+            self.follow_top(top);
         } else if head == me && !lost.is_empty() {
             // We go on without these slots, and so without their keys. A replica loses those with its master.
             self.ask(Output::DeleteKeys(lost));
         }
-    }
-
-    fn change_master(&mut self, master: NodeId) {
-        self.set_master(master);
-        self.cluster.must_sync();
     }
 
     /// Two masters with one epoch: one of the two takes another.

@@ -20,6 +20,13 @@ impl Context<'_> {
         }
     }
 
+    /// Pings a member now, unless it still owes us an answer.
+    pub(in crate::cluster) fn probe(&mut self, id: NodeId) {
+        if self.cluster.member(&id).is_some_and(|member| member.ping_sent == Millis::ZERO) {
+            self.send_heartbeat_to(id, Kind::Ping);
+        }
+    }
+
     /// Sends a heartbeat on a connection: who we are, and what we know of some other members.
     pub(in crate::cluster) fn send_heartbeat(&mut self, link: LinkId, kind: Kind) {
         let candidates = self.cluster.members().map(|member| (member.id, candidate(member)));
@@ -46,7 +53,7 @@ impl Context<'_> {
     }
 
     /// Tells a member that it is behind, or a member that it lists the slots of: these slots are another's by now.
-    pub(super) fn send_update(&mut self, to: NodeId, about: NodeId) {
+    pub(in crate::cluster) fn send_update(&mut self, to: NodeId, about: NodeId) {
         let Some(link) = self.cluster.member(&to).and_then(|member| member.link) else { return };
         self.send_packet(link.id, Kind::Update, |cluster, header, out| {
             if let Some(owner) = cluster.member(&about) {
@@ -117,7 +124,7 @@ impl Context<'_> {
             sender: myself.id,
             current_epoch: self.cluster.current_epoch,
             config_epoch: self.cluster.head_of(myself).config_epoch,
-            offset: self.data.announced_offset,
+            offset: self.announced_offset(),
             slots,
             master: myself.master,
             ip: self.config.cluster_announce_ip.as_deref().unwrap_or_default(),
@@ -140,7 +147,8 @@ fn candidate(member: &Member) -> Candidate {
     Candidate {
         myself: member.is_myself(),
         handshake: member.flags.has(Flag::Handshake),
-        no_address: member.flags.has(Flag::NoAddress),
+        // Reports on a member without an address must travel, too, or they never make a majority.
+        no_address: member.flags.has(Flag::NoAddress) && !(member.is_failing() && member.is_watched()),
         suspected: member.may_have_failed(),
         linked: member.link.is_some(),
         owns_slots: !member.slots().is_empty(),

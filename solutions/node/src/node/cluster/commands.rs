@@ -37,7 +37,11 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             act(node, conn, |context| slots::assign(context, args));
         }
         b"flushslots" => act(node, conn, slots::flush),
-        b"setslot" => act(node, conn, |context| slots::set(context, args)),
+        b"setslot" => {
+            act(node, conn, |context| slots::set(context, args));
+            // Now, so that this client's next `WAIT` covers it.
+            node.replicate_migrations();
+        }
         b"meet" if args.len() <= 5 => act(node, conn, |context| membership::meet(context, args)),
         b"replicate" => act(node, conn, |context| membership::replicate(context, args)),
         b"forget" => act(node, conn, |context| membership::forget(context, args)),

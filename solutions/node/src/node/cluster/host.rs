@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bus::{Arrival, Body, Decoder, Kind as PacketKind, Packet, PacketError};
-use core_types::{LogLevel, Millis, NodeId, Offset, Reply, Slot};
+use core_types::{LogLevel, Millis, NodeId, Reply, Role, Slot};
 use keyspace::Keyspace;
 
 use crate::address::ip_of;
@@ -47,13 +47,8 @@ impl Node {
         let data = Data {
             keys: self.keyspace.len(0),
             offset: self.replication.offset(),
-            announced_offset: if self.replication.is_receiving() {
-                Offset(0)
-            } else {
-                self.replication.offset()
-            },
+            is_receiving: self.replication.is_receiving(),
             is_loading: self.persistence.is_loading(),
-            is_replica: self.replication.is_replica(),
             is_incomplete: self.replication.is_incomplete(),
             is_migrating: self.cluster_host.migrations.is_any_under_way(),
             master_link: self.replication.master_link(),
@@ -66,6 +61,10 @@ impl Node {
             config: &self.config,
             rng: &mut self.rng,
             data,
+            upstream: match self.replication.role() {
+                Role::Master => None,
+                Role::Replica { of } => Some(of),
+            },
             keys_in: &|slot: Slot| keyspace.db(0).count_in_slot(slot),
             is_waiting: &|link: LinkId| conns.get(&link).is_some_and(|conn| barrier.holds(*conn)),
         };
@@ -110,6 +109,7 @@ impl Node {
             Output::Follow(master) => {
                 _ = self.in_replication(|context| context.change_role(&ReplicaOf::Of(master), "the cluster"));
             }
+            Output::MasterVerified => self.master_verified(),
             Output::Lead(why) => {
                 _ = self.in_replication(|context| context.change_role(&ReplicaOf::NoOne, why));
             }
@@ -291,8 +291,24 @@ impl Node {
     /// At the end of an event: applies the consequences of its changes, and saves them.
     pub(crate) fn settle_cluster(&mut self) {
         self.in_cluster(|context| context.settle());
+        self.replicate_migrations();
         if self.cluster.as_ref().is_some_and(|cluster| cluster.todo.save) {
             self.save_cluster();
+        }
+    }
+
+    /// Tells our replicas which slots are being migrated. Not during a pause, in which the offset must stand still.
+    pub(crate) fn replicate_migrations(&mut self) {
+        let is_paused = self.is_paused();
+        if let Some(cluster) = self.cluster.as_mut().filter(|_| !is_paused) {
+            cluster.take_migration_notes().iter().for_each(|note| self.propagate_message(0, note.as_args()));
+        }
+    }
+
+    /// A replica begins to read our stream, and has missed what it said about migrations.
+    pub(crate) fn repeat_migrations(&mut self) {
+        if let Some(cluster) = &mut self.cluster {
+            cluster.replicated.repeat();
         }
     }
 

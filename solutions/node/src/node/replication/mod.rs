@@ -22,6 +22,8 @@ use crate::replication::{Activity, Context, Output};
 pub(super) struct ReplicationHost {
     /// The connection to our master.
     master: Option<ConnId>,
+    /// The same connection, while the cluster checks who is at its other end.
+    unverified: Option<ConnId>,
     /// The snapshot that comes over it.
     load: Option<load::Load>,
     /// The driver says when a turn is over.
@@ -72,7 +74,12 @@ impl Node {
             Output::Send(replica, bytes) => self.send_raw(replica, &bytes),
             Output::Close(replica) => self.close(replica),
             Output::Abort(replica) => self.drop_now(replica),
-            Output::BeginSnapshot => self.begin_replica_job(),
+            Output::BeginSnapshot => {
+                self.begin_replica_job();
+                self.repeat_migrations();
+                self.replicate_migrations();
+            }
+            Output::ReplicaContinues => self.repeat_migrations(),
             Output::EmptySnapshot(replica) => self.send_empty_snapshot(replica),
             Output::Connect(to) => self.replication_host.master = Some(self.connect(to, Kind::MasterLink)),
             Output::SendToMaster(bytes) => {
@@ -88,6 +95,8 @@ impl Node {
             Output::BeginLoad => self.begin_master_load(),
             Output::Load(bytes) => self.load_from_master(&bytes),
             Output::FinishLoad => self.finish_master_load(),
+            Output::DataReplaced => self.cluster.iter_mut().for_each(|cluster| cluster.replicated.clear()),
+            Output::Note(note) => self.cluster.iter_mut().for_each(|cluster| cluster.replicated.apply(&note)),
             Output::DiscardLoad => self.discard_master_load(),
             Output::Apply(bytes) => {
                 if let Some(batch) = self.replication.begin_batch(&bytes) {
@@ -116,6 +125,17 @@ impl Node {
     /// A connection is established, which may be the one to our master.
     pub(super) fn link_connected(&mut self, id: ConnId) {
         if self.replication_host.master == Some(id) {
+            self.replication_host.unverified = Some(id);
+            if self.in_cluster(|context| context.verify_master()) != Some(false) {
+                self.master_verified();
+            }
+        }
+    }
+
+    /// The node at our master's address is our master, so the handshake begins.
+    pub(super) fn master_verified(&mut self) {
+        let host = &mut self.replication_host;
+        if host.unverified.take().is_some_and(|id| host.master == Some(id)) {
             self.in_replication(|context| context.link_connected());
         }
     }

@@ -144,12 +144,23 @@ fn who_has_no_slots_has_no_vote() {
     assert_eq!(asks(&mut lone, &request(HEIR, 20), HEIR), None);
 }
 
-/// A replica of the victim. Its siblings have nothing.
-fn replica() -> Process {
+/// A replica of the victim that has not synchronised yet.
+fn new_replica() -> Process {
     let mut lone = with_others(Process::member(), [0..8000, 8000..16_384]);
     lone.ok(&format!("CLUSTER REPLICATE {}", id(VICTIM)));
-    // It has never been in step with its master, and stands all the same.
-    lone.ok("CONFIG SET cluster-replica-validity-factor 0");
+    lone
+}
+
+/// A replica of the victim, at offset 14. Its siblings have nothing.
+fn replica() -> Process {
+    let mut lone = new_replica();
+    let upstream = lone.connected_to("10.0.0.11:7000");
+    assert_eq!(lone.take(upstream), "", "any node may be listening at that address");
+    lone.hear_from(id(VICTIM), &word::pong(id(VICTIM)).owning(0..8000, 11));
+    for reply in ["+PONG", "+OK", "+OK", "+CONTINUE", "*1\r\n$4\r\nPING"] {
+        lone.hear_bytes(upstream, format!("{reply}\r\n").as_bytes());
+    }
+    assert!(lone.run("ROLE").ends_with("connected\r\n:14\r\n"));
     lone
 }
 
@@ -220,7 +231,7 @@ fn siblings_with_more_data_go_first() {
     assert_eq!(asked(&mut lone, OTHER), None, "a second later for each that is ahead");
     // Another one comes in front meanwhile.
     let sibling = lone.link(id(SIBLING));
-    lone.hear(sibling, &word::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11).with_offset(9));
+    lone.hear(sibling, &word::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11).with_offset(99));
     lone.pass(900);
     assert_eq!(asked(&mut lone, OTHER), None, "two seconds");
     lone.pass(700);
@@ -228,17 +239,38 @@ fn siblings_with_more_data_go_first() {
 }
 
 #[test]
-fn who_shall_not_stand_and_whose_data_are_old_do_not() {
-    for setting in ["cluster-replica-no-failover yes", "cluster-replica-validity-factor 10"] {
-        let mut lone = replica();
-        lone.ok(&format!("CONFIG SET {setting}"));
+fn a_replica_that_abstains_or_has_no_data_stands_only_when_forced() {
+    let mut abstaining = replica();
+    abstaining.ok("CONFIG SET cluster-replica-no-failover yes");
+    for lone in [abstaining, new_replica()] {
         let mut lone = with_victim_down(lone);
         lone.pass(5_000);
-        assert_eq!(asked(&mut lone, OTHER), None, "{setting}");
-        // An operator may want it all the same.
+        assert_eq!(asked(&mut lone, OTHER), None);
         lone.ok("CLUSTER FAILOVER FORCE");
-        assert!(asked(&mut lone, OTHER).is_some_and(|(_, forced)| forced), "{setting}");
+        assert!(asked(&mut lone, OTHER).is_some_and(|(_, forced)| forced));
     }
+}
+
+#[test]
+fn with_validity_factor_0_a_replica_without_data_stands_unless_a_sibling_has_some() {
+    for (offset, stands) in [(0, true), (99, false)] {
+        let mut lone = new_replica();
+        lone.ok("CONFIG SET cluster-replica-validity-factor 0 cluster-node-timeout 15000");
+        let sibling = word::pong(id(SIBLING)).following(id(VICTIM)).owning(0..8000, 11);
+        lone.hear_from(id(SIBLING), &sibling.with_offset(offset));
+        let mut lone = with_victim_down(lone);
+        lone.pass(4_000);
+        assert_eq!(asked(&mut lone, OTHER).is_some(), stands);
+    }
+}
+
+#[test]
+fn a_replica_that_has_not_synchronised_has_not_caught_up_at_offset_0() {
+    let mut lone = new_replica();
+    lone.ok("CLUSTER FAILOVER");
+    lone.hear_from(id(VICTIM), &word::ping(id(VICTIM)).owning(0..8000, 11).paused_at(0));
+    lone.pass(500);
+    assert_eq!(asked(&mut lone, OTHER), None);
 }
 
 #[test]
@@ -253,16 +285,16 @@ fn a_replica_waits_for_what_its_master_has_and_asks_with_force() {
     assert_eq!(asked(&mut lone, OTHER), None, "the master has not paused");
     // Others cannot make it believe so.
     let other = lone.link(id(OTHER));
-    lone.hear(other, &word::ping(id(OTHER)).owning(8000..16_384, 12).paused_at(0));
+    lone.hear(other, &word::ping(id(OTHER)).owning(8000..16_384, 12).paused_at(14));
     assert_eq!(asked(&mut lone, OTHER), None);
-    lone.hear(victim, &word.clone().paused_at(0));
+    lone.hear(victim, &word.clone().paused_at(14));
     assert!(asked(&mut lone, OTHER).is_some_and(|(_, forced)| forced), "it has everything");
     // The first word of the pause is the one that counts.
     lone.ok("CLUSTER FAILOVER");
     lone.hear(victim, &word.clone().paused_at(70));
-    lone.hear(victim, &word.paused_at(0));
+    lone.hear(victim, &word.paused_at(14));
     lone.pass(500);
-    assert_eq!(asked(&mut lone, OTHER), None, "70 bytes are missing");
+    assert_eq!(asked(&mut lone, OTHER), None, "56 bytes are missing");
 }
 
 /// A master with a replica, and two others.

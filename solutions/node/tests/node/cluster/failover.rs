@@ -192,8 +192,30 @@ fn a_replica_that_wants_the_place_waits_for_the_keys_under_way() {
     assert!(asked(&net));
     pass_until(&mut net, "the replica to be a master", |net| is_master(net, 7003));
     net.pass(500);
-    assert_eq!(net.run(7003, "EXISTS bar"), ":0\r\n");
+    assert_eq!(net.run(7003, "EXISTS bar"), "-ASK 5061 127.0.0.1:7001\r\n");
     assert_eq!(net.run(7001, "DBSIZE"), ":1\r\n");
+}
+
+#[test]
+fn a_shard_that_imports_its_first_slot_survives_its_master() {
+    let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
+    let [source, target] = [7000, 7004].map(|port| id(&mut net, port));
+    // 7004 and 7005 leave their shards, and form one without slots.
+    assert_eq!(net.run(7004, "CLUSTER RESET"), "+OK\r\n");
+    assert_eq!(net.run(7004, "CLUSTER MEET 127.0.0.1 7000"), "+OK\r\n");
+    net.pass(3_000);
+    assert_eq!(net.run(7005, &format!("CLUSTER REPLICATE {target}")), "+OK\r\n");
+    assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
+    assert_eq!(net.run(7004, &format!("CLUSTER SETSLOT 5061 IMPORTING {source}")), "+OK\r\n");
+    assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 5061 MIGRATING {target}")), "+OK\r\n");
+    assert_eq!(net.run(7000, "MIGRATE 127.0.0.1 7004 bar 0 5000"), "+OK\r\n");
+    pass_until(&mut net, "the key to be replicated", |net| net.run(7005, "DBSIZE") == ":1\r\n");
+    net.kill(7004);
+    let ask = "-ASK 5061 127.0.0.1:7005\r\n";
+    pass_until(&mut net, "the source to name the new target", |net| net.run(7000, "GET bar") == ask);
+    assert_eq!(net.run(7005, "ASKING\r\nGET bar"), "+OK\r\n$1\r\n1\r\n");
+    net.start_in_cluster(7004);
+    pass_until(&mut net, "the old target to follow the new one", |net| !is_master(net, 7004));
 }
 
 #[test]

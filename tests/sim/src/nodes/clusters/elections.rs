@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Broken, Epoch, Millis, NodeId, Offset};
+use node::layers::safeguards::elections::TAKEOVER_TIME;
 use node::{ClusterView, MemberView};
 
 use super::audit::Audit;
@@ -118,7 +119,6 @@ impl Audit {
         epoch: Epoch,
         candidate: HostId,
     ) -> Result<bool, Broken> {
-        let timeout = self.roster.timeout;
         let forced = self.is_forced(epoch, candidate);
         let chosen = self.records.iter().find(|record| record.host == candidate).and_then(|record| record.id);
         let record = &mut self.records[place];
@@ -156,8 +156,10 @@ impl Audit {
             return Err(Broken::new(RIGHT_TO_VOTE, format!("in {epoch} it votes for {name}, {why_not}")));
         }
         let at = *at;
-        let helped = master.and_then(|(_, master, _)| record.helped.insert(*master, at));
-        if let Some(earlier) = helped.filter(|earlier| at.since(*earlier) < Millis(timeout.0 * 2))
+        let helped = master.and_then(|(id, master, _)| record.helped.insert(*master, (at, *id)));
+        if let Some((earlier, rival)) = helped.filter(|_| !forced)
+            && at.since(earlier) < TAKEOVER_TIME
+            && !record.held_down.contains_key(&rival)
             && record.clock_is_true(world)
         {
             let detail = format!("in {epoch} for {name}, {} after its last vote", at.since(earlier));

@@ -60,8 +60,8 @@ pub(super) struct NodeRecord {
     decided: usize,
     /// When it decided to vote, by its clock, and what it saw.
     pub(super) ballots: BTreeMap<Epoch, (Millis, Ballot)>,
-    /// When it voted for a replica of a master, by its clock.
-    pub(super) helped: BTreeMap<NodeId, Millis>,
+    /// When it voted for a replica of a master, by its clock, and for which.
+    pub(super) helped: BTreeMap<NodeId, (Millis, NodeId)>,
     /// The error of its clock when the process began.
     clock_error: i64,
 }

@@ -1,5 +1,6 @@
 //! Replicas take over, in clusters of ours, of Redis, and of both: by election when a master is killed ([`deaths`]), by
-//! `CLUSTER FAILOVER` in its three forms ([`by_hand`]), and where there are several of them ([`several`]).
+//! `CLUSTER FAILOVER` in its three forms ([`by_hand`]), where there are several of them ([`several`]), and while a slot
+//! moves ([`migrations`]).
 //!
 //! Clients write all the while ([`load`]).
 
@@ -8,6 +9,7 @@ mod by_hand;
 mod deaths;
 mod halves;
 mod load;
+mod migrations;
 mod several;
 
 /// As short as it can be where live nodes may have to wait for the processor: a death shall be noticed soon.

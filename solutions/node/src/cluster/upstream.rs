@@ -1,0 +1,137 @@
+//! This node as a replica: is it connected to the right node, and are its data those of its shard?
+//!
+//! Replication knows its master only as an address. The cluster knows it by its ID, and knows which shard it leads.
+
+use core_types::{Endpoint, LogLevel, NodeId, Offset};
+
+use super::{Cluster, Context, Flag, Member, Output};
+use crate::layers::election::age::MasterLink;
+use crate::layers::safeguards::history::{Copies, ShardId, has_shard_data, may_stand};
+use crate::layers::safeguards::identity::{may_sync, must_reconnect};
+use crate::layers::safeguards::roles::top_of_chain;
+
+/// What the cluster keeps about this node's replication. None of it is saved.
+#[derive(Debug, Default)]
+pub(crate) struct Upstream {
+    /// The shard that the data came from.
+    pub(super) data: Option<ShardId>,
+    /// The replication link is connected, and waits for the master's next packet on the bus.
+    unverified: bool,
+}
+
+impl Cluster {
+    /// Our master, if we are a replica and know it.
+    pub(super) fn my_master(&self) -> Option<&Member> {
+        let myself = self.myself();
+        self.member(&myself.master?).filter(|_| !myself.is_master())
+    }
+
+    /// Our master, its master, and so on up to a master. `None`: there is a loop, or an unknown node.
+    fn chain_of_masters(&self) -> Option<Vec<NodeId>> {
+        let mut member = self.my_master()?;
+        let mut chain = vec![member.id];
+        while !member.is_master() {
+            member = self.member(&member.master?).filter(|next| !chain.contains(&next.id))?;
+            chain.push(member.id);
+        }
+        Some(chain)
+    }
+}
+
+impl Context<'_> {
+    /// After a start, or when our master's address is known at last or has changed: follows it.
+    pub(crate) fn follow_master(&mut self) {
+        let Some(master) = self.cluster.my_master().filter(|_| !self.data.is_loading) else { return };
+        if master.ip.is_empty() || master.flags.has(Flag::NoAddress) {
+            return;
+        }
+        let at = Endpoint::new(master.ip.clone(), master.port);
+        if must_reconnect(self.upstream, &at) {
+            self.ask(Output::Follow(at));
+        }
+    }
+
+    /// A replica of a replica takes part in no election, so it follows the master above.
+    pub(super) fn leave_sub_replica(&mut self) {
+        if let Some(top) = top_of_chain(self.cluster.chain_of_masters().as_deref()) {
+            self.follow_top(top);
+        }
+    }
+
+    /// This master has our shard's last slots, or has replaced our shard's master.
+    pub(super) fn follow_claimant(&mut self, claimant: NodeId) {
+        let text = format!("Configuration change detected. Reconfiguring myself as a replica of {claimant}");
+        self.log(LogLevel::Warning, text);
+        self.change_master(claimant);
+    }
+
+    pub(super) fn follow_top(&mut self, top: NodeId) {
+        self.log(LogLevel::Warning, format!("I'm a sub-replica! Reconfiguring myself to follow {top}"));
+        self.change_master(top);
+    }
+
+    /// The replication link is connected. May its handshake begin now? If not, [`Output::MasterVerified`] says when.
+    pub(crate) fn verify_master(&mut self) -> bool {
+        let may_begin = may_sync(false);
+        self.cluster.upstream.unverified = !may_begin;
+        if let Some(master) = self.cluster.my_master().map(|master| master.id).filter(|_| !may_begin) {
+            self.probe(master);
+        }
+        may_begin
+    }
+
+    /// A member has sent a packet from the address that we have for it.
+    pub(super) fn confirm_address(&mut self, sender: NodeId) {
+        let is_master = || self.replicated_master().is_some_and(|master| master.id == sender);
+        if self.cluster.upstream.unverified && may_sync(is_master()) {
+            self.cluster.upstream.unverified = false;
+            self.ask(Output::MasterVerified);
+        }
+    }
+
+    /// Our master, if the replication link leads to its address.
+    fn replicated_master(&self) -> Option<&Member> {
+        let at = self.upstream?;
+        self.cluster.my_master().filter(|master| at.host == master.ip && at.port == master.port)
+    }
+
+    /// Our master, if we are following its stream.
+    pub(super) fn synced_master(&self) -> Option<&Member> {
+        matches!(self.data.master_link, MasterLink::Up { .. }).then(|| self.replicated_master())?
+    }
+
+    /// At the end of an event. A master that has just become a replica may still have another shard's data.
+    pub(super) fn note_sync(&mut self) {
+        if let Some(master) = self.synced_master().filter(|master| master.is_master()) {
+            self.cluster.upstream.data = Some(master.shard);
+        }
+    }
+
+    /// A replica has loaded its files. They may be from before it joined this shard; only the keys can tell.
+    pub(super) fn note_loaded_data(&mut self) {
+        let has_keys = |master: &&Member| master.slots().iter().any(|slot| (self.keys_in)(slot) > 0);
+        self.cluster.upstream.data = self.cluster.my_master().filter(has_keys).map(|master| master.shard);
+    }
+
+    /// False on a replica whose data are from another shard, or from none.
+    pub(super) fn has_shard_data(&self) -> bool {
+        let data = self.cluster.upstream.data;
+        self.cluster.my_master().is_none_or(|master| has_shard_data(data, master.shard))
+    }
+
+    /// The offset that other nodes and clients hear of.
+    pub(super) fn announced_offset(&self) -> Offset {
+        if self.has_shard_data() && !self.data.is_receiving { self.data.offset } else { Offset(0) }
+    }
+
+    /// May this replica replace its failed `master` without an operator's command?
+    pub(super) fn may_replace(&self, master: &Member) -> bool {
+        let mut siblings = self.cluster.replicas_of(master.id).filter(|replica| !replica.is_myself());
+        may_stand(Copies {
+            mine: self.has_shard_data(),
+            reachable: master.data_received > master.failed_at
+                || siblings.any(|sibling| !sibling.is_failing() && sibling.offset.0 > 0),
+            accepts_any: self.config.cluster_replica_validity_factor == 0,
+        })
+    }
+}
