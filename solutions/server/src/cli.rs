@@ -69,7 +69,7 @@ fn run_client(mut args: ClientArgs) -> bool {
     }
     let mut command: Vec<Vec<u8>> =
         args.command.iter().map(|word| word.as_encoded_bytes().to_vec()).collect();
-    if let Err(why) = words_from_stdin(&args, &mut command) {
+    if let Err(why) = words_from_stdin(args.stdin_is_last, args.stdin_tag.as_deref(), &mut command) {
         eprintln!("{why}");
         return false;
     }
@@ -112,7 +112,7 @@ fn warn_about_password() {
 }
 
 /// `-x`: standard input becomes the last word. `-X`: it takes the place of the words that are like the tag.
-fn words_from_stdin(args: &ClientArgs, command: &mut Vec<Vec<u8>>) -> Result<(), String> {
+fn words_from_stdin(is_last: bool, tag: Option<&str>, command: &mut Vec<Vec<u8>>) -> Result<(), String> {
     let read = || {
         let mut bytes = Vec::new();
         std::io::stdin()
@@ -121,9 +121,9 @@ fn words_from_stdin(args: &ClientArgs, command: &mut Vec<Vec<u8>>) -> Result<(),
             .map_err(|why| format!("Can't read standard input: {why}"))?;
         Ok::<_, String>(bytes)
     };
-    if args.stdin_is_last {
+    if is_last {
         command.push(read()?);
-    } else if let Some(tag) = &args.stdin_tag {
+    } else if let Some(tag) = tag {
         let Some(place) = command.iter().skip(1).position(|word| word == tag.as_bytes()) else {
             return Err("Using -X option but stdin tag not match.".into());
         };

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use clap::{Args, Parser};
 
-use super::cluster::ClusterArgs;
+use super::cluster::{ClusterArgs, options};
 use super::survey::Survey;
 use super::uri::Uri;
 
@@ -174,17 +174,15 @@ pub(super) enum Invocation {
 /// Reads the arguments, the program's name left out. The client's options end at the first word that is
 /// none: its command starts there. `--cluster` before that makes it another program, with options anywhere.
 pub(super) fn parse(args: &[OsString]) -> Result<Invocation, clap::Error> {
-    let named = |args: &[&[OsString]]| {
-        std::iter::once("ha-cli".into()).chain(args.concat()).collect::<Vec<OsString>>()
+    let named = |args: &[OsString]| [&["ha-cli".into()], args].concat();
+    let Some(sorted) = options::sort(args) else {
+        return Ok(Invocation::Client(Box::new(ClientArgs::try_parse_from(named(args))?)));
     };
-    if let Some(at) = args.iter().position(|arg| arg == "--cluster") {
-        let (before, after) = (&args[..at], &args[at + 1..]);
-        let client = ClientArgs::try_parse_from(named(&[before]));
-        if client.is_ok_and(|client| client.command.is_empty()) {
-            return Ok(Invocation::Cluster(Box::new(ClusterArgs::try_parse_from(named(&[before, after]))?)));
-        }
+    let cluster = ClusterArgs::try_parse_from(named(&sorted.args))?;
+    for option in sorted.ignored {
+        eprintln!("Warning: {option} has no effect on this command.");
     }
-    Ok(Invocation::Client(Box::new(ClientArgs::try_parse_from(named(&[args]))?)))
+    Ok(Invocation::Cluster(Box::new(cluster)))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Slots and their keys: moved by our `ha-cli`, by their own tool, and all at once.
 
 use core_types::Frame;
-use system::cluster::manage;
+use system::cluster::{manage, try_manage};
 use system::topology::{each_newer, settle};
 use system::{Cluster, Kind, Server, data, ha_cli, redis_tool, wait};
 
@@ -107,5 +107,41 @@ fn replicas_of_ours_follow_newer_ones_that_move_slots_at_once() {
                 settle(&[&cluster.servers[index], &cluster.servers[3 + index], &outside[index]]);
             }
         }
+    });
+}
+
+/// Valkey 9 allows several databases in a cluster.
+#[test]
+fn slots_of_newer_ones_move_with_the_keys_of_all_databases() {
+    each_newer(|newer| {
+        if newer != Valkey
+            || Server::start(newer, &[]).run("CONFIG GET cluster-databases") == Frame::Array(vec![])
+        {
+            return;
+        }
+        let mut cluster = Cluster::apart(&[Valkey; 2], &["--cluster-databases", "4"]);
+        cluster.servers.push(Server::start_member(Ours, &[]));
+        let (tool, first) = (ha_cli(), cluster.place(0));
+        manage(&tool, &format!("create {}", cluster.places()));
+        let mut client = cluster.servers[0].client();
+        for db in [0, 1, 3] {
+            client.ok(&format!("SELECT {db}"));
+            (0..15).for_each(|number| client.ok(&format!("SET {{06S}}{number} {db}")));
+        }
+        let before = cluster.servers[0].run("DEBUG DIGEST");
+        assert!(manage(&tool, &format!("info {first}")).contains("[OK] 45 keys in 3 masters."));
+
+        let (text, succeeded) = try_manage(&tool, &cluster.reshard(0, 2, 20));
+        assert!(!succeeded && text.contains("The keys in database 1 of"), "{text}");
+        manage(&tool, &format!("check {first}"));
+
+        assert!(manage(&tool, &cluster.reshard(0, 1, 20)).contains("[OK] 20 slots and 45 keys moved."));
+        assert_eq!(cluster.servers[1].run("DEBUG DIGEST"), before);
+
+        // `fix` finishes a migration back.
+        cluster.servers[0].ok(&format!("CLUSTER SETSLOT 0 IMPORTING {}", cluster.id(1)));
+        cluster.servers[1].ok(&format!("CLUSTER SETSLOT 0 MIGRATING {}", cluster.id(0)));
+        manage(&tool, &format!("fix {first}"));
+        assert_eq!(cluster.servers[0].run("DEBUG DIGEST"), before);
     });
 }

@@ -143,6 +143,28 @@ fn a_cluster_lives_its_life() {
     });
 }
 
+/// A master that has just joined refuses keys for about two seconds.
+#[test]
+fn a_reshard_right_after_add_node_waits_for_the_new_node() {
+    let mut nodes = Cluster::masters(&[Kind::Ours; 3], &[]);
+    let first = nodes.place(0);
+    nodes.servers[0].ok("SET {06S}a 1");
+    nodes.servers.push(Server::start_member(Kind::Ours, &[]));
+    succeed(&format!("add-node {} {first}", nodes.place(3)));
+
+    // An unfinished migration to a node without slots keeps it from being removed.
+    nodes.servers[3].ok(&format!("CLUSTER SETSLOT 0 IMPORTING {}", nodes.id(0)));
+    fail(&format!("del-node {first} {}", nodes.id(3)), "has open slots");
+    nodes.servers[3].ok("CLUSTER SETSLOT 0 STABLE");
+
+    succeed(&nodes.reshard(0, 3, 5));
+    assert_eq!(nodes.servers[3].text("GET {06S}a"), "1");
+
+    let line = ["-c", "--cluster-only-masters", "-x", "--cluster", "call", &first, "ECHO", "--verbose"];
+    let (text, well) = feed(&line, "from stdin");
+    assert!(well && text.matches(": from stdin").count() == 4, "{text}");
+}
+
 #[test]
 fn plans_are_those_of_redis_cli() {
     each_kind(|kind, real| {

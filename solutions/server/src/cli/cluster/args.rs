@@ -1,5 +1,6 @@
 use std::ffi::OsString;
 use std::str::FromStr;
+use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
 use core_types::Endpoint;
@@ -12,15 +13,26 @@ use super::{fix, rebalance, reshard};
 /// Any node of the cluster can be named; the others are found through it.
 #[derive(Parser, Clone, Debug)]
 #[command(name = "ha-cli --cluster", disable_help_flag = true, subcommand_required = true)]
-#[command(arg_required_else_help = true)]
+#[command(arg_required_else_help = true, args_override_self = true)]
 pub(in crate::cli) struct ClusterArgs {
     #[command(flatten)]
     pub(super) login: Login,
     /// Don't ask, do it
     #[arg(long = "cluster-yes", global = true)]
     pub(super) yes: bool,
+    /// Read the password from the terminal or from standard input
+    #[arg(long, global = true)]
+    pub(super) askpass: bool,
+    /// How long a node may take to accept a connection (0: no limit)
+    #[arg(short = 't', value_name = "seconds", default_value = "5", value_parser = seconds, global = true)]
+    pub(super) connect_timeout: Duration,
     #[command(subcommand)]
     pub(super) task: Task,
+}
+
+fn seconds(text: &str) -> Result<Duration, &'static str> {
+    let duration = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    duration.ok_or("expected a number of seconds")
 }
 
 #[derive(Subcommand, Clone, Debug)]
@@ -65,7 +77,7 @@ pub(super) enum Task {
         #[arg(long = "cluster-slave", visible_alias = "cluster-replica")]
         replica: bool,
         /// The id of its master
-        #[arg(long = "cluster-master-id", value_name = "id")]
+        #[arg(long = "cluster-master-id", alias = "cluster-primary-id", value_name = "id")]
         master: Option<String>,
     },
     /// Let a node without slots leave
@@ -82,9 +94,21 @@ pub(super) enum Task {
         /// A node of the cluster
         #[arg(value_name = "host:port")]
         entry: Address,
-        /// The command. With --cluster-only-masters or --cluster-only-replicas: only on those
-        #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true)]
+        /// The command
+        #[arg(required = true)]
         command: Vec<OsString>,
+        /// Only on the masters
+        #[arg(long = "cluster-only-masters", alias = "cluster-only-primaries", overrides_with = "replicas")]
+        masters: bool,
+        /// Only on the replicas
+        #[arg(long = "cluster-only-replicas", alias = "cluster-only-slaves")]
+        replicas: bool,
+        /// Read the last argument from standard input
+        #[arg(short = 'x', conflicts_with = "stdin_tag")]
+        stdin_is_last: bool,
+        /// Put standard input in the place of the argument that is this word
+        #[arg(short = 'X', value_name = "word")]
+        stdin_tag: Option<String>,
     },
     /// Set cluster-node-timeout on every node
     SetTimeout {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use core_types::{Frame, Slot};
+use core_types::Slot;
 
 use super::console;
-use super::links::{Links, words};
+use super::keys::databases;
+use super::links::Links;
 use super::member::{Member, list, show_ranges};
 use super::view::View;
 
@@ -26,13 +27,9 @@ impl Health {
 /// One line for each master, and the sum.
 pub(super) fn info(links: &mut Links, view: &View) {
     let masters: Vec<&Member> = view.masters().collect();
-    let questions = masters.iter().map(|master| (master.at.clone(), words("DBSIZE"))).collect();
     let mut keys = 0;
-    for (master, reply) in masters.iter().zip(links.round(questions)) {
-        let own = match reply {
-            Ok(Frame::Integer(number)) => number,
-            _ => 0,
-        };
+    for master in &masters {
+        let own: u64 = databases(links, &master.at).map_or(0, |databases| databases.values().sum());
         keys += own;
         outln!(
             "{} ({}...) -> {own} keys | {} slots | {} slaves.",

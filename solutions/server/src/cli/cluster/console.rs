@@ -1,7 +1,7 @@
 //! What the cluster commands print and ask: the prefixes and colours that people know from `redis-cli --cluster`.
 
 use std::fmt::Display;
-use std::io::{self, BufRead, Write};
+use std::io::{self, BufRead, IsTerminal, Write};
 
 use colored::Colorize;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -55,6 +55,16 @@ pub(super) fn ask(question: impl Display) -> Option<String> {
         Ok(0) | Err(_) => None,
         Ok(_) => Some(line.trim().to_owned()),
     }
+}
+
+/// Reads a password, which a terminal does not show.
+pub(super) fn ask_password() -> Option<String> {
+    let terminal = ::console::Term::stderr();
+    if !(io::stdin().is_terminal() && terminal.is_term()) {
+        return io::stdin().lock().lines().next()?.ok();
+    }
+    eprint!("Please input password: ");
+    terminal.read_secure_line().ok()
 }
 
 /// True if the user writes `yes`, or has said so in advance.

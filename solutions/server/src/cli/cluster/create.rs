@@ -7,6 +7,7 @@ use core_types::{Endpoint, Frame, NodeId};
 
 use super::check;
 use super::console::{self, Failure};
+use super::keys::databases;
 use super::layout::Layout;
 use super::links::{Links, words};
 use super::member::Member;
@@ -73,11 +74,12 @@ pub(super) fn empty_node(links: &mut Links, node: &Endpoint) -> Result<NodeId, F
     let info = links.text(node, "CLUSTER INFO")?;
     let known: usize =
         field(&info, "cluster_known_nodes").and_then(|number| number.parse().ok()).unwrap_or(1);
-    let has_keys = links.text(node, "INFO keyspace")?.contains("db0:");
-    if known > 1 || has_keys {
+    let db = databases(links, node)?.into_keys().next();
+    if known > 1 || db.is_some() {
         return Err(format!(
             "Node {node} is not empty. Either the node already knows other nodes (check with CLUSTER NODES) or \
-             contains some key in database 0."
+             contains some key in database {}.",
+            db.unwrap_or(0)
         )
         .into());
     }

@@ -4,19 +4,19 @@
 //! and carried out.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use bytes::Bytes;
 use clap::Args;
-use core_types::{Endpoint, Frame, NodeId, Slot};
+use core_types::{Endpoint, NodeId, Slot};
 use node::layers::redirection::{Finding, Move, Repair, close, cover};
 
 use super::args::{Entry, Moving};
 use super::check;
 use super::console::{self, Failure};
-use super::links::{Links, unreachable_text, words};
+use super::keys::{self, KeyMove};
+use super::links::Links;
 use super::member::list;
-use super::mover::{carry_out, migrate};
+use super::mover::carry_out;
+use super::ready;
 use super::view::View;
 
 /// How far the user allows it to go.
@@ -28,14 +28,14 @@ pub(super) struct Options {
     #[arg(long = "cluster-search-multiple-owners")]
     several_owners: bool,
     /// Give away the slots of masters that do not answer (their keys are lost)
-    #[arg(long = "cluster-fix-with-unreachable-masters")]
+    #[arg(long = "cluster-fix-with-unreachable-masters", alias = "cluster-fix-with-unreachable-primaries")]
     without_unreachable: bool,
     #[command(flatten)]
     pub(super) moving: Moving,
 }
 
 pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
-    let view = &View::load(links, &options.entry.endpoint()?)?;
+    let view = &ready::load(links, &options.entry.endpoint()?)?;
     check::info(links, view);
     let health = check::check(links, view, false);
     if !health.open.is_empty() {
@@ -57,7 +57,7 @@ pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
         fix_several_owners(links, view)?;
     }
     let view = View::load(links, &view.entry)?;
-    view.wait_for_agreement(links, Duration::from_secs(10));
+    view.wait_for_agreement(links, ready::TIMEOUT);
     let view = View::load(links, &view.entry)?;
     outln!("");
     if check::check(links, &view, true).is_good() {
@@ -90,18 +90,7 @@ fn inspect(
 ) -> Result<BTreeMap<Slot, Vec<Finding<NodeId>>>, Failure> {
     let mut found: BTreeMap<Slot, Vec<Finding<NodeId>>> = BTreeMap::new();
     for master in view.masters() {
-        let questions =
-            slots.iter().map(|slot| (master.at.clone(), words(format!("CLUSTER COUNTKEYSINSLOT {slot}"))));
-        for (slot, reply) in slots.iter().zip(links.round(questions.collect())) {
-            let keys = match reply {
-                Ok(Frame::Integer(keys)) => usize::try_from(keys).unwrap_or(0),
-                Ok(other) => {
-                    return Err(
-                        format!("{} cannot count its keys in slot {slot}: {other:?}", master.at).into()
-                    );
-                }
-                Err(error) => return Err(unreachable_text(&master.at, &error).into()),
-            };
+        for (slot, keys) in slots.iter().zip(keys::count(links, &master.at, slots)?) {
             let mark =
                 |marks: &[(Slot, NodeId)]| marks.iter().find(|(own, _)| own == slot).map(|(_, node)| *node);
             found.entry(*slot).or_default().push(Finding {
@@ -247,68 +236,13 @@ fn repair(links: &mut Links, view: &View, slot: Slot, step: &Repair<NodeId>) -> 
         Repair::MoveKeys { from, to } => {
             let (from, to) = (view.place(from), view.place(to));
             outln!("Moving all the {slot} slot keys from {from} to its owner {to}");
-            move_keys(links, slot, from, to)?;
+            for db in keys::databases(links, from)?.into_keys() {
+                KeyMove { slot, db, from, to }.run(links, links.moving.replace)?;
+            }
         }
         Repair::Tell { at, owner } => {
             links.must(view.place(at), format!("CLUSTER SETSLOT {slot} NODE {owner}"))?;
         }
     }
     Ok(())
-}
-
-/// All keys of a slot, whoever owns it.
-fn move_keys(links: &mut Links, slot: Slot, from: &Endpoint, to: &Endpoint) -> Result<(), Failure> {
-    loop {
-        let keys = match links.must(from, format!("CLUSTER GETKEYSINSLOT {slot} {}", links.moving.keys))? {
-            Frame::Array(keys) => keys,
-            _ => Vec::new(),
-        };
-        let keys: Vec<Bytes> = keys.iter().filter_map(Frame::as_bytes).map(Bytes::copy_from_slice).collect();
-        if keys.is_empty() {
-            return Ok(());
-        }
-        let send =
-            |links: &mut Links, replace: bool| links.call_words(from, migrate(links, to, &keys, replace));
-        let is_busy = |reply: &Frame| matches!(reply, Frame::Error(why) if why.contains("BUSYKEY"));
-        let mut reply = send(links, links.moving.replace)?;
-        if is_busy(&reply) && equal(links, from, to, &keys) {
-            reply = send(links, true)?;
-        }
-        match reply {
-            reply if is_busy(&reply) => {
-                console::remark(format!(
-                    "{from} and {to} both hold keys of slot {slot}, with different values. Of these:"
-                ));
-                for key in &keys {
-                    outln!("    {}", core_types::show_bytes(key));
-                }
-                return Err(format!(
-                    "Which values are the right ones, only you can know. With --cluster-replace those of {from} win; \
-                     or delete the wrong keys there first."
-                )
-                .into());
-            }
-            Frame::Error(why) => return Err(format!("{from} could not move keys to {to}: {why}").into()),
-            _ => {}
-        }
-    }
-}
-
-/// True if every one of these keys that is on both sides has the same value on both. `ASKING` opens the door on
-/// the side that only imports the slot, and does no harm at the owner.
-fn equal(links: &mut Links, one: &Endpoint, other: &Endpoint, keys: &[Bytes]) -> bool {
-    let mut dump = |at: &Endpoint| {
-        let commands = keys.iter().flat_map(|key| {
-            [(at.clone(), words("ASKING")), (at.clone(), vec![b"DUMP".to_vec(), key.to_vec()])]
-        });
-        let replies = links.round(commands.collect());
-        replies.into_iter().skip(1).step_by(2).map(Result::ok).collect::<Vec<_>>()
-    };
-    let (ours, theirs) = (dump(one), dump(other));
-    ours.iter().zip(&theirs).all(|pair| match pair {
-        (Some(Frame::Bulk(one)), Some(Frame::Bulk(other))) => one == other,
-        // Only on one side: nothing is overwritten.
-        (Some(Frame::Bulk(_)), Some(Frame::Null)) => true,
-        _ => false,
-    })
 }

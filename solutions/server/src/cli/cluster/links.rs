@@ -11,9 +11,6 @@ use super::args::Moving;
 use super::console::Failure;
 use crate::reason;
 
-/// How long a node may take to accept a connection.
-const CONNECT: Duration = Duration::from_secs(5);
-
 /// A command as its words.
 pub(super) type Words = Vec<Vec<u8>>;
 
@@ -27,17 +24,20 @@ pub(super) struct Links {
     /// How we log in, and so do those who log in in our place (`MIGRATE`).
     pub(super) login: Login,
     pub(super) moving: Moving,
+    /// How long a node may take to accept a connection. `None`: no limit.
+    connect_timeout: Option<Duration>,
     open: BTreeMap<Endpoint, Client>,
 }
 
 impl Links {
-    pub(super) fn new(login: Login, moving: Moving) -> Links {
-        Links { login, moving, open: BTreeMap::new() }
+    pub(super) fn new(login: Login, moving: Moving, connect_timeout: Duration) -> Links {
+        let connect_timeout = Some(connect_timeout).filter(|timeout| !timeout.is_zero());
+        Links { login, moving, connect_timeout, open: BTreeMap::new() }
     }
 
     fn client(&mut self, at: &Endpoint) -> io::Result<&mut Client> {
         if !self.open.contains_key(at) {
-            let stream = stream::tcp(&at.host, at.port, Some(CONNECT))?;
+            let stream = stream::tcp(&at.host, at.port, self.connect_timeout)?;
             // A node that moves keys answers when it is done.
             let patience = Duration::from_millis(self.moving.timeout) + Duration::from_secs(5);
             stream.set_read_timeout(Some(patience))?;
@@ -74,6 +74,26 @@ impl Links {
     pub(super) fn text(&mut self, at: &Endpoint, command: &str) -> Result<String, Failure> {
         let reply = self.must(at, command)?;
         Ok(String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned())
+    }
+
+    /// Commands for one database of a node, and their replies. Afterwards the connection is in database 0 again.
+    pub(super) fn call_in(
+        &mut self,
+        at: &Endpoint,
+        db: u32,
+        commands: Vec<Words>,
+    ) -> Result<Vec<Frame>, Failure> {
+        if db != 0 {
+            self.must(at, format!("SELECT {db}"))?;
+        }
+        let replies = self.round(commands.into_iter().map(|command| (at.clone(), command)).collect());
+        // A connection that broke is opened anew, in database 0.
+        let replies =
+            replies.into_iter().collect::<io::Result<_>>().map_err(|error| unreachable_text(at, &error))?;
+        if db != 0 {
+            self.must(at, "SELECT 0")?;
+        }
+        Ok(replies)
     }
 
     /// Many commands at once: each node gets all of its own in one piece and works while the others do, too.

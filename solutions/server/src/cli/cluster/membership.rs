@@ -2,11 +2,12 @@
 
 use core_types::{Endpoint, Frame, NodeId};
 
-use super::check;
 use super::console::{self, Failure};
 use super::create::{empty_node, meet, replicate, wait_for_join};
+use super::keys::databases;
 use super::links::Links;
 use super::member::Member;
+use super::ready;
 use super::reshard::master;
 use super::view::View;
 
@@ -19,10 +20,7 @@ pub(super) fn add(
     master_id: Option<&str>,
 ) -> Result<(), Failure> {
     console::step(format!("Adding node {new} to cluster {}", view.entry));
-    let health = check::check(links, view, false);
-    if !health.is_good() {
-        return Err("A node can only be added to a cluster that is in order.".into());
-    }
+    ready::require(links, view, false, "adding a node")?;
     let chosen = match (as_replica, master_id) {
         (false, None) => None,
         (false, Some(_)) => return Err("--cluster-master-id makes sense with --cluster-slave only.".into()),
@@ -95,6 +93,9 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
     if !leaving.slots.is_empty() {
         return Err(format!("Node {} is not empty! Reshard data away and try again.", leaving.at).into());
     }
+    if !leaving.is_replica() {
+        require_unused(links, view, leaving)?;
+    }
     console::step("Sending CLUSTER FORGET messages to the cluster...");
     for other in view.members.iter().filter(|member| member.id != id) {
         if other.master == Some(id) {
@@ -113,6 +114,22 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
     }
     console::step("Sending CLUSTER RESET SOFT to the deleted node.");
     links.must(&leaving.at, "CLUSTER RESET SOFT")?;
+    Ok(())
+}
+
+/// A master without slots may still hold the keys of an unfinished migration, which would leave the cluster with it.
+/// Other problems of the cluster are no obstacle: removing a node may be part of the repair.
+fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<(), Failure> {
+    let is_target = view.members.iter().flat_map(|member| &member.migrating).any(|(_, to)| *to == leaving.id);
+    let (at, entry) = (&leaving.at, &view.entry);
+    if is_target || !leaving.importing.is_empty() {
+        return Err(format!("Node {at} has open slots. Run `ha-cli --cluster fix {entry}` first.").into());
+    }
+    if !databases(links, at)?.is_empty() {
+        return Err(format!("Node {at} is not empty! It has no slots, but still holds keys.").into());
+    }
+    // A node that still assigns slots to it would be left with uncovered slots.
+    view.wait_for_agreement(links, ready::TIMEOUT);
     Ok(())
 }
 

@@ -8,8 +8,13 @@
 //!
 //! - Slots are moved sixteen at a time, not one after the other; each of them in the same order of steps.
 //! - A node's id may be shortened wherever one is named, if it is clear which one is meant.
-//! - Before slots are moved, and after, it waits until the nodes agree. After `redis-cli` a second command may come
-//!   too early.
+//! - Before it changes a cluster, it waits up to ten seconds until the nodes agree and all masters serve. After moving
+//!   slots it waits again. With `redis-cli` a second command may come too early.
+//! - It moves and counts the keys of all databases, which a Valkey 9 cluster may have. It refuses to begin if the target
+//!   lacks one of them.
+//! - `del-node` refuses a master that still has keys or open slots.
+//! - It warns about a `--cluster-…` option that has no effect on the command, and refuses `--cluster-simulate` where the
+//!   cluster would be changed all the same.
 //! - Keys that are on both sides of a slot are compared by `DUMP` before one of them is overwritten; `redis-cli`
 //!   compares digests, which a server shows only if `DEBUG` is allowed.
 //! - A list of slots is written as ranges.
@@ -24,11 +29,14 @@ mod check;
 mod console;
 mod create;
 mod fix;
+mod keys;
 mod layout;
 mod links;
 mod member;
 mod membership;
 mod mover;
+pub(super) mod options;
+mod ready;
 mod rebalance;
 mod reshard;
 mod view;
@@ -41,13 +49,16 @@ pub(super) use args::ClusterArgs;
 use args::{Moving, Task};
 use call::Which;
 use console::Failure;
-use links::Links;
+use links::{Links, Words};
 use view::View;
 
 /// Runs one of the cluster's commands. False if it did not succeed; the user has been told why.
 pub(super) fn run(mut args: ClusterArgs) -> bool {
     if args.login.settle().warn {
         super::warn_about_password();
+    }
+    if args.askpass {
+        args.login.password = console::ask_password();
     }
     match perform(args) {
         Ok(()) => true,
@@ -67,7 +78,7 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         // No keys are moved: only the time for an answer counts.
         _ => Moving { timeout: 10_000, ..Moving::default() },
     };
-    let links = &mut Links::new(args.login, moving);
+    let links = &mut Links::new(args.login, moving, args.connect_timeout);
     match args.task {
         Task::Create { nodes, replicas } => {
             let nodes: Vec<Endpoint> = nodes.into_iter().map(|node| node.0).collect();
@@ -87,18 +98,24 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         }
         Task::Fix(options) => fix::run(links, &options),
         Task::Reshard(options) => reshard::run(links, &options, args.yes),
-        Task::Rebalance(options) => rebalance::run(links, options),
+        Task::Rebalance(options) => rebalance::run(links, &options),
         Task::AddNode { new, entry, replica, master } => {
-            let view = View::load(links, &entry.0)?;
+            let view = ready::load(links, &entry.0)?;
             membership::add(links, &new.0, &view, replica, master.as_deref())
         }
         Task::DelNode { entry, id } => {
             let view = View::load(links, &entry.0)?;
             membership::remove(links, &view, &id)
         }
-        Task::Call { entry, command } => {
+        Task::Call { entry, command, masters, replicas, stdin_is_last, stdin_tag } => {
+            let mut command: Words = command.into_iter().map(OsString::into_encoded_bytes).collect();
+            super::words_from_stdin(stdin_is_last, stdin_tag.as_deref(), &mut command)?;
+            let which = match (masters, replicas) {
+                (true, _) => Which::Masters,
+                (false, true) => Which::Replicas,
+                (false, false) => Which::All,
+            };
             let view = View::load(links, &entry.0)?;
-            let (which, command) = whom(command);
             call::call(links, &view, which, &command)
         }
         Task::SetTimeout { entry, milliseconds } => {
@@ -108,20 +125,4 @@ fn perform(args: ClusterArgs) -> Result<(), Failure> {
         Task::Import { .. } => Err("`import` is not supported: use redis-cli, or MIGRATE.".into()),
         Task::Backup { .. } => Err("`backup` is not supported: use redis-cli, or SAVE on each node.".into()),
     }
-}
-
-/// Takes out of a command those words that are for us: they may stand behind it.
-fn whom(command: Vec<OsString>) -> (Which, Vec<Vec<u8>>) {
-    let mut which = Which::All;
-    let mut words = Vec::new();
-    for word in command {
-        match word.to_str() {
-            Some("--cluster-only-masters") => which = Which::Masters,
-            Some("--cluster-only-replicas" | "--cluster-only-slaves") => which = Which::Replicas,
-            // Nothing is asked here anyway.
-            Some("--cluster-yes") => {}
-            _ => words.push(word.into_encoded_bytes()),
-        }
-    }
-    (which, words)
 }

@@ -7,7 +7,8 @@
 //! Two nodes must never migrate to each other at the same time: `MIGRATE` blocks the node that sends until the
 //! other one has answered. A plan cannot do that, since in it a node either gives or takes.
 
-use std::collections::VecDeque;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,6 +17,7 @@ use indicatif::ProgressBar;
 use node::layers::redirection::{Move, Order, Progress, Stage, Told, Transfer};
 
 use super::console::{self, Failure};
+use super::keys::{self, KeyMove};
 use super::links::{Links, Words, unreachable_text, words};
 use super::view::View;
 use crate::clock::pause;
@@ -45,6 +47,13 @@ struct Running {
 
 /// Carries a plan out. It ends at the first slot that cannot be moved, after those that are under way.
 pub(super) fn carry_out(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<Moved, Failure> {
+    let mut by_route: BTreeMap<(NodeId, NodeId), Vec<Slot>> = BTreeMap::new();
+    for step in plan {
+        by_route.entry((step.from, step.to)).or_default().push(step.slot);
+    }
+    for ((from, to), slots) in by_route {
+        keys::check_target(links, view.place(from), view.place(to), &slots)?;
+    }
     let bar = console::bar(plan.len());
     let result = Mover { links, view, bar: &bar, moved: Moved::default() }.run(plan);
     bar.finish_and_clear();
@@ -72,7 +81,8 @@ impl Mover<'_> {
                 break;
             }
             let mut keep = Vec::with_capacity(running.len());
-            let replies = self.send(&running);
+            let mut replies = self.send(&running);
+            self.move_other_databases(&running, &mut replies);
             let mut slow = false;
             for (mut one, outcome) in running.into_iter().zip(replies) {
                 match self.take(&mut one, outcome) {
@@ -134,6 +144,38 @@ impl Mover<'_> {
         replies.into_iter().zip(&places).map(outcome).collect()
     }
 
+    /// A transfer hands its slot over when database 0 has no key of it left. So the keys of the other databases move now,
+    /// or else the transfer is told of an error. No new ones can appear: the source redirects to the target already.
+    fn move_other_databases(&mut self, running: &[Running], replies: &mut [(Told, String)]) {
+        let mut databases = BTreeMap::new();
+        for (one, reply) in running.iter().zip(replies) {
+            if matches!(&reply.0, Told::Keys(keys) if keys.is_empty())
+                && let Err(failure) = self.move_rest(&one.transfer, &mut databases)
+            {
+                let why = if let Failure::Because(why) = failure { why } else { String::new() };
+                *reply = (Told::Error, why);
+            }
+        }
+    }
+
+    /// `databases`: those of each source that has been asked in this round.
+    fn move_rest(
+        &mut self,
+        transfer: &Transfer<NodeId>,
+        databases: &mut BTreeMap<NodeId, BTreeMap<u32, u64>>,
+    ) -> Result<(), Failure> {
+        let (from, to) = (self.view.place(transfer.source), self.view.place(transfer.target));
+        let databases = match databases.entry(transfer.source) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unknown) => unknown.insert(keys::databases(self.links, from)?),
+        };
+        for &db in databases.keys().filter(|db| **db != 0) {
+            // Until the slot is handed over, clients use the source's copy of a key.
+            self.moved.keys += KeyMove { slot: transfer.slot, db, from, to }.run(self.links, true)?;
+        }
+        Ok(())
+    }
+
     fn take(&mut self, one: &mut Running, (outcome, why): (Told, String)) -> Progress {
         if !why.is_empty() {
             one.why = why;
@@ -154,7 +196,7 @@ impl Mover<'_> {
             Order::Migrating { to, .. } => words(format!("CLUSTER SETSLOT {slot} MIGRATING {to}")),
             Order::List { .. } => words(format!("CLUSTER GETKEYSINSLOT {slot} {}", self.links.moving.keys)),
             Order::Send { to, keys, replace, .. } => {
-                migrate(self.links, self.view.place(*to), keys, *replace)
+                keys::migrate(self.links, self.view.place(*to), 0, keys, *replace)
             }
             Order::Node { owner, .. } => words(format!("CLUSTER SETSLOT {slot} NODE {owner}")),
         }
@@ -195,23 +237,4 @@ fn bytes(key: Frame) -> Option<Bytes> {
         Frame::Bulk(bytes) => Some(bytes),
         _ => None,
     }
-}
-
-/// `MIGRATE` of some keys, with the login that we use ourselves: the target asks for it, too.
-pub(super) fn migrate(links: &Links, to: &Endpoint, keys: &[Bytes], replace: bool) -> Words {
-    let text = |text: &str| text.as_bytes().to_vec();
-    let mut command = vec![text("MIGRATE"), text(&to.host), text(&to.port.to_string()), text(""), text("0")];
-    command.push(text(&links.moving.timeout.to_string()));
-    if replace {
-        command.push(text("REPLACE"));
-    }
-    let login = &links.login;
-    match (&login.user, &login.password) {
-        (Some(user), Some(password)) => command.extend(["AUTH2", user, password].map(text)),
-        (None, Some(password)) => command.extend(["AUTH", password].map(text)),
-        _ => {}
-    }
-    command.push(text("KEYS"));
-    command.extend(keys.iter().map(|key| key.to_vec()));
-    command
 }

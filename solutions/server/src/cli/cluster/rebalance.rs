@@ -7,8 +7,8 @@ use node::layers::redirection::{Share, moves, rebalance};
 use super::args::{Entry, Moving};
 use super::console::{self, Failure};
 use super::links::Links;
-use super::reshard::{execute, healthy, master};
-use super::view::View;
+use super::ready;
+use super::reshard::{execute, master};
 
 /// What the user wants.
 #[derive(Args, Clone, Debug)]
@@ -16,10 +16,10 @@ pub(super) struct Options {
     #[command(flatten)]
     pub(super) entry: Entry,
     /// Weights of nodes: id=weight, or the beginning of an id. All others weigh 1
-    #[arg(long = "cluster-weight", value_name = "id=weight", num_args = 1..)]
+    #[arg(long = "cluster-weight", value_name = "id=weight")]
     weight: Vec<String>,
     /// Let masters without slots take part
-    #[arg(long = "cluster-use-empty-masters")]
+    #[arg(long = "cluster-use-empty-masters", alias = "cluster-use-empty-primaries")]
     use_empty: bool,
     /// Only say what would be done
     #[arg(long = "cluster-simulate")]
@@ -31,13 +31,9 @@ pub(super) struct Options {
     pub(super) moving: Moving,
 }
 
-pub(super) fn run(links: &mut Links, options: Options) -> Result<(), Failure> {
-    // The option takes as many words as there are, and the address may stand behind it.
-    let (weight, words): (Vec<String>, Vec<String>) =
-        options.weight.into_iter().partition(|word| word.contains('='));
-    let entry = Entry { words: [options.entry.words, words].concat() };
-    let given = weight.iter().map(|text| read_weight(text)).collect::<Result<Vec<_>, _>>()?;
-    let view = &View::load(links, &entry.endpoint()?)?;
+pub(super) fn run(links: &mut Links, options: &Options) -> Result<(), Failure> {
+    let given = options.weight.iter().map(|text| read_weight(text)).collect::<Result<Vec<_>, _>>()?;
+    let view = &ready::load(links, &options.entry.endpoint()?)?;
     let mut weights = Vec::new();
     for (id, weight) in &given {
         weights.push((master(view, id)?.id, *weight));
@@ -56,7 +52,7 @@ pub(super) fn run(links: &mut Links, options: Options) -> Result<(), Failure> {
     if total <= 0.0 {
         return Err("All weights are zero: nobody would be left to take the slots.".into());
     }
-    healthy(links, view, true, "rebalancing")?;
+    ready::require(links, view, true, "rebalancing")?;
     let portions = rebalance(&shares, options.threshold);
     if portions.is_empty() {
         console::remark(format!(

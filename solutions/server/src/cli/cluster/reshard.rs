@@ -1,7 +1,5 @@
 //! `reshard`: some slots of these masters to that one.
 
-use std::time::Duration;
-
 use clap::Args;
 use core_types::{NodeId, Slot};
 use node::layers::redirection::{Move, Share, reshard};
@@ -12,6 +10,7 @@ use super::console::{self, Failure};
 use super::links::Links;
 use super::member::{Member, list};
 use super::mover::carry_out;
+use super::ready;
 use super::view::View;
 
 /// What the user has said on the command line; the rest is asked for.
@@ -32,12 +31,9 @@ pub(super) struct Options {
     pub(super) moving: Moving,
 }
 
-/// How long nodes may take to agree before and after slots are moved.
-const PATIENCE: Duration = Duration::from_secs(10);
-
 pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(), Failure> {
-    let view = &View::load(links, &options.entry.endpoint()?)?;
-    healthy(links, view, false, "resharding")?;
+    let view = &ready::load(links, &options.entry.endpoint()?)?;
+    ready::require(links, view, false, "resharding")?;
     let count = number_of_slots(options)?;
     let target = target(view, options)?;
     let sources = sources(view, options, target)?;
@@ -64,17 +60,6 @@ pub(super) fn run(links: &mut Links, options: &Options, yes: bool) -> Result<(),
     execute(links, view, &plan)
 }
 
-/// A cluster in which something is open is not to be changed further.
-pub(super) fn healthy(links: &mut Links, view: &View, quiet: bool, before: &str) -> Result<(), Failure> {
-    // After an earlier command gossip may still be on its way.
-    view.wait_for_agreement(links, PATIENCE);
-    if check::check(links, view, quiet).is_good() {
-        return Ok(());
-    }
-    console::remark(format!("Please fix your cluster problems before {before}"));
-    Err(Failure::Reported)
-}
-
 /// Moves, reports, and waits until everybody knows.
 pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> Result<(), Failure> {
     let moved = carry_out(links, view, plan)?;
@@ -83,7 +68,7 @@ pub(super) fn execute(links: &mut Links, view: &View, plan: &[Move<NodeId>]) -> 
         console::count(moved.slots, "slot"),
         console::count(moved.keys, "key")
     ));
-    if !view.wait_for_agreement(links, PATIENCE) {
+    if !view.wait_for_agreement(links, ready::TIMEOUT) {
         console::warning(
             "The nodes do not agree yet. Gossip needs a little longer; look again with `check`.",
         );

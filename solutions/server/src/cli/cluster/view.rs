@@ -102,18 +102,21 @@ impl View {
     }
 
     /// Gives gossip a moment: waits until all nodes agree. False if they do not do so in time.
-    pub(super) fn wait_for_agreement(&self, links: &mut Links, patience: Duration) -> bool {
-        let step = Duration::from_millis(100);
-        let mut left = patience.as_millis() / step.as_millis();
-        while !self.agrees(links) {
-            if left == 0 {
-                return false;
-            }
-            left -= 1;
-            pause(step);
-        }
-        true
+    pub(super) fn wait_for_agreement(&self, links: &mut Links, timeout: Duration) -> bool {
+        wait_until(timeout, || self.agrees(links))
     }
+}
+
+/// Polls a condition. False if it does not come true in time.
+pub(super) fn wait_until(timeout: Duration, mut holds: impl FnMut() -> bool) -> bool {
+    let step = Duration::from_millis(100);
+    for _ in 0..timeout.as_millis() / step.as_millis() {
+        if holds() {
+            return true;
+        }
+        pause(step);
+    }
+    holds()
 }
 
 /// True if all of these nodes assign every slot to the same node.

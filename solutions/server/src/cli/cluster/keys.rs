@@ -1,0 +1,158 @@
+//! Counting and moving the keys of a slot, in all databases.
+//!
+//! A Redis cluster has only database 0. A Valkey 9 cluster may have more (`cluster-databases`). A slot then has keys in
+//! each of them, but `CLUSTER COUNTKEYSINSLOT`, `CLUSTER GETKEYSINSLOT` and `MIGRATE` see only the selected one.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use core_types::{Endpoint, Frame, Slot};
+
+use super::console::{self, Failure};
+use super::links::{Links, Words, words};
+
+/// How many keys a node has in each database that is not empty.
+pub(super) fn databases(links: &mut Links, at: &Endpoint) -> Result<BTreeMap<u32, u64>, Failure> {
+    let parse = |line: &str| {
+        let (db, rest) = line.strip_prefix("db")?.split_once(":keys=")?;
+        Some((db.parse().ok()?, rest.split(',').next()?.parse().ok()?))
+    };
+    Ok(links.text(at, "INFO keyspace")?.lines().filter_map(parse).collect())
+}
+
+/// How many keys a node has in each of these slots, in one database.
+fn count_in(links: &mut Links, at: &Endpoint, db: u32, slots: &[Slot]) -> Result<Vec<usize>, Failure> {
+    let questions = slots.iter().map(|slot| words(format!("CLUSTER COUNTKEYSINSLOT {slot}"))).collect();
+    let count = |(reply, slot)| match reply {
+        Frame::Integer(keys) => Ok(usize::try_from(keys).unwrap_or(0)),
+        other => Err(format!("{at} cannot count its keys in slot {slot}: {other:?}").into()),
+    };
+    links.call_in(at, db, questions)?.into_iter().zip(slots).map(count).collect()
+}
+
+/// How many keys a node has in each of these slots.
+pub(super) fn count(links: &mut Links, at: &Endpoint, slots: &[Slot]) -> Result<Vec<usize>, Failure> {
+    let mut sums = vec![0; slots.len()];
+    for db in databases(links, at)?.into_keys() {
+        sums.iter_mut().zip(count_in(links, at, db, slots)?).for_each(|(sum, keys)| *sum += keys);
+    }
+    Ok(sums)
+}
+
+/// Refuses if `from` has keys of these slots in a database that `to` lacks.
+pub(super) fn check_target(
+    links: &mut Links,
+    from: &Endpoint,
+    to: &Endpoint,
+    slots: &[Slot],
+) -> Result<(), Failure> {
+    for db in databases(links, from)?.into_keys().filter(|db| *db != 0) {
+        if count_in(links, from, db, slots)?.iter().any(|keys| *keys > 0) {
+            require_database(links, from, to, db)?;
+        }
+    }
+    Ok(())
+}
+
+/// `MIGRATE` sends its keys even if the target refuses the `SELECT` before them, and they land in database 0.
+fn require_database(links: &mut Links, from: &Endpoint, to: &Endpoint, db: u32) -> Result<(), Failure> {
+    links.call_in(to, db, Vec::new()).map(drop).map_err(|failure| match failure {
+        Failure::Because(why) => format!("The keys in database {db} of {from} cannot be moved: {why}").into(),
+        Failure::Reported => failure,
+    })
+}
+
+/// The keys of one slot in one database, on their way from one node to another.
+#[derive(Clone, Copy)]
+pub(super) struct KeyMove<'a> {
+    pub(super) slot: Slot,
+    pub(super) db: u32,
+    pub(super) from: &'a Endpoint,
+    pub(super) to: &'a Endpoint,
+}
+
+impl KeyMove<'_> {
+    /// Moves all of them, and returns their number. Without `replace`, a key that has another value at the target is an
+    /// error.
+    pub(super) fn run(self, links: &mut Links, replace: bool) -> Result<usize, Failure> {
+        let KeyMove { slot, db, from, to } = self;
+        let call =
+            |links: &mut Links, command| Ok::<_, Failure>(links.call_in(from, db, vec![command])?.remove(0));
+        let mut moved = 0;
+        loop {
+            let list = words(format!("CLUSTER GETKEYSINSLOT {slot} {}", links.moving.keys));
+            let keys: Vec<Bytes> = match call(links, list)? {
+                Frame::Array(keys) => {
+                    keys.iter().filter_map(Frame::as_bytes).map(Bytes::copy_from_slice).collect()
+                }
+                other => return Err(format!("{from} cannot list its keys in slot {slot}: {other:?}").into()),
+            };
+            if keys.is_empty() {
+                return Ok(moved);
+            }
+            require_database(links, from, to, db)?;
+            let send = |links: &mut Links, replace: bool| call(links, migrate(links, to, db, &keys, replace));
+            let is_busy = |reply: &Frame| matches!(reply, Frame::Error(why) if why.contains("BUSYKEY"));
+            let mut reply = send(links, replace)?;
+            if is_busy(&reply) && self.are_equal(links, &keys)? {
+                reply = send(links, true)?;
+            }
+            match reply {
+                reply if is_busy(&reply) => return Err(self.conflict(&keys)),
+                Frame::Error(why) => return Err(format!("{from} could not move keys to {to}: {why}").into()),
+                _ => moved += keys.len(),
+            }
+        }
+    }
+
+    /// True if every one of these keys that is on both sides has the same value on both. The side that only imports the
+    /// slot needs `ASKING`, which does no harm at the owner.
+    fn are_equal(self, links: &mut Links, keys: &[Bytes]) -> Result<bool, Failure> {
+        let mut dump = |at: &Endpoint| {
+            let commands =
+                keys.iter().flat_map(|key| [words("ASKING"), vec![b"DUMP".to_vec(), key.to_vec()]]);
+            Ok::<_, Failure>(links.call_in(at, self.db, commands.collect())?.into_iter().skip(1).step_by(2))
+        };
+        Ok(dump(self.from)?.zip(dump(self.to)?).all(|pair| match pair {
+            (Frame::Bulk(one), Frame::Bulk(other)) => one == other,
+            // Only on one side: nothing is overwritten.
+            (Frame::Bulk(_), Frame::Null) => true,
+            _ => false,
+        }))
+    }
+
+    fn conflict(self, keys: &[Bytes]) -> Failure {
+        let KeyMove { slot, from, to, .. } = self;
+        console::remark(format!(
+            "{from} and {to} both hold keys of slot {slot}, with different values. Of these:"
+        ));
+        for key in keys {
+            outln!("    {}", core_types::show_bytes(key));
+        }
+        format!(
+            "Which values are the right ones, only you can know. With --cluster-replace those of {from} win; \
+             or delete the wrong keys there first."
+        )
+        .into()
+    }
+}
+
+/// `MIGRATE` of some keys, with the login that we use ourselves: the target asks for it, too.
+pub(super) fn migrate(links: &Links, to: &Endpoint, db: u32, keys: &[Bytes], replace: bool) -> Words {
+    let text = |text: &str| text.as_bytes().to_vec();
+    let mut command =
+        vec![text("MIGRATE"), text(&to.host), text(&to.port.to_string()), text(""), text(&db.to_string())];
+    command.push(text(&links.moving.timeout.to_string()));
+    if replace {
+        command.push(text("REPLACE"));
+    }
+    let login = &links.login;
+    match (&login.user, &login.password) {
+        (Some(user), Some(password)) => command.extend(["AUTH2", user, password].map(text)),
+        (None, Some(password)) => command.extend(["AUTH", password].map(text)),
+        _ => {}
+    }
+    command.push(text("KEYS"));
+    command.extend(keys.iter().map(|key| key.to_vec()));
+    command
+}
