@@ -2,8 +2,8 @@
 
 use core_types::Frame;
 use system::reply::{error, ok};
-use system::topology::{QUIET, each_pair, follow, follow_by_cable, settle};
-use system::{Server, wait};
+use system::topology::{QUIET, each_pair, follow, follow_by_cable, settle, together};
+use system::{Kind, Server, both, newer_or_skip, wait};
 
 const ONE: Frame = Frame::Integer(1);
 const NOBODY: Frame = Frame::Integer(0);
@@ -40,6 +40,31 @@ fn wait_counts_the_replicas_that_have_it() {
         wait::until("a client that is blocked", || other.info("blocked_clients") == "1");
         cable.repair();
         assert_eq!(client.next_reply().expect("both have it"), Frame::Integer(2));
+    });
+}
+
+/// Chapter 2 says this. Since Redis 7.2, `WAIT` does not cover what a client has only read.
+#[test]
+fn wait_after_a_read_covers_it_in_redis_7_0_but_not_in_newer_servers() {
+    together(both().into_iter().chain(newer_or_skip()), |&kind| {
+        let (master, replica) = (Server::start(kind, &QUIET), Server::start(kind, &QUIET));
+        let cable = follow_by_cable(&replica, &master);
+        settle(&[&master, &replica]);
+        cable.pinch();
+        master.ok("SET k new");
+
+        let mut reader = master.client();
+        assert_eq!(reader.text("GET k"), "new");
+        let covers_reads = matches!(kind, Kind::Ours | Kind::Redis);
+        assert_eq!(reader.run("WAIT 1 100"), if covers_reads { NOBODY } else { ONE });
+        assert_eq!(replica.run("GET k"), Frame::Null);
+
+        // A write of its own covers everything before it, in every version.
+        reader.ok("SET marker 1");
+        assert_eq!(reader.run("WAIT 1 100"), NOBODY);
+        cable.repair();
+        assert_eq!(reader.run("WAIT 1 0"), ONE);
+        assert_eq!(replica.text("GET k"), "new");
     });
 }
 
