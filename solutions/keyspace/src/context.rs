@@ -292,14 +292,17 @@ impl Ctx<'_> {
         }
     }
 
+    /// True for a command from a master or from the append-only file. It may use options of newer servers. A client may
+    /// not, because a replica that runs Redis 7.0 would skip its write.
+    pub(crate) fn is_propagated(&self) -> bool {
+        self.expired == ExpiredKey::Keep
+    }
+
     /// The length of a string of `length` bytes that a command makes longer by `more`, if it may.
     ///
     /// A client has a limit. What a master has done is done here, too, and so is what a file says.
     pub(crate) fn grown(&self, length: usize, more: usize) -> Result<usize, Refusal> {
-        let most = match self.expired {
-            ExpiredKey::Keep => isize::MAX as usize,
-            _ => self.keyspace.longest_string,
-        };
+        let most = if self.is_propagated() { isize::MAX as usize } else { self.keyspace.longest_string };
         length.checked_add(more).filter(|grown| *grown <= most).ok_or_else(|| errors::TOO_LONG.into())
     }
 

@@ -78,6 +78,11 @@ impl Keyspace {
         }
     }
 
+    /// As many empty databases, in which commands accept the same arguments as here.
+    pub fn empty_like(&self) -> Keyspace {
+        Keyspace { checks_sums: self.checks_sums, ..Keyspace::new(self.databases(), self.hash_seed) }
+    }
+
     /// Keeps from now on an index of the keys by slots of a cluster, in database 0: a cluster has no other.
     pub fn index_slots(&mut self, slot_of: crate::SlotOf) {
         self.databases[0].index_slots(slot_of);

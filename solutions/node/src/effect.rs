@@ -38,7 +38,7 @@ impl fmt::Debug for ConnId {
 /// What the node asks its driver to do, in this order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Open a connection. The answer is `Node::connected` or `Node::connect_failed`.
+    /// Open a connection. The answer is `Node::connected`, `Node::connect_failed` or `Node::not_connected`.
     Connect {
         /// The name it will have.
         conn: ConnId,
@@ -234,4 +234,13 @@ pub enum FileEvent<'a> {
     Committed,
     /// It went wrong: the system's reason. The file is closed.
     Failed(String),
+}
+
+/// Why [`Effect::Connect`] failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConnectError {
+    /// The host name could not be resolved.
+    UnknownHost,
+    /// The peer refused the connection, or could not be reached.
+    Unreachable,
 }

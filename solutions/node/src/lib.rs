@@ -51,7 +51,7 @@ mod table;
 
 pub use bus_node::{BusEffect, BusNode};
 pub use cluster::{ClusterView, MemberView};
-pub use effect::{ConnId, Effect, FileEffect, FileEvent, FileId, Peer, ProgramEnd};
+pub use effect::{ConnId, ConnectError, Effect, FileEffect, FileEvent, FileId, Peer, ProgramEnd};
 pub use meters::{Host, Meters, OomScore};
 pub use node::{Node, REDIS_VERSION, Watched, WatchedReplica};
 

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 
 use core_types::{Endpoint, Millis};
-use node::ConnId;
+use node::{ConnId, ConnectError};
 use tokio::net::{TcpSocket, TcpStream};
 
 use crate::driver::{Driver, resolve};
@@ -175,10 +175,14 @@ async fn connect(from: &str, to: SocketAddr) -> io::Result<TcpStream> {
 /// Carries out `Effect::Connect`, and then serves the connection.
 pub(crate) async fn open(driver: Rc<Driver>, id: ConnId, state: Rc<ConnState>, to: Endpoint) {
     let from = driver.node.borrow().config().bind_source_addr.clone();
-    match state.connect(async { connect(&from, resolve(&to).await?).await }).await {
+    let connecting = async {
+        let address = resolve(&to).await.map_err(|error| (ConnectError::UnknownHost, error))?;
+        connect(&from, address).await.map_err(|error| (ConnectError::Unreachable, error))
+    };
+    match state.connect(connecting).await {
         None => driver.forget(id),
-        Some(Err(error)) => {
-            driver.event(|node, now| node.connect_failed(now, id, &reason(&error)));
+        Some(Err((kind, error))) => {
+            driver.event(|node, now| node.not_connected(now, id, kind, &reason(&error)));
             driver.forget(id);
         }
         Some(Ok(stream)) => {

@@ -173,5 +173,13 @@ fn resolve(host: &str, port: u16) -> io::Result<SocketAddr> {
 fn may_be_missing(error: &io::Error) -> bool {
     // `Unsupported` is a machine without IPv6 at all.
     matches!(error.kind(), io::ErrorKind::AddrNotAvailable | io::ErrorKind::Unsupported)
-        || error.to_string().contains("not supported")
+        || error.raw_os_error().is_some_and(|code| NOT_SUPPORTED.contains(&code))
 }
+
+/// The system lacks this protocol, socket type or address family. Redis skips an optional address for the same errors.
+#[cfg(unix)]
+const NOT_SUPPORTED: [i32; 5] =
+    [libc::ENOPROTOOPT, libc::EPROTONOSUPPORT, libc::ESOCKTNOSUPPORT, libc::EPFNOSUPPORT, libc::EAFNOSUPPORT];
+/// The same errors of Winsock.
+#[cfg(not(unix))]
+const NOT_SUPPORTED: [i32; 5] = [10042, 10043, 10044, 10046, 10047];

@@ -152,11 +152,17 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
+    let is_newer = |name: &str| ctx.is_propagated() && args.is(1, name);
     let operation: fn(u8, u8) -> u8 = match () {
         () if args.is(1, "AND") => |a, b| a & b,
         () if args.is(1, "OR") => |a, b| a | b,
         () if args.is(1, "XOR") => |a, b| a ^ b,
         () if args.is(1, "NOT") => |a, _| !a,
+        // Redis 8.2 added these. The first three combine the first source with the union of the others.
+        () if is_newer("DIFF") => |a, b| a & !b,
+        () if is_newer("DIFF1") => |a, b| !a & b,
+        () if is_newer("ANDOR") => |a, b| a & b,
+        () if is_newer("ONE") => |a, b| a ^ b,
         () => return Err(errors::SYNTAX.into()),
     };
     if args.is(1, "NOT") && args.len() != 4 {
@@ -171,15 +177,25 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
     // Shorter strings count as followed by zeros.
     let length = texts.iter().map(Vec::len).max().unwrap_or(0);
-    let mut texts = texts.into_iter();
-    let mut result = texts.next().unwrap_or_default();
+    let mut result = texts.remove(0);
     result.resize(length, 0);
     if args.is(1, "NOT") {
         result.iter_mut().for_each(|byte| *byte = operation(*byte, 0));
-    }
-    for text in texts {
-        let other = text.iter().copied().chain(std::iter::repeat(0));
-        result.iter_mut().zip(other).for_each(|(byte, other)| *byte = operation(*byte, other));
+    } else if ["AND", "OR", "XOR"].iter().any(|name| args.is(1, name)) {
+        texts.iter().for_each(|text| combine(&mut result, text, operation));
+    } else {
+        // The bits that are set in any of the other sources, and in several of them.
+        let (mut any, mut several) = (vec![0; length], vec![0; length]);
+        for text in &texts {
+            for ((any, several), byte) in any.iter_mut().zip(&mut several).zip(text) {
+                *several |= *any & byte;
+                *any |= byte;
+            }
+        }
+        combine(&mut result, &any, operation);
+        if args.is(1, "ONE") {
+            combine(&mut result, &several, |a, b| a & !b);
+        }
     }
     let result = (length > 0).then_some(Value::String(Str::Bytes(result)));
     if store(ctx, &args[2], result, (Classes::STRING, "set")) {
@@ -190,4 +206,10 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
     ctx.reply.integer(length as i64);
     Ok(())
+}
+
+/// Applies `operation` to each byte of `result` and the byte of `other` at the same index, or zero behind its end.
+fn combine(result: &mut [u8], other: &[u8], operation: fn(u8, u8) -> u8) {
+    let other = other.iter().copied().chain(std::iter::repeat(0));
+    result.iter_mut().zip(other).for_each(|(byte, other)| *byte = operation(*byte, other));
 }

@@ -1,9 +1,9 @@
-use core_types::{Args, ArgsBuf};
+use core_types::{Args, ArgsBuf, show_bytes};
 
 use super::times::{self, Unit};
 use super::{Ctx, integer};
 use crate::context::{Outcome, Refusal};
-use crate::rdb::{self, BadDump};
+use crate::rdb::{self, BadDump, RdbErrorKind};
 use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Classes, errors};
@@ -51,6 +51,12 @@ impl RestoreOptions {
     }
 }
 
+/// The error for an intact payload of a type that this node does not have. It begins as Redis's does.
+fn unsupported(key: &[u8], kind: &str) -> Refusal {
+    let key = show_bytes(key);
+    format!("ERR Bad data format: key \"{key}\" is a {kind}, a type that does not exist here").into()
+}
+
 pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let key = &args[1];
     let options = RestoreOptions::parse(args)?;
@@ -65,13 +71,16 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let value = match rdb::restore(&args[3], ctx.keyspace) {
         Ok(value) => value,
         Err(BadDump::Footer) => return Err("ERR DUMP payload version or checksum are wrong".into()),
+        Err(BadDump::Format(RdbErrorKind::UnknownOpcode(code))) if rdb::is_newer(&args[3]) => {
+            return Err(unsupported(key, &format!("value of RDB type {code}")));
+        }
         Err(BadDump::Format(why)) => {
             ctx.effects.damaged = Some(why);
             return Err("ERR Bad data format".into());
         }
         Err(BadDump::Unsupported(name)) => {
             ctx.effects.missing = Some(name);
-            return Err("ERR Bad data format".into());
+            return Err(unsupported(key, name));
         }
     };
 

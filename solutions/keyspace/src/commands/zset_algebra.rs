@@ -18,6 +18,8 @@ enum Aggregate {
     Sum,
     Min,
     Max,
+    /// The sum of the weights, whatever the scores are (Redis 8.8).
+    Count,
 }
 
 impl Aggregate {
@@ -25,11 +27,16 @@ impl Aggregate {
     /// by `MIN` and `MAX`.
     fn apply(self, a: f64, b: f64) -> f64 {
         match self {
-            Aggregate::Sum => zero_if_nan(a + b),
+            Aggregate::Sum | Aggregate::Count => zero_if_nan(a + b),
             Aggregate::Min if b < a => b,
             Aggregate::Max if b > a => b,
             Aggregate::Min | Aggregate::Max => a,
         }
+    }
+
+    /// What one input contributes to the score of a member.
+    fn weigh(self, score: f64, weight: f64) -> f64 {
+        if matches!(self, Aggregate::Count) { weight } else { score * weight }
     }
 }
 
@@ -127,13 +134,14 @@ fn parse(
             Input::new(&ctx.keyspace.db(ctx.db).at(position).1.value)?;
         }
     }
-    let query = parse_options(args, first + 1 + count, count, operation, form)?;
+    let query = parse_options(ctx, args, first + 1 + count, count, operation, form)?;
     // Looked up again: only now that no expired key is left to be deleted do positions hold.
     let positions = keys.map(|key| ctx.find_in(ctx.db, key)).collect();
     Ok((query, positions))
 }
 
 fn parse_options(
+    ctx: &Ctx<'_>,
     args: Args<'_>,
     mut index: usize,
     keys: usize,
@@ -161,6 +169,7 @@ fn parse_options(
                 () if args.is(index, "SUM") => Aggregate::Sum,
                 () if args.is(index, "MIN") => Aggregate::Min,
                 () if args.is(index, "MAX") => Aggregate::Max,
+                () if args.is(index, "COUNT") && ctx.is_propagated() => Aggregate::Count,
                 () => return Err(errors::SYNTAX.into()),
             };
         } else if form == Form::Reply && args.is(index, "WITHSCORES") {
@@ -197,9 +206,9 @@ fn intersection<'k>(query: &Query, inputs: &[Input<'k>]) -> impl Iterator<Item =
     let others = inputs.split_off(1);
     let (smallest, weight) = inputs[0];
     smallest.iter().filter_map(move |(member, score)| {
-        let start = Some(zero_if_nan(weight * score));
+        let start = Some(zero_if_nan(aggregate.weigh(score, weight)));
         let all = others.iter().try_fold(start?, |sum, (input, weight)| {
-            input.score(member).map(|score| aggregate.apply(sum, score * weight))
+            input.score(member).map(|score| aggregate.apply(sum, aggregate.weigh(score, *weight)))
         });
         all.map(|score| (member, score))
     })
@@ -210,7 +219,7 @@ fn union(query: &Query, inputs: &[Input<'_>], seed: u64) -> IndexMap<Box<[u8]>, 
     let mut digits = Digits::default();
     for (input, weight) in weighted(query, inputs) {
         for (member, score) in input.iter() {
-            let score = zero_if_nan(weight * score);
+            let score = zero_if_nan(query.aggregate.weigh(score, weight));
             let member = member.as_bytes(&mut digits);
             match sums.get_mut(member) {
                 Some(sum) => *sum = query.aggregate.apply(*sum, score),

@@ -21,7 +21,7 @@ use std::collections::VecDeque;
 
 use core_types::{ArgsBuf, Millis, Reply};
 
-use crate::effect::ConnId;
+use crate::effect::{ConnId, ConnectError};
 use crate::node::Node;
 use crate::node::cluster::Migration;
 use crate::node::conn::{Conn, Kind, Replies};
@@ -44,7 +44,7 @@ pub(crate) struct BlockedTransaction {
 pub(super) enum Event {
     Received(ConnId, Box<[u8]>),
     Connected(ConnId, Box<str>),
-    ConnectFailed(ConnId, Box<str>),
+    ConnectFailed(ConnId, ConnectError, Box<str>),
     Closed(ConnId),
     Terminate(Box<str>),
 }
@@ -128,7 +128,7 @@ impl Node {
         match event {
             Event::Received(id, data) => self.receive(now, id, &data),
             Event::Connected(id, addr) => self.connected(now, id, &addr),
-            Event::ConnectFailed(id, why) => self.connect_failed(now, id, &why),
+            Event::ConnectFailed(id, error, why) => self.not_connected(now, id, error, &why),
             Event::Closed(id) => self.closed(now, id),
             Event::Terminate(signal) => self.terminate(now, &signal),
         }

@@ -3,7 +3,7 @@
 use core_types::Millis;
 
 use super::blocked_transaction::Event;
-use crate::effect::{ConnId, Peer};
+use crate::effect::{ConnId, ConnectError, Peer};
 use crate::node::Node;
 use crate::node::cluster::Ended;
 use crate::node::conn::Kind;
@@ -118,11 +118,16 @@ impl Node {
         self.end_event();
     }
 
-    /// `Effect::Connect` failed.
+    /// `Effect::Connect` failed: the peer refused the connection, or could not be reached.
     pub fn connect_failed(&mut self, now: Millis, id: ConnId, why: &str) {
+        self.not_connected(now, id, ConnectError::Unreachable, why);
+    }
+
+    /// `Effect::Connect` failed for this kind of reason. `why` is the system's text, for the log.
+    pub fn not_connected(&mut self, now: Millis, id: ConnId, error: ConnectError, why: &str) {
         self.now = now;
         if self.must_wait(id) {
-            return self.postpone(Event::ConnectFailed(id, why.into()));
+            return self.postpone(Event::ConnectFailed(id, error, why.into()));
         }
         let conn = self.forget_conn(id);
         self.link_lost(id, Some(why));
@@ -130,8 +135,10 @@ impl Node {
         if let Some(conn) = conn {
             self.bus_connect_failed(&conn, why);
         }
-        // A name that no host has, as the drivers put it.
-        let ended = if why.contains("lookup") { Ended::Unknown } else { Ended::Closed };
+        let ended = match error {
+            ConnectError::UnknownHost => Ended::Unknown,
+            ConnectError::Unreachable => Ended::Closed,
+        };
         self.migrate_failed(id, ended);
         self.end_event();
     }

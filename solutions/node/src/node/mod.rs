@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `events`, `timers`, `conn`, `output` | an event in, what follows from it, bytes out |
 //! | `dispatch`, `permit`, `commands`, `propagate` | a command, from its bytes to its reply and to the replicas |
+//! | `propagated` | a command from our master or from the append-only file: it is applied, or the node stops |
 //! | `transaction`, `watch`, `blocking`, `blocked_transaction`, `pause` | commands that run together, or that wait |
 //! | `replication`, `cluster`, `sentinel` | the events of the three state machines, and what they ask for |
 //! | `persistence`, `users_file`, `barrier` | files, and what must wait for them |
@@ -22,7 +23,6 @@ mod blocking;
 mod cluster;
 mod commands;
 mod conn;
-mod discard;
 mod dispatch;
 mod events;
 mod expiry;
@@ -41,6 +41,7 @@ mod permit;
 mod persistence;
 mod process;
 mod propagate;
+mod propagated;
 mod pubsub;
 mod replication;
 mod sentinel;

@@ -85,8 +85,9 @@ impl Node {
         let writes = |spec: &CommandSpec| {
             [Flags::WRITE, Flags::MAY_REPLICATE].iter().any(|flag| spec.flags.contains(*flag))
         };
-        pause.all
-            || self.config.commands.lookup_propagated(args.name()).is_some_and(|command| writes(command.spec))
+        // Newer masters write with commands that are not in the table, and with `CLUSTER FLUSHSLOT`.
+        let command = self.config.commands.lookup_propagated(args.name());
+        pause.all || command.is_none_or(|command| writes(command.spec) || command.spec.name == "cluster")
     }
 
     /// How many clients wait for its end.

@@ -31,6 +31,11 @@ impl Propagation {
         self.unit = Some(Vec::new());
     }
 
+    /// Ends the unit, and propagates none of it.
+    pub(super) fn discard_unit(&mut self) {
+        self.unit = None;
+    }
+
     pub(super) fn in_unit(&self) -> bool {
         self.unit.is_some()
     }

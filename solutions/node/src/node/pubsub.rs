@@ -42,7 +42,7 @@ pub(crate) struct Listeners {
     /// Shard channels that were lost while a listener's own command ran.
     lost: Vec<(ConnId, Subscription)>,
     /// What has happened to keys, and is still to be published.
-    events: Vec<Event>,
+    pub(super) events: Vec<Event>,
 }
 
 impl Listeners {

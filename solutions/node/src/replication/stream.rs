@@ -15,7 +15,7 @@ use core_types::{Args, ArgsBuf};
 use super::{Context, Output, Replication};
 use crate::layers::one_replica::{Apply, StreamReader};
 use crate::layers::trees::Relay;
-use crate::layers::wire::{CommandDecoder, Limits};
+use crate::layers::wire::{CommandDecoder, Limits, parse_integer};
 
 /// `proto-max-bulk-len` is for clients. What a master has written has passed the master's own limit.
 const LIMITS: Limits = Limits { bulk: i64::MAX, ..Limits::DEFAULT };
@@ -64,6 +64,8 @@ pub struct Batch<'a> {
     relayed: usize,
     /// The place in the stream before the present command.
     before: StreamReader,
+    /// The present command belongs to a transaction.
+    in_transaction: bool,
     /// Why the next bytes make no sense.
     error: Option<String>,
 }
@@ -124,7 +126,18 @@ impl Replication {
             pending.extend_from_slice(fresh);
         }
         let (decoder, before) = (std::mem::take(&mut upstream.received.decoder), upstream.reader.clone());
-        Some(Batch { fresh, pending, decoder, begin: 0, end: 0, read: 0, relayed: 0, before, error: None })
+        Some(Batch {
+            fresh,
+            pending,
+            decoder,
+            begin: 0,
+            end: 0,
+            read: 0,
+            relayed: 0,
+            before,
+            in_transaction: false,
+            error: None,
+        })
     }
 
     /// Passes the master's bytes on up to `end`, unchanged, so that offsets agree in the whole tree.
@@ -136,6 +149,18 @@ impl Replication {
     }
 }
 
+/// Moves the reader past a command. The reader ignores a malformed `SELECT`, so that goes to the host, which refuses it.
+#[inline]
+fn advance(reader: &mut StreamReader, args: Args<'_>, length: usize) -> Apply {
+    match reader.apply(args, length) {
+        Apply::Nothing if args.is(0, "SELECT") => {
+            let is_valid = args.len() == 2 && parse_integer(&args[1]).is_some_and(|db| db >= 0);
+            if is_valid { Apply::Nothing } else { Apply::Run { db: reader.db() } }
+        }
+        other => other,
+    }
+}
+
 impl Context<'_> {
     /// Counts the present command of a batch as applied. A command that is not read stays for the next batch.
     #[inline]
@@ -143,7 +168,8 @@ impl Context<'_> {
         batch.read = batch.end;
         let Some(upstream) = &self.replication.upstream else { return Work::Nothing };
         batch.before = upstream.reader.clone();
-        if upstream.received.transaction.is_none() {
+        batch.in_transaction = upstream.received.transaction.is_some();
+        if !batch.in_transaction {
             let args = batch.command();
             if !args.is(0, "MULTI") {
                 return self.count(args, batch.end - batch.begin).map_or(Work::Nothing, Work::Command);
@@ -164,15 +190,19 @@ impl Context<'_> {
             return Work::Nothing;
         };
         received.queued = 0;
-        let to_run =
-            |(command, length): (ArgsBuf, usize)| Some((self.count(command.as_args(), length)?, command));
+        let reader = &mut upstream.reader;
+        // A `GETACK` gets no answer here: its offset would stand for commands that have not been applied.
+        let to_run = |(command, length): (ArgsBuf, usize)| match advance(reader, command.as_args(), length) {
+            Apply::Run { db } => Some((db, command)),
+            Apply::Nothing | Apply::Ack(_) => None,
+        };
         Work::Transaction(commands.into_iter().filter_map(to_run).collect())
     }
 
     /// Moves the offset past a command. Returns its database if the host has to run it.
     #[inline]
     fn count(&mut self, args: Args<'_>, length: usize) -> Option<usize> {
-        match self.replication.upstream.as_mut()?.reader.apply(args, length) {
+        match advance(&mut self.replication.upstream.as_mut()?.reader, args, length) {
             Apply::Run { db } => return Some(db),
             Apply::Nothing if args.len() == 2 && args.is(0, "PING") => {
                 self.ask(Output::Note(Bytes::copy_from_slice(&args[1])));
@@ -212,7 +242,7 @@ impl Context<'_> {
             upstream.reader = batch.before.clone();
         }
         // A transaction counts as a whole, and none of it is passed on.
-        if !batch.command().is(0, "EXEC") {
+        if !batch.in_transaction {
             let begin = batch.begin;
             self.replication.pass_on(&mut batch, begin);
         }

@@ -246,18 +246,99 @@ fn a_write_to_a_database_that_a_replica_does_not_have_ends_its_link() {
     assert_eq!(net.info(7001, "master_link_status"), "down");
 }
 
+/// Sends these commands down the stream of 7000, and expects 7001 to halt before all of them, with `reason` in its log.
+fn assert_halts(mut net: Network, commands: &[&str], reason: &str) {
+    let (offset, data) = (net.node(7001).replication_offset(), net.node(7001).keyspace().clone());
+    for command in commands {
+        net.run(7000, &format!("DEBUG REPLICATE {command}"));
+    }
+    net.pass(2_000);
+    assert!(matches!(ends(&net)[..], [line] if line.contains(reason)), "{commands:?}: {:#?}", net.log);
+    assert_eq!(net.node(7001).replication_offset(), offset, "{commands:?}");
+    assert!(*net.node(7001).keyspace() == data, "{commands:?}");
+    assert_eq!(net.info(7001, "slave_priority"), "0");
+    assert_eq!(net.info(7000, "connected_slaves"), "0");
+}
+
+/// Commands that fail whatever the data are, and what the log says.
+const UNSUPPORTED: [(&str, &str); 13] = [
+    ("SET k new IFGT old", "(SET k new IFGT old), which fails here with 'ERR syntax error'"),
+    ("BITOP NAND k a b", "'BITOP'"),
+    ("EXPIRE missing 10 FUTURE", "Unsupported option FUTURE"),
+    ("INCR n 5", "an unsupported form of the command 'INCR'"),
+    ("HSETEX h PXAT 99999999999999 FIELDS 1 f v", "'HSETEX'"),
+    ("HSETEX h KEEPTTL FIELDS 2 f v", "'HSETEX'"),
+    ("CLUSTER FLUSHEVERYTHING", "'CLUSTER'"),
+    ("CLUSTER SYNCSLOTS DROP", "'CLUSTER'"),
+    ("FUNCTION CALL f", "'FUNCTION'"),
+    ("DEBUG POPULATE 10", "'DEBUG'"),
+    ("PUBLISH channel", "'PUBLISH'"),
+    ("SELECT other", "'SELECT'"),
+    ("SWAPDB 0 99", "DB index is out of range"),
+];
+
 #[test]
-fn an_error_of_a_known_command_is_passed_over_and_counted() {
+fn a_command_that_cannot_be_applied_halts_the_replica() {
+    for (command, reason) in
+        UNSUPPORTED.into_iter().chain([("LPUSH k x", "WRONGTYPE"), ("RENAME a b", "no such key")])
+    {
+        assert_halts(two(), &[command], reason);
+        let before =
+            ["MULTI", "SET new 1", "PEXPIREAT k 99999999999999", "REPLCONF GETACK *", "APPEND k half"];
+        assert_halts(two(), &[&before[..], &[command, "EXEC"]].concat(), reason);
+    }
+}
+
+#[test]
+fn a_transaction_that_cannot_be_taken_back_is_checked_before_it_runs() {
+    for (command, reason) in UNSUPPORTED {
+        for first in ["RPOP large", "FLUSHALL"] {
+            let mut net = two();
+            net.run(7000, &format!("RPUSH large{}", " x".repeat(200)));
+            assert_halts(net, &["MULTI", first, command, "EXEC"], reason);
+        }
+    }
+    // These would fail without the data.
     let mut net = two();
-    net.run(7000, "DEBUG REPLICATE LPUSH k x");
-    net.run(7000, "SET k w");
-    assert_eq!(net.run(7001, "GET k"), "$1\r\nw\r\n");
-    assert_eq!(net.info(7001, "master_link_status"), "up");
-    let wanted = "== CRITICAL == This replica is sending an error to its master: 'WRONGTYPE ";
-    assert!(net.log.iter().any(|line| line.contains(wanted)), "{:#?}", net.log);
-    let counted = net.info(7001, "cmdstat_lpush");
-    assert!(counted.starts_with("calls=1,") && counted.ends_with("failed_calls=1"), "{counted}");
-    assert!(net.info(7001, "cmdstat_set").starts_with("calls=2,"));
+    net.run(7000, &format!("RPUSH large{}", " x".repeat(200)));
+    net.send(
+        7000,
+        "MULTI\r\nLSET large 150 y\r\nRENAME large a\r\nRENAMENX a b\r\nSET a 1\r\nLPUSH c 1\r\nEXEC",
+    );
+    net.pass(100);
+    assert!(net.equal(7000, 7001), "{:#?}", net.log);
+}
+
+#[test]
+fn subscribers_hear_nothing_of_a_transaction_that_is_taken_back() {
+    let mut net = two();
+    net.run(7001, "CONFIG SET notify-keyspace-events AKE");
+    let subscriber = net.send(7001, "PSUBSCRIBE *");
+    net.take(7001, subscriber);
+    for command in ["MULTI", "PUBLISH news half", "SET k half", "LPUSH k x", "EXEC"] {
+        net.run(7000, &format!("DEBUG REPLICATE {command}"));
+    }
+    assert_eq!(net.take(7001, subscriber), "");
+    assert!(net.info(7001, "cmdstat_lpush").ends_with("failed_calls=1"));
+}
+
+#[test]
+fn newer_forms_of_supported_commands_are_applied() {
+    let mut net = two();
+    for (command, question, answer) in [
+        ("HSETEX h KEEPTTL FIELDS 1 f 1.5", "HGET h f", "$3\r\n1.5\r\n"),
+        ("SET k w IFDEQ 0123456789abcdef PXAT 99999999999999", "PEXPIRETIME k", ":99999999999999\r\n"),
+        ("SET {06S}a 1 IFNE 0", "GET {06S}a", "$1\r\n1\r\n"),
+        ("CLUSTER SETSLOT 0 STABLE", "EXISTS {06S}a", ":1\r\n"),
+        ("CLUSTER FLUSHSLOT 0 ASYNC", "EXISTS {06S}a k", ":1\r\n"),
+    ] {
+        net.run(7000, &format!("DEBUG REPLICATE {command}"));
+        assert_eq!(net.run(7001, question), answer, "{command}: {:#?}", net.log);
+    }
+    // Redis 7.0 could not follow a master that took these from its clients.
+    for command in ["SET k x IFEQ v", "BITOP DIFF d k k", "ZUNIONSTORE z 1 y AGGREGATE COUNT"] {
+        assert_eq!(net.run(7000, command), "-ERR syntax error\r\n", "{command}");
+    }
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::path::Path;
 use system::topology::each_newer;
 use system::{Kind, Server, data, wait};
 
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a folder");
     for entry in fs::read_dir(from).expect("the folder of its files") {
         let path = entry.expect("a file").path();

@@ -58,6 +58,23 @@ fn a_value_of_a_newer_type_stops_a_synchronisation_by_name() {
     });
 }
 
+#[test]
+fn migrate_of_a_newer_type_names_the_key_and_the_type() {
+    each_newer(|newer| {
+        let (source, target) = (Server::start(newer, &[]), Server::start(Ours, &[]));
+        for (commands, named) in VALUES {
+            source.run("DEL odd");
+            if commands.iter().any(|line| matches!(source.run(line), core_types::Frame::Error(_))) {
+                continue;
+            }
+            let reply = source.run(&format!("MIGRATE 127.0.0.1 {} odd 0 60000", target.port()));
+            let named = named.replace(" in database 3", "");
+            assert!(matches!(&reply, core_types::Frame::Error(text) if text.contains(&named)), "{reply:?}");
+            assert_eq!((source.size(), target.size()), (1, 0));
+        }
+    });
+}
+
 /// The last field that would have expired is one that stays: the hash is one like any other again, in whatever form it is sent.
 #[test]
 fn a_hash_whose_fields_stay_again_is_taken_from_newer_ones() {

@@ -37,19 +37,17 @@ impl Node {
     /// Deletes the keys of slots that are not ours any more, and tells the replicas. How many keys there were.
     pub(crate) fn delete_keys_in_slot(&mut self, slot: Slot) -> usize {
         let keys: Vec<Box<[u8]>> = self.keyspace.db(0).keys_in_slot(slot).map(Box::from).collect();
-        self.delete_keys(&keys);
+        for key in &keys {
+            self.keyspace.db_mut(0).delete(key);
+            self.note_dropped_key(0, key);
+        }
         keys.len()
     }
 
-    /// Deletes keys whose slots are not ours any more, and tells the replicas.
-    pub(crate) fn delete_keys(&mut self, keys: &[Box<[u8]>]) {
-        for key in keys {
-            self.keyspace.db_mut(0).delete(key);
-            let del = ArgsBuf::from_parts([b"DEL".as_slice(), key]);
-            self.persistence.changes += 1;
-            // As in Redis, no event is published.
-            self.touch_key(0, key);
-            self.propagate(0, del.as_args());
-        }
+    /// Counts and propagates the deletion of a key whose slot is not ours any more. As in Redis, no event is published.
+    pub(crate) fn note_dropped_key(&mut self, db: usize, key: &[u8]) {
+        self.persistence.changes += 1;
+        self.touch_key(db, key);
+        self.propagate(db, ArgsBuf::from_parts([b"DEL".as_slice(), key]).as_args());
     }
 }

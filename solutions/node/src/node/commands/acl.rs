@@ -189,9 +189,11 @@ fn try_out(node: &Node, conn: &mut Conn, args: Args<'_>) {
         return conn.encoder().error(&format!("ERR User '{}' not found", text(2)));
     };
     let called = args.from(3);
-    let call = match node.config.commands.resolve(called, node.sentinel.is_some()) {
+    let (commands, is_sentinel) = (&node.config.commands, node.sentinel.is_some());
+    let call = match commands.resolve(called, is_sentinel) {
         Ok(call) => call,
-        Err(why) if why.starts_with("ERR wrong number") => return conn.encoder().error(&why),
+        // The command exists, so the number of arguments is wrong.
+        Err(why) if commands.find(called, is_sentinel).is_ok() => return conn.encoder().error(&why),
         Err(_) => return conn.encoder().error(&format!("ERR Command '{}' not found", text(3))),
     };
     let why = match acl.check(id, call, called) {

@@ -1,19 +1,16 @@
 //! Commands of an append-only file, run again.
 //!
-//! Errors of commands that exist here are passed over, as in Redis: they failed when they were written, too. What does
-//! not exist here is another matter. A command or a type of value that is missing would leave out data that a user had,
-//! so the start ends with one line that names it and its place. Scripts and functions hold no data, and what they did
-//! was written as other commands: to load them is all that is passed over.
+//! Each command is [applied](crate::node::propagated), or the start ends with one line that names it and its position:
+//! skipping it would lose data.
 
-use core_types::{ArgsBuf, ExpiredKey};
-use keyspace::Flags;
+use core_types::{Args, ArgsBuf, ExpiredKey};
 
 use super::loading::{Loading, Stage};
 use crate::effect::FileEffect;
 use crate::layers::wire::Limits;
 use crate::node::Node;
 use crate::node::conn::Input;
-use crate::table::Run;
+use crate::node::propagated::{Action, ApplyError, Write};
 
 /// Strings in our own files may have any length: `proto-max-bulk-len` may have been higher when they were written.
 const LIMITS: Limits = Limits { bulk: i64::MAX / 2, ..Limits::DEFAULT };
@@ -24,7 +21,7 @@ pub(super) struct Commands {
     input: Input,
     db: usize,
     /// Commands since `MULTI`; they are run at the `EXEC`.
-    transaction: Option<Vec<ArgsBuf>>,
+    transaction: Option<Vec<(Action, ArgsBuf)>>,
     /// Bytes of the part up to the next command, and those of them that end outside a transaction.
     read: u64,
     whole: u64,
@@ -34,8 +31,35 @@ pub(super) struct Commands {
 enum Stop {
     /// The file is damaged.
     Format(String),
-    /// Something that does not exist here: the words that name it.
-    Missing(String),
+    /// A command cannot be applied.
+    Apply(ApplyError),
+}
+
+impl From<ApplyError> for Stop {
+    fn from(error: ApplyError) -> Stop {
+        Stop::Apply(error)
+    }
+}
+
+/// The log line for a command that cannot be applied, with what the operator can do.
+fn explain(error: &ApplyError, name: &str, at: u64) -> String {
+    let what = match error {
+        ApplyError::UnknownCommand(command) => format!("Unknown command '{command}'"),
+        ApplyError::Value { command, key, kind } => {
+            format!("Unknown type '{kind}' of key \"{key}\" in a command '{command}'")
+        }
+        ApplyError::Unsupported { .. } | ApplyError::Failed { .. } | ApplyError::Database { .. } => {
+            format!("Can't apply {error}")
+        }
+    };
+    let advice = match error {
+        ApplyError::Database { .. } => "Raise 'databases', and start again",
+        _ => {
+            "Start the server that wrote the file on this folder, delete the keys whose type does not exist here \
+             (streams, for example), let it run BGREWRITEAOF, and start again"
+        }
+    };
+    format!("{what} reading the append only file {name}, at byte {at}: data would be lost. {advice}")
 }
 
 impl Commands {
@@ -58,11 +82,7 @@ impl Node {
                 "Bad file format reading the append only file {name}: make a backup of your AOF file, then use \
                  ./redis-check-aof --fix <filename.manifest> ({why}, at byte {at})"
             ),
-            Stop::Missing(what) => format!(
-                "{what} reading the append only file {name}, at byte {at}: it does not exist here, and data would be \
-                 lost. Start redis-server on this folder, delete the keys whose type does not exist here (streams, \
-                 for example), let it run BGREWRITEAOF, and start again"
-            ),
+            Stop::Apply(error) => explain(&error, name, at),
         })
     }
 
@@ -106,56 +126,61 @@ impl Node {
         &mut self,
         command: ArgsBuf,
         db: &mut usize,
-        transaction: &mut Option<Vec<ArgsBuf>>,
+        transaction: &mut Option<Vec<(Action, ArgsBuf)>>,
     ) -> Result<(), Stop> {
         let args = command.as_args();
         if args.is_empty() {
             return Err(Stop::Format("a command without a name".into()));
         }
-        // Also in a transaction that is cut off: its commands are looked at when they are read.
-        if self.config.commands.lookup_propagated(args.name()).is_none() {
-            return Err(Stop::Missing(format!("Unknown command '{}'", core_types::show_bytes(args.name()))));
-        }
+        // Also in a transaction that is cut off: its commands are checked when they are read.
+        let (action, _) = self.decode(args)?;
         if args.is(0, "multi") {
-            *transaction = Some(Vec::new());
+            // As in Redis, a nested `MULTI` keeps what is queued.
+            transaction.get_or_insert_default();
         } else if args.is(0, "exec") {
-            for command in transaction.take().into_iter().flatten() {
-                self.run_loaded(&command, db)?;
+            for (action, command) in transaction.take().into_iter().flatten() {
+                self.run_loaded(&action, command.as_args(), db)?;
             }
         } else if let Some(commands) = transaction {
-            commands.push(command);
+            commands.push((action, command));
         } else {
-            return self.run_loaded(&command, db);
+            self.run_loaded(&action, args, db)?;
         }
         Ok(())
     }
 
-    fn run_loaded(&mut self, command: &ArgsBuf, db: &mut usize) -> Result<(), Stop> {
-        let args = command.as_args();
-        let name = || core_types::show_bytes(args.name());
-        let Some(known) = self.config.commands.lookup_propagated(args.name()) else { return Ok(()) };
-        if !known.spec.accepts(args.len()) {
-            return Err(Stop::Format(format!("wrong number of arguments for '{}'", name())));
+    fn run_loaded(&mut self, action: &Action, args: Args<'_>, db: &mut usize) -> Result<(), ApplyError> {
+        match action {
+            Action::Write(write) => self.run_loaded_write(*db, write, args)?,
+            Action::DeleteSlots(ranges) => drop(self.delete_slots(ranges)),
+            Action::Select(selected) => {
+                let databases = self.keyspace.databases();
+                if *selected >= databases {
+                    return Err(ApplyError::Database { db: *selected, databases });
+                }
+                *db = *selected;
+            }
+            Action::Functions => self.notice("Skipped libraries of functions in the append only file"),
+            // A message was for the subscribers of its time, and the state of slots is in `nodes.conf`.
+            Action::Publish(_) | Action::SetSlot | Action::Nothing => {}
         }
-        if known.spec.name == "select" {
-            let wanted = keyspace::parse_i64(&args[1]).and_then(|db| usize::try_from(db).ok());
-            let found = wanted.filter(|db| *db < self.keyspace.databases());
-            *db = found
-                .ok_or_else(|| Stop::Format("no such database: see the directive 'databases'".into()))?;
+        Ok(())
+    }
+
+    fn run_loaded_write(&mut self, db: usize, write: &Write, args: Args<'_>) -> Result<(), ApplyError> {
+        if self.run_write(db, ExpiredKey::Keep, write, args).is_err() {
+            // A writable replica removes an expired key before a client's write, and records no `DEL` for it. Then
+            // the write succeeds only without that key.
+            let own = write.args(args);
+            for key in write.command.spec.key_places(own).map(|index| &own[index]) {
+                if self.keyspace.db(db).get(key).is_some_and(|entry| entry.is_expired(self.now)) {
+                    self.keyspace.db_mut(db).delete(key);
+                }
+            }
+            self.run_write(db, ExpiredKey::Keep, write, args)?;
         }
-        let Run::Data(handler) = known.run else { return Ok(()) };
-        // No server writes commands that only read into this file. One that is there anyway would do nothing but
-        // take time, and `SRANDMEMBER key -4000000000000000000` would take it for ever.
-        if !known.spec.flags.contains(Flags::WRITE) {
-            return Ok(());
-        }
-        self.run_unanswered(*db, ExpiredKey::Keep, handler, args);
-        let missing = self.propagation.effects.missing.take();
         self.propagation.effects.clear();
-        match missing {
-            Some(what) => Err(Stop::Missing(format!("Unknown type '{what}' in a command '{}'", name()))),
-            None => Ok(()),
-        }
+        Ok(())
     }
 
     /// The part is at its end. If a command or a transaction is not, and nothing follows, it is cut off.

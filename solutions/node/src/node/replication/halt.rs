@@ -1,51 +1,30 @@
-//! What our master has and this node does not: a command, a database, a type of value.
+//! Halting: what a replica does with a write that it cannot apply.
 //!
-//! A replica that skipped it would be no copy any more, and would go on being counted by `WAIT`, and be promoted one day.
-//! So the link ends in front of it, with one line in the log, and stays down until an operator says `REPLICAOF` or starts
-//! the node again; then everything is copied anew. Until that copy is complete this node tells sentinels that its priority
-//! is 0, and does not stand for election in a cluster. Libraries of functions hold no data: they are passed over.
+//! That may be an unknown command, subcommand or option, a missing database or type, or a command that fails here. A
+//! replica that skipped it would no longer be a copy, yet `WAIT` would count it, and it might be promoted. So the link
+//! ends before that write, or before its whole transaction, with one line in the log. It stays down until an operator
+//! sends `REPLICAOF` or restarts the node, and a full sync follows. Until that is complete, the node reports priority 0
+//! to sentinels, and does not run for election in a cluster.
 //!
 //! # Differences from Redis
 //!
-//! - Redis logs that the command is unknown, and goes on behind it. A type of value that it does not know ends the process.
+//! - If a command from its master is unknown or fails, Redis logs the error and continues, unless
+//!   `propagation-error-behavior` makes it panic. `ha-server` always halts: it drops the link, keeps serving its old data,
+//!   and is neither counted by `WAIT` nor promoted. `REPLICAOF` or a restart begins a full sync.
+//! - This also holds if the replica's own data make the command fail: after a client's write to a writable replica, or
+//!   with `replica-ignore-maxmemory no`.
+//! - A transaction in which a command fails is not applied at all. There is one exception: if the failure is due to the
+//!   replica's own data, and the transaction touches a large value or several databases at once, the commands before the
+//!   failure stay in memory. They are never acknowledged, passed on or written to the append-only file.
+//! - The same errors in an append-only file stop the start. Redis stops only for an unknown command.
+//! - A snapshot with an unknown type halts the link, too. In Redis it ends the process.
+//! - Function libraries are skipped, with a line in the log. They hold no data: a function's writes arrive as plain
+//!   commands.
 
-use std::fmt;
-
-use core_types::Args;
 use keyspace::rdb::{RdbError, RdbErrorKind};
 
-/// Something that cannot be applied here. Displays as the subject of a sentence.
-pub(super) enum Obstacle {
-    Command(String),
-    Value { command: String, kind: &'static str },
-    Database { db: usize, databases: usize },
-    Snapshot(RdbError),
-}
-
-impl Obstacle {
-    pub(super) fn command(args: Args<'_>) -> Obstacle {
-        Obstacle::Command(String::from_utf8_lossy(args.name()).into_owned())
-    }
-
-    /// Whatever else is wrong with a snapshot is the fault of this one copy of it: the next may be sound.
-    pub(super) fn snapshot(error: RdbError) -> Option<Obstacle> {
-        use RdbErrorKind::{Database, UnknownOpcode, Unsupported};
-        let lasts = matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | Database(..));
-        lasts.then_some(Obstacle::Snapshot(error))
-    }
-}
-
-impl fmt::Display for Obstacle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Obstacle::Command(name) => write!(f, "the command '{name}' (it is not known here)"),
-            Obstacle::Value { command, kind } => {
-                write!(f, "the command '{command}' (its value is a {kind}, a type that does not exist here)")
-            }
-            Obstacle::Database { db, databases } => {
-                write!(f, "a write to database {db} ('databases' is {databases} here)")
-            }
-            Obstacle::Snapshot(error) => write!(f, "the snapshot ({error})"),
-        }
-    }
+/// Would the master's next snapshot have this error, too? Any other error may be damage to this one copy.
+pub(super) fn is_permanent(error: &RdbError) -> bool {
+    use RdbErrorKind::{Database, UnknownOpcode, Unsupported};
+    matches!(error.kind, UnknownOpcode(_) | Unsupported { .. } | Database(..))
 }

@@ -2,7 +2,7 @@
 
 use keyspace::rdb;
 
-use super::halt::Obstacle;
+use super::halt::is_permanent;
 use crate::node::Node;
 
 /// A snapshot that is being received.
@@ -23,8 +23,8 @@ impl Node {
         let error = loader.feed(bytes).err();
         let loaded = loader.keys_loaded() - before;
         *first = error.as_ref().map(ToString::to_string);
-        if let Some(obstacle) = error.and_then(Obstacle::snapshot) {
-            self.in_replication(|context| context.halt(&obstacle.to_string()));
+        if let Some(error) = error.filter(is_permanent) {
+            self.in_replication(|context| context.halt(&format!("the snapshot ({error})")));
         }
         self.delay_loading(loaded);
     }

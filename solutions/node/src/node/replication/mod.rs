@@ -2,13 +2,12 @@
 //!
 //! - `commands`: `REPLICAOF`, `PSYNC`, `WAIT` and the others.
 //! - `load`: our master's snapshot becomes the data set.
-//! - `apply`: our master's stream runs on it; `newer`, `halt`: commands that Redis 7.0 or this node does not have.
+//! - `apply`: our master's stream runs on it; `halt`: what happens if it cannot.
 
 mod apply;
 pub(super) mod commands;
 mod halt;
 mod load;
-mod newer;
 
 use core_types::{Millis, Role};
 

@@ -1,6 +1,8 @@
 //! `MIGRATE` without sockets: what happens while keys are under way, and when it goes wrong.
 
-use crate::harness::{Network, follow};
+use node::ConnectError;
+
+use crate::harness::{Network, Process, follow};
 
 /// Two nodes without a cluster: `MIGRATE` works there, too.
 fn two() -> Network {
@@ -37,6 +39,26 @@ fn of_several_keys_those_that_are_refused_stay() {
     assert_eq!(net.run(7000, "GET b"), "$1\r\n2\r\n");
     assert_eq!(net.run(7001, "GET b"), "$1\r\n2\r\n");
     assert_eq!(net.run(7000, "MIGRATE 127.0.0.1 7001 b 3 1000"), "+OK\r\n", "into another database");
+}
+
+#[test]
+fn all_keys_stay_if_the_target_lacks_the_database() {
+    let mut net = two();
+    net.run(7000, "MSET a 1 b 2 c 3");
+    let refused = "-ERR Target instance replied with error: ERR DB index is out of range\r\n";
+    assert_eq!(net.run(7000, "MIGRATE 127.0.0.1 7001 \"\" 99 1000 KEYS a b c"), refused);
+    assert_eq!(net.run(7000, "DBSIZE"), ":3\r\n");
+}
+
+#[test]
+fn an_unknown_host_is_an_error_of_connecting() {
+    let mut process = Process::with("");
+    let client = process.client();
+    process.hold_calls();
+    process.say(client, "SET a 1\r\nMIGRATE nowhere.invalid 7001 a 0 1000");
+    let (conn, _) = process.opened.pop().expect("a connection");
+    process.node.not_connected(process.now, conn, ConnectError::UnknownHost, "Name or service not known");
+    assert_eq!(process.take(client), "-IOERR error or timeout connecting to the client\r\n");
 }
 
 #[test]

@@ -91,7 +91,17 @@ fn what_does_not_exist_here_is_named_with_its_place() {
     for (tail, named) in [
         (command(&["PFADD", "h", "x"]).into_bytes(), "Unknown command 'PFADD' reading the append only file"),
         (cut.into_bytes(), "Unknown command 'XADD' reading the append only file"),
-        (restore, "Unknown type 'stream' in a command 'RESTORE' reading the append only file"),
+        (restore, "Unknown type 'stream' of key \"s\" in a command 'RESTORE' reading the append only file"),
+        (
+            command(&["SET", "a", "2", "IFGT", "1"]).into_bytes(),
+            "Can't apply the command 'SET' (SET a 2 IFGT 1)",
+        ),
+        (command(&["LPUSH", "a", "x"]).into_bytes(), "Can't apply the command 'LPUSH'"),
+        (command(&["INCR", "a", "2"]).into_bytes(), "Can't apply an unsupported form of the command 'INCR'"),
+        (
+            command(&["CLUSTER", "NEW"]).into_bytes(),
+            "Can't apply an unsupported form of the command 'CLUSTER'",
+        ),
     ] {
         let file = [before.as_bytes(), &tail].concat();
         let names = b"file appendonly.aof.1.incr.aof seq 1 type i\n";
@@ -133,13 +143,30 @@ fn what_does_not_exist_here_is_named_with_its_place() {
 }
 
 #[test]
-fn commands_that_failed_and_scripts_that_were_loaded_are_passed_over() {
-    let file = command(&["SET", "a", "x"])
-        + &command(&["INCR", "a"])
-        + &command(&["SCRIPT", "LOAD", "return 1"])
-        + &command(&["SET", "b", "1"]);
+fn scripts_are_skipped_and_newer_forms_are_applied() {
+    let commands: [&[&str]; 9] = [
+        &["SCRIPT", "LOAD", "return 1"],
+        &["FUNCTION", "FLUSH"],
+        &["MULTI"],
+        &["SET", "a", "x", "IFNE", "y"],
+        &["MULTI"],
+        &["SET", "b", "1"],
+        &["EXEC"],
+        &["SET", "{06S}moved", "1"],
+        &["TRIMSLOTS", "RANGES", "1", "0", "0"],
+    ];
+    let file = commands.map(command).concat();
     let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", file.as_bytes())]));
-    assert_eq!(process.run("MGET a b"), "*2\r\n$1\r\nx\r\n$1\r\n1\r\n", "{:#?}", process.log);
+    let values = "*3\r\n$1\r\nx\r\n$1\r\n1\r\n$-1\r\n";
+    assert_eq!(process.run("MGET a b {06S}moved"), values, "{:#?}", process.log);
+}
+
+/// A writable replica records no `DEL` for an expired key that a client's write replaces.
+#[test]
+fn a_write_over_an_expired_key_of_another_type_is_loaded() {
+    let file = command(&["SET", "a", "x", "PXAT", "1"]) + &command(&["RPUSH", "a", "y"]);
+    let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", file.as_bytes())]));
+    assert_eq!(process.run("LLEN a"), ":1\r\n", "{:#?}", process.log);
 }
 
 #[test]

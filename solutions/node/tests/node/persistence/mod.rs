@@ -239,7 +239,7 @@ fn a_torn_tail_is_cut_off_and_a_torn_middle_refused() {
         again.run("SET c 1");
         assert_eq!(Process::start(append_only(), again.disk.after_crash()).run("DBSIZE"), ":2\r\n");
     }
-    for broken in ["hello\r\n", "*1\r\n$3\r\nSET\r\n", "*0\r\n", "*1\r\n$x\r\n", "\0\0\0\0"] {
+    for broken in ["hello\r\n", "*0\r\n", "*1\r\n$x\r\n", "\0\0\0\0"] {
         let mut disk = process.disk.after_crash();
         let bytes = disk.files.get_mut(name).unwrap();
         bytes.splice(23..23, broken.bytes());

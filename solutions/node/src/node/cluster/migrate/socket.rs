@@ -51,6 +51,8 @@ pub(crate) struct Migration {
     preludes: usize,
     /// `SELECT` is among them, as the last.
     selects: bool,
+    /// `AUTH` or `SELECT` failed. The keys may have gone to another database, so all of them stay here.
+    prelude_failed: bool,
     /// How many keys have been answered.
     answered: usize,
     /// The connection had been used before: its end may be news of yesterday.
@@ -74,6 +76,7 @@ impl Migration {
             commands,
             preludes: 0,
             selects: false,
+            prelude_failed: false,
             answered: 0,
             second_hand: false,
             connected: false,
@@ -95,9 +98,10 @@ impl Migration {
         let mut selected = true;
         if self.preludes > 0 {
             self.preludes -= 1;
+            self.prelude_failed |= error.is_some();
             selected = !(error.is_some() && self.selects && self.preludes == 0);
         } else {
-            if error.is_none() && self.failure.is_none() || error.is_none() && self.answered > 0 {
+            if error.is_none() && !self.prelude_failed {
                 self.arrived.extend(self.request.keys.get(self.answered).cloned());
             }
             self.answered += 1;

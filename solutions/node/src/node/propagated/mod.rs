@@ -1,0 +1,151 @@
+//! Commands that have already run on another server, or in an earlier process: those of the replication stream and of
+//! the append-only file.
+//!
+//! Each of them is applied, or the node stops following its source. [`Node::decode`] maps a command to an [`Action`],
+//! and whatever it does not list is an [`ApplyError`]. So is any error reply: servers propagate only commands that
+//! succeeded, so a command that fails here leaves this node with other data than its source.
+//!
+//! - `newer`: the forms that only servers after Redis 7.0 propagate.
+//! - `run`: running a write without a client.
+
+mod newer;
+mod run;
+
+use std::fmt;
+use std::ops::RangeInclusive;
+
+use core_types::{Args, ArgsBuf, show_bytes, show_command};
+use keyspace::{Flags, Handler};
+
+use crate::node::Node;
+use crate::node::pubsub::Space;
+use crate::table::{Command, Run};
+
+pub(super) use run::rehearse;
+
+/// What a propagated command asks for.
+pub(super) enum Action {
+    /// Change the data set.
+    Write(Write),
+    /// Delete the keys of these slots, in every database.
+    DeleteSlots(Vec<RangeInclusive<u16>>),
+    /// The following commands belong to this database.
+    Select(usize),
+    /// Deliver a message to the subscribers.
+    Publish(Space),
+    /// `CLUSTER SETSLOT`: the master has changed the migration state of a slot. No key changes.
+    SetSlot,
+    /// Change the function libraries. They hold no data, and a function's writes are propagated as plain commands.
+    Functions,
+    /// The command is known to change no data.
+    Nothing,
+}
+
+/// A command that changes the data set.
+pub(super) struct Write {
+    pub(super) command: &'static Command,
+    handler: Handler,
+    /// The command in the syntax of Redis 7.0, if it arrived in a newer one.
+    translated: Option<ArgsBuf>,
+}
+
+impl Write {
+    /// The arguments to run it with, given those that arrived.
+    pub(super) fn args<'a>(&'a self, received: Args<'a>) -> Args<'a> {
+        self.translated.as_ref().map_or(received, ArgsBuf::as_args)
+    }
+}
+
+/// Why a propagated command cannot be applied. Displays as a noun phrase.
+#[derive(Debug)]
+pub(super) enum ApplyError {
+    /// No command has this name.
+    UnknownCommand(String),
+    /// The subcommand, the options or the number of arguments are not supported.
+    Unsupported { command: String },
+    /// The command replied with an error.
+    Failed { command: String, error: String },
+    /// `RESTORE` of a type that this node does not have.
+    Value { command: String, key: String, kind: &'static str },
+    /// A database that this node does not have.
+    Database { db: usize, databases: usize },
+}
+
+impl ApplyError {
+    fn unsupported(args: Args<'_>) -> ApplyError {
+        ApplyError::Unsupported { command: abbreviate(args) }
+    }
+
+    pub(super) fn failed(args: Args<'_>, error: String) -> ApplyError {
+        ApplyError::Failed { command: abbreviate(args), error }
+    }
+}
+
+/// A command for the log: its name in quotes, and the beginning of its first arguments.
+fn abbreviate(args: Args<'_>) -> String {
+    const MAX_ARGS: usize = 10;
+    const MAX_BYTES: usize = 48;
+    let shown = show_command(args.iter().take(MAX_ARGS).map(|arg| &arg[..arg.len().min(MAX_BYTES)]));
+    let is_cut = args.len() > MAX_ARGS || args.iter().any(|arg| arg.len() > MAX_BYTES);
+    format!("'{}' ({shown}{})", show_bytes(args.name()), if is_cut { " ..." } else { "" })
+}
+
+impl fmt::Display for ApplyError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ApplyError::UnknownCommand(name) => write!(f, "the command '{name}' (it is not known here)"),
+            ApplyError::Unsupported { command } => write!(f, "an unsupported form of the command {command}"),
+            ApplyError::Failed { command, error } => {
+                write!(f, "the command {command}, which fails here with '{error}',")
+            }
+            ApplyError::Value { command, key, kind } => write!(
+                f,
+                "the command '{command}' for key \"{key}\" (its value is a {kind}, a type that does not exist here)"
+            ),
+            ApplyError::Database { db, databases } => {
+                write!(f, "a write to database {db} ('databases' is {databases} here)")
+            }
+        }
+    }
+}
+
+impl Node {
+    /// What a propagated command asks for, and its row in the command table if it has one. Nothing is changed yet.
+    #[inline]
+    pub(super) fn decode(&self, args: Args<'_>) -> Result<(Action, Option<&'static Command>), ApplyError> {
+        let Some(command) = self.config.commands.lookup_propagated(args.name()) else {
+            let action = newer::decode(args)?;
+            let command = if let Action::Write(write) = &action { Some(write.command) } else { None };
+            return Ok((action, command));
+        };
+        let spec = command.spec;
+        let action = match command.run {
+            _ if !spec.accepts(args.len()) => None,
+            Run::Data(handler) if spec.flags.contains(Flags::WRITE) => {
+                let translated = newer::without_condition(spec, args);
+                Some(Action::Write(Write { command, handler, translated }))
+            }
+            // No server propagates reads, and `SRANDMEMBER key -4000000000000000000` would never end.
+            Run::Data(_) if spec.flags.contains(Flags::READONLY) => Some(Action::Nothing),
+            Run::Data(_) | Run::Node(_) => decode_other(spec.name, args),
+        };
+        Ok((action.ok_or_else(|| ApplyError::unsupported(args))?, Some(command)))
+    }
+}
+
+/// The commands besides those on keys that servers propagate. `None` for all others.
+fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
+    let has_subcommand = |names: &[&str]| names.iter().any(|name| args.is(1, name));
+    match name {
+        "select" => usize::try_from(keyspace::parse_i64(&args[1])?).ok().map(Action::Select),
+        "publish" => Some(Action::Publish(Space::Channel)),
+        "spublish" => Some(Action::Publish(Space::Shard)),
+        // The caller collects the commands between `MULTI` and `EXEC`.
+        "multi" | "exec" | "ping" => Some(Action::Nothing),
+        // Redis 6 fills its replicas' script cache. A call of a script is `EVAL` or `EVALSHA`, which are errors here.
+        "script" if has_subcommand(&["load", "flush"]) => Some(Action::Nothing),
+        "function" if has_subcommand(&["load", "restore", "delete", "flush"]) => Some(Action::Functions),
+        "cluster" => newer::cluster_action(args),
+        _ => None,
+    }
+}

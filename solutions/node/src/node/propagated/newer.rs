@@ -1,0 +1,92 @@
+//! What servers after Redis 7.0 propagate for features that this node has, too.
+//!
+//! | propagated | by | for | applied as |
+//! |---|---|---|---|
+//! | `HSETEX key KEEPTTL FIELDS …` | Redis 8 | `HINCRBYFLOAT` | `HSET` |
+//! | `SET … IFEQ`, `IFNE`, `IFDEQ`, `IFDNE` | Redis 8.4, Valkey 8.1 | a conditional `SET` that succeeded | `SET` |
+//! | `TRIMSLOTS RANGES …` | Redis 8.4 | slots that have moved away | deletion of their keys |
+//! | `CLUSTER FLUSHSLOT` | Valkey 9 | the same command | deletion of the slot's keys |
+//! | `CLUSTER SYNCSLOTS …` | Redis 8.4, Valkey 9 | the progress of an atomic slot migration | nothing: its keys come as writes |
+//! | `CLUSTER SETSLOT …` | Valkey 8 | the same command | [`Action::SetSlot`] |
+//!
+//! The data set's own commands accept the newer `BITOP` operations and `AGGREGATE COUNT` when they are propagated.
+
+use std::ops::RangeInclusive;
+
+use core_types::{Args, ArgsBuf, Slot, show_bytes};
+use keyspace::{CommandSpec, parse_i64};
+
+use super::{Action, ApplyError, Write};
+use crate::table::{self, Run};
+
+/// A command that is not in the command table.
+#[cold]
+pub(super) fn decode(args: Args<'_>) -> Result<Action, ApplyError> {
+    let action = if args.is(0, "HSETEX") {
+        hset(args).map(Action::Write)
+    } else if args.is(0, "TRIMSLOTS") {
+        trimmed_slots(args).map(Action::DeleteSlots)
+    } else {
+        return Err(ApplyError::UnknownCommand(show_bytes(args.name())));
+    };
+    action.ok_or_else(|| ApplyError::unsupported(args))
+}
+
+/// `HSETEX key [FNX|FXX] [KEEPTTL] FIELDS count field value …`. The condition held on the master, and no field has a TTL
+/// to keep. `None` with an option that sets one.
+fn hset(args: Args<'_>) -> Option<Write> {
+    let fields = (2..args.len()).find(|&index| !is_any(args, index, &["FNX", "FXX", "KEEPTTL"]))?;
+    let count = usize::try_from(parse_i64(args.get(fields + 1)?)?).ok().filter(|count| *count > 0)?;
+    let pairs = args.iter().skip(fields + 2);
+    if !args.is(fields, "FIELDS") || count.checked_mul(2) != Some(pairs.len()) {
+        return None;
+    }
+    let command = table::lookup(b"hset")?;
+    let Run::Data(handler) = command.run else { return None };
+    let translated = ArgsBuf::from_parts([b"HSET".as_slice(), &args[1]].into_iter().chain(pairs));
+    Some(Write { command, handler, translated: Some(translated) })
+}
+
+/// A `SET` without its comparison, if it has one. The comparison held on the master, or nothing would be propagated.
+#[inline]
+pub(super) fn without_condition(spec: &CommandSpec, args: Args<'_>) -> Option<ArgsBuf> {
+    if args.len() < 5 || spec.name != "set" {
+        return None;
+    }
+    let at = (3..args.len() - 1).find(|&index| is_any(args, index, &["IFEQ", "IFNE", "IFDEQ", "IFDNE"]))?;
+    Some(ArgsBuf::from_parts(args.iter().take(at).chain(args.iter().skip(at + 2))))
+}
+
+/// `TRIMSLOTS RANGES count first last …`
+fn trimmed_slots(args: Args<'_>) -> Option<Vec<RangeInclusive<u16>>> {
+    let count = usize::try_from(parse_i64(args.get(2)?)?).ok()?;
+    let bounds: Vec<u16> = args.iter().skip(3).map(slot).collect::<Option<_>>()?;
+    let is_valid = args.is(1, "RANGES") && count.checked_mul(2) == Some(bounds.len());
+    is_valid.then(|| bounds.chunks_exact(2).map(|pair| pair[0]..=pair[1]).collect())
+}
+
+/// The steps of an atomic slot migration that the replicas of its source and target see: Redis's one, then Valkey's.
+const MIGRATION_STEPS: [&str; 8] =
+    ["CONF", "ESTABLISH", "CAPA", "ACK", "SNAPSHOT-EOF", "PAUSED", "FAILOVER-GRANTED", "FINISH"];
+
+/// A subcommand of `CLUSTER`. `None` if it is not one that servers propagate.
+pub(super) fn cluster_action(args: Args<'_>) -> Option<Action> {
+    if args.is(1, "FLUSHSLOT") {
+        let slot = slot(args.get(2)?)?;
+        let is_valid = args.len() == 3 || (args.len() == 4 && is_any(args, 3, &["SYNC", "ASYNC"]));
+        is_valid.then(|| Action::DeleteSlots(vec![slot..=slot]))
+    } else if args.is(1, "SETSLOT") {
+        slot(args.get(2)?)?;
+        is_any(args, 3, &["IMPORTING", "MIGRATING", "NODE", "STABLE"]).then_some(Action::SetSlot)
+    } else {
+        (args.is(1, "SYNCSLOTS") && is_any(args, 2, &MIGRATION_STEPS)).then_some(Action::Nothing)
+    }
+}
+
+fn slot(text: &[u8]) -> Option<u16> {
+    u16::try_from(parse_i64(text)?).ok().filter(|slot| *slot < Slot::COUNT)
+}
+
+fn is_any(args: Args<'_>, index: usize, words: &[&str]) -> bool {
+    words.iter().any(|word| args.is(index, word))
+}

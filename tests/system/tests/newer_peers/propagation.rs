@@ -1,0 +1,108 @@
+//! Every write command, in whatever form a newer master propagates it: to our replica, and through its append-only file.
+//!
+//! `HA_SEED=…` draws other commands, and `HA_COMMANDS=…` sets how many run in each database.
+
+use core_types::{Frame, Rng};
+use system::grammar::{PATTERNS, make};
+use system::topology::{each_newer, settle};
+use system::{Kind, Server, setting, wait, words};
+
+use crate::files::copy;
+
+/// What the grammar lacks: random and expiring writes, and the newer options of commands that we have.
+const MORE_PATTERNS: [&str; 10] = [
+    "SPOP {t} [ {i} ]",
+    "PEXPIRE {k} 1",
+    "SET {s} {v} (PX|PXAT) 1",
+    "GETEX {s} (EXAT|PXAT) (1|9999999999999)",
+    "EXPIRE {k} {ttl} (GT|LT)",
+    "SET {s} {i} (IFEQ|IFNE) {i} [ GET ] [ KEEPTTL ]",
+    "SET {s} {v} IFDNE 0123456789abcdef [ (EX|PXAT) {ttl} ]",
+    "BITOP (DIFF|DIFF1|ANDOR|ONE) {s} {s} +{s}",
+    "(ZUNIONSTORE|ZINTERSTORE) {z} 2 {z} {z} [ WEIGHTS {sc} {sc} ] AGGREGATE COUNT",
+    "HINCRBYFLOAT {h} {m} {f}",
+];
+
+/// One command, or a transaction of several.
+fn draw(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
+    let command = |rng: &mut Rng| {
+        let pattern = match rng.chance(15) {
+            true => *rng.pick(&MORE_PATTERNS).expect("there are patterns"),
+            false => rng.pick(PATTERNS).expect("there are patterns").1,
+        };
+        // `DEBUG DIGEST` hashes the text of a score, and newer servers print inexact ones with fewer digits.
+        let exact = |word: Vec<u8>| if word == b"0.1" || word == b"1e300" { b"2.5".to_vec() } else { word };
+        make(pattern, rng).into_iter().map(exact).collect()
+    };
+    match rng.chance(10) {
+        true => vec![words("MULTI"), command(rng), command(rng), command(rng), words("EXEC")],
+        false => vec![command(rng)],
+    }
+}
+
+/// Our server, started with a copy of the append-only file of `source`, has the same data.
+fn assert_aof_loads(source: &Server) {
+    let mut loader = Server::start(Kind::Ours, &["--appendonly", "yes"]);
+    loader.kill();
+    let folder = loader.dir().join("appendonlydir");
+    std::fs::remove_dir_all(&folder).expect("the server has created it");
+    copy(&source.dir().join("appendonlydir"), &folder);
+    loader.restart();
+    // Each of them deletes expired keys in its own time.
+    wait::until("equal digests", || loader.run("DEBUG DIGEST") == source.run("DEBUG DIGEST"));
+}
+
+#[test]
+fn generated_writes_of_newer_masters_reach_our_replica_and_load_from_the_aof() {
+    each_newer(|newer| {
+        let flags = ["--appendonly", "yes", "--appendfsync", "no", "--hz", "200"];
+        let master = Server::start(newer, &flags);
+        let replica = Server::start_replica(Kind::Ours, &master, &flags);
+        let (mut client, mut rng) = (master.client(), Rng::new(setting("HA_SEED", 1)));
+        for db in 0..16 {
+            client.ok(&format!("SELECT {db}"));
+            let commands: Vec<_> = (0..setting("HA_COMMANDS", 300)).flat_map(|_| draw(&mut rng)).collect();
+            client.pipeline(&commands);
+            for key in ["s0", "l0", "h0", "t0", "z0"] {
+                if let Frame::Bulk(payload) = client.run(&format!("DUMP {key}")) {
+                    client.call(&[&b"RESTORE"[..], format!("copy:{key}").as_bytes(), b"9999999", &payload]);
+                }
+            }
+            assert!(!replica.log().contains("CRITICAL"), "{}", replica.log());
+            settle(&[&master, &replica]);
+        }
+        assert_aof_loads(&master);
+        replica.wait_for_info("aof_rewrite_in_progress", "0");
+        assert_aof_loads(&replica);
+
+        master.ok("CONFIG SET maxmemory-policy volatile-random maxmemory 1");
+        wait::until("evictions", || master.info("evicted_keys") != "0");
+        master.ok("CONFIG SET maxmemory 0");
+        settle(&[&master, &replica]);
+        assert_eq!(master.info("sync_full"), "1");
+    });
+}
+
+/// Also what only a cluster propagates: an atomic migration, and `CLUSTER FLUSHSLOT`, which Redis does not have.
+#[test]
+fn the_aof_of_newer_cluster_nodes_loads_after_slots_have_moved() {
+    each_newer(|newer| {
+        let cluster = system::Cluster::masters(&[newer; 3], &["--appendonly", "yes", "--appendfsync", "no"]);
+        let (source, target) = (&cluster.servers[0], &cluster.servers[1]);
+        source.ok("MSET {06S}a 1 {06S}b 2");
+        let answer = match newer {
+            Kind::Valkey => {
+                source.run(&format!("CLUSTER MIGRATESLOTS SLOTSRANGE 0 10 NODE {}", cluster.id(1)))
+            }
+            _ => target.run("CLUSTER MIGRATION IMPORT 0 10"),
+        };
+        if matches!(&answer, Frame::Error(text) if text.contains("unknown subcommand")) {
+            return;
+        }
+        wait::until("the move", || (source.size(), target.size()) == (0, 2));
+        assert_aof_loads(source);
+        assert_aof_loads(target);
+        target.run("CLUSTER FLUSHSLOT 0");
+        assert_aof_loads(target);
+    });
+}
