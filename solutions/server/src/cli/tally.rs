@@ -13,6 +13,14 @@
 //! There is one list in each sixteenth of the 16384 slots, so that every master of a cluster gets some of them. With `-c` it
 //! follows redirections as a good client does (chapter 8), with `--sentinel name` it asks sentinels for the master and asks
 //! again whenever it is refused (chapter 5). Without either it writes to one server, come what may.
+//!
+//! A program that runs it, such as `cargo workbook drill`, adds `--json` and gets one line for each write and one for the
+//! account. With `HA_EXIT_WITH_PARENT=1`, the end of standard input does what Ctrl-C does.
+//!
+//! ```text
+//! {"number":7,"sent_ms":81,"done_ms":82,"outcome":"acknowledged","host":"127.0.0.1","port":7000}
+//! {"lost":[7],"unexpected":0,"misordered":0}
+//! ```
 
 mod ledger;
 mod router;
@@ -20,10 +28,12 @@ mod router;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use std::{io, thread};
 
 use core_types::{Frame, Slot};
 use node::layers::sharding::key_slot;
 
+use super::format::Style;
 use super::settings::Settings;
 use crate::clock::{instant, pause, seconds};
 use ledger::Ledger;
@@ -41,6 +51,7 @@ const PIECE: usize = 10_000;
 /// Writes and accounts. False if something is not as it was told, or if nothing can be said; the user has been told.
 pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
     let interval = seconds(settings.interval);
+    let is_json = matches!(settings.style, Style::Json { .. });
     let mut router = Router::new(settings, sentinel);
     let lists: Vec<String> = (0..LISTS).map(list).collect();
     if let Err(why) = are_free(&mut router, &lists) {
@@ -50,19 +61,26 @@ pub(super) fn run(settings: Settings, sentinel: Option<String>) -> bool {
     let mut ledger = Ledger::new(lists, instant());
     while !stop.load(Ordering::SeqCst) {
         let (list, number) = ledger.next();
+        let sent = instant();
         let outcome = router.call(&["RPUSH", &list, &number.to_string()], Some(key_slot(list.as_bytes())));
         let is_done = matches!(outcome, Outcome::Reply(_));
-        if let Some(line) = ledger.enter(outcome, instant()) {
+        let done = instant();
+        if is_json {
+            outln!("{}", ledger.json(&outcome, router.last_server(), sent, done));
+        }
+        if let Some(line) = ledger.enter(outcome, done).filter(|_| !is_json) {
             outln!("{line}");
         }
         pause(if is_done { interval } else { interval.max(REST) });
     }
-    outln!("");
-    account(&mut router, &ledger)
+    if !is_json {
+        outln!("");
+    }
+    account(&mut router, &ledger, is_json)
 }
 
 /// Reads everything back. The lists stay if something is wrong with them.
-fn account(router: &mut Router, ledger: &Ledger) -> bool {
+fn account(router: &mut Router, ledger: &Ledger, is_json: bool) -> bool {
     let mut balance = ledger.balance();
     for list in ledger.lists() {
         let mut at = 0;
@@ -80,7 +98,7 @@ fn account(router: &mut Router, ledger: &Ledger) -> bool {
             }
         }
     }
-    outln!("{}", balance.report(router.redirections()));
+    outln!("{}", if is_json { balance.json() } else { balance.report(router.redirections()) });
     if !balance.is_even() {
         return false;
     }
@@ -129,9 +147,16 @@ fn list(part: u16) -> String {
     (0..).map(|number: u32| format!("tally:{number}")).find(here).unwrap_or_default()
 }
 
-/// Becomes true by Ctrl-C. A second one ends the program.
+/// Becomes true by Ctrl-C, or when the parent closes standard input. A second Ctrl-C ends the program.
 fn until_interrupt() -> Arc<AtomicBool> {
     let stop = Arc::new(AtomicBool::new(false));
+    if crate::start::ends_with_parent() {
+        let flag = Arc::clone(&stop);
+        thread::spawn(move || {
+            let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
+            flag.store(true, Ordering::SeqCst);
+        });
+    }
     let flag = Arc::clone(&stop);
     // Without a handler Ctrl-C ends the program, without an account.
     let _ = ctrlc::set_handler(move || {

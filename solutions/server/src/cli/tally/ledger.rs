@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::{Duration, Instant};
 
+use core_types::Endpoint;
+
 use super::router::Outcome;
 
 /// What became of a number that was not acknowledged.
@@ -81,9 +83,33 @@ impl Ledger {
         line
     }
 
+    /// The line of `--json` for the write that is entered next.
+    pub(super) fn json(&self, outcome: &Outcome, server: &Endpoint, sent: Instant, done: Instant) -> String {
+        let outcome = match outcome {
+            Outcome::Reply(_) => "acknowledged",
+            Outcome::Refused(_) => "refused",
+            Outcome::Unsent(_) => "unsent",
+            Outcome::Nothing(_) => "unanswered",
+        };
+        let [sent, done] = [sent, done].map(|time| (time - self.began).as_millis());
+        let (number, Endpoint { host, port }) = (self.next, server);
+        format!(
+            r#"{{"number":{number},"sent_ms":{sent},"done_ms":{done},"outcome":"{outcome}","host":{host:?},"port":{port}}}"#
+        )
+    }
+
     /// The balance, before anything was found.
     pub(super) fn balance(&self) -> Balance<'_> {
-        Balance { ledger: self, last: BTreeMap::new(), done: 0, unanswered: 0, unexpected: 0, disorder: 0 }
+        let is_found = vec![false; self.next as usize];
+        Balance {
+            ledger: self,
+            last: BTreeMap::new(),
+            is_found,
+            done: 0,
+            unanswered: 0,
+            unexpected: 0,
+            disorder: 0,
+        }
     }
 
     fn count(&self, status: Status) -> u64 {
@@ -105,6 +131,8 @@ pub(super) struct Balance<'a> {
     ledger: &'a Ledger,
     /// The number found last, by list.
     last: BTreeMap<String, u64>,
+    /// For each number, whether it was found.
+    is_found: Vec<bool>,
     /// Acknowledged ones that were found.
     done: u64,
     /// Unanswered ones that were found.
@@ -128,6 +156,7 @@ impl Balance<'_> {
             return;
         }
         self.last.insert(list.to_owned(), number);
+        self.is_found[number as usize] = true;
         match self.ledger.exceptions.get(&number) {
             None => self.done += 1,
             Some(Status::Unanswered) => self.unanswered += 1,
@@ -138,6 +167,16 @@ impl Balance<'_> {
     /// True if the lists agree with every reply.
     pub(super) fn is_even(&self) -> bool {
         self.done == self.ledger.acknowledged() && self.unexpected + self.disorder == 0
+    }
+
+    /// The last line of `--json`.
+    pub(super) fn json(&self) -> String {
+        let is_lost =
+            |number: &u64| !self.is_found[*number as usize] && !self.ledger.exceptions.contains_key(number);
+        let lost: Vec<String> =
+            (0..self.ledger.next).filter(is_lost).map(|number| number.to_string()).collect();
+        let (lost, unexpected, misordered) = (lost.join(","), self.unexpected, self.disorder);
+        format!(r#"{{"lost":[{lost}],"unexpected":{unexpected},"misordered":{misordered}}}"#)
     }
 
     pub(super) fn report(&self, redirections: u64) -> String {
@@ -204,6 +243,14 @@ mod tests {
         assert_eq!(balance(&ledger, &["0", "0"], &["1", "5"]), (false, lost(0)), "twice");
         assert_eq!(balance(&ledger, &["0"], &["5", "1"]), (false, lost(1)), "disorder");
         assert_eq!(balance(&ledger, &["0", "x"], &["1", "5", "7"]), (false, lost(0)), "never written");
+    }
+
+    #[test]
+    fn json_lists_only_acknowledged_writes_as_lost() {
+        let ledger = ledger(&["ok", "ok", "refused", "nothing", "ok"]);
+        let mut balance = ledger.balance();
+        balance.found("b", b"1");
+        assert_eq!(balance.json(), r#"{"lost":[0,4],"unexpected":0,"misordered":0}"#);
     }
 
     #[test]

@@ -52,6 +52,9 @@ pub(super) struct Router {
     here: Endpoint,
     clients: BTreeMap<Endpoint, Client>,
     redirections: u64,
+    /// How often a cluster has made it wait. Each time another node is asked first for the slots: a node that is cut off
+    /// would give its outdated table for ever.
+    waits: usize,
 }
 
 impl Router {
@@ -62,12 +65,17 @@ impl Router {
             None if settings.cluster_mode => Discovery::Cluster(Cache::new([here.clone()])),
             None => Discovery::Nobody,
         };
-        Router { settings, discovery, here, clients: BTreeMap::new(), redirections: 0 }
+        Router { settings, discovery, here, clients: BTreeMap::new(), redirections: 0, waits: 0 }
     }
 
     /// How often it was sent elsewhere.
     pub(super) fn redirections(&self) -> u64 {
         self.redirections
+    }
+
+    /// Where the last command went.
+    pub(super) fn last_server(&self) -> &Endpoint {
+        &self.here
     }
 
     /// Sends a command to where it belongs, once: a command that may have been carried out is never sent again.
@@ -100,6 +108,7 @@ impl Router {
         self.refresh(cache);
         let Some(mut request) = cache.send(slot) else { return Outcome::Unsent("no node is known".into()) };
         loop {
+            self.here.clone_from(&request.to);
             let outcome = self.exchange(&request.to, command, request.asking);
             let answer = match &outcome {
                 Outcome::Reply(Frame::Error(why)) => read_error(why, &request.to),
@@ -115,6 +124,7 @@ impl Router {
                 (Next::Send, _) => {}
                 (Next::Wait, _) => {
                     pause(REST);
+                    self.waits += 1;
                     self.refresh(cache);
                 }
                 (_, Outcome::Reply(Frame::Error(why))) => return Outcome::Refused(why),
@@ -128,7 +138,8 @@ impl Router {
         if !cache.stale {
             return;
         }
-        let places: Vec<Endpoint> = cache.places.clone();
+        let mut places: Vec<Endpoint> = cache.places.clone();
+        places.rotate_left(self.waits % cache.places.len().max(1));
         for place in places {
             let Outcome::Reply(table) = self.exchange(&place, &["CLUSTER", "SLOTS"], false) else { continue };
             if let Some(topology) = Topology::from_slots(&table, &place)
