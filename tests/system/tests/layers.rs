@@ -7,6 +7,7 @@
 //! `HA_HALF_SOLVED` names a copy of this repository in which exercises 5.1 and 5.2 are written, and `HA_WORKBOOK` the
 //! program behind `cargo workbook`.
 
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -63,9 +64,24 @@ fn the_reference_stands_in_and_the_log_tells_which_decisions_were_the_learners()
         "voted by your code (5.1)",
         "votes counted by your code (5.2)",
         "stopped sentinel-1",
+        "lab 5  yours: 5.1, 5.2;  reference: 5.3 to 5.8",
+        "Recovered.",
     ] {
         assert!(drill.contains(part), "no \"{part}\" in\n{drill}");
     }
+    if cfg!(unix) {
+        ["-INT", "-KILL"].into_iter().for_each(|signal| a_drill_leaves_no_node_after(signal, &bench));
+    }
+}
+
+fn a_drill_leaves_no_node_after(signal: &str, bench: &Bench<'_>) {
+    let mut drill = bounded::spawn(Command::new(bench.workbook).args(["drill", "5"]).current_dir(bench.tree));
+    let listening = || (7000..7006).filter(|port| TcpStream::connect(("127.0.0.1", *port)).is_ok()).count();
+    wait::until("the drill's nodes", || listening() == 6);
+    bounded::signal(drill.id(), signal);
+    assert!(!bounded::status_of(&mut drill).success());
+    let plan = bench.tree.join("target/cluster/shape.toml");
+    wait::until("the end of all nodes", || listening() == 0 && !plan.exists());
 }
 
 /// The path in this variable. Without it the test that needs it is skipped, and says so.

@@ -142,18 +142,8 @@ enum Task {
     /// cluster
     #[command(subcommand)]
     Cluster(nodes::cluster::Task),
-    /// Run your code of a lab in real nodes, crash something, and see which decisions were yours
-    Drill {
-        /// The lab
-        #[arg(value_parser = name::lab)]
-        lab: u32,
-        /// Leave the nodes running
-        #[arg(long)]
-        keep: bool,
-        /// The port of the first node (7000 if you don't say); the others listen on the ports after it
-        #[arg(long, value_parser = nodes::first_port)]
-        port: Option<u16>,
-    },
+    /// Run your code of a lab, or of all labs, in real nodes: break something under load, and see whether they recover
+    Drill(nodes::drill::Options),
     /// Start real nodes that break one promise of a chapter, and find out which
     Riddle(nodes::riddle::Options),
     /// Build everything that a class will run: the book, the nodes, the drills and the tests of these labs
@@ -249,7 +239,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
         Some(Task::Update { check }) => update::update(repo, check).map(done),
         Some(Task::New { folder }) => update::new(&folder).map(done),
         Some(Task::Start(options)) => nodes::start::start(repo, &options).map(done),
-        Some(Task::Drill { lab, keep, port }) => nodes::drill::drill(repo, lab, keep, port).map(done),
+        Some(Task::Drill(options)) => nodes::drill::run(repo, &options),
         Some(Task::Riddle(options)) => nodes::riddle::run(repo, &options),
         Some(Task::Cluster(task)) => nodes::cluster::run(repo, &task).map(done),
         Some(Task::Prepare { labs }) => nodes::prepare::prepare(repo, &labs).map(done),

@@ -1,5 +1,5 @@
-//! `cluster up --without` and `riddle` with real processes, as a user types them. These tests build nodes, so they run
-//! only when asked: `cargo test -p workbook --test without -- --ignored NAME`.
+//! `cluster up --without`, `riddle` and `drill` with real processes, as a user types them. These tests build nodes, so
+//! they run only when asked: `cargo test -p workbook --test without -- --ignored NAME`.
 #![cfg(unix)]
 
 use std::net::TcpListener;
@@ -8,6 +8,7 @@ use std::process::Command;
 use std::{env, fs, thread};
 
 use lessons::terminal::{self, Experiment};
+use regions::{files, region};
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -25,11 +26,11 @@ impl Terminal {
     fn new() -> Terminal {
         let bind = |port: u16| TcpListener::bind(("127.0.0.1", port)).ok();
         let reserve = |first: u16| {
-            let reservation = bind(first + 6)?;
-            let mut ports = (first..first + 6).flat_map(|port| [port, port + 10_000]);
+            let reservation = bind(first + 7)?;
+            let mut ports = (first..first + 7).flat_map(|port| [port, port + 10_000]);
             ports.all(|port| bind(port).is_some()).then_some((first, reservation))
         };
-        let (port, _reservation) = (14_000..15_000).step_by(7).find_map(reserve).expect("free ports");
+        let (port, _reservation) = (14_000..15_000).step_by(8).find_map(reserve).expect("free ports");
         Terminal { folder: tempfile::tempdir().expect("a temporary folder"), port, _reservation }
     }
 
@@ -137,4 +138,58 @@ fn play(chapter: u32, experiment: &Experiment, missing: &str) {
     let shown = [&experiment.with, &experiment.without].map(|outcome| last.contains(&outcome.prints));
     let is_away = missing == experiment.promise;
     assert!(shown == [!is_away, is_away], "{chapter}: {} without {missing}: {said:?}", experiment.promise);
+}
+
+/// `drill all` with four sets of answers. `HA_SCRATCH_TREE` names a copy of this repository, whose labs are overwritten.
+#[test]
+#[ignore = "builds the nodes four times, and waits for real failovers"]
+fn capstone_passes_with_right_answers_and_names_a_wrong_one() {
+    let tree = PathBuf::from(env::var_os("HA_SCRATCH_TREE").expect("HA_SCRATCH_TREE names a copy"));
+    let drill = |expected: &[&str]| {
+        let terminal = Terminal::new();
+        let drill = format!("cargo workbook drill all --port {}", terminal.port);
+        let said = terminal.run(&format!("cd \"$HA_SCRATCH_TREE\" && {drill}; echo exit $?"));
+        println!("{said}");
+        for part in expected {
+            assert!(said.contains(part), "no {part:?} above");
+        }
+        terminal.expect("cargo workbook cluster down", "No node");
+    };
+    write_answers(&tree, |_| true);
+    let votes = tree.join("labs/lab-9-election/src/votes.rs");
+    let right = files::read(&votes).expect("lab 9");
+    let wrong = right.replace("request.epoch < voter", "request.epoch <= voter");
+    assert_ne!(right, wrong);
+    files::write(&votes, &wrong).expect("lab 9");
+    drill(&["No replica has replaced the master", "Exercise 9.3 ", "exit 1"]);
+    write_answers(&tree, |_| true);
+    drill(&["Your code decided", "Recovered.", "exit 0"]);
+    write_answers(&tree, |exercise| exercise.contains_key("core"));
+    drill(&["Your code decided", "reference: ", "Recovered.", "exit 0"]);
+    write_answers(&tree, |_| false);
+    drill(&["You have written nothing yet", "Recovered.", "exit 0"]);
+}
+
+/// Writes this repository's labs into `tree`, with the reference answers to the chosen exercises.
+fn write_answers(tree: &Path, is_chosen: fn(&toml::Table) -> bool) {
+    assert_ne!(tree.canonicalize().ok(), root().canonicalize().ok(), "these labs are somebody's work");
+    let read = |path: PathBuf| {
+        let text = files::read(&path).ok()?;
+        Some((region::parse(&path, &text).expect("regions"), text))
+    };
+    for lab in files::sorted_entries(&root().join("labs")).expect("labs") {
+        let name = lab.file_name().expect("a name").to_string_lossy();
+        let Some(topic) = name.splitn(3, '-').nth(2) else { continue };
+        let solution = root().join("solutions").join(topic);
+        for file in files::rust_files(&lab.join("src")).expect("sources") {
+            let (regions, starter) = read(lab.join("src").join(&file)).expect("a starter");
+            let (answers, reference) = read(solution.join("src").join(&file)).unwrap_or_default();
+            let text = region::replace(&starter, &regions, |region| {
+                let exercise = files::read(&solution.join(format!("exercises/{}.toml", region.id))).ok()?;
+                let answer = answers.iter().find(|answer| answer.name() == region.name())?;
+                is_chosen(&exercise.parse().expect("TOML")).then(|| answer.body(&reference).join("\n"))
+            });
+            files::write(&tree.join("labs").join(&*name).join("src").join(file), &text).expect("a copy");
+        }
+    }
 }

@@ -8,13 +8,13 @@ use clap::{Args, Subcommand};
 use terminal::say;
 
 use super::picture::{Facts, Picture};
-use super::programs::{self, Programs};
+use super::programs::Programs;
 use super::shape::{Node, Plan, Shape, UpOptions};
 use super::talk::Listener;
 use super::without::Without;
 use super::{
-    command, credit, drawing, log_path, members, nodes_folder, partition, ports, process, sentinels, status,
-    talk, wait_until, wait_until_ready, watch,
+    command, credit, drawing, end_of_input, log_path, members, nodes_folder, partition, ports, process,
+    sentinels, status, talk, wait_until, wait_until_ready, watch,
 };
 use crate::repo::{self, Repo};
 
@@ -31,6 +31,7 @@ pub(crate) enum Task {
     ///                   └─ replica-2
     ///   chain    master ── replica-1 ── replica-2 ── replica-3 ── replica-4
     ///   sentinel master ── replica-1, replica-2, watched by sentinel-1, sentinel-2, sentinel-3
+    ///   sentinel-tree  the same, and replica-3 follows replica-1
     ///   cluster  node-0 … node-5: three masters that share the slots, and a replica of each
     ///
     /// Without an option, `up` starts the nodes of the current shape that are down, or a pair if there is no shape yet.
@@ -38,13 +39,18 @@ pub(crate) enum Task {
     ///
     /// `--mine 7,9` runs your code of labs 7 and 9 in all nodes that are not real Redis, and `--mine 7,9 --nodes 1,3`
     /// only in these two. The reference stands in for what you have not written. The logs say which decisions were yours.
+    /// `--mine` alone means all labs in which you have written something. Without `--shape`, the highest lab chooses it.
     ///
     /// `--without "a majority of all"` starts the nodes of that promise's chapter, with a known wrong answer that
     /// breaks it. A name that does not exist gets you a list.
     #[command(verbatim_doc_comment)]
     Up(UpOptions),
     /// Stop the nodes that `up` has started
-    Down,
+    Down {
+        /// Wait until standard input ends: a drill cleans up in this way if it is killed
+        #[arg(long, hide = true)]
+        after_input: bool,
+    },
     /// Show the nodes, which of them follow which, and how far each replica lags
     ///
     /// For a cluster: roles, slots, epochs, links, lag, and how each node sees the others.
@@ -96,13 +102,15 @@ pub(crate) struct WatchOption {
 pub(crate) fn run(repo: &Repo, task: &Task) -> Result<(), String> {
     match task {
         Task::Up(options) => up(repo, options),
-        Task::Down => match down(repo) {
-            0 => {
-                say!("  No node that `cargo workbook cluster up` has started is running.");
-                Ok(())
+        Task::Down { after_input } => {
+            if *after_input {
+                end_of_input();
             }
-            _ => Ok(()),
-        },
+            if down(repo) == 0 {
+                say!("  No node that `cargo workbook cluster up` has started is running.");
+            }
+            Ok(())
+        }
         Task::Status { then: WatchOption { watch: true } } => watch(repo),
         Task::Status { .. } => {
             show(repo, &plan(repo));
@@ -162,16 +170,14 @@ pub(super) fn plan(repo: &Repo) -> Plan {
 }
 
 pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<(), String> {
-    let options = &options.resolved(repo)?;
+    let options = &options.resolved(repo, None)?;
     let remembered = Plan::load(repo);
-    let runs = |plan: &Plan| plan.nodes().iter().any(|node| running(repo, node).is_some());
     let plan = match remembered.clone() {
-        Some(plan) if runs(&plan) => Plan::beside(options, plan)?,
+        Some(plan) if is_running(repo, &plan) => Plan::beside(options, plan)?,
         // All its nodes have crashed: they can be started again, or others instead.
         Some(plan) => Plan::beside(options, plan).or_else(|_| Plan::of(options))?,
         None => Plan::of(options)?,
     };
-    programs::require_layers(repo, &plan.mine)?;
     let is_new = remembered.as_ref() != Some(&plan);
     if is_new {
         forget_logs(repo, &plan.nodes());
@@ -179,6 +185,11 @@ pub(super) fn up(repo: &Repo, options: &UpOptions) -> Result<(), String> {
     start_missing(repo, &plan)?;
     show(repo, &plan);
     if is_new { suggest(repo, &plan) } else { Ok(()) }
+}
+
+/// Whether any node of the plan runs.
+pub(super) fn is_running(repo: &Repo, plan: &Plan) -> bool {
+    plan.nodes().iter().any(|node| running(repo, node).is_some())
 }
 
 /// Says how to see that a promise is away.
@@ -209,7 +220,7 @@ pub(super) fn forget_state(repo: &Repo, node: &Node) {
 }
 
 /// Starts the nodes of the plan that do not run.
-pub(super) fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
+fn start_missing(repo: &Repo, plan: &Plan) -> Result<(), String> {
     let nodes = plan.nodes();
     let missing: Vec<&Node> = nodes.iter().filter(|node| running(repo, node).is_none()).collect();
     ports::require_free(&missing, missing.len() < nodes.len())?;
@@ -236,11 +247,13 @@ pub(super) fn bring_together(repo: &Repo, programs: &Programs, nodes: &[Node]) -
         members::make_cluster(repo, programs, nodes)?;
     }
     let (watchers, data) = watchers_and_data(nodes);
-    sentinels::wait_until_met(&watchers, data.len().saturating_sub(1));
+    // Sentinels know only the master's own replicas.
+    let replicas = data.iter().filter(|node| node.replica_of == Some(nodes[0].port)).count();
+    sentinels::wait_until_met(&watchers, replicas);
     Ok(())
 }
 
-fn start(repo: &Repo, program: &Path, node: &Node) -> Result<(), String> {
+pub(super) fn start(repo: &Repo, program: &Path, node: &Node) -> Result<(), String> {
     let mut child = command(repo, program, node)?
         .stdin(Stdio::null())
         .spawn()
@@ -292,13 +305,19 @@ fn gone(pid: u32, pauses: u32) -> bool {
     wait_until(pauses, || !process::is_ours(pid))
 }
 
-pub(super) fn kill(repo: &Repo, node: &Node) -> Result<(), String> {
+/// Kills a node, and returns the ID of its process.
+pub(super) fn crash(repo: &Repo, node: &Node) -> Result<u32, String> {
     let pid = running(repo, node).ok_or_else(|| {
         format!("{} does not run, or was not started by `cargo workbook cluster up`", node.name)
     })?;
     process::kill(pid)?;
     gone(pid, 40);
     let _ = fs::remove_file(pid_path(repo, &node.name));
+    Ok(pid)
+}
+
+fn kill(repo: &Repo, node: &Node) -> Result<(), String> {
+    let pid = crash(repo, node)?;
     say!("  {} (process {pid}) has crashed. Start it again: cargo workbook cluster up", node.name);
     if let Listener::Web(found) = talk::listener(node.port) {
         say!("  Until then {} answers on port {}.", found.name(), node.port);
@@ -374,7 +393,7 @@ fn pid_path(repo: &Repo, name: &str) -> PathBuf {
 }
 
 /// The process that `up` has started for this node, if it still runs.
-fn running(repo: &Repo, node: &Node) -> Option<u32> {
+pub(super) fn running(repo: &Repo, node: &Node) -> Option<u32> {
     let pid = fs::read_to_string(pid_path(repo, &node.name)).ok()?.trim().parse().ok()?;
     process::is_ours(pid).then_some(pid)
 }

@@ -1,10 +1,15 @@
-//! Which of the learner's exercises have run in which node. The nodes report it in `INFO exercises`.
+//! Which of the learner's exercises have run in which node. The nodes report it in `INFO exercises` and in their logs.
+
+use std::collections::BTreeSet;
+use std::fs;
 
 use colored::Colorize;
 
 use super::picture::Picture;
 use super::shape::Node;
-use super::{mine, talk};
+use super::{log_path, mine, talk};
+use crate::exercises;
+use crate::repo::Repo;
 
 /// A line for each node in which code of the learner's has run, and how often each exercise did.
 pub(super) fn probe(nodes: &[Node]) -> Picture {
@@ -29,6 +34,44 @@ pub(super) fn probe(nodes: &[Node]) -> Picture {
         picture.notes.splice(0..0, [String::new(), "Your code has run in:".to_string()]);
     }
     picture
+}
+
+/// The learner's exercises that have run in a node since it started.
+pub(super) fn ran(node: &Node) -> impl Iterator<Item = (u32, u32)> + use<> {
+    parse(&talk::ask(node.port, "INFO exercises").unwrap_or_default()).into_iter().map(|(id, _)| id)
+}
+
+/// A line in which a log gives the learner credit. The earliest is the smallest.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Credit {
+    when: String,
+    pub(super) node: String,
+    pub(super) message: String,
+}
+
+impl Credit {
+    /// `8466:X 23 Dec 2026 00:50:31.149 # +sdown …, judged by your code (4.5)`
+    pub(super) fn parse(node: &str, line: &str) -> Option<Credit> {
+        let (head, message) = line.split_once(['#', '*'])?;
+        let (_, when) = head.split_once(' ')?;
+        let [when, node, message] = [when, node, message].map(|text| text.trim().to_owned());
+        message.contains("by your code").then_some(Credit { when, node, message })
+    }
+
+    /// The exercises whose decision the line reports. That an exercise has run for the first time is no decision.
+    pub(super) fn deciders(&self) -> impl Iterator<Item = (u32, u32)> {
+        let credits = self.message.split("by your code (").skip(1).filter_map(|rest| rest.split_once(')'));
+        credits.filter(|(_, rest)| *rest != ", for the first time").map(|(id, _)| exercises::number(id))
+    }
+}
+
+/// All credits in the logs of these nodes.
+pub(super) fn logged(repo: &Repo, nodes: &[Node]) -> BTreeSet<Credit> {
+    let of = |node: &Node| {
+        let log = fs::read_to_string(log_path(repo, node)).unwrap_or_default();
+        log.lines().filter_map(|line| Credit::parse(&node.name, line)).collect::<Vec<_>>()
+    };
+    nodes.iter().flat_map(of).collect()
 }
 
 /// `exercise_5.1:2` is `((5, 1), 2)`.

@@ -1,173 +1,170 @@
-//! `cargo workbook drill N`: runs the learner's code in real nodes, breaks something, and tells what happens.
+//! `cargo workbook drill`: runs the learner's code in real nodes under a client's writes, breaks something, and judges
+//! what follows.
+//!
+//! A drill has one or two [stages](script), each with its own nodes and a list of incidents. After each incident the
+//! [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes succeed, and every replica has
+//! them. At the end the client reads its writes back, and the [record] decides whether the promises allow what is lost.
+//!
+//! No verdict depends on how fast the nodes are, except that each wait has a generous limit.
 
-use std::collections::BTreeSet;
-use std::fs;
-use std::time::Duration;
+mod client;
+mod driver;
+mod health;
+mod record;
+mod report;
+mod script;
 
+use std::env;
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use clap::Args;
+use formats::report::{Score, State};
 use terminal::say;
 
-use super::cluster;
-use super::picture::{Facts, Picture};
-use super::shape::{Shape, UpOptions};
-use super::{nodes_folder, pause, talk, watch};
+use super::mine::{self, Author};
+use super::programs::Programs;
+use super::shape::{Node, Plan, first_port};
+use super::{cluster, nodes_folder, ports};
 use crate::repo::Repo;
+use crate::{exercises, name, scoring};
+use record::Record;
+use script::Stage;
 
-/// How long to look at most; and how long nothing may change before it is over.
-const LONGEST: Duration = Duration::from_secs(45);
-const QUIET: Duration = Duration::from_secs(6);
+/// Set by Ctrl-C, and by the signals that ask a program to end.
+static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
-/// What happens in the drill of a lab.
-struct Drill {
-    /// Printed before it happens.
-    announcement: &'static str,
-    incident: Incident,
+fn is_interrupted() -> bool {
+    INTERRUPTED.load(Ordering::SeqCst)
 }
 
-enum Incident {
-    /// This node crashes.
-    Crash(&'static str),
-    /// This node crashes, and is started again.
-    Restart(&'static str),
-    /// The connections between the master and its replicas break.
-    Disconnect,
+/// The options of `drill`.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct Options {
+    /// The lab, or `all`: everything that you have written, first with sentinels and then in a cluster
+    #[arg(value_name = "LAB", value_parser = scope)]
+    scope: Scope,
+    /// Leave the nodes running
+    #[arg(long)]
+    keep: bool,
+    /// The port of the first node (7000 if you don't say); the others listen on the ports after it
+    #[arg(long, value_parser = first_port)]
+    port: Option<u16>,
 }
 
-fn of(lab: u32) -> Option<Drill> {
-    let (announcement, incident) = match lab {
-        0 => (
-            "The replica crashes and starts again. All bytes between the two nodes pass through your code.",
-            Incident::Restart("replica"),
-        ),
-        1 => (
-            "The replica crashes and starts again. It has to do the handshake, load a snapshot, and follow the stream.",
-            Incident::Restart("replica"),
-        ),
-        2 => (
-            "The connection between master and replica breaks. Can the replica continue where it was?",
-            Incident::Disconnect,
-        ),
-        3 => (
-            "The replica in the middle of the tree crashes and starts again. Two others depend on it.",
-            Incident::Restart("replica-1"),
-        ),
-        4 | 5 => (
-            "The master crashes. Three sentinels have to notice, agree, and promote a replica.",
-            Incident::Crash("master"),
-        ),
-        6..=9 => (
-            "A master of the cluster crashes. The others have to notice, and its replica has to win an election.",
-            Incident::Crash("node-0"),
-        ),
-        _ => return None,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Scope {
+    Lab(u32),
+    All,
+}
+
+fn scope(text: &str) -> Result<Scope, String> {
+    if text.eq_ignore_ascii_case("all") {
+        return Ok(Scope::All);
+    }
+    name::lab(text).map(Scope::Lab).map_err(|_| "name a lab, such as 5 or lab-5, or type all".to_string())
+}
+
+/// Runs a drill, and prints its report. False: the nodes did not recover, or broke a promise.
+pub(crate) fn run(repo: &Repo, options: &Options) -> Result<bool, String> {
+    let port = options.port.unwrap_or(Plan::default().port);
+    let stages = match options.scope {
+        Scope::Lab(lab) => vec![script::of_lab(lab, port)?],
+        Scope::All => script::capstone(&mine::begun(repo)?, port),
     };
-    Some(Drill { announcement, incident })
+    let mut authors = Vec::new();
+    for lab in repo.labs.iter().filter(|lab| lab.layer) {
+        if [Scope::All, Scope::Lab(lab.id)].contains(&options.scope) {
+            authors.extend(mine::authors(repo, lab)?);
+        }
+    }
+    let programs = prepare(repo, &stages)?;
+    ctrlc::set_handler(|| INTERRUPTED.store(true, Ordering::SeqCst))
+        .map_err(|error| format!("cannot listen for Ctrl-C: {error}"))?;
+    let mut janitor = start_janitor(repo)?;
+    let records = play(repo, &programs, &stages, options);
+    let _ = janitor.kill();
+    let _ = janitor.wait();
+    if is_interrupted() {
+        say!("\n  Interrupted. The nodes are stopped.\n");
+        return Ok(false);
+    }
+    say!("{}", report::render(&records, &authors));
+    let Some(failed) = records.iter().find(|record| !record.passes()) else { return Ok(true) };
+    let written = authors.iter().filter(|(_, author)| *author != Author::Reference);
+    let written: Vec<&str> = written.map(|(exercise, _)| exercise.id.as_str()).collect();
+    say!("{}", report::suspects(&failing_exercises(repo, failed, &written)?, failed));
+    say!("  Logs: {}\n", nodes_folder(repo).display());
+    Ok(false)
 }
 
-/// Starts nodes with what is written in the lab, breaks something, and tells what follows.
-pub(crate) fn drill(repo: &Repo, lab: u32, keep: bool, port: Option<u16>) -> Result<(), String> {
-    let drill = of(lab).ok_or_else(|| {
-        let about = if lab == 10 { "its answers are drills themselves" } else { "there is no such lab" };
-        format!("lab {lab} has no code that a node runs: {about}")
-    })?;
-    let before = credits(repo);
-    cluster::up(repo, &UpOptions::for_drill(lab, port))?;
-    let result = play(repo, &drill, &before);
-    if !keep {
+/// Checks the ports, and builds the programs of all stages. Nodes that the same drill has kept are stopped.
+fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs, String> {
+    if let Some(running) = Plan::load(repo).filter(|plan| cluster::is_running(repo, plan)) {
+        let healed = Plan { partition: Vec::new(), ..running };
+        if stages.iter().all(|stage| stage.plan != healed) {
+            return Err(format!(
+                "{} is running. Stop it first: cargo workbook cluster down",
+                healed.describe()
+            ));
+        }
         cluster::down(repo);
+    }
+    let nodes: Vec<Node> = stages.iter().flat_map(|stage| stage.plan.nodes()).collect();
+    let nodes: Vec<&Node> = nodes.iter().collect();
+    ports::require_free(&nodes, false)?;
+    Programs::make(repo, &nodes)
+}
+
+/// Starts a process that stops the nodes when this one ends, even by `kill -9` or because its output was closed.
+fn start_janitor(repo: &Repo) -> Result<Child, String> {
+    let mut command = Command::new(env::current_exe().unwrap_or_default());
+    command.args(["cluster", "down", "--after-input"]).current_dir(&repo.root);
+    command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+    // Out of reach of the terminal's signals.
+    #[cfg(unix)]
+    std::os::unix::process::CommandExt::process_group(&mut command, 0);
+    command.spawn().map_err(|error| format!("cannot start the process that cleans up: {error}"))
+}
+
+/// Plays the stages in order. `--keep` keeps the nodes of the last one, or of the first one that fails.
+fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -> Vec<Record> {
+    let mut records = Vec::new();
+    for (number, stage) in (1..).zip(stages) {
+        let record = driver::play(repo, programs, stage, options.scope == Scope::All);
+        let is_kept = options.keep && (number == stages.len() || !record.passes()) && !is_interrupted();
+        records.push(record);
         println!();
-    }
-    result
-}
-
-fn play(repo: &Repo, drill: &Drill, before: &BTreeSet<Credit>) -> Result<(), String> {
-    let plan = cluster::plan(repo);
-    let nodes = plan.nodes();
-    let picture = || cluster::picture(repo, &plan);
-    let mut facts = picture().facts;
-    say!("  {}\n", drill.announcement);
-    match drill.incident {
-        Incident::Crash(name) => cluster::kill(repo, &plan.find(name)?)?,
-        Incident::Restart(name) => {
-            cluster::kill(repo, &plan.find(name)?)?;
-            print_changes(&mut facts, &picture());
-            cluster::start_missing(repo, &plan)?;
+        if is_kept {
+            say!("  The nodes keep running. Stop them: cargo workbook cluster down");
+            break;
         }
-        Incident::Disconnect => drop(talk::ask(nodes[0].port, "CLIENT KILL TYPE replica")?),
-    }
-    let (mut looked, mut quiet) = (Duration::ZERO, Duration::ZERO);
-    while looked < LONGEST && quiet < QUIET {
-        pause();
-        looked += super::PAUSE;
-        quiet = if print_changes(&mut facts, &picture()) { Duration::ZERO } else { quiet + super::PAUSE };
-    }
-    say!("\n  How it ends:\n");
-    cluster::state(repo, &plan).print();
-    if plan.shape == Shape::Cluster {
-        // Where a key belongs is decided only when a client asks for one.
-        for (node, key) in nodes.iter().zip(["lamp", "table", "chair", "{shop}:stock", "bed", "shelf"]) {
-            let _ = talk::ask(node.port, &format!("GET {key}"));
-        }
-        pause();
-    }
-    credit(repo, before);
-    println!();
-    Ok(())
-}
-
-/// Tells which decisions were the learner's since then, in their order.
-fn credit(repo: &Repo, before: &BTreeSet<Credit>) {
-    // The same words of several nodes, or of one that was started again, are one line.
-    let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
-    let all = credits(repo);
-    for Credit { node, message, .. } in all.difference(before) {
-        match decisions.iter_mut().find(|(other, _)| other == message) {
-            Some((_, nodes)) => drop(nodes.insert(node)),
-            None => decisions.push((message, BTreeSet::from([&**node]))),
+        cluster::down(repo);
+        if is_interrupted() {
+            break;
         }
     }
-    say!("\n  Decided by your code, as the nodes' logs say:\n");
-    if decisions.is_empty() {
-        say!("      nothing: the reference stood in for what is not written yet");
+    records
+}
+
+/// Runs the tests of the written exercises that take part in a stage, and returns those that fail. It begins with the
+/// highest lab, and stops at the first with a failing exercise that is known to have run in the nodes.
+fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>, String> {
+    let mut failing = Vec::new();
+    for lab in repo.labs.iter().rev().filter(|lab| record.shape.runs(lab.id)) {
+        let of_lab = written.iter().filter(|id| exercises::number(id).0 == lab.id);
+        let ids: Vec<String> = of_lab.map(|id| id.to_string()).collect();
+        if ids.is_empty() || is_interrupted() {
+            continue;
+        }
+        say!("  Running the tests of lab {} …", lab.id);
+        let scores = scoring::run_suite(repo, &lab.package(), &ids, false)?;
+        let scores = scores.ok_or_else(|| format!("`cargo test -p {}` gives no score", lab.package()))?;
+        failing.extend(scores.exercises.into_iter().filter(|score| score.state == State::Failed));
+        if failing.iter().any(|score| record.has_run(&score.id)) {
+            break;
+        }
     }
-    for (message, nodes) in decisions {
-        say!("      {}: {message}", Vec::from_iter(nodes).join(", "));
-    }
-}
-
-/// Prints what has changed; true if anything has.
-fn print_changes(facts: &mut Facts, now: &Picture) -> bool {
-    // How often an exercise has run changes all the time.
-    let news = watch::changes(facts, &now.facts);
-    news.iter().for_each(|change| say!("      {change}"));
-    facts.clone_from(&now.facts);
-    !news.is_empty()
-}
-
-/// A line in which a log gives the learner credit. The earliest is the smallest.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Credit {
-    when: String,
-    node: String,
-    message: String,
-}
-
-impl Credit {
-    /// `8466:X 23 Dec 2026 00:50:31.149 # +sdown …, judged by your code (4.5)`
-    fn parse(node: &str, line: &str) -> Option<Credit> {
-        let (head, message) = line.split_once(['#', '*'])?;
-        let (_, when) = head.split_once(' ')?;
-        let [when, node, message] = [when, node, message].map(|text| text.trim().to_owned());
-        message.contains("by your code").then_some(Credit { when, node, message })
-    }
-}
-
-fn credits(repo: &Repo) -> BTreeSet<Credit> {
-    let files = fs::read_dir(nodes_folder(repo)).into_iter().flatten().flatten().map(|entry| entry.path());
-    let logs = files.filter(|path| path.extension().is_some_and(|extension| extension == "log"));
-    let lines = logs.flat_map(|path| {
-        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let log = fs::read_to_string(&path).unwrap_or_default();
-        log.lines().filter_map(|line| Credit::parse(&name, line)).collect::<Vec<_>>()
-    });
-    lines.collect()
+    failing.sort_by_key(|score| !record.has_run(&score.id));
+    Ok(failing)
 }

@@ -53,6 +53,45 @@ pub(super) fn copy(repo: &Repo, lab: &Lab, wanted: &[String]) -> Result<Vec<Stri
     Ok(lines)
 }
 
+/// The exercises of a lab, and who has written their bodies.
+pub(super) fn authors(repo: &Repo, lab: &Lab) -> Result<Vec<(Exercise, Author)>, String> {
+    let own = bodies(&learners(repo, lab)?);
+    let author = |id: &str| {
+        let bodies = own.iter().filter(|(name, _)| name.split(' ').next() == Some(id));
+        let unwritten: Vec<bool> = bodies.map(|(_, body)| is_unwritten(body, id)).collect();
+        // Code whose markers are lost is built as it stands, so it is the learner's.
+        match (unwritten.contains(&true), unwritten.contains(&false)) {
+            (false, _) => Author::Learner,
+            (true, true) => Author::Both,
+            (true, false) => Author::Reference,
+        }
+    };
+    let with_author = |exercise: Exercise| {
+        let author = author(&exercise.id);
+        (exercise, author)
+    };
+    Ok(exercises::load(repo, lab)?.into_iter().map(with_author).collect())
+}
+
+/// Whose bodies a node runs for an exercise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Author {
+    Learner,
+    Both,
+    Reference,
+}
+
+/// The labs that a node can run, and in which the learner has written something.
+pub(super) fn begun(repo: &Repo) -> Result<Vec<u32>, String> {
+    let mut labs = Vec::new();
+    for lab in repo.labs.iter().filter(|lab| lab.layer) {
+        if authors(repo, lab)?.iter().any(|(_, author)| *author != Author::Reference) {
+            labs.push(lab.id);
+        }
+    }
+    Ok(labs)
+}
+
 /// Writes the reference in the place of a lab's copy: whatever the learner has in that lab, it is not wanted now.
 pub(super) fn copy_reference(repo: &Repo, lab: &Lab) -> Result<(), String> {
     let solution = repo.path(&lab.solution);
@@ -283,6 +322,22 @@ pub fn three() -> u8 {
             assert_eq!(Sandbox::new(bodies).copy(), Ok(vec![expected.to_string()]));
         }
         assert_eq!(listed(&[(5, 1), (5, 3), (5, 4), (5, 5), (5, 7), (5, 8)]), "5.1, 5.3 to 5.5, 5.7, 5.8");
+    }
+
+    #[test]
+    fn a_lab_is_begun_with_its_first_body() {
+        let [one, two] = ["    todo!(\"lab 5.1: T\")", "    todo!(\"lab 5.2: T\")"];
+        for (bodies, expected, labs) in [
+            ([one, two, two], [Author::Reference, Author::Reference], vec![]),
+            ([one, "2", two], [Author::Reference, Author::Both], vec![5]),
+            (["1", two, two], [Author::Learner, Author::Reference], vec![5]),
+        ] {
+            let mut sandbox = Sandbox::new(bodies);
+            sandbox.repo.labs[0].layer = true;
+            let found = authors(&sandbox.repo, &sandbox.repo.labs[0]).expect("a lab");
+            assert_eq!(Vec::from_iter(found.into_iter().map(|(_, author)| author)), expected);
+            assert_eq!(begun(&sandbox.repo), Ok(labs));
+        }
     }
 
     #[test]

@@ -23,15 +23,17 @@ mod watch;
 pub(crate) mod without;
 
 use std::fs::{self, File};
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::time::{Duration, Instant};
 
 use shape::Node;
-pub(crate) use shape::first_port;
 
 use crate::repo::Repo;
+
+/// Set to end a node, a client or this program when standard input ends.
+const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 
 /// How often a node is asked whether it is ready, and how long to wait in between.
 const READY_TRIES: u32 = 150;
@@ -50,7 +52,7 @@ fn log_path(repo: &Repo, node: &Node) -> PathBuf {
 /// A node's command, with its log and a directory of its own.
 fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> {
     let directory = nodes_folder(repo).join(&node.name);
-    let complain = |error: std::io::Error| format!("cannot prepare {}: {error}", directory.display());
+    let complain = |error: io::Error| format!("cannot prepare {}: {error}", directory.display());
     fs::create_dir_all(&directory).map_err(complain)?;
     // Appended: what a node said before it crashed is worth reading.
     let log = File::options().create(true).append(true).open(log_path(repo, node)).map_err(complain)?;
@@ -82,7 +84,8 @@ fn command(repo: &Repo, program: &Path, node: &Node) -> Result<Command, String> 
 
 /// Waits until the node answers and, if it is a replica, has its master's data. An error holds the end of its log.
 fn wait_until_ready(repo: &Repo, node: &Node, child: &mut Child) -> Result<(), String> {
-    for attempt in 0..READY_TRIES {
+    // On a busy machine a new process may need many seconds for its first answer.
+    for attempt in 0..4 * READY_TRIES {
         if let Ok(Some(status)) = child.try_wait() {
             return Err(format!(
                 "{} ended at once ({status}).\n{}",
@@ -122,6 +125,11 @@ fn now() -> Instant {
 fn pause() {
     #[expect(clippy::disallowed_methods, reason = "waiting for another process, in steps; not a test")]
     std::thread::sleep(PAUSE);
+}
+
+/// Waits until standard input ends, and discards what it reads.
+fn end_of_input() {
+    let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
 }
 
 fn log_tail(path: &Path) -> String {

@@ -140,7 +140,7 @@ pub(super) fn require_layers(repo: &Repo, mine: &[u32]) -> Result<(), String> {
 }
 
 /// Where the real `redis-server` is.
-fn find_redis() -> Result<PathBuf, String> {
+pub(super) fn find_redis() -> Result<PathBuf, String> {
     let name = format!("redis-server{}", std::env::consts::EXE_SUFFIX);
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found =

@@ -10,9 +10,9 @@ use core_types::Rng;
 use serde::{Deserialize, Serialize};
 use terminal::say;
 
-use super::shape::{Plan, Shape, UpOptions};
+use super::shape::{Plan, Shape, UpOptions, first_port};
 use super::without::{self, Missing, Without};
-use super::{cluster, first_port, nodes_folder};
+use super::{cluster, nodes_folder};
 use crate::repo::{self, Repo};
 
 /// The options of `riddle`.

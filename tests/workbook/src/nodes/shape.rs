@@ -5,10 +5,11 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueEnum};
 use serde::{Deserialize, Serialize};
+use terminal::say;
 
-use super::nodes_folder;
 use super::riddle::Riddle;
 use super::without::{self, Without};
+use super::{mine, nodes_folder, programs};
 use crate::repo::{self, Repo};
 
 /// A node and how it is started.
@@ -52,6 +53,11 @@ impl Node {
         match (self.is_redis, &self.mine[..]) {
             (true, _) => "redis-server".to_string(),
             (false, []) => "ha-server".to_string(),
+            (false, [first, .., last])
+                if self.mine.len() > 3 && last - first + 1 == self.mine.len() as u32 =>
+            {
+                format!("ha-server, your {first} to {last}")
+            }
             (false, labs) => format!("ha-server, your {}", listed(labs, ",")),
         }
     }
@@ -95,6 +101,8 @@ pub(crate) enum Shape {
     Chain,
     /// A master and two replicas, watched by three sentinels
     Sentinel,
+    /// The same, and the first replica is a relay for a third
+    SentinelTree,
     /// A cluster of three masters with a replica each
     Cluster,
 }
@@ -110,6 +118,22 @@ impl Shape {
         }
     }
 
+    /// Whether these nodes run code of this chapter. Sentinels and clusters run that of chapters 0 to 3, too, but not
+    /// that of each other.
+    pub(crate) fn runs(self, chapter: u32) -> bool {
+        match Shape::of_chapter(chapter) {
+            Shape::Sentinel => self.sentinels() > 0,
+            Shape::Cluster => self == Shape::Cluster,
+            _ => true,
+        }
+    }
+
+    /// The shape in which the highest of these labs runs: the `preferred` one, if it will do.
+    fn of_labs(labs: &[u32], preferred: Option<Shape>) -> Option<Shape> {
+        let Some(&highest) = labs.iter().max() else { return preferred };
+        Some(preferred.filter(|shape| shape.runs(highest)).unwrap_or(Shape::of_chapter(highest)))
+    }
+
     /// For each replica, the number of the node that it follows. The master is number 0.
     fn masters(self) -> &'static [u16] {
         match self {
@@ -118,6 +142,7 @@ impl Shape {
             Shape::Tree => &[0, 0, 1, 1],
             Shape::Chain => &[0, 1, 2, 3],
             Shape::Sentinel => &[0, 0],
+            Shape::SentinelTree => &[0, 0, 1],
             // Nobody follows anybody until the cluster is made.
             Shape::Cluster => &[],
         }
@@ -125,7 +150,7 @@ impl Shape {
 
     /// How many sentinels watch the master.
     fn sentinels(self) -> u16 {
-        if self == Shape::Sentinel { 3 } else { 0 }
+        if matches!(self, Shape::Sentinel | Shape::SentinelTree) { 3 } else { 0 }
     }
 
     /// How many members a cluster has.
@@ -140,6 +165,7 @@ impl Shape {
             Shape::Tree => "tree",
             Shape::Chain => "chain",
             Shape::Sentinel => "sentinel group",
+            Shape::SentinelTree => "sentinel group with a relay",
             Shape::Cluster => "cluster of six",
         }
     }
@@ -155,9 +181,10 @@ pub(crate) struct UpOptions {
     /// Make every other node a real redis-server, beginning with the first replica
     #[arg(long)]
     with_redis: bool,
-    /// Run what you have written in these labs, for example 1,2; the reference stands in for the rest
-    #[arg(long, value_delimiter = ',', value_name = "LABS", value_parser = crate::name::lab)]
-    mine: Vec<u32>,
+    /// Run what you have written in these labs, for example 1,2, or without numbers in all labs; the reference
+    /// stands in for the rest
+    #[arg(long, num_args = 0..=1, value_delimiter = ',', value_name = "LABS", value_parser = crate::name::lab)]
+    mine: Option<Vec<u32>>,
     /// Take a promise of the book away, for example "a majority of all"
     #[arg(long = "without")]
     promise: Option<String>,
@@ -173,32 +200,39 @@ pub(crate) struct UpOptions {
 }
 
 impl UpOptions {
-    /// A chapter's nodes, with the learner's code of its lab.
-    pub(crate) fn for_drill(lab: u32, port: Option<u16>) -> UpOptions {
-        UpOptions { shape: Some(Shape::of_chapter(lab)), mine: vec![lab], port, ..UpOptions::default() }
-    }
-
     /// The nodes of a riddle.
     pub(crate) fn for_riddle(riddle: Riddle, port: Option<u16>) -> UpOptions {
         let shape = Some(Shape::of_chapter(riddle.chapter));
         UpOptions { shape, without: Some(Without::Riddle(riddle)), port, ..UpOptions::default() }
     }
 
-    /// The same with its promise looked up, which also says what the user has left open: the shape and the nodes.
-    pub(crate) fn resolved(&self, repo: &Repo) -> Result<UpOptions, String> {
-        let Some(name) = &self.promise else { return Ok(self.clone()) };
-        let missing = without::find(repo, name, self.shape, &self.mine)?;
-        let mut options = self.clone().or_shape(Shape::of_chapter(missing.chapter));
-        options.without = Some(Without::Promise { chapter: missing.chapter, name: missing.name() });
-        if options.nodes.is_empty() {
-            options.nodes = missing.nodes().iter().map(u16::to_string).collect();
+    /// Fills in what the user has left open: the labs of a bare `--mine`, the promise, the shape and the nodes.
+    /// `preferred` is the shape to use if no option needs another.
+    pub(crate) fn resolved(&self, repo: &Repo, preferred: Option<Shape>) -> Result<UpOptions, String> {
+        let mut options = self.clone();
+        if let Some(labs) = options.mine.as_mut().filter(|labs| labs.is_empty()) {
+            *labs = mine::begun(repo)?;
+            if labs.is_empty() {
+                say!("  Nothing is written yet: the nodes run the reference.");
+            }
+        }
+        let labs = options.mine.as_deref().unwrap_or_default();
+        programs::require_layers(repo, labs)?;
+        if let Some(name) = &self.promise {
+            let missing = without::find(repo, name, self.shape, labs)?;
+            options.shape.get_or_insert(Shape::of_chapter(missing.chapter));
+            options.without = Some(Without::Promise { chapter: missing.chapter, name: missing.name() });
+            if options.nodes.is_empty() {
+                options.nodes = missing.nodes().iter().map(u16::to_string).collect();
+            }
+        }
+        options.shape = options.shape.or(Shape::of_labs(labs, preferred));
+        let shape = options.shape.unwrap_or_default();
+        for &lab in labs.iter().filter(|lab| !shape.runs(**lab)) {
+            let needed = if Shape::Sentinel.runs(lab) { "sentinel" } else { "cluster" };
+            say!("  Your code of lab {lab} does not run in a {}: it needs --shape {needed}.", shape.word());
         }
         Ok(options)
-    }
-
-    /// The same, with another shape if none was wished for.
-    pub(crate) fn or_shape(self, shape: Shape) -> UpOptions {
-        UpOptions { shape: self.shape.or(Some(shape)), ..self }
     }
 }
 
@@ -207,6 +241,8 @@ impl UpOptions {
 pub(crate) struct Plan {
     pub(crate) shape: Shape,
     pub(crate) with_redis: bool,
+    /// The number of the one node that is a real redis-server in `drill all`.
+    pub(crate) redis_node: Option<u16>,
     /// Labs whose layers are the learner's.
     pub(crate) mine: Vec<u32>,
     /// The promise that is away.
@@ -231,6 +267,7 @@ impl Default for Plan {
         Plan {
             shape: Shape::default(),
             with_redis: false,
+            redis_node: None,
             mine: Vec::new(),
             without: None,
             mine_in: Vec::new(),
@@ -243,7 +280,7 @@ impl Default for Plan {
 impl Plan {
     /// What the options mean where nothing runs yet.
     pub(crate) fn of(options: &UpOptions) -> Result<Plan, String> {
-        let mut mine = options.mine.clone();
+        let mut mine = options.mine.clone().unwrap_or_default();
         mine.sort_unstable();
         mine.dedup();
         let mut plan = Plan {
@@ -271,7 +308,7 @@ impl Plan {
     /// What the options mean beside what runs: without any, more of the same.
     pub(crate) fn beside(options: &UpOptions, running: Plan) -> Result<Plan, String> {
         let here = options.port.unwrap_or(running.port) == running.port;
-        let says_nothing = options.shape.is_none() && !options.with_redis && options.mine.is_empty();
+        let says_nothing = options.shape.is_none() && !options.with_redis && options.mine.is_none();
         let same = || {
             let requested = Plan::of(options)?;
             let (partition, port) = (running.partition.clone(), running.port);
@@ -290,7 +327,7 @@ impl Plan {
     /// "a tree with redis-server".
     pub(crate) fn describe(&self) -> String {
         let mut text = format!("a {}", self.shape.word());
-        if self.with_redis {
+        if self.with_redis || self.redis_node.is_some() {
             text += " with redis-server";
         }
         if !self.mine.is_empty() {
@@ -329,7 +366,7 @@ impl Plan {
             _ => format!("replica-{number}"),
         };
         let node = |number: u16, name: String, replica_of, watches| {
-            let is_redis = self.with_redis && number % 2 == 1;
+            let is_redis = (self.with_redis && number % 2 == 1) || self.redis_node == Some(number);
             let is_mine = !is_redis && (self.mine_in.is_empty() || self.mine_in.contains(&number));
             Node {
                 name,
@@ -380,6 +417,8 @@ fn path(repo: &Repo) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
+    use clap::{Command, FromArgMatches};
+
     use super::*;
 
     fn options(shape: Option<Shape>, with_redis: bool) -> UpOptions {
@@ -434,7 +473,7 @@ mod tests {
     #[test]
     fn the_learners_layers_run_in_the_chosen_nodes() {
         let options = |nodes: &[&str], with_redis| UpOptions {
-            mine: vec![9, 7, 9],
+            mine: Some(vec![9, 7, 9]),
             nodes: nodes.iter().map(|name| name.to_string()).collect(),
             ..options(Some(Shape::Cluster), with_redis)
         };
@@ -454,6 +493,25 @@ mod tests {
         assert_eq!(toml::from_str(&toml::to_string(&some).expect("text")), Ok(some.clone()));
         assert_eq!(Plan::beside(&options(&["3", "1"], false), some.clone()), Ok(some.clone()));
         assert!(Plan::beside(&options(&["1"], false), some).is_err());
+    }
+
+    #[test]
+    fn without_a_shape_the_highest_lab_chooses_one() {
+        let repo = Repo::find().expect("the repository");
+        let shape = |line: &str, preferred| {
+            let matches = UpOptions::augment_args(Command::new("up")).get_matches_from(line.split(' '));
+            let options = UpOptions::from_arg_matches(&matches).expect("valid options");
+            Plan::of(&options.resolved(&repo, preferred).expect("labs with layers")).expect("a plan").shape
+        };
+        assert_eq!(shape("up", None), Shape::Pair);
+        assert_eq!(shape("up --mine 1,2", None), Shape::Pair);
+        assert_eq!(shape("up --mine 3", None), Shape::Tree);
+        assert_eq!(shape("up --mine 7,9", None), Shape::Cluster);
+        assert_eq!(shape("up --mine 5 --mine 2", None), Shape::Sentinel);
+        assert_eq!(shape("up --mine 9 --shape star", None), Shape::Star);
+        assert_eq!(shape("up --mine --shape chain", None), Shape::Chain);
+        assert_eq!(shape("start --mine 1", Some(Shape::Cluster)), Shape::Cluster);
+        assert_eq!(shape("start --mine 5", Some(Shape::Cluster)), Shape::Sentinel);
     }
 
     #[test]

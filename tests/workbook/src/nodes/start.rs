@@ -18,13 +18,14 @@ use colored::Colorize;
 use terminal::say;
 
 use super::building::{Target, build};
-use super::programs::{self, Programs};
+use super::programs::Programs;
 use super::shape::{Plan, Shape, UpOptions};
-use super::{cluster, command, log_path, log_tail, nodes_folder, ports, wait_until, wait_until_ready};
+use super::{
+    EXIT_WITH_PARENT, cluster, command, end_of_input, log_path, log_tail, nodes_folder, ports, wait_until,
+    wait_until_ready,
+};
 use crate::repo::Repo;
 
-/// Set to end a node, or this program, when standard input ends.
-const EXIT_WITH_PARENT: &str = "HA_EXIT_WITH_PARENT";
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A child and the log it writes.
@@ -66,8 +67,7 @@ pub(crate) struct Options {
 
 /// Serves the book and runs the nodes: a cluster of six if nothing else is wished for.
 pub(crate) fn start(repo: &Repo, options: &Options) -> Result<(), String> {
-    let plan = Plan::of(&options.nodes.resolved(repo)?.or_shape(Shape::Cluster))?;
-    programs::require_layers(repo, &plan.mine)?;
+    let plan = Plan::of(&options.nodes.resolved(repo, Some(Shape::Cluster))?)?;
     ports::require_free(&plan.nodes().iter().collect::<Vec<_>>(), false)?;
     let book_port = ports::for_book(options.book_port)?;
     let (stop, stopped) = mpsc::channel();
@@ -250,11 +250,6 @@ fn described(plan: &Plan, last: u16) -> String {
         _ => plan.describe(),
     };
     format!("It is {what}: the master listens on {first}, the others on the ports after it.")
-}
-
-/// Waits until nothing more comes. Whatever comes is thrown away.
-fn end_of_input() {
-    let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
 }
 
 /// Runs a command, and ends it when standard input closes. So it never outlives this program.

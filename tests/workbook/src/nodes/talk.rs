@@ -50,11 +50,21 @@ pub(super) fn ask_all<const N: usize>(port: u16, commands: [&str; N]) -> Result<
 
 /// Sends one inline command and returns its reply, a flat list.
 pub(super) fn ask_list(port: u16, command: &str) -> Result<Vec<String>, String> {
-    let mut reader = send(port, command)?;
-    let head = read_text(&mut reader)?;
+    read_list(&mut send(port, command)?)
+}
+
+/// The same after `READONLY`, without which a replica in a cluster redirects reads to its master.
+pub(super) fn ask_list_read_only(port: u16, command: &str) -> Result<Vec<String>, String> {
+    let mut reader = send(port, &format!("READONLY\r\n{command}"))?;
+    read_text(&mut reader)?;
+    read_list(&mut reader)
+}
+
+fn read_list(reader: &mut BufReader<TcpStream>) -> Result<Vec<String>, String> {
+    let head = read_text(reader)?;
     let count = head.strip_prefix('*').and_then(|count| count.parse::<usize>().ok());
     let count = count.ok_or_else(|| format!("not a list: {head}"))?;
-    (0..count).map(|_| read_text(&mut reader)).collect()
+    (0..count).map(|_| read_text(reader)).collect()
 }
 
 fn send(port: u16, command: &str) -> Result<BufReader<TcpStream>, String> {

@@ -103,11 +103,6 @@ impl Missing {
         }
     }
 
-    /// Sentinels and clusters run the code of chapters 0 to 3, too, but not that of each other.
-    fn fits(&self, shape: Shape) -> bool {
-        self.chapter <= 3 || shape == Shape::of_chapter(self.chapter)
-    }
-
     /// Prints the commands that show whether new nodes keep it.
     pub(super) fn print_experiment(&self, port: u16) {
         let Some(experiment) = &self.experiment else { return };
@@ -144,7 +139,7 @@ pub(crate) fn mistakes(repo: &Repo) -> Result<Vec<String>, String> {
 pub(super) fn find(repo: &Repo, name: &str, shape: Option<Shape>, mine: &[u32]) -> Result<Missing, String> {
     let (named, others): (Vec<_>, Vec<_>) =
         all(repo)?.into_iter().partition(|missing| missing.is_called(name));
-    let fits = |missing: &Missing| shape.is_none_or(|shape| missing.fits(shape));
+    let fits = |missing: &Missing| shape.is_none_or(|shape| shape.runs(missing.chapter));
     let is_open = named.len() > 1 && shape.is_none();
     let best = named.into_iter().min_by_key(|missing| (!fits(missing), !mine.contains(&missing.chapter)));
     let missing = best.ok_or_else(|| unknown(name, others.iter().filter(|other| fits(other))))?;

@@ -1,0 +1,324 @@
+//! Plays one stage with real processes, and records what happens.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use colored::Colorize;
+use terminal::say;
+
+use super::client::{Client, LISTS, Process};
+use super::health::{self, Member, Problem};
+use super::record::{Outcome, Phase, Record, Write};
+use super::script::{Incident, Stage};
+use super::{is_interrupted, report};
+use crate::nodes::credit::{self, Credit};
+use crate::nodes::picture::Facts;
+use crate::nodes::programs::Programs;
+use crate::nodes::shape::{Node, Plan};
+use crate::nodes::{cluster, log_path, log_tail, nodes_folder, now, partition, talk, wait_until, watch};
+use crate::repo::Repo;
+
+/// How long the nodes get for one step. After a split vote, sentinels try again in 40 s and a cluster in 20 s, so both get
+/// three elections.
+const LIMIT: Duration = Duration::from_secs(70);
+const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
+
+/// A wait also lasts at least so many polls, which makes it longer on a machine that is overloaded or was suspended.
+const MIN_POLLS: u32 = 100;
+
+/// The client has a list in each run of so many slots, so a reshard moves one.
+const MOVED_SLOTS: usize = 16384 / LISTS;
+
+/// The exercises that run in `ha-cli`, which does not count runs: its redirections and its reshard.
+const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
+
+/// The facts whose changes `drill all` prints.
+const BRIEF_ASPECTS: [&str; 5] = ["it", "role", "health", "state", "synchronisations"];
+
+/// Starts the nodes of a stage, and plays its incidents until one is not overcome. The nodes are left running. If
+/// `is_brief`, only the main changes are printed.
+pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, is_brief: bool) -> Record {
+    let nodes = stage.plan.nodes();
+    let redis = nodes.iter().find(|node| node.is_redis).zip(stage.redis.as_ref());
+    let redis = redis.map(|(node, version)| format!("{} is {version}", node.name));
+    let mut driver = Driver {
+        repo,
+        programs,
+        plan: stage.plan.clone(),
+        nodes,
+        is_brief,
+        client: None,
+        victim: None,
+        members: Vec::new(),
+        facts: None,
+        credits: BTreeSet::new(),
+        record: Record { shape: stage.plan.shape, redis, ..Record::default() },
+    };
+    say!("\n  {}", report::title(&driver.record).bold());
+    driver.record.problem = driver.play(stage).err();
+    driver.update_record();
+    if !is_brief && !is_interrupted() {
+        say!("{}", report::log_lines(&driver.credits));
+    }
+    driver.record
+}
+
+struct Driver<'a> {
+    repo: &'a Repo,
+    programs: &'a Programs,
+    plan: Plan,
+    nodes: Vec<Node>,
+    is_brief: bool,
+    client: Option<Client>,
+    /// The node that has crashed, or is cut off.
+    victim: Option<Node>,
+    /// The roles at the last checkpoint.
+    members: Vec<Member>,
+    /// What was printed last. None until the first checkpoint.
+    facts: Option<Facts>,
+    /// The credits that are in the record.
+    credits: BTreeSet<Credit>,
+    record: Record,
+}
+
+impl Driver<'_> {
+    fn play(&mut self, stage: &Stage) -> Result<(), Problem> {
+        self.begin_phase("the nodes start".into());
+        self.start()?;
+        self.checkpoint()?;
+        self.facts = Some(self.facts());
+        self.print_nodes("A client writes all the time, and records each acknowledgement:");
+        for (incident, announcement) in &stage.incidents {
+            say!("\n  {announcement}\n");
+            self.inflict(*incident)?;
+            self.checkpoint().inspect_err(|_| self.print_nodes("How it ends:"))?;
+        }
+        self.print_nodes("How it ends:");
+        self.client.iter_mut().for_each(Client::finish);
+        let has_account = |driver: &Self| driver.record.account.is_some();
+        self.wait(|driver| has_account(driver).then_some(()).ok_or(Problem::Unfinished("Reading back")))
+    }
+
+    fn start(&mut self) -> Result<(), Problem> {
+        cluster::forget_logs(self.repo, &self.nodes);
+        self.plan.save(self.repo).map_err(Problem::Operation)?;
+        for node in &self.nodes {
+            cluster::forget_state(self.repo, node);
+            self.start_node(node)?;
+        }
+        cluster::bring_together(self.repo, self.programs, &self.nodes).map_err(Problem::Operation)?;
+        self.wait(|driver| health::check(&driver.nodes))?;
+        let program = self.programs.client().map_err(Problem::Operation)?;
+        self.client = Some(Client::start(program, &self.nodes, &self.log("client")).map_err(cannot_run)?);
+        Ok(())
+    }
+
+    fn start_node(&self, node: &Node) -> Result<(), Problem> {
+        if is_interrupted() {
+            return Err(Problem::Interrupted);
+        }
+        let program = self.programs.of(node).map_err(Problem::Operation)?;
+        cluster::start(self.repo, program, node).map_err(Problem::Operation)
+    }
+
+    fn inflict(&mut self, incident: Incident) -> Result<(), Problem> {
+        match incident {
+            Incident::Disconnect => {
+                self.begin_phase("replication links break".into());
+                let master = self.master_of(0);
+                self.ask(&master, "CLIENT KILL TYPE replica").map(drop)
+            }
+            Incident::Restart(name) => {
+                self.begin_phase(format!("{name} restarts"));
+                self.crash(self.plan.find(name).map_err(Problem::Operation)?)?;
+                self.print_changes();
+                self.victim.take().map_or(Ok(()), |node| self.start_node(&node))
+            }
+            Incident::Crash => {
+                let master = self.master_of(0);
+                self.begin_phase(format!("{} crashes", master.name));
+                self.crash(master)
+            }
+            Incident::Reshard => self.reshard(&self.master_of(0), &self.master_of(2)),
+            Incident::Partition => {
+                let master = self.master_of(1);
+                self.begin_phase(format!("{} is cut off", master.name));
+                let others =
+                    self.nodes.iter().map(|node| node.number).filter(|other| *other != master.number);
+                let sides = vec![vec![master.number], others.collect()];
+                self.victim = Some(master);
+                self.partition(sides)
+            }
+            Incident::Repair => {
+                let victim = self.victim.take().expect("a repair follows a crash or a partition");
+                self.begin_phase(format!("{} rejoins", victim.name));
+                if self.plan.partition.is_empty() {
+                    self.start_node(&victim)
+                } else {
+                    self.partition(Vec::new())
+                }
+            }
+        }
+    }
+
+    /// The current master of a node's shard. On an overloaded machine there may have been a failover that nobody planned.
+    fn master_of(&self, number: usize) -> Node {
+        let node = &self.nodes[number];
+        health::master_of(&self.members, node.port).unwrap_or(node).clone()
+    }
+
+    fn crash(&mut self, node: Node) -> Result<(), Problem> {
+        cluster::crash(self.repo, &node).map_err(Problem::Operation)?;
+        self.victim = Some(node);
+        Ok(())
+    }
+
+    fn partition(&mut self, sides: Vec<Vec<u16>>) -> Result<(), Problem> {
+        self.plan.partition = sides;
+        self.plan.save(self.repo).map_err(Problem::Operation)?;
+        self.wait(|driver| {
+            partition::apply(&driver.nodes, &driver.plan.partition).map_err(Problem::Operation)
+        })?;
+        Ok(())
+    }
+
+    fn reshard(&mut self, from: &Node, to: &Node) -> Result<(), Problem> {
+        self.begin_phase(format!("{MOVED_SLOTS} slots move to {}", to.name));
+        let log = self.log("reshard");
+        let output = File::create(&log).map_err(cannot_run)?;
+        let mut command = Command::new(self.programs.client().map_err(Problem::Operation)?);
+        command.args(["--cluster", "reshard", &format!("127.0.0.1:{}", from.port), "--cluster-yes"]);
+        command.args(["--cluster-from", &self.ask(from, "CLUSTER MYID")?]);
+        command.args(["--cluster-to", &self.ask(to, "CLUSTER MYID")?]);
+        command.args(["--cluster-slots", &MOVED_SLOTS.to_string()]).env_remove("REDISCLI_AUTH");
+        command.stdin(Stdio::null()).stdout(output.try_clone().map_err(cannot_run)?).stderr(output);
+        let mut tool = Process(command.spawn().map_err(cannot_run)?);
+        if self.plan.mine.contains(&8) {
+            self.record.ran.extend(IN_RESHARD);
+        }
+        let status =
+            self.wait(|_| tool.0.try_wait().ok().flatten().ok_or(Problem::Unfinished("The reshard")))?;
+        if status.success() { Ok(()) } else { Err(Problem::Ended("The reshard".into(), log_tail(&log))) }
+    }
+
+    /// Sends a command until the node answers.
+    fn ask(&mut self, node: &Node, command: &str) -> Result<String, Problem> {
+        self.wait(|_| talk::ask(node.port, command).map_err(|_| Problem::Silent(node.name.clone())))
+    }
+
+    fn begin_phase(&mut self, title: String) {
+        let first = self.record.phases.last().map_or(0, |phase| phase.writes.end);
+        self.record.phases.push(Phase { title, writes: first..first, ..Phase::default() });
+    }
+
+    /// Waits until the nodes have recovered, and every replica has all writes of the phase.
+    fn checkpoint(&mut self) -> Result<(), Problem> {
+        let first = self.record.writes.len();
+        self.members = self.wait(|driver| {
+            let working = driver.nodes.iter().filter(|node| Some(*node) != driver.victim.as_ref());
+            let members = health::check(&working.cloned().collect::<Vec<_>>())?;
+            if let Some(node) = driver.victim.as_ref().filter(|_| !driver.plan.partition.is_empty()) {
+                health::check_stopped(node)?;
+            }
+            // The latest writes, two to each list, went to the current masters.
+            let is_served = |write: &&Write| {
+                write.outcome == Outcome::Acknowledged
+                    && members.iter().any(|member| member.node.port == write.port)
+            };
+            if driver.record.writes[first..].iter().rev().take_while(is_served).count() < 2 * LISTS {
+                return Err(Problem::NoWrites);
+            }
+            health::check_data(&members)?;
+            Ok(members)
+        })?;
+        self.update_record();
+        let masters = self.members.iter().filter(|member| member.follows.is_none());
+        let phase = self.record.phases.last_mut().expect("a phase has begun");
+        phase.masters = masters.map(|master| (master.node.port, master.node.name.clone())).collect();
+        self.print_changes();
+        Ok(())
+    }
+
+    /// Adds the writes and credits so far to the current phase. A node's counts end with it, so they are read each time.
+    fn update_record(&mut self) {
+        let with_layers = self.nodes.iter().filter(|node| !node.mine.is_empty());
+        self.record.ran.extend(with_layers.flat_map(credit::ran));
+        let credits = credit::logged(self.repo, &self.nodes);
+        if let Some(phase) = self.record.phases.last_mut() {
+            phase.credits.extend(credits.difference(&self.credits).cloned());
+            if phase.masters.is_empty() {
+                phase.writes.end = self.record.writes.len();
+            }
+        }
+        self.credits = credits;
+    }
+
+    /// Polls until `check` succeeds, and returns its last error at the limit. A process that ends is an error at once.
+    fn wait<T>(&mut self, mut check: impl FnMut(&Self) -> Result<T, Problem>) -> Result<T, Problem> {
+        let has_sentinels = self.nodes.iter().any(|node| node.watches.is_some());
+        let deadline = now() + if has_sentinels { SENTINEL_LIMIT } else { LIMIT };
+        let mut polls = 0;
+        loop {
+            let has_client = self.client.as_ref().is_none_or(|client| client.report(&mut self.record));
+            let problem = match check(self) {
+                Ok(value) if has_client => return Ok(value),
+                Ok(_) => Problem::NoWrites,
+                Err(problem) => problem,
+            };
+            if wait_until(4, is_interrupted) {
+                return Err(Problem::Interrupted);
+            }
+            self.print_changes();
+            let has_ended = |node: &&Node| {
+                Some(*node) != self.victim.as_ref()
+                    && talk::ask(node.port, "PING").is_err()
+                    && cluster::running(self.repo, node).is_none()
+            };
+            if let Some(node) = self.nodes.iter().find(has_ended) {
+                return Err(Problem::Ended(node.name.clone(), log_tail(&log_path(self.repo, node))));
+            }
+            if !has_client {
+                return Err(Problem::Ended("The client".into(), log_tail(&self.log("client"))));
+            }
+            polls += 1;
+            if polls >= MIN_POLLS && now() >= deadline {
+                return Err(problem);
+            }
+        }
+    }
+
+    fn facts(&self) -> Facts {
+        let mut facts = cluster::picture(self.repo, &self.plan).facts;
+        if self.is_brief {
+            facts.retain(|(_, aspect), _| BRIEF_ASPECTS.contains(&aspect.as_str()));
+        }
+        facts
+    }
+
+    fn print_changes(&mut self) {
+        if let Some(before) = &self.facts {
+            let facts = self.facts();
+            watch::changes(before, &facts).iter().for_each(|change| say!("      {change}"));
+            self.facts = Some(facts);
+        }
+    }
+
+    fn print_nodes(&self, heading: &str) {
+        if !is_interrupted() {
+            say!("\n  {heading}\n");
+            cluster::state(self.repo, &self.plan).print();
+        }
+    }
+
+    fn log(&self, name: &str) -> PathBuf {
+        nodes_folder(self.repo).join(format!("{name}.log"))
+    }
+}
+
+fn cannot_run(error: io::Error) -> Problem {
+    Problem::Operation(format!("cannot run ha-cli: {error}"))
+}

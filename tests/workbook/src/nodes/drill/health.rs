@@ -1,0 +1,225 @@
+//! Whether the nodes have recovered, judged by what they report and by the data that they hold.
+
+use std::fmt;
+
+use crate::nodes::members::{Row, View};
+use crate::nodes::shape::Node;
+use crate::nodes::{sentinels, talk};
+
+/// Why the nodes are not healthy. Nodes are given by name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Problem {
+    Silent(String),
+    NoSuccessor,
+    TooManyMasters(Vec<String>),
+    NotReplicating(String),
+    SentinelDisagrees(String),
+    NotServing(String),
+    Disagree(String, String),
+    Suspects(String),
+    StillServing(String),
+    NoWrites,
+    Differs {
+        replica: String,
+        master: String,
+    },
+    Unfinished(&'static str),
+    /// A process has ended by itself. The second text is the end of its log.
+    Ended(String, String),
+    /// The drill could not do its own part, such as starting a node.
+    Operation(String),
+    Interrupted,
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Problem::Silent(node) => write!(f, "{node} does not answer."),
+            Problem::NoSuccessor => write!(f, "No replica has replaced the master."),
+            Problem::TooManyMasters(nodes) => write!(f, "There are too many masters: {}.", nodes.join(", ")),
+            Problem::NotReplicating(node) => write!(f, "{node} is not connected to a working master."),
+            Problem::SentinelDisagrees(node) => {
+                write!(
+                    f,
+                    "{node} does not see the current master as healthy, or does not know the whole group."
+                )
+            }
+            Problem::NotServing(node) => write!(f, "{node} reports cluster_state:fail."),
+            Problem::Disagree(one, other) => write!(f, "{one} and {other} disagree about roles or slots."),
+            Problem::Suspects(node) => write!(f, "{node} flags a working node, or has no link to it."),
+            Problem::StillServing(node) => {
+                write!(f, "{node} is cut off from the majority, and still serves.")
+            }
+            Problem::NoWrites => write!(f, "The client's writes fail."),
+            Problem::Differs { replica, master } => {
+                write!(f, "The data of {replica} differ from those of {master}.")
+            }
+            Problem::Unfinished(what) => write!(f, "{what} does not finish."),
+            Problem::Ended(name, log) => write!(f, "{name} has ended unexpectedly.\n{}", log.trim_end()),
+            Problem::Operation(error) => write!(f, "{}", error.trim_end()),
+            Problem::Interrupted => write!(f, "Interrupted."),
+        }
+    }
+}
+
+/// A node with data, and its role.
+#[derive(Clone, Debug)]
+pub(super) struct Member {
+    pub(super) node: Node,
+    /// The port of the node that it follows.
+    pub(super) follows: Option<u16>,
+    is_link_up: bool,
+}
+
+fn silent(node: &Node) -> Problem {
+    Problem::Silent(node.name.clone())
+}
+
+/// Checks the roles of the nodes that should be working, and returns those with data.
+pub(super) fn check(nodes: &[Node]) -> Result<Vec<Member>, Problem> {
+    let member = |node: &Node| {
+        let info = talk::ask(node.port, "INFO replication").map_err(|_| silent(node))?;
+        let follows = talk::field(&info, "master_port").and_then(|port| port.parse().ok());
+        let is_link_up = talk::field(&info, "master_link_status") == Some("up");
+        Ok(Member { node: node.clone(), follows, is_link_up })
+    };
+    let members =
+        nodes.iter().filter(|node| node.watches.is_none()).map(member).collect::<Result<Vec<_>, _>>()?;
+    if nodes[0].in_cluster {
+        check_roles(&members, 3)?;
+        check_cluster(nodes)?;
+    } else {
+        check_roles(&members, 1)?;
+        check_sentinels(nodes, &members)?;
+    }
+    Ok(members)
+}
+
+/// There is one master for each shard, and every replica is connected to one, directly or through relays.
+fn check_roles(members: &[Member], shards: usize) -> Result<(), Problem> {
+    let masters = members.iter().filter(|member| member.follows.is_none());
+    let names: Vec<String> = masters.map(|master| master.node.name.clone()).collect();
+    if names.len() != shards {
+        return Err(if names.len() < shards { Problem::NoSuccessor } else { Problem::TooManyMasters(names) });
+    }
+    match members.iter().find(|member| master_of(members, member.node.port).is_none()) {
+        Some(member) => Err(Problem::NotReplicating(member.node.name.clone())),
+        None => Ok(()),
+    }
+}
+
+/// The master whose data the node on this port has. None if a link on the way is down, or the way is a cycle.
+pub(super) fn master_of(members: &[Member], mut port: u16) -> Option<&Node> {
+    for _ in members {
+        let member = members.iter().find(|member| member.node.port == port)?;
+        match member.follows {
+            None => return Some(&member.node),
+            Some(next) if member.is_link_up => port = next,
+            Some(_) => return None,
+        }
+    }
+    None
+}
+
+/// Every sentinel watches the master, has finished its failover, and knows enough for the next one.
+fn check_sentinels(nodes: &[Node], members: &[Member]) -> Result<(), Problem> {
+    let master = master_of(members, members[0].node.port).map(|master| master.port);
+    let replicas = members.iter().filter(|member| member.follows == master).count();
+    let watchers: Vec<&Node> = nodes.iter().filter(|node| node.watches.is_some()).collect();
+    for node in &watchers {
+        let command = format!("SENTINEL MASTER {}", sentinels::WATCHED);
+        let fields = talk::ask_list(node.port, &command).map_err(|_| silent(node))?;
+        let number = |name| talk::value(&fields, name).and_then(|value| value.parse::<usize>().ok());
+        let agrees = number("port") == master.map(usize::from)
+            && talk::value(&fields, "flags") == Some("master")
+            && number("num-other-sentinels") >= Some(watchers.len() - 1)
+            && number("num-slaves") >= Some(replicas);
+        if !agrees {
+            return Err(Problem::SentinelDisagrees(node.name.clone()));
+        }
+    }
+    Ok(())
+}
+
+/// Every node serves, and all have the same table of the working nodes. A master votes only for a replica that it knows.
+fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
+    let mut first = None;
+    for node in nodes {
+        let mut view = View::of(node.port).ok_or_else(|| silent(node))?;
+        view.rows.retain(|row| nodes.iter().any(|node| node.port == row.port));
+        view.rows.sort_by_key(|row| row.port);
+        if !view.serves {
+            return Err(Problem::NotServing(node.name.clone()));
+        }
+        if view.rows.iter().any(|row| row.trouble().is_some()) {
+            return Err(Problem::Suspects(node.name.clone()));
+        }
+        let entry = |row: Row| (row.port, row.master.is_none().then_some(row.epoch), row.master, row.slots);
+        let table: Vec<_> = view.rows.into_iter().map(entry).collect();
+        if *first.get_or_insert_with(|| table.clone()) != table {
+            return Err(Problem::Disagree(nodes[0].name.clone(), node.name.clone()));
+        }
+    }
+    Ok(())
+}
+
+/// A master that is cut off from the majority has stopped by itself.
+pub(super) fn check_stopped(node: &Node) -> Result<(), Problem> {
+    let view = View::of(node.port).ok_or_else(|| silent(node))?;
+    if view.serves { Err(Problem::StillServing(node.name.clone())) } else { Ok(()) }
+}
+
+/// Every replica has all that its master had a moment ago. The client only appends, so each of the master's lists must be
+/// a prefix of the replica's list, which is read later.
+pub(super) fn check_data(members: &[Member]) -> Result<(), Problem> {
+    let read = |node: &Node, command: &str| {
+        let ask = if node.in_cluster { talk::ask_list_read_only } else { talk::ask_list };
+        ask(node.port, command).map_err(|_| silent(node))
+    };
+    for master in members.iter().filter(|member| member.follows.is_none()).map(|member| &member.node) {
+        let commands = read(master, "KEYS tally:*")?.into_iter().map(|key| format!("LRANGE {key} 0 -1"));
+        let lists = commands.map(|command| Ok((read(master, &command)?, command)));
+        let lists = lists.collect::<Result<Vec<_>, Problem>>()?;
+        let is_its_replica = |node: &&Node| *node != master && master_of(members, node.port) == Some(master);
+        for replica in members.iter().map(|member| &member.node).filter(is_its_replica) {
+            for (list, command) in &lists {
+                if !read(replica, command)?.starts_with(list) {
+                    return Err(Problem::Differs {
+                        replica: replica.name.clone(),
+                        master: master.name.clone(),
+                    });
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::nodes::shape::{Plan, Shape};
+
+    /// For each node from port 7000 on: the port that it follows, or 0, and whether its link is up.
+    fn roles(links: &[(u16, bool)]) -> Result<(), Problem> {
+        let member = |(node, &(port, is_link_up)): (Node, &(u16, bool))| Member {
+            node,
+            follows: (port != 0).then_some(port),
+            is_link_up,
+        };
+        let nodes = Plan { shape: Shape::Star, ..Plan::default() }.nodes();
+        check_roles(&nodes.into_iter().zip(links).map(member).collect::<Vec<_>>(), 1)
+    }
+
+    #[test]
+    fn every_replica_must_reach_the_one_master() {
+        let master = (0, false);
+        assert_eq!(roles(&[master, (7000, true), (7001, true)]), Ok(()));
+        assert_eq!(roles(&[(7009, false), (7000, true)]), Err(Problem::NoSuccessor));
+        let both = vec!["master".to_string(), "replica-1".to_string()];
+        assert_eq!(roles(&[master, master]), Err(Problem::TooManyMasters(both)));
+        let unconnected = Err(Problem::NotReplicating("replica-1".into()));
+        assert_eq!(roles(&[master, (7002, true), (7000, false)]), unconnected, "its relay's link is down");
+        assert_eq!(roles(&[master, (7002, true), (7001, true)]), unconnected, "a cycle");
+    }
+}

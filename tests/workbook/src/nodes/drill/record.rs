@@ -1,0 +1,181 @@
+//! The facts of one stage, and what follows from them.
+//!
+//! Replication is asynchronous, so a failover may lose acknowledged writes (chapters 5 and 9, "What is lost"). But at a
+//! checkpoint every replica has all earlier writes. So a write may be lost only if the master that acknowledged it was
+//! replaced before the next checkpoint.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use serde::Deserialize;
+
+use super::health::Problem;
+use crate::exercises;
+use crate::nodes::credit::Credit;
+use crate::nodes::shape::Shape;
+
+/// One write of the client. Its number is its index in [`Record::writes`].
+#[derive(Clone, Copy, Debug, Deserialize)]
+pub(super) struct Write {
+    /// Milliseconds since the client started.
+    pub(super) sent_ms: u64,
+    pub(super) done_ms: u64,
+    pub(super) outcome: Outcome,
+    /// The node that it went to.
+    pub(super) port: u16,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Outcome {
+    Acknowledged,
+    #[serde(other)]
+    Failed,
+}
+
+/// What the client found when it read its lists back.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub(super) struct Account {
+    /// The numbers of acknowledged writes that are missing.
+    pub(super) lost: Vec<usize>,
+    /// How many elements were refused or never sent, and are there.
+    pub(super) unexpected: usize,
+    /// How many elements are there twice, or out of order.
+    pub(super) misordered: usize,
+}
+
+/// The time from one checkpoint to the next: the start, or an incident and the recovery from it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Phase {
+    /// "node-0 crashes"
+    pub(super) title: String,
+    /// The numbers of its writes.
+    pub(super) writes: Range<usize>,
+    /// The ports and names of the masters at its checkpoint. Empty if it had none.
+    pub(super) masters: Vec<(u16, String)>,
+    /// What the nodes logged about the learner's code meanwhile.
+    pub(super) credits: Vec<Credit>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    pub(super) shape: Shape,
+    /// "node-5 is Redis 7.0.15"
+    pub(super) redis: Option<String>,
+    pub(super) phases: Vec<Phase>,
+    pub(super) writes: Vec<Write>,
+    pub(super) account: Option<Account>,
+    /// Why the last phase had no checkpoint, or why there is no account.
+    pub(super) problem: Option<Problem>,
+    /// The exercises whose code by the learner has run.
+    pub(super) ran: BTreeSet<(u32, u32)>,
+}
+
+impl Record {
+    /// The nodes recovered from every incident, and their data keep the promises.
+    pub(super) fn passes(&self) -> bool {
+        let is_intact = |account: &Account| account.unexpected + account.misordered == 0;
+        self.problem.is_none() && self.account.as_ref().is_some_and(is_intact) && self.forbidden_losses() == 0
+    }
+
+    pub(super) fn has_run(&self, exercise: &str) -> bool {
+        self.ran.contains(&exercises::number(exercise))
+    }
+
+    pub(super) fn acknowledged(&self, writes: Range<usize>) -> usize {
+        self.writes[writes].iter().filter(|write| write.outcome == Outcome::Acknowledged).count()
+    }
+
+    /// The lost writes among these.
+    pub(super) fn lost(&self, writes: Range<usize>) -> impl Iterator<Item = &Write> {
+        let numbers = self.account.iter().flat_map(|account| &account.lost);
+        numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
+    }
+
+    /// Milliseconds from the start of the first write that failed to the end of the last one.
+    pub(super) fn outage(&self, writes: Range<usize>) -> u64 {
+        let failed = || self.writes[writes.clone()].iter().filter(|write| write.outcome == Outcome::Failed);
+        failed().next().zip(failed().next_back()).map_or(0, |(first, last)| last.done_ms - first.sent_ms)
+    }
+
+    /// For each master that was replaced: its name, and the writes that were lost with it.
+    pub(super) fn allowed_losses(&self) -> Vec<(&str, Vec<&Write>)> {
+        let mut losses = Vec::new();
+        for (before, phase) in self.phases.iter().zip(self.phases.iter().skip(1)) {
+            for (port, name) in before.masters.iter().filter(|master| !phase.masters.contains(master)) {
+                let lost = self.lost(phase.writes.clone()).filter(|write| write.port == *port);
+                losses.push((name.as_str(), lost.collect()));
+            }
+        }
+        losses
+    }
+
+    /// How many writes are lost although no failover explains it.
+    pub(super) fn forbidden_losses(&self) -> usize {
+        let allowed: usize = self.allowed_losses().iter().map(|(_, lost)| lost.len()).sum();
+        self.account.as_ref().map_or(0, |account| account.lost.len()) - allowed
+    }
+}
+
+#[cfg(test)]
+impl Record {
+    /// Nine writes, 100 ms apart. The master crashes after write 3, write 4 fails, and the replica takes write 5.
+    pub(super) fn example(lost: &[usize]) -> Record {
+        let write = |number: u64| Write {
+            sent_ms: 100 * number,
+            done_ms: 100 * number + 90,
+            outcome: if number == 4 { Outcome::Failed } else { Outcome::Acknowledged },
+            port: if number < 5 { 7000 } else { 7001 },
+        };
+        let phase = |title: &str, writes, port, name: &str| Phase {
+            title: title.into(),
+            writes,
+            masters: vec![(port, name.into())],
+            credits: Vec::new(),
+        };
+        Record {
+            shape: Shape::Sentinel,
+            phases: vec![
+                phase("start", 0..2, 7000, "master"),
+                phase("master crashes", 2..7, 7001, "replica-1"),
+            ],
+            writes: (0..9).map(write).collect(),
+            account: Some(Account { lost: lost.to_vec(), ..Account::default() }),
+            ..Record::default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_last_writes_of_a_replaced_master_may_be_lost() {
+        for (lost, forbidden, why) in [
+            (&[][..], 0, "nothing is lost"),
+            (&[2, 3], 0, "the master crashed before the next checkpoint"),
+            (&[1, 2, 3], 1, "every replica had write 1"),
+            (&[5], 1, "the new master acknowledged it"),
+            (&[8], 1, "it came after the last incident"),
+        ] {
+            let record = Record::example(lost);
+            assert_eq!((record.forbidden_losses(), record.passes()), (forbidden, forbidden == 0), "{why}");
+        }
+    }
+
+    #[test]
+    fn an_incident_without_a_failover_may_lose_nothing() {
+        let mut record = Record::example(&[3]);
+        record.phases[1].masters = record.phases[0].masters.clone();
+        assert!(!record.passes());
+    }
+
+    #[test]
+    fn a_duplicate_a_missing_account_or_no_recovery_fails() {
+        let duplicate = Some(Account { misordered: 1, ..Account::default() });
+        assert!(!Record { account: duplicate, ..Record::example(&[]) }.passes());
+        assert!(!Record { account: None, ..Record::example(&[]) }.passes());
+        assert!(!Record { problem: Some(Problem::NoSuccessor), ..Record::example(&[]) }.passes());
+    }
+}

@@ -1,0 +1,261 @@
+//! The text with which a drill ends.
+
+use std::collections::BTreeSet;
+
+use colored::Colorize;
+use formats::report::Score;
+
+use super::record::{Phase, Record};
+use crate::exercises::{self, Exercise};
+use crate::nodes::credit::Credit;
+use crate::nodes::mine::{Author, listed};
+
+/// "A cluster of six (node-5 is Redis 7.0.15)"
+pub(super) fn title(record: &Record) -> String {
+    let redis = record.redis.as_ref().map_or(String::new(), |redis| format!(" ({redis})"));
+    format!("A {}{redis}", record.shape.word())
+}
+
+/// The log lines that give the learner credit, in order. The same words from several nodes are one line.
+pub(super) fn log_lines(credits: &BTreeSet<Credit>) -> String {
+    let mut decisions: Vec<(&str, BTreeSet<&str>)> = Vec::new();
+    for Credit { node, message, .. } in credits {
+        match decisions.iter_mut().find(|(other, _)| other == message) {
+            Some((_, nodes)) => drop(nodes.insert(node)),
+            None => decisions.push((message, BTreeSet::from([&**node]))),
+        }
+    }
+    let mut text = "\n  Decided by your code, as the nodes' logs say:\n".to_string();
+    if decisions.is_empty() {
+        text += "\n      nothing: the reference stood in for what is not written yet";
+    }
+    for (message, nodes) in decisions {
+        text += &format!("\n      {}: {message}", Vec::from_iter(nodes).join(", "));
+    }
+    text
+}
+
+/// The report of all stages, with the verdict at its end. `authors` are the exercises of the drill's labs.
+pub(super) fn render(records: &[Record], authors: &[(Exercise, Author)]) -> String {
+    let mut text = String::new();
+    for record in records {
+        text += &format!("\n  {}\n\n{}", format!("Report: {}", title(record)).bold(), table(record));
+        text += &losses(record);
+        text += &decisions(record, authors);
+    }
+    text + &authorship(records, authors) + &verdict(records)
+}
+
+fn table(record: &Record) -> String {
+    let row = |[what, outage, acknowledged, lost, master]: [&str; 5]| {
+        format!("    {what:<26}{outage:>11}{acknowledged:>14}{lost:>6}  {master}").trim_end().to_owned()
+            + "\n"
+    };
+    let mut text = row(["what happened", "no service", "acknowledged", "lost", "new master"]);
+    for (index, phase) in record.phases.iter().enumerate() {
+        // The client goes on for a moment after the last checkpoint.
+        let is_last = index + 1 == record.phases.len();
+        let writes = phase.writes.start..if is_last { record.writes.len() } else { phase.writes.end };
+        let outage = match record.outage(writes.clone()) {
+            0 => "-".to_string(),
+            millis if phase.masters.is_empty() => format!("> {}", seconds(millis)),
+            millis => seconds(millis),
+        };
+        let lost =
+            record.account.as_ref().map_or("?".into(), |_| record.lost(writes.clone()).count().to_string());
+        let is_new =
+            |master: &&(u16, String)| index > 0 && !record.phases[index - 1].masters.contains(master);
+        let promoted: Vec<&str> =
+            phase.masters.iter().filter(is_new).map(|(_, name)| name.as_str()).collect();
+        text += &row([
+            &phase.title,
+            &outage,
+            &record.acknowledged(writes).to_string(),
+            &lost,
+            &promoted.join(", "),
+        ]);
+    }
+    text
+}
+
+/// Says of each loss why the promises allow it.
+fn losses(record: &Record) -> String {
+    let mut text = String::new();
+    for (master, lost) in record.allowed_losses() {
+        let Some((first, last)) = lost.first().zip(lost.last()) else { continue };
+        let (count, span) = (writes(lost.len()), seconds(last.done_ms - first.sent_ms));
+        let sentence = format!(
+            "{master} acknowledged {count} in {span} that its replica never received, and was then replaced. The \
+             promises allow this loss, because replication is asynchronous."
+        );
+        text += &format!("\n{}", paragraph(&sentence, 4));
+    }
+    text
+}
+
+/// For each incident, the exercises whose decisions the nodes have logged.
+fn decisions(record: &Record, authors: &[(Exercise, Author)]) -> String {
+    let of = |phase: &Phase| {
+        let ids: BTreeSet<_> = phase.credits.iter().flat_map(Credit::deciders).collect();
+        let deciders = authors.iter().filter(|(exercise, _)| ids.contains(&exercises::number(&exercise.id)));
+        let line = |(index, (exercise, _)): (usize, &(Exercise, Author))| {
+            let title = if index == 0 { &phase.title } else { "" };
+            format!("    {title:<26}  {} {}\n", exercise.id, exercise.title)
+        };
+        deciders.enumerate().map(line).collect::<String>()
+    };
+    let lines: String = record.phases.iter().skip(1).map(of).collect();
+    if lines.is_empty() { lines } else { format!("\n    Your code decided:\n{lines}") }
+}
+
+/// For each lab: what ran of the learner's, what did not, and what the reference stood in for.
+fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
+    let has_run = |exercise: &Exercise| records.iter().any(|record| record.has_run(&exercise.id));
+    let heading = format!("\n  {}\n\n", "Whose code ran".bold());
+    if authors.iter().all(|(_, author)| *author == Author::Reference) {
+        return heading + "    You have written nothing yet. The reference stood in for all of it.\n";
+    }
+    let lab_of = |(exercise, _): &(Exercise, Author)| exercises::number(&exercise.id).0;
+    let line = |lab: &[(Exercise, Author)]| {
+        let part = |label: &str, is_meant: &dyn Fn(&Exercise, Author) -> bool| {
+            let meant = lab.iter().filter(|(exercise, author)| is_meant(exercise, *author));
+            let ids: Vec<_> = meant.map(|(exercise, _)| exercises::number(&exercise.id)).collect();
+            (!ids.is_empty()).then(|| format!("{label}: {}", listed(&ids)))
+        };
+        let parts = [
+            part("yours", &|exercise, author| author != Author::Reference && has_run(exercise)),
+            part("yours, did not run", &|exercise, author| author != Author::Reference && !has_run(exercise)),
+            part("reference", &|_, author| author == Author::Reference),
+            part("reference in part", &|_, author| author == Author::Both),
+        ];
+        format!("    lab {}  {}\n", lab_of(&lab[0]), Vec::from_iter(parts.into_iter().flatten()).join(";  "))
+    };
+    heading + &authors.chunk_by(|one, next| lab_of(one) == lab_of(next)).map(line).collect::<String>()
+}
+
+fn verdict(records: &[Record]) -> String {
+    if records.iter().all(Record::passes) {
+        let sum = |count: fn(&Record) -> usize| records.iter().map(count).sum::<usize>();
+        let acknowledged = writes(sum(|record| record.acknowledged(0..record.writes.len())));
+        let lost = match sum(|record| record.lost(0..record.writes.len()).count()) {
+            0 => "none lost".to_string(),
+            lost => format!("{lost} lost, within the promises"),
+        };
+        return format!("\n  {} {acknowledged} acknowledged, {lost}.\n", "Recovered.".green().bold());
+    }
+    records.iter().filter(|record| !record.passes()).map(failure).collect()
+}
+
+fn failure(record: &Record) -> String {
+    let shape = record.shape.word();
+    if let Some(problem) = &record.problem {
+        let phase = record.phases.last().map_or("", |phase| &phase.title);
+        return format!(
+            "\n  {} The {shape} failed at \"{phase}\".\n  {problem}\n",
+            "Not recovered.".red().bold()
+        );
+    }
+    let account = record.account.clone().unwrap_or_default();
+    let faults = [
+        (record.forbidden_losses(), "acknowledged and lost, although no failover explains it"),
+        (account.unexpected, "refused or never sent, and stored all the same"),
+        (account.misordered, "stored twice, or out of order"),
+    ];
+    let line = |(count, what): &(usize, &str)| format!("    {} {what}\n", writes(*count));
+    let lines: String = faults.iter().filter(|(count, _)| *count > 0).map(line).collect();
+    format!(
+        "\n  {} The {shape} serves again, but its data are wrong:\n{lines}",
+        "Broken promise.".red().bold()
+    )
+}
+
+/// Names the exercises that fail their tests after a stage has failed.
+pub(super) fn suspects(failing: &[Score], record: &Record) -> String {
+    let Some(first) = failing.first() else {
+        let advice = if record.ran.is_empty() {
+            "No test of yours fails, and no node reports that it ran your code. If the machine was very busy, try again."
+        } else {
+            "Your exercises pass their tests. If the machine was very busy, try again. Otherwise your code may have a \
+             bug that the tests miss: the logs show its decisions."
+        };
+        return format!("\n{}", paragraph(advice, 2));
+    };
+    let mut text = String::new();
+    for score in failing {
+        let ran = if record.has_run(&score.id) { ", and it ran in these nodes" } else { "" };
+        text += &format!("\n  Exercise {} ({}) fails its test{ran}.\n", score.id.bold(), score.title);
+    }
+    text + &format!("\n  See why: cargo workbook score {}", first.id)
+}
+
+fn paragraph(text: &str, indent: usize) -> String {
+    terminal::wrap(text, 78 - indent).iter().map(|line| format!("{:indent$}{line}\n", "")).collect()
+}
+
+fn seconds(millis: u64) -> String {
+    format!("{:.1} s", millis as f64 / 1000.0)
+}
+
+fn writes(count: usize) -> String {
+    format!("{count} {}", if count == 1 { "write" } else { "writes" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::health::Problem;
+    use super::*;
+
+    fn text(mut record: Record) -> String {
+        let exercise =
+            |id: &str, title: &str| Exercise { id: id.into(), title: title.into(), ..Exercise::default() };
+        let authors = [
+            (exercise("5.1", "Voting"), Author::Learner),
+            (exercise("5.2", "Counting"), Author::Both),
+            (exercise("5.3", "Timing"), Author::Reference),
+        ];
+        let log = [
+            "1:X 1 # +vote x, voted by your code (5.1)",
+            "1:X 2 * read by your code (5.2), for the first time",
+        ];
+        record.phases[1].credits.extend(log.iter().filter_map(|line| Credit::parse("sentinel-1", line)));
+        record.ran.insert((5, 1));
+        terminal::plain(&render(&[record], &authors))
+    }
+
+    #[test]
+    fn the_report_has_each_incident_its_loss_and_the_learners_part() {
+        let expected = "
+  Report: A sentinel group
+
+    what happened              no service  acknowledged  lost  new master
+    start                               -             2     0
+    master crashes                  0.1 s             6     2  replica-1
+
+    master acknowledged 2 writes in 0.2 s that its replica never received, and
+    was then replaced. The promises allow this loss, because replication is
+    asynchronous.
+
+    Your code decided:
+    master crashes              5.1 Voting
+
+  Whose code ran
+
+    lab 5  yours: 5.1;  yours, did not run: 5.2;  reference: 5.3;  reference in part: 5.2
+
+  Recovered. 8 writes acknowledged, 2 lost, within the promises.
+";
+        assert_eq!(text(Record::example(&[2, 3])), expected);
+    }
+
+    #[test]
+    fn a_failed_drill_says_what_is_wrong() {
+        let lost = text(Record::example(&[1]));
+        assert!(lost.contains("Broken promise.") && lost.contains("1 write acknowledged and lost"), "{lost}");
+        let stuck =
+            text(Record { problem: Some(Problem::NoSuccessor), account: None, ..Record::example(&[]) });
+        assert!(
+            stuck.ends_with("failed at \"master crashes\".\n  No replica has replaced the master.\n"),
+            "{stuck}"
+        );
+    }
+}

@@ -1,0 +1,131 @@
+//! What happens in each drill.
+
+use std::process::Command;
+
+use terminal::say;
+
+use crate::nodes::programs::find_redis;
+use crate::nodes::shape::{Plan, Shape};
+
+/// Some nodes, and what happens to them.
+pub(super) struct Stage {
+    pub(super) plan: Plan,
+    /// The real server among the nodes: "Redis 7.0.15".
+    pub(super) redis: Option<String>,
+    /// Each with the sentence that announces it.
+    pub(super) incidents: Vec<(Incident, &'static str)>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Incident {
+    /// The connections between the master and its replicas break.
+    Disconnect,
+    /// This replica crashes, and starts again at once.
+    Restart(&'static str),
+    /// The master of the first node's data crashes.
+    Crash,
+    /// Slots move from the first node's shard to the third node's.
+    Reshard,
+    /// The master of the second node's shard is cut off from all other nodes, but not from the client.
+    Partition,
+    /// The crashed node starts again, or the partition heals.
+    Repair,
+}
+
+const SENTINEL_FAILOVER: (Incident, &str) =
+    (Incident::Crash, "The master crashes. Three sentinels have to notice, agree, and promote a replica.");
+const CLUSTER_FAILOVER: (Incident, &str) = (
+    Incident::Crash,
+    "A master of the cluster crashes. The others have to notice, and its replica has to win an election.",
+);
+const RESHARD: (Incident, &str) =
+    (Incident::Reshard, "Slots move to another master while the client writes. It has to be redirected.");
+const REJOIN: (Incident, &str) =
+    (Incident::Repair, "The old master starts again. It has to become a replica of the new one.");
+
+/// The drill of one lab.
+pub(super) fn of_lab(lab: u32, port: u16) -> Result<Stage, String> {
+    let incidents = match lab {
+        0 => vec![(
+            Incident::Restart("replica"),
+            "The replica crashes and starts again. All bytes between the two nodes pass through your code.",
+        )],
+        1 => vec![(
+            Incident::Restart("replica"),
+            "The replica crashes and starts again. It has to do the handshake, load a snapshot, and follow the stream.",
+        )],
+        2 => vec![(
+            Incident::Disconnect,
+            "The connection between master and replica breaks. Can the replica continue where it was?",
+        )],
+        3 => vec![(
+            Incident::Restart("replica-1"),
+            "The replica in the middle of the tree crashes and starts again. Two others depend on it.",
+        )],
+        4 | 5 => vec![SENTINEL_FAILOVER],
+        6 | 7 | 9 => vec![CLUSTER_FAILOVER],
+        8 => vec![RESHARD, CLUSTER_FAILOVER],
+        10 => return Err("lab 10 has no code that a node runs. Try: cargo workbook drill all".to_string()),
+        _ => return Err(format!("there is no lab {lab}. Labs 0 to 9 have a drill")),
+    };
+    let plan = Plan { shape: Shape::of_chapter(lab), mine: vec![lab], port, ..Plan::default() };
+    Ok(Stage { plan, redis: None, incidents })
+}
+
+/// `drill all`, with the learner's code of these labs.
+pub(super) fn capstone(labs: &[u32], port: u16) -> Vec<Stage> {
+    let redis = installed_redis();
+    let stage = |shape, redis_node, incidents| {
+        let redis_node = redis.is_some().then_some(redis_node);
+        let plan = Plan { shape, redis_node, mine: labs.to_vec(), port, ..Plan::default() };
+        Stage { plan, redis: redis.clone(), incidents }
+    };
+    let disconnect =
+        (Incident::Disconnect, "The master's replication links break. The replicas have to catch up.");
+    let partition = (
+        Incident::Partition,
+        "A master is cut off from all other nodes. It has to stop taking writes, and its replica has to take over.",
+    );
+    let heal = (Incident::Repair, "The partition heals. The old master has to give up its slots.");
+    // Redis takes places in which it depends on the learner's decisions: it follows the relay, and in the cluster it is the
+    // replica that asks for votes in the partition. Any version from 7.0 on can follow our nodes and be followed by them.
+    vec![
+        stage(Shape::SentinelTree, 3, vec![disconnect, SENTINEL_FAILOVER, REJOIN]),
+        stage(Shape::Cluster, 5, vec![RESHARD, CLUSTER_FAILOVER, REJOIN, partition, heal]),
+    ]
+}
+
+/// The name and version of the `redis-server` in PATH, if it can take part.
+fn installed_redis() -> Option<String> {
+    let output = find_redis().ok().and_then(|program| Command::new(program).arg("--version").output().ok());
+    let found = output.and_then(|output| compatible(&String::from_utf8_lossy(&output.stdout)));
+    if found.is_none() {
+        say!("  There is no redis-server of version 7 or later in PATH, so all nodes are ha-server.");
+    }
+    found
+}
+
+/// Reads `Redis server v=7.0.15 sha=…`. Older versions cannot load our snapshots.
+fn compatible(banner: &str) -> Option<String> {
+    let name = banner.split(' ').next()?;
+    let version = banner.split(' ').find_map(|word| word.strip_prefix("v="))?;
+    let major: u32 = version.split('.').next()?.parse().ok()?;
+    (major >= 7).then(|| format!("{name} {version}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_server_that_can_load_our_snapshots_joins() {
+        for (banner, expected) in [
+            ("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0", Some("Redis 7.0.15")),
+            ("Valkey server v=9.1.0 sha=00000000:0", Some("Valkey 9.1.0")),
+            ("Redis server v=6.0.16 sha=00000000:0", None),
+            ("", None),
+        ] {
+            assert_eq!(compatible(banner).as_deref(), expected);
+        }
+    }
+}
