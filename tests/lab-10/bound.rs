@@ -8,7 +8,7 @@ fn bounded(trace: &mut Trace) -> Result<(), Broken> {
     // The hiccup takes most of the bound: a lag of half of it would not do.
     let shop = lab::bound::Shop { replicas: 4, beside: 1, hiccup: Millis(8000), bound: Millis(13_000) };
     // With this seed the cable breaks at a moment at which a lag as long as the bound is too long.
-    judge_bound(&shop, &lab::bound::bounded_loss(&shop), 1, trace)?;
+    bounded_in(&shop, 1, trace)?;
     judged(
         trace,
         &[
@@ -21,8 +21,12 @@ fn bounded(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn bounded_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let shop = shop(seed);
-    judge_bound(&shop, &lab::bound::bounded_loss(&shop), seed + 1, trace)
+    bounded_in(&shop(seed), seed + 1, trace)
+}
+
+fn bounded_in(shop: &lab::bound::Shop, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    let settings = lab::bound::bounded_loss(shop);
+    showing_settings(&settings, trace, |trace| judge_bound(shop, &settings, seed, trace))
 }
 
 /// The shop of a seed.

@@ -20,7 +20,7 @@ fn fixes_given() -> [Settings; 6] {
 fn fixes(trace: &mut Trace) -> Result<(), Broken> {
     let ward = drill::ward();
     for (stuck, fix) in ward.iter().zip(&fixes_given()) {
-        judge_fix(stuck, fix, 0, trace)?;
+        showing_settings(fix, trace, |trace| judge_fix(stuck, fix, 0, trace))?;
     }
     trace.title = "six clusters".into();
     judged(trace, &ward.map(|stuck| (stuck.name, "has a new master, with its data")));
@@ -29,8 +29,9 @@ fn fixes(trace: &mut Trace) -> Result<(), Broken> {
 
 /// One of them, with another network.
 fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let place = seed as usize % 6;
-    judge_fix(&drill::ward()[place], &fixes_given()[place], seed + 1, trace)
+    let index = seed as usize % 6;
+    let fix = &fixes_given()[index];
+    showing_settings(fix, trace, |trace| judge_fix(&drill::ward()[index], fix, seed + 1, trace))
 }
 
 /// Does this line fix this cluster?
@@ -38,18 +39,11 @@ pub(crate) fn judge_fix(stuck: &Sick, fix: &Settings, seed: u64, trace: &mut Tra
     *trace = Trace::new(format!("The {} cluster", stuck.name));
     let lines = fixes::lines(stuck, fix);
     trace.note(Millis::ZERO, None, format!("lines that are new: {lines}"));
-    for (whose, line) in fix.lines() {
-        match whose {
-            Whose::Of(name) if stuck.map.nodes().contains(&name.as_str()) => {
-                trace.note(Millis::ZERO, Some(name), line.clone());
-            }
-            Whose::Of(name) => {
-                let detail = format!("the {} cluster has no node {name:.20}", stuck.name);
-                return Err(Broken::new(ONE_LINE, detail));
-            }
-            Whose::Nodes | Whose::Sentinels => {
-                trace.note(Millis::ZERO, None, format!("in all files: {line}"));
-            }
+    for (whose, _) in fix.lines() {
+        if let Whose::Of(name) = whose
+            && !stuck.map.nodes().contains(&name.as_str())
+        {
+            return Err(Broken::new(ONE_LINE, format!("the {} cluster has no node {name:.20}", stuck.name)));
         }
     }
     if lines != 1 {

@@ -9,7 +9,7 @@ fn sized(trace: &mut Trace) -> Result<(), Broken> {
     // TCP tries again after 1, 3 and 7 seconds. A break that outlasts one of these by a little costs most.
     for (data, outage) in [(1 << 20, 1300), (2 << 20, 3300)] {
         let load = lab::sizes::Load { data, wire: 512 << 10, rate: 48 << 10, outage: Millis(outage) };
-        judge_sizes(&load, &lab::sizes::sizes(&load), 0, trace)?;
+        sized_for(&load, 0, trace)?;
     }
     judged(
         trace,
@@ -22,8 +22,14 @@ fn sized(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn sized_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    let load = known(seed);
-    judge_sizes(&load, &lab::sizes::sizes(&load), seed + 1, trace)
+    sized_for(&known(seed), seed + 1, trace)
+}
+
+fn sized_for(load: &lab::sizes::Load, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+    let settings = lab::sizes::sizes(load);
+    // An early refusal must not show the run of the previous load.
+    *trace = Trace::default();
+    showing_settings(&settings, trace, |trace| judge_sizes(load, &settings, seed, trace))
 }
 
 /// What is known about the master of a seed.

@@ -46,6 +46,28 @@ fn latency(seed: u64) -> Millis {
     Millis(Rng::new(seed).between(2, 25))
 }
 
+/// Judges settings. If they fail, the trace ends with their lines: a wrong unit is easy to see there.
+fn showing_settings(
+    settings: &Settings,
+    trace: &mut Trace,
+    judge: impl FnOnce(&mut Trace) -> Result<(), Broken>,
+) -> Result<(), Broken> {
+    judge(trace).inspect_err(|_| {
+        let end = trace.events.last().map_or(Millis::ZERO, |event| event.at);
+        if settings.lines().is_empty() {
+            trace.note(end, None, "you returned no settings");
+        }
+        for (whose, line) in settings.lines() {
+            let files = match whose {
+                Whose::Nodes => "every node",
+                Whose::Sentinels => "every sentinel",
+                Whose::Of(name) => name,
+            };
+            trace.note(end, None, format!("you returned, for {files}: {line}"));
+        }
+    })
+}
+
 /// What the fixed scenario leaves: the judgement, without the times and names that an answer is free to choose.
 fn judged(trace: &mut Trace, rows: &[(&str, &str)]) {
     *trace = Trace::table(trace.title.clone());

@@ -12,6 +12,25 @@ pub(crate) struct Request {
     pub(crate) seed: Option<u64>,
 }
 
+impl Request {
+    /// True if exercises are chosen by their IDs.
+    pub(crate) fn names_exercises(&self) -> bool {
+        !self.ids.is_empty() || self.arguments.filter.as_deref().is_some_and(is_id)
+    }
+
+    /// True if an extra that is not started fails instead of being ignored. Whoever selects an exercise with a
+    /// filter wants to know whether it passes.
+    pub(crate) fn demands_extras(&self) -> bool {
+        let arguments = &self.arguments;
+        arguments.include_ignored || arguments.ignored || arguments.filter.is_some() || !self.ids.is_empty()
+    }
+}
+
+fn is_id(word: &str) -> bool {
+    word.split_once('.')
+        .is_some_and(|(lab, number)| [lab, number].iter().all(|part| part.parse::<u32>().is_ok()))
+}
+
 /// Takes `--seed N` or `--seed=N` out of the arguments; the rest is libtest's.
 pub(crate) fn take_seed(
     arguments: impl IntoIterator<Item = OsString>,
@@ -26,6 +45,9 @@ pub(crate) fn take_seed(
             seed = Some(parse_seed(&value.to_string_lossy())?);
         } else if let Some(value) = text.strip_prefix("--seed=") {
             seed = Some(parse_seed(value)?);
+        } else if text == "--no-capture" {
+            // libtest's newer spelling, which libtest-mimic does not know.
+            rest.push("--nocapture".into());
         } else {
             rest.push(argument);
         }
@@ -39,10 +61,6 @@ fn parse_seed(text: &str) -> Result<u64, String> {
 
 /// Takes the ids of exercises out of the arguments if there are several, as in `5.1 5.2 5.4`.
 pub(crate) fn take_ids(arguments: &mut Vec<OsString>) -> Vec<String> {
-    let is_id = |word: &str| {
-        word.split_once('.')
-            .is_some_and(|(lab, number)| [lab, number].iter().all(|part| part.parse::<u32>().is_ok()))
-    };
     let is_filter = |at: &usize| arguments[*at].to_str().is_some_and(is_id) && arguments[at - 1] != "--skip";
     let places: Vec<usize> = (1..arguments.len()).filter(is_filter).collect();
     if places.len() < 2 {
@@ -56,7 +74,7 @@ pub(crate) fn take_ids(arguments: &mut Vec<OsString>) -> Vec<String> {
 /// A filter that is an exercise's id means that exercise alone (`1.1` is not `1.10`); any other filter is looked
 /// for in `id title`, ignoring case.
 pub(crate) fn select(arguments: &Arguments, ids: &[String], exercises: &[(String, String)]) -> Vec<usize> {
-    if arguments.ignored || arguments.bench {
+    if arguments.bench {
         return Vec::new();
     }
     let names_one = |filter: &str| exercises.iter().any(|(id, _)| id == filter);
@@ -111,6 +129,5 @@ mod tests {
         assert_eq!(selected("steps --skip 1.10"), [0]);
         assert_eq!(selected("--exact 1.10"), [2]);
         assert!(selected("--exact steps").is_empty());
-        assert!(selected("--ignored").is_empty());
     }
 }

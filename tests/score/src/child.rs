@@ -6,6 +6,7 @@
 
 use std::fs::File;
 use std::io::Write;
+use std::ops::Range;
 use std::panic;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -20,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::compare::Window;
 use crate::judge::{self, Plan};
 use crate::verdict::Outcome;
-use crate::{Lab, bound, knobs, snapshot, task};
+use crate::{Lab, bound, knobs, printed, snapshot, task};
 
 /// As much stack as Rust gives to a thread or a test: deep recursion over a peer's input shows soon.
 const STACK: usize = 2 << 20;
@@ -28,6 +29,8 @@ const STACK: usize = 2 << 20;
 /// Events of the run that is going on. One run at a time in this process.
 static EVENTS: AtomicUsize = AtomicUsize::new(0);
 static CAREFUL: OnceLock<Mutex<File>> = OnceLock::new();
+/// The events between which output matters. Set when the answer's first run starts.
+static CASE: OnceLock<Option<Range<usize>>> = OnceLock::new();
 
 /// How a child ends that does not die.
 #[derive(Serialize, Deserialize)]
@@ -76,8 +79,24 @@ pub(crate) fn main(lab: Lab, id: &str) -> ExitCode {
     std::process::exit(0)
 }
 
+/// How many events the current run has had.
+pub(crate) fn events() -> usize {
+    EVENTS.load(Relaxed)
+}
+
+fn requested_case() -> Option<Range<usize>> {
+    let text = env::var(knobs::CASE).ok()?;
+    let (start, end) = text.split_once("..")?;
+    Some(start.parse().ok()?..end.parse().ok()?)
+}
+
 fn count_event() {
-    EVENTS.fetch_add(1, Relaxed);
+    let events = EVENTS.fetch_add(1, Relaxed) + 1;
+    match CASE.get() {
+        Some(Some(case)) if events == case.start => printed::mark("the case"),
+        Some(Some(case)) if events == case.end => std::process::exit(0),
+        _ => {}
+    }
     if let Some(file) = CAREFUL.get()
         && let Ok(mut file) = file.lock()
     {
@@ -92,6 +111,8 @@ fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
     let spawned = thread::Builder::new().name("answer".into()).stack_size(STACK).spawn(move || {
         let begin = |seed: Option<u64>| {
             EVENTS.store(0, Relaxed);
+            CASE.get_or_init(requested_case);
+            printed::mark(&seed.map_or("fixed scenario".to_string(), |seed| format!("seed {seed}")));
             line(&report, &seed.map_or("run fixed".to_string(), |seed| format!("run {seed}")));
             let _ = sender.send(Message::RunStarts);
         };
@@ -108,7 +129,7 @@ fn supervise(lab: Lab, id: &str, report: &Arc<Mutex<File>>) -> End {
     let (each, all) = (knobs::timeout(), knobs::timeout() * 6);
     // Until the answer's first run nothing of it is at work, and what is will end, however busy the machine.
     let mut patience = all;
-    let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: EVENTS.load(Relaxed) };
+    let timed_out = |in_one_run, limit| End::TimedOut { in_one_run, limit, events: events() };
     loop {
         match inbox.recv_timeout(patience) {
             Ok(Message::RunStarts) if begun.elapsed() < all => patience = each,

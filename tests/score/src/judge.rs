@@ -11,8 +11,9 @@ use sim::trace::Trace;
 
 use crate::bound;
 use crate::compare::{self, Gutter, Timeline, Window};
+use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
-use crate::{Check, begun, fingerprint, runs, snapshot};
+use crate::{Check, child, fingerprint, runs, snapshot, source};
 
 /// Which run: the fixed scenario, or one of the family.
 pub(crate) type Seed = Option<u64>;
@@ -125,12 +126,13 @@ fn compare_runs(
     });
     // A run that is judged by itself is shown by itself.
     let last = if agree { plan.window } else { plan.window.without_reference() };
-    let mut verdict = Verdict { seed, ..Verdict::default() };
+    let case = failing_case(yours, expected.filter(|_| agree), &end);
+    let mut verdict = Verdict { seed, case, ..Verdict::default() };
     match end {
         End::Panicked { message, place } => {
             match unwritten(&message) {
                 Some(reached) if plan.may_come_to(reached) => {
-                    let missing = begun::missing(reached, &place);
+                    let missing = source::missing(reached, &place);
                     // What is written must be right up to there.
                     let wrong = divergence.as_ref().filter(|(divergence, _)| divergence.yours.is_some());
                     let (Some(function), Some((divergence, _))) = (&missing, wrong) else {
@@ -176,6 +178,25 @@ fn compare_runs(
     }
     runs::keep(plan.subject.id, &verdict, yours, expected.filter(|_| agree));
     Some(Outcome::Failed(Box::new(verdict)))
+}
+
+/// Where a run that has just ended went wrong, if it did.
+fn failing_case(yours: &Trace, expected: Option<&Trace>, end: &End) -> Case {
+    let (counted, length) = (child::events(), yours.events.len());
+    // A suite may have replaced its trace during the run, so the two counts are aligned at their ends.
+    let discarded = counted.saturating_sub(length);
+    let differs = expected.and_then(|expected| {
+        let same = yours.events.iter().zip(&expected.events).take_while(|(a, b)| a == b).count();
+        (same < length).then_some(discarded + same)
+    });
+    match (yours.timeless, end, differs) {
+        (false, End::Ended(_), Some(event)) => Case::UpTo(event),
+        (false, ..) => Case::Run,
+        (true, End::Panicked { .. }, _) => Case::Row(vec![counted]),
+        (true, _, Some(row)) => Case::Row(vec![row]),
+        // A suite checks a rule either before or after it writes the row.
+        (true, _, None) => Case::Row(vec![counted, counted.saturating_sub(1)]),
+    }
 }
 
 /// The reference must never fail. If it does, say so instead of blaming the learner.

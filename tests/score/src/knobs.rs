@@ -17,6 +17,12 @@ pub(crate) const FULL: &str = "SCORE_CHILD_FULL";
 /// Private: play a design only up to this call of a member.
 pub(crate) const UNTIL: &str = "SCORE_CHILD_UNTIL";
 
+/// Private: `3..4`, the events between which the child's output matters.
+pub(crate) const CASE: &str = "SCORE_CHILD_CASE";
+
+/// Private to `cargo workbook watch`: the screen must fit into so many rows.
+pub(crate) const ROWS: &str = "SCORE_ROWS";
+
 /// Where to write the runs of an exercise that fails.
 pub(crate) const RUNS: &str = "SCORE_RUNS";
 
@@ -25,6 +31,11 @@ pub(crate) const JSON: &str = "SCORE_JSON";
 
 /// The folder with earlier results. A tool sets it if a person will read the screen, which may then offer the quiz.
 pub(crate) const HISTORY: &str = "SCORE_HISTORY";
+
+/// True if a person will read the screen, and not only a tool.
+pub(crate) fn has_reader() -> bool {
+    env::var_os(HISTORY).is_some() || [JSON, RUNS].iter().all(|knob| env::var_os(knob).is_none())
+}
 
 /// In how many storms a design is tried (`STORM_SEEDS`).
 pub(crate) fn storms() -> u64 {

@@ -19,6 +19,13 @@ pub struct Lab {
     pub task: Option<Task>,
 }
 
+impl Lab {
+    /// The answers are a learner's, and not the reference.
+    pub(crate) fn is_learners(&self) -> bool {
+        self.package.starts_with("lab-")
+    }
+}
+
 /// How one exercise is scored.
 ///
 /// Both functions write what happens into the trace *as it happens*, so that it survives a panic in

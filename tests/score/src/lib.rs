@@ -15,11 +15,14 @@
 //!
 //! A panic from `todo!("lab 3.2: …")` counts as "not started".
 //!
+//! A lab passes if its core exercises pass, and so does every extra that the learner has started. The other extras are
+//! ignored, unless a filter, `--ignored` or `--include-ignored` asks for them. The design task decides only if it is
+//! scored alone.
+//!
 //! Tools can set these environment variables: `SCORE_JSON=file`, `SCORE_TIMEOUT_MS`, `SCORE_MEMORY_MB`,
 //! `SCORE_SNAPSHOTS=directory`, `SCORE_RUNS=file`.
 
 mod args;
-mod begun;
 mod bound;
 mod child;
 mod compare;
@@ -28,11 +31,14 @@ mod judge;
 mod knobs;
 mod lab;
 mod offer;
+mod own_tests;
 mod parent;
+mod printed;
 mod report;
 mod runs;
 mod screen;
 mod snapshot;
+mod source;
 mod task;
 mod verdict;
 
@@ -50,7 +56,7 @@ pub use storm;
 pub use task::Task;
 use verdict::Outcome;
 
-/// Scores `lab` as the command line asks and prints one screen. Success only if every exercise passes.
+/// Scores `lab` as the command line asks and prints one screen. Success if no exercise fails.
 pub fn main(lab: Lab) -> ExitCode {
     if let Ok(id) = env::var(knobs::CHILD) {
         return child::main(lab, &id);
@@ -86,7 +92,14 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     if let Some(id) = request.ids.iter().find(|id| names.iter().all(|(known, _)| known != *id)) {
         return refuse(&format!("lab {} has no exercise {id}. `-- --list` names them all", lab.id));
     }
-    let chosen = args::select(arguments, &request.ids, &names);
+    let has_core = catalog.exercises.iter().any(|exercise| exercise.core);
+    let is_untouched_extra = |index: usize| {
+        let exercise = &exercises[index];
+        let is_extra = has_core && !exercise.core && index < lab.subject.len();
+        lab.is_learners() && is_extra && !source::is_started(exercise)
+    };
+    let mut chosen = args::select(arguments, &request.ids, &names);
+    chosen.retain(|&index| !arguments.ignored || is_untouched_extra(index));
     if arguments.list {
         return list(arguments, &names, &chosen);
     }
@@ -95,16 +108,18 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
         Some(ColorSetting::Never) => colored::control::set_override(false),
         Some(ColorSetting::Auto) | None => terminal::init_colors(),
     }
+    let own_tests = own_tests::run(lab, catalog, request);
     #[expect(clippy::disallowed_methods, reason = "only for `finished in 0.21s`")]
     let begun = Instant::now();
+    let echo = arguments.nocapture || arguments.show_output;
+    let threads = arguments.test_threads.or_else(|| thread::available_parallelism().ok().map(usize::from));
     let options = parent::Options {
         seed: request.seed,
         full: request.seed.is_some() || (chosen.len() == 1 && lab.subject.len() > 1),
-        until: None,
-        threads: arguments
-            .test_threads
-            .or_else(|| thread::available_parallelism().ok().map(usize::from))
-            .unwrap_or(1),
+        // One exercise after the other, so that their output is not mixed.
+        threads: threads.filter(|_| !echo).unwrap_or(1),
+        echo,
+        ..parent::Options::default()
     };
     // A design that is still the starter has yet to begin; who asks for it alone sees it fail.
     let waits = |index: usize| {
@@ -114,8 +129,13 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     let (waiting, scored): (Vec<usize>, Vec<usize>) = chosen.iter().partition(|index| waits(**index));
     let ids: Vec<String> = scored.iter().map(|&index| exercises[index].id.clone()).collect();
     let outcomes = parent::score_all(lab, &ids, &options);
-    let row =
-        |(index, outcome): (usize, Outcome)| screen::Row { exercise: exercises[index].clone(), outcome };
+    let row = |(index, outcome): (usize, Outcome)| {
+        let is_unfinished = matches!(outcome, Outcome::NotStarted { .. });
+        let is_ignored = is_unfinished && !request.demands_extras() && is_untouched_extra(index);
+        let exercise = exercises[index].clone();
+        let is_started = is_unfinished && index < lab.subject.len() && source::is_started(&exercise);
+        screen::Row { exercise, outcome, is_started, is_ignored }
+    };
     let mut rows: Vec<_> = scored.into_iter().zip(outcomes).map(row).collect();
     rows.extend(waiting.into_iter().map(|index| {
         let reached = exercises[index].id.clone();
@@ -124,9 +144,9 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
     let task = if chosen.last() == Some(&lab.subject.len()) { rows.pop() } else { None };
     let screen = screen::Screen {
         lab: lab.id,
-        title: &catalog.title,
         package: lab.package,
-        layer: catalog.layer,
+        catalog,
+        own_tests,
         rows: &rows,
         task: task.as_ref(),
         offers_quiz: request.seed.is_none() && offer::make_once(lab, catalog, &rows),
@@ -134,16 +154,14 @@ fn run(lab: &Lab, catalog: &Catalog, request: &args::Request) -> ExitCode {
         seed: request.seed,
         seconds: begun.elapsed().as_secs_f64(),
         columns: columns(),
+        height: knobs::number(knobs::ROWS).and_then(|rows| rows.try_into().ok()),
     };
     // Not `print!`: `cargo test -p lab-0 | head` closes the pipe, and that is no reason to panic.
     let _ = std::io::stdout().write_all(screen.render().as_bytes());
     if let Err(complaint) = report::write(&screen) {
         return refuse(&complaint);
     }
-    // The stars are beside the points: a design decides only where it is all that was asked for.
-    let decides = if rows.is_empty() { task.as_slice() } else { &rows };
-    let passed = decides.iter().all(|row| row.outcome.is_passed());
-    if passed { ExitCode::SUCCESS } else { ExitCode::from(101) }
+    if screen.passes() { ExitCode::SUCCESS } else { ExitCode::from(101) }
 }
 
 /// How wide the window is: as `COLUMNS` says, which `cargo workbook` sets, or the terminal itself.

@@ -11,7 +11,7 @@ use crate::{Lab, knobs, snapshot};
 
 /// True if this run makes the offer. A file notes that, so that no later run repeats it.
 pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
-    let Some(folder) = history(lab).filter(|_| lab.package.starts_with("lab-")) else { return false };
+    let Some(folder) = history(lab).filter(|_| lab.is_learners()) else { return false };
     let report = folder.join(format!("lab-{}.json", lab.id));
     let earlier = Report::read(&report).unwrap_or_default().exercises;
     let passes = |id: &str| match rows.iter().find(|row| row.exercise.id == id) {
@@ -27,7 +27,7 @@ pub(crate) fn make_once(lab: &Lab, catalog: &Catalog, rows: &[Row]) -> bool {
 fn history(lab: &Lab) -> Option<PathBuf> {
     match env::var_os(knobs::HISTORY) {
         Some(folder) => Some(folder.into()),
-        None if [knobs::JSON, knobs::RUNS].iter().any(|knob| env::var_os(knob).is_some()) => None,
+        None if !knobs::has_reader() => None,
         None => Some(snapshot::root(lab.id)?.join("target/score")),
     }
 }

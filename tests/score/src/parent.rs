@@ -1,6 +1,7 @@
 //! The parent process: starts a child for each exercise, and reports why a child has died.
 
-use std::io::{self, PipeReader, Read};
+use std::io::{self, PipeReader};
+use std::ops::Range;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, mpsc};
@@ -12,21 +13,22 @@ use tempfile::NamedTempFile;
 
 use crate::child::End;
 use crate::compare::{self, Window};
+use crate::printed::Printed;
 use crate::verdict::{Outcome, Verdict};
 use crate::{Check, Lab, fingerprint, knobs, snapshot};
 
-/// How much of what an answer prints is kept: the end of it.
-const PRINTED_BYTES: usize = 16 << 10;
-const PRINTED_LINES: usize = 8;
-
 /// How to run the children.
-#[derive(Clone, Copy)]
+#[derive(Clone, Default)]
 pub(crate) struct Options {
     pub(crate) seed: Option<u64>,
     pub(crate) full: bool,
     pub(crate) threads: usize,
     /// Play a design only up to this call.
     pub(crate) until: Option<usize>,
+    /// Pass on everything that the answers print.
+    pub(crate) echo: bool,
+    /// Keep only the output between these events, and stop after them.
+    pub(crate) case: Option<Range<usize>>,
 }
 
 /// Scores the exercises with these ids, a few at a time. Outcomes come in the same order. An id that is no
@@ -62,7 +64,12 @@ pub(crate) fn score_all(lab: &Lab, ids: &[String], options: &Options) -> Vec<Out
 fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
     let first = attempt(lab, id, options, false)?;
     let events = match first.report.end {
-        Some(End::Scored(outcome)) => return Ok(with_printed(outcome, &first.printed)),
+        Some(End::Scored(mut outcome)) => {
+            if let Some(verdict) = verdict_of(&mut outcome).filter(|_| first.printed.any && !options.echo) {
+                verdict.printed = printed_in_case(lab, id, verdict)?;
+            }
+            return Ok(outcome);
+        }
         Some(End::Error(complaint)) => return Err(complaint),
         Some(End::TimedOut { events, .. }) => Some(events),
         None => None,
@@ -72,19 +79,23 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
             Some(_) => format!(
                 "{id} could not even start, because this machine is too busy. Try again, or allow more time with SCORE_TIMEOUT_MS"
             ),
-            None => format!("the process for {id} ended before its first run. It printed: {}", first.printed),
+            None => {
+                let printed = Vec::from(first.printed.lines).join("\n");
+                format!("the process for {id} ended before its first run. It printed: {printed}")
+            }
         });
     };
     let reference = lab.reference.iter().find(|check| check.id == id);
     // Of a design's storms, only the fatal one is played again.
-    let options = Options { seed: if reference.is_some() { options.seed } else { seed }, ..*options };
+    let only = if reference.is_some() { options.seed } else { seed };
+    let (echo, options) = (options.echo, Options { seed: only, full: options.full, ..Options::default() });
     // A process that dies takes its trace along. Run it again, with a note for each event.
     let events = match events {
         Some(events) => events,
         None => attempt(lab, id, &options, true)?.report.events,
     };
     let death = Death::of(&first);
-    let outcome = match reference {
+    let mut outcome = match reference {
         Some(reference) => death_of_exercise(reference, &death, seed, events, options.full),
         None => {
             // What the group had done up to the call that never came back.
@@ -97,14 +108,37 @@ fn score(lab: &Lab, id: &str, options: &Options) -> Result<Outcome, String> {
             Outcome::Judged(Stars::default(), Some(verdict))
         }
     };
-    Ok(with_printed(outcome, &printed_by_answer(&first.printed)))
+    if let Some(verdict) = verdict_of(&mut outcome).filter(|_| !echo) {
+        verdict.printed = Printed { any: false, ..first.printed };
+        verdict.printed.lines.retain(|line| !is_runtime_noise(line));
+    }
+    Ok(outcome)
+}
+
+fn verdict_of(outcome: &mut Outcome) -> Option<&mut Verdict> {
+    match outcome {
+        Outcome::Failed(verdict) | Outcome::Judged(_, Some(verdict)) => Some(verdict),
+        _ => None,
+    }
+}
+
+/// Repeats the run that failed, to find out what the answer prints during the failing case.
+fn printed_in_case(lab: &Lab, id: &str, verdict: &Verdict) -> Result<Printed, String> {
+    for range in verdict.case.ranges() {
+        let options = Options { seed: verdict.seed, case: Some(range), ..Options::default() };
+        let printed = attempt(lab, id, &options, false)?.printed;
+        if !printed.lines.is_empty() {
+            return Ok(printed);
+        }
+    }
+    Ok(Printed { any: true, ..Printed::default() })
 }
 
 /// One child from start to end.
 struct Attempt {
     report: Report,
     status: Option<ExitStatus>,
-    printed: String,
+    printed: Printed,
 }
 
 /// What the child wrote.
@@ -166,47 +200,29 @@ fn attempt(lab: &Lab, id: &str, options: &Options, careful: bool) -> Result<Atte
     if let Some(until) = options.until {
         command.env(knobs::UNTIL, until.to_string());
     }
+    if let Some(case) = &options.case {
+        command.env(knobs::CASE, format!("{}..{}", case.start, case.end));
+    }
     if let Some(seed) = options.seed {
         command.env(knobs::SEED, seed.to_string());
     }
     let child = command.spawn().map_err(complain)?;
     // The command holds the pipe open, and its reader would never see the end.
     drop(command);
-    let (status, printed) = wait(child, output);
+    let (status, printed) = wait(child, output, options.echo.then(|| id.to_string()));
     let text = fs::read_to_string(&report).unwrap_or_default();
     Ok(Attempt { report: Report::parse(&text), status, printed })
 }
 
 /// Waits for the child, or ends it if it outlives even its own watch (a process that is stopped, say).
-fn wait(mut child: Child, output: PipeReader) -> (Option<ExitStatus>, String) {
+fn wait(mut child: Child, output: PipeReader, echo: Option<String>) -> (Option<ExitStatus>, Printed) {
     let (sender, tail) = mpsc::channel();
-    thread::spawn(move || sender.send(read_tail(output)));
+    thread::spawn(move || sender.send(Printed::read(output, echo.as_deref())));
     let printed = tail.recv_timeout(knobs::timeout() * 8).or_else(|_| {
         let _ = child.kill();
         tail.recv()
     });
     (child.wait().ok(), printed.unwrap_or_default())
-}
-
-fn read_tail(mut pipe: PipeReader) -> String {
-    let mut tail = Vec::new();
-    let mut chunk = [0; 4096];
-    while let Ok(count @ 1..) = pipe.read(&mut chunk) {
-        tail.extend_from_slice(&chunk[..count]);
-        if tail.len() > 2 * PRINTED_BYTES {
-            tail.drain(..tail.len() - PRINTED_BYTES);
-        }
-    }
-    String::from_utf8_lossy(&tail).into_owned()
-}
-
-fn with_printed(mut outcome: Outcome, printed: &str) -> Outcome {
-    if let Outcome::Failed(verdict) | Outcome::Judged(_, Some(verdict)) = &mut outcome {
-        let lines: Vec<_> = printed.lines().filter(|line| !line.trim().is_empty()).collect();
-        let from = lines.len().saturating_sub(PRINTED_LINES);
-        verdict.printed = lines[from..].iter().map(|line| (*line).to_string()).collect();
-    }
-    outcome
 }
 
 /// Shows in the reference's run where the answer died: after so many `events` of the run with this seed.
@@ -228,10 +244,6 @@ fn death_of_exercise(
         fingerprint,
         ..Verdict::default()
     }))
-}
-
-fn printed_by_answer(printed: &str) -> String {
-    printed.lines().filter(|line| !is_runtime_noise(line)).map(|line| format!("{line}\n")).collect()
 }
 
 fn rerun(reference: &Check, seed: Option<u64>) -> Option<Trace> {

@@ -33,7 +33,7 @@ pub(crate) fn write(screen: &Screen<'_>) -> Result<(), String> {
     Ok(())
 }
 
-fn score(Row { exercise, outcome }: &Row) -> Score {
+fn score(Row { exercise, outcome, .. }: &Row) -> Score {
     let mut score = Score {
         id: exercise.id.clone(),
         title: exercise.title.clone(),
@@ -54,7 +54,7 @@ fn score(Row { exercise, outcome }: &Row) -> Score {
     score
 }
 
-fn design(Row { exercise, outcome }: &Row) -> Design {
+fn design(Row { exercise, outcome, .. }: &Row) -> Design {
     let stars = match outcome {
         Outcome::Judged(stars, _) => stars.clone(),
         _ => Stars::default(),

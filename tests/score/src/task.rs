@@ -8,7 +8,7 @@ use storm::{Figure, Judgement, Request, Shown};
 
 use crate::compare::{self, Gutter, Timeline, Window};
 use crate::verdict::Verdict;
-use crate::{judge, knobs, runs};
+use crate::{judge, knobs, runs, source};
 
 /// How a design is judged.
 pub struct Task {
@@ -21,18 +21,10 @@ pub struct Task {
 }
 
 impl Task {
-    /// Nothing has been changed: there is no design to judge yet.
+    /// Only comments or layout have been changed: there is no design to judge yet.
     pub(crate) fn is_untouched(&self) -> bool {
-        body(self.yours) == body(self.starter)
+        source::design(self.yours) == source::design(self.starter)
     }
-}
-
-/// What stands between the markers; where there are none, all of it.
-fn body(text: &str) -> Vec<&str> {
-    let is_marker = |line: &&str| line.starts_with("// <exercise ") || line.starts_with("// </exercise>");
-    let parts: Vec<Vec<&str>> =
-        text.lines().collect::<Vec<_>>().split(is_marker).map(<[_]>::to_vec).collect();
-    parts.get(1).cloned().unwrap_or_else(|| parts.concat())
 }
 
 /// Judges the design, in the child process. The verdict is on the first star that is missing; of a replay that
@@ -91,21 +83,4 @@ fn verdict(shown: &Shown, window: Window) -> Verdict {
         verdict.details.extend(shown.faults.iter().map(|fault| format!("  {fault}")));
     }
     verdict
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_file_is_untouched_if_the_design_is() {
-        let task = |yours| Task {
-            judge: |_, _| unreachable!("nothing is judged here"),
-            yours,
-            starter: "use a;\n\n// <exercise 5.9>\nstruct A;\n// </exercise>\n",
-        };
-        assert!(task("//! Docs.\n// <exercise 5.9>\nstruct A;\n// </exercise>\n").is_untouched());
-        assert!(!task("// <exercise 5.9>\nstruct B;\n// </exercise>\n").is_untouched());
-        assert!(!task("struct B;\n").is_untouched());
-    }
 }

@@ -4,6 +4,7 @@ use formats::report::{Stars, State};
 use serde::{Deserialize, Serialize};
 
 use crate::compare::Timeline;
+use crate::printed::{Case, Printed};
 
 /// The result of scoring one exercise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,8 +42,10 @@ pub(crate) struct Verdict {
     pub(crate) timeline: Timeline,
     /// Recognises a known mistake. Empty if this failure cannot be one.
     pub(crate) fingerprint: String,
-    /// The last lines that the answer printed.
-    pub(crate) printed: Vec<String>,
+    /// Where in the run it fails.
+    pub(crate) case: Case,
+    /// What the answer printed there.
+    pub(crate) printed: Printed,
 }
 
 impl Verdict {

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::{env, hint};
+use std::{env, fs, hint};
 
 use core_types::{Broken, Millis, Rng};
 use design::one_leader::OneLeader;
@@ -94,6 +94,17 @@ struct Unlucky;
 impl Answer for Unlucky {
     fn twice(number: u64) -> u64 {
         if number > 900 { 0 } else { number + number }
+    }
+}
+
+/// Prints in every case, and is wrong in one.
+struct Chatty;
+impl Answer for Chatty {
+    fn twice(number: u64) -> u64 {
+        print!("twice of {number}");
+        println!("?");
+        eprintln!("that is {}", number + number);
+        if number == 2 { 5 } else { number + number }
     }
 }
 
@@ -259,6 +270,7 @@ fn fake(kind: &str) -> ExitCode {
         "strays" => suite::<Strays>(),
         "squares" => suite::<Squares>(),
         "unlucky" => suite::<Unlucky>(),
+        "chatty" => suite::<Chatty>(),
         "forgets" => suite::<Forgets>(),
         "panics" => suite::<Panics>(),
         "loops" => suite::<Loops>(),
@@ -291,7 +303,14 @@ fn main() -> ExitCode {
         ("right", "right", &[], 0),
         ("untouched", "untouched", &[], 101),
         ("untouched_in_a_narrow_window", "untouched", &[], 101),
-        ("the_core_is_written", "core", &[], 101),
+        ("the_core_is_written", "core", &[], 0),
+        ("every_extra_is_demanded", "core", &["--include-ignored"], 101),
+        ("only_ignored_extras_run", "core", &["--ignored"], 101),
+        ("an_extra_is_named", "core", &["9.2"], 101),
+        ("an_extra_is_half_written", "core", &[], 101),
+        ("prints_in_every_case", "chatty", &[], 101),
+        ("prints_without_capture", "chatty", &["--no-capture"], 101),
+        ("known_mistake_on_a_short_screen", "squares", &[], 101),
         ("strays_into_an_exercise_that_is_not_needed", "strays", &[], 101),
         ("known_mistake", "squares", &[], 101),
         ("known_mistake_in_a_narrow_window", "squares", &[], 101),
@@ -325,6 +344,7 @@ fn main() -> ExitCode {
         .map(|&(name, kind, arguments, code)| Trial::test(name, move || screen(name, kind, arguments, code)))
         .collect();
     trials.push(Trial::test("the_quiz_is_offered_once", quiz_offer));
+    trials.push(Trial::test("the_learners_own_tests_run", own_tests));
     trials.push(Trial::test("json_report", json_report));
     trials.push(Trial::test("the_runs_of_a_failure_are_kept", kept_runs));
     trials.push(Trial::test("a_missing_snapshot_is_not_the_learners_fault", missing_snapshot));
@@ -350,8 +370,54 @@ fn here() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests")
 }
 
+/// A repository with the fake lab, whose file for 9.2 has this text, and the catalogue of the next lab.
+fn repository(answer: &str) -> Result<tempfile::TempDir, Failed> {
+    let root = tempfile::tempdir()?;
+    for (file, text) in [
+        (
+            "labs/lab-9-tiny/Cargo.toml",
+            "[workspace]\n[package]\nname = 'lab-9'\nedition = '2024'\n[lib]\ntest = false",
+        ),
+        ("labs/lab-9-tiny/src/lib.rs", "mod answer;"),
+        ("labs/lab-9-tiny/src/answer.rs", answer),
+        ("tests/lab-9/catalog.json", CATALOG),
+        (
+            "tests/lab-10/catalog.json",
+            r#"{"title": "Another lab", "exercises": [{"chapter": "ch10.html#first"}]}"#,
+        ),
+    ] {
+        let path = root.path().join(file);
+        fs::create_dir_all(path.parent().ok_or("a file has a folder")?)?;
+        fs::write(path, text)?;
+    }
+    Ok(root)
+}
+
+fn own_tests() -> Result<(), Failed> {
+    let root = repository("#[test]\nfn good() {}\n#[test]\nfn bad() { panic!(\"my own message\") }\n")?;
+    let run = |arguments: &[&str]| -> Result<(bool, String), Failed> {
+        let mut command = command("right")?;
+        command.env("INSTA_WORKSPACE_ROOT", root.path()).env("CARGO_TARGET_DIR", root.path().join("target"));
+        let output = command.env_remove("SCORE_JSON").args(arguments).output()?;
+        Ok((output.status.success(), String::from_utf8(output.stdout)?))
+    };
+    let (passes, text) = run(&[])?;
+    assert!(!passes && text.contains("my own message") && text.contains("Your own tests fail"), "{text}");
+    let (passes, text) = run(&["good"])?;
+    assert!(passes && text.contains("running 1 test"), "{text}");
+    let (passes, text) = run(&["9.1"])?;
+    assert!(passes && !text.contains("running"), "{text}");
+    Ok(())
+}
+
 fn screen(name: &str, kind: &str, arguments: &[&str], code: i32) -> Result<(), Failed> {
     let mut command = command(kind)?;
+    let begun = if name == "an_extra_is_half_written" { "let answers = Vec::new();" } else { "" };
+    let root = repository(&format!("// <exercise 9.2>\n{begun}\ntodo!(\"lab 9.2: …\")\n// </exercise>\n"))?;
+    command.env("INSTA_WORKSPACE_ROOT", root.path());
+    if name.ends_with("_on_a_short_screen") {
+        command.env("SCORE_ROWS", "16");
+    }
     if name.ends_with("_in_a_narrow_window") {
         command.env("COLUMNS", "60");
     }
@@ -382,7 +448,7 @@ fn masked(text: &str) -> String {
 
 fn quiz_offer() -> Result<(), Failed> {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("history-of-a-fake");
-    let _ = std::fs::remove_dir_all(&folder);
+    let _ = fs::remove_dir_all(&folder);
     let offers = |kind: &str, arguments: &[&str]| -> Result<bool, Failed> {
         let output = command(kind)?.env("SCORE_HISTORY", &folder).args(arguments).output()?;
         Ok(String::from_utf8(output.stdout)?.contains("cargo workbook quiz 9"))
@@ -396,8 +462,8 @@ fn quiz_offer() -> Result<(), Failed> {
 fn json_report() -> Result<(), Failed> {
     let path = env::temp_dir().join(format!("score-verdicts-{}.json", std::process::id()));
     command("squares")?.env("SCORE_JSON", &path).output()?;
-    let report: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(&path)?)?;
-    std::fs::remove_file(&path)?;
+    let report: serde_json::Value = serde_json::from_str(&fs::read_to_string(&path)?)?;
+    fs::remove_file(&path)?;
     let expected = serde_json::json!({
         "lab": 9, "points": 20, "of": 30,
         "exercises": [
@@ -423,8 +489,8 @@ fn json_report() -> Result<(), Failed> {
 fn kept_runs() -> Result<(), Failed> {
     let path = env::temp_dir().join(format!("score-runs-{}.json", std::process::id()));
     command("forgets")?.env("SCORE_RUNS", &path).output()?;
-    let runs: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(&path)?)?;
-    std::fs::remove_file(&path)?;
+    let runs: serde_json::Value = serde_json::from_str(&fs::read_to_string(&path)?)?;
+    fs::remove_file(&path)?;
     let trace = Trace::from_json(&runs["trace"].to_string())?;
     let lines: Vec<String> = serde_json::from_value(runs["yours"].clone())?;
     if runs["exercise"] != "9.2"

@@ -28,7 +28,10 @@ pub(crate) fn hint(repo: &Repo, name: Name, all: bool) -> Result<(), String> {
         None => {
             let mut exercises = exercises::load(repo, repo.lab(name.lab)?)?;
             exercises.retain(|exercise| !progress.passed(&exercise.id));
-            let next = exercises.into_iter().next();
+            let has_failed =
+                |id: &str| progress.exercises.get(id).is_some_and(|entry| entry.state == "failed");
+            let next =
+                exercises.into_iter().min_by_key(|exercise| (!has_failed(&exercise.id), !exercise.core));
             next.ok_or_else(|| {
                 format!("lab {name} is done. To see an old hint, name the exercise, as in {name}.1")
             })?
@@ -267,7 +270,7 @@ mod tests {
         let kept = repo::read(&repo.path("progress-backup/001/labs/lab-0-wire/src/lib.rs")).unwrap();
         assert!(kept.contains("    2\n"));
         reset(&repo, name("0"), true).unwrap();
-        assert!(repo::read(&file).unwrap().contains("#![allow(unused)]"));
+        assert!(repo::read(&file).unwrap().contains("are yours; the rest is given"));
         assert!(repo.path("progress-backup/002").is_dir());
     }
 

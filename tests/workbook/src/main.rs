@@ -21,6 +21,7 @@ mod scoring;
 mod show;
 mod source;
 mod update;
+mod watch;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -42,6 +43,7 @@ struct Cli {
 #[derive(Subcommand)]
 enum Task {
     /// Score labs or exercises (without a number: the lab that you are in)
+    #[command(alias = "test")]
     Score {
         /// Labs, such as 5 or lab-5, or exercises, such as 5.1 5.2
         names: Vec<Name>,
@@ -52,10 +54,10 @@ enum Task {
         #[arg(long)]
         json: bool,
     },
-    /// Score a lab or an exercise again at each save
+    /// Score a lab or an exercise again at each save; h shows a hint, q quits
     Watch {
-        /// The lab or the exercise
-        lab: Name,
+        /// The lab or the exercise (without a number: the lab that you are in)
+        lab: Option<Name>,
     },
     /// Show the run of an exercise that fails, and where it diverges from the reference's. For lab 10, play it in
     /// the book
@@ -224,7 +226,7 @@ fn run(repo: &Repo, task: Option<Task>) -> Result<bool, String> {
             // Otherwise the progress would keep the experiment's result.
             scoring::score_all(repo, &[exercise], false, false).map(|_| true)
         }
-        Some(Task::Watch { lab }) => scoring::watch(repo, lab).map(done),
+        Some(Task::Watch { lab }) => watch::watch(repo, lab).map(done),
         Some(Task::Show { exercise, all, open }) => show::show(repo, exercise, all, open).map(done),
         Some(Task::Hint { exercise, all }) => answers::hint(repo, exercise, all).map(done),
         Some(Task::Reset { what, yes }) => answers::reset(repo, what, yes).map(done),

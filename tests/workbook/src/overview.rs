@@ -5,10 +5,10 @@ use formats::report::{Cost, Report};
 use lessons::questions;
 use terminal::say;
 
-use crate::exercises;
+use crate::exercises::{self, Exercise};
 use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
-use crate::scoring::{current, is_through, next};
+use crate::scoring::{current, next};
 
 /// Prints the overview.
 pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
@@ -19,18 +19,22 @@ pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
     println!();
     let here = &repo.labs[current(repo, &progress).unwrap_or(0)];
     costs(repo, here);
-    if here.layer && is_through(repo, here, &progress)? {
-        say!("  {}  with lab {}: the core and the design", "Done".green().bold(), here.id);
-        say!(
-            "        run      cargo workbook drill {}    your code in real nodes, one of which crashes\n",
-            here.id
-        );
+    let (passed, of) = core(&exercises::load(repo, here)?, &progress);
+    let is_finished = of > 0 && passed == of;
+    if is_finished {
+        finished(repo, here, &progress)?;
     }
     let next = next(repo, &progress)?;
     let watch = format!("cargo workbook watch {}", next.as_ref().map_or(1, |(lab, _)| lab.id));
     match next {
         Some((lab, exercise)) => {
-            say!("  {}  {} {}", "Next".bold(), exercise.id, exercise.title);
+            let name = format!("{} {}", exercise.id, exercise.title);
+            if is_finished && lab.id != here.id && exercise.core {
+                say!("  {}  Chapter {}: {}", "Next".bold(), lab.id, lab.title);
+                say!("        begin    {name}");
+            } else {
+                say!("  {}  {name}", "Next".bold());
+            }
             say!("        read the book, {}", exercise.chapter);
             say!("        write    {}/{}", repo::slashes(&lab.lab), exercise.file);
             say!("        score    cargo test -p {}", lab.package());
@@ -51,20 +55,43 @@ pub(crate) fn overview(repo: &Repo) -> Result<(), String> {
     Ok(())
 }
 
-/// A row for each lab: its points, its questions and its stars.
+/// How many core exercises pass, and how many there are.
+fn core(exercises: &[Exercise], progress: &Progress) -> (u64, u64) {
+    let core = || exercises.iter().filter(|exercise| exercise.core);
+    (core().filter(|exercise| progress.passed(&exercise.id)).count() as u64, core().count() as u64)
+}
+
+/// What else there is to do in a lab whose core passes.
+fn finished(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<(), String> {
+    say!("  {}  with the core of lab {}", "Done".green().bold(), lab.id);
+    if lab.layer {
+        say!("        run      cargo workbook drill {}    your code in real nodes", lab.id);
+    }
+    if let Some(task) = exercises::task(repo, lab)?.filter(|task| !progress.done(&task.id)) {
+        say!("        design   cargo test -p {} -- {}    {}", lab.package(), task.id, task.title);
+    }
+    if next(repo, progress)?.is_none_or(|(lab, exercise)| lab.detour || !exercise.core) {
+        say!("        finish   cargo workbook drill all    the book, graduation.html");
+    }
+    println!();
+    Ok(())
+}
+
+/// A row for each lab: its core, its points, its questions and its stars.
 fn labs(repo: &Repo, progress: &Progress) -> Result<(), String> {
     let widest = repo.labs.iter().map(|lab| lab.title.chars().count()).max().unwrap_or(0);
-    let is_narrow = terminal::columns().is_some_and(|columns| columns < widest + 47);
-    let row = |number: &str, title: &str, bar: &str, written: &str, understood: &str, stars: &str| {
-        let line = match is_narrow {
-            true => format!("  {number:>2}  {written:>10}  {understood:>10}  {title}  {stars}"),
-            false => {
-                format!("  {number:>2}  {title:<widest$}  {bar:10}  {written:>10}  {understood:>10}  {stars}")
-            }
+    // A row is 49 columns wide without its title.
+    let width = terminal::columns().map_or(widest, |columns| columns.saturating_sub(49).min(widest));
+    let row = |number: &str, title: &str, core: &str, points: &str, understood: &str, stars: &str| {
+        let title = match title.chars().count() > width {
+            true => title.chars().take(width.saturating_sub(1)).chain(['…']).collect(),
+            false => title.to_string(),
         };
+        let line =
+            format!("  {number:>2}  {title:<width$}  {core:12}  {points:>10}  {understood:>10}  {stars}");
         say!("{}", line.trim_end());
     };
-    row("", "", "", "written", "understood", "");
+    row("", "", "written", "points", "understood", "");
     for lab in &repo.labs {
         let exercises = exercises::load(repo, lab)?;
         let of: u64 = exercises.iter().map(|exercise| exercise.points).sum();
@@ -77,7 +104,10 @@ fn labs(repo: &Repo, progress: &Progress) -> Result<(), String> {
         let stars = task.as_ref().map_or(String::new(), |task| stars(progress, &task.id));
         let score = format!("{points} of {of}");
         let understood = progress.understanding(&questions::load(&repo.root, lab.id)?).to_string();
-        row(&lab.id.to_string(), &lab.title, &bar(points, of), &score, &understood, &stars);
+        let (passed, all) = core(&exercises, progress);
+        let core = format!("core: {passed} of {all}");
+        let core = if all > 0 && passed == all { core.green().to_string() } else { core };
+        row(&lab.id.to_string(), &lab.title, &core, &score, &understood, &stars);
     }
     Ok(())
 }
@@ -98,11 +128,4 @@ fn costs(repo: &Repo, lab: &Lab) {
         say!("        {name}: {}, the reference: {reference}", format!("{yours} {unit}").trim_end());
     }
     println!();
-}
-
-fn bar(points: u64, of: u64) -> String {
-    const WIDTH: u64 = 10;
-    let full = (points * WIDTH).checked_div(of).unwrap_or(0);
-    let text: String = (0..WIDTH).map(|at| if at < full { '█' } else { '░' }).collect();
-    if of > 0 && points == of { text.green().to_string() } else { text }
 }

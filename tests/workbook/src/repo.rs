@@ -27,7 +27,7 @@ pub(crate) struct Lab {
     pub(crate) title: String,
     /// Whether a node can run its answers: `ha-server` has a feature of that name.
     pub(crate) layer: bool,
-    /// The shortest way through the book leaves it out.
+    /// The main path through the book leaves it out.
     pub(crate) detour: bool,
 }
 

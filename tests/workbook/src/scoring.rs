@@ -1,25 +1,18 @@
-//! `score` and `watch`, and which exercise comes next.
+//! `score`, and which exercise comes next.
 
-use std::io::{self, IsTerminal};
 use std::process::{Command, Stdio};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 use std::{env, fs};
 
 use formats::report::{Report, State, Understanding};
 use lessons::questions::{self, Question};
-use notify::{RecursiveMode, Watcher};
 use serde_json::Value;
 use tempfile::{NamedTempFile, TempPath};
-use terminal::say;
 
 use crate::exercises::{self, Exercise};
 use crate::name::Name;
 use crate::progress::{self, Progress};
 use crate::repo::{self, Lab, Repo};
-
-/// An editor saves in several steps; wait until it is quiet for this long.
-const QUIET: Duration = Duration::from_millis(40);
 
 /// The cargo that runs us, so that a toolchain override holds for what we start too.
 pub(crate) fn cargo() -> Command {
@@ -65,20 +58,23 @@ pub(crate) fn failing(repo: &Repo, lab: Option<u32>) -> Result<Option<Exercise>,
     Ok(exercises::load_all(repo, lab)?.into_iter().find(failed))
 }
 
-/// Whether nothing is open in a lab but extras.
-pub(crate) fn is_through(repo: &Repo, lab: &Lab, progress: &Progress) -> Result<bool, String> {
-    let exercises = exercises::load_all(repo, lab)?;
-    let mut way = exercises.iter().filter(|exercise| is_on_the_way(exercise));
-    Ok(way.all(|exercise| progress.done(&exercise.id)))
+/// The lab that `score` and `watch` take without a number: the learner's own while its core or its design is open, and
+/// then the next one.
+pub(crate) fn default_lab(repo: &Repo) -> Result<Lab, String> {
+    let progress = Progress::load(repo)?;
+    if let Some(lab) = current(repo, &progress).map(|index| &repo.labs[index]) {
+        let is_open = |one: &Exercise| (one.core || one.world.is_some()) && !progress.done(&one.id);
+        if exercises::load_all(repo, lab)?.iter().any(is_open) {
+            return Ok(lab.clone());
+        }
+    }
+    let next = next(repo, &progress)?.map(|(lab, _)| lab);
+    next.or_else(|| repo.labs.last().cloned()).ok_or_else(|| "there are no labs".to_string())
 }
 
-/// Core exercises and design tasks; the rest are extras.
-fn is_on_the_way(exercise: &Exercise) -> bool {
-    exercise.core || exercise.world.is_some()
-}
-
-/// What is open next: in the learner's lab, then in those after it, then in those that were passed over. First come the core
-/// exercises and the design tasks, without those of detours that the learner has not taken; then these; then the extras.
+/// What is open next: in the learner's lab, then in those after it, then in those that were passed over. First come the
+/// core exercises, without those of detours that the learner has not taken; then the design tasks; then the detours'
+/// core; then the extras.
 pub(crate) fn next(repo: &Repo, progress: &Progress) -> Result<Option<(Lab, Exercise)>, String> {
     next_from(repo, progress, current(repo, progress))
 }
@@ -89,14 +85,19 @@ fn next_from(
     here: Option<usize>,
 ) -> Result<Option<(Lab, Exercise)>, String> {
     let (before, after) = repo.labs.split_at(here.unwrap_or(0));
-    for (with_detours, with_extras) in [(false, false), (true, false), (true, true)] {
+    type Filter = fn(&Exercise) -> bool;
+    let passes: [(bool, Filter); 4] = [
+        (false, |exercise| exercise.core),
+        (false, |exercise| exercise.world.is_some()),
+        (true, |exercise| exercise.core),
+        (true, |_| true),
+    ];
+    for (with_detours, is_wanted) in passes {
         for (index, lab) in (before.len()..).zip(after).chain((0..).zip(before)) {
             if lab.detour && !with_detours && here != Some(index) {
                 continue;
             }
-            let is_next = |exercise: &Exercise| {
-                (with_extras || is_on_the_way(exercise)) && !progress.done(&exercise.id)
-            };
+            let is_next = |exercise: &Exercise| is_wanted(exercise) && !progress.done(&exercise.id);
             if let Some(exercise) = exercises::load_all(repo, lab)?.into_iter().find(is_next) {
                 return Ok(Some((lab.clone(), exercise)));
             }
@@ -114,10 +115,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
             repo.labs.iter().filter(|lab| names.iter().any(|name| name.lab == lab.id)).cloned().collect()
         }
         [] if all => repo.labs.clone(),
-        [] => {
-            let next = next(repo, &Progress::load(repo)?)?.map(|(lab, _)| lab);
-            next.or_else(|| repo.labs.last().cloned()).into_iter().collect()
-        }
+        [] => vec![default_lab(repo)?],
     };
     let mut reports = Vec::new();
     let mut passed = true;
@@ -143,7 +141,7 @@ pub(crate) fn score_all(repo: &Repo, names: &[Name], all: bool, json: bool) -> R
 }
 
 /// Refuses a lab or an exercise that does not exist.
-fn require(repo: &Repo, name: Name) -> Result<(), String> {
+pub(crate) fn require(repo: &Repo, name: Name) -> Result<(), String> {
     match name.exercise {
         Some(_) => exercises::find(repo, &name.to_string()).map(drop),
         None => repo.lab(name.lab).map(drop),
@@ -173,11 +171,40 @@ fn score(repo: &Repo, lab: &Lab, names: &[Name], all: bool, show: bool) -> Resul
         let error = format!("`cargo test -p {}` gives no score. Does it compile?", lab.package());
         return Ok(Report { lab: lab.id, of, error: Some(error), ..Report::default() });
     };
-    Progress::edit(repo, |progress| {
-        progress.absorb(&report);
-        keep(repo, lab, &report, all);
-    })?;
+    remember(repo, lab, &report, all)?;
     Ok(report)
+}
+
+/// Scores what is named and remembers the result, but prints nothing. The screen has at most so many `rows`.
+pub(crate) fn score_for_watch(
+    repo: &Repo,
+    lab: &Lab,
+    name: Name,
+    rows: Option<usize>,
+) -> Result<Output, String> {
+    let mut command = suite_for_reader(repo, &lab.package());
+    command.envs(rows.map(|rows| ("SCORE_ROWS", rows.to_string())));
+    let output = capture(command, &named_exercises(&[name], lab.id))?;
+    output.report.iter().try_for_each(|report| remember(repo, lab, report, false))?;
+    Ok(output)
+}
+
+fn remember(repo: &Repo, lab: &Lab, report: &Report, all: bool) -> Result<(), String> {
+    let change = |progress: &mut Progress| {
+        progress.absorb(report);
+        keep(repo, lab, report, all);
+    };
+    Progress::edit(repo, change).map(drop)
+}
+
+/// What one run of a suite has left.
+pub(crate) struct Output {
+    /// None if it did not come to a score.
+    pub(crate) report: Option<Report>,
+    /// Standard error: the compiler's warnings and errors.
+    pub(crate) compiler: String,
+    /// Standard output: the score screen.
+    pub(crate) screen: String,
 }
 
 /// Builds and runs the suite of a package, or only some exercises. None if it did not come to a score (it does not
@@ -188,34 +215,37 @@ pub(crate) fn run_suite(
     only: &[String],
     show: bool,
 ) -> Result<Option<Report>, String> {
-    let path = temporary_file()?;
-    let mut command = suite(repo, package);
-    command.env("SCORE_JSON", &path);
-    if show {
-        command.env("SCORE_HISTORY", repo.path("target/score"));
-    }
-    // Captured, and shown in a better order: warnings first, the screen last.
-    if show && colored::control::SHOULD_COLORIZE.should_colorize() {
-        command.args(["--color", "always"]).env("CLICOLOR_FORCE", "1");
-    }
-    if let Some(columns) = terminal::columns() {
-        command.env("COLUMNS", columns.to_string());
-    }
-    command.arg("--").args(only);
-    let output = command.output().map_err(|error| format!("cannot run cargo: {error}"))?;
-    let report = Report::read(&path);
+    let command = if show { suite_for_reader(repo, package) } else { suite(repo, package) };
+    let Output { report, compiler, screen } = capture(command, only)?;
     if show || report.is_none() {
-        for line in String::from_utf8_lossy(&output.stderr).lines() {
-            // That it failed is what the screen says.
-            if report.is_none() || !line.contains("test failed, to rerun pass") {
-                eprintln!("{line}");
-            }
-        }
+        eprint!("{compiler}");
     }
     if show {
-        print!("{}", String::from_utf8_lossy(&output.stdout));
+        print!("{screen}");
     }
     Ok(report)
+}
+
+/// The suite, with the colours and the width of this terminal although its output is captured.
+fn suite_for_reader(repo: &Repo, package: &str) -> Command {
+    let mut command = suite(repo, package);
+    command.env("SCORE_HISTORY", repo.path("target/score"));
+    if colored::control::SHOULD_COLORIZE.should_colorize() {
+        command.args(["--color", "always"]).env("CLICOLOR_FORCE", "1");
+    }
+    command.envs(terminal::columns().map(|columns| ("COLUMNS", columns.to_string())));
+    command
+}
+
+fn capture(mut suite: Command, only: &[String]) -> Result<Output, String> {
+    let path = temporary_file()?;
+    suite.env("SCORE_JSON", &path).arg("--").args(only);
+    let output = suite.output().map_err(|error| format!("cannot run cargo: {error}"))?;
+    let report = Report::read(&path);
+    // That it failed is what the screen says.
+    let is_needed = |line: &&str| report.is_none() || !line.contains("test failed, to rerun pass");
+    let compiler = String::from_utf8_lossy(&output.stderr).split_inclusive('\n').filter(is_needed).collect();
+    Ok(Output { report, compiler, screen: String::from_utf8_lossy(&output.stdout).into_owned() })
 }
 
 /// The suite of a package, from which all that follows goes to its harness.
@@ -232,34 +262,6 @@ pub(crate) fn temporary_file() -> Result<TempPath, String> {
     Ok(file.into_temp_path())
 }
 
-/// Scores at each save, until Ctrl-C.
-pub(crate) fn watch(repo: &Repo, name: Name) -> Result<(), String> {
-    require(repo, name)?;
-    let lab = repo.lab(name.lab)?;
-    let (saved, saves) = mpsc::channel();
-    let notice = move |event: notify::Result<notify::Event>| {
-        if event.is_ok_and(|event| event.kind.is_create() || event.kind.is_modify() || event.kind.is_remove())
-        {
-            let _ = saved.send(());
-        }
-    };
-    let complain = |error: notify::Error| format!("cannot watch {}: {error}", lab.lab.display());
-    let mut watcher = notify::recommended_watcher(notice).map_err(complain)?;
-    watcher.watch(&repo.path(&lab.lab).join("src"), RecursiveMode::Recursive).map_err(complain)?;
-    loop {
-        // Clear the screen and go to its top.
-        if io::stdout().is_terminal() && !terminal::is_dumb() {
-            print!("\x1b[2J\x1b[H");
-        }
-        score(repo, lab, &[name], false, true)?;
-        say!("  Watching {}. Save a file to score again; Ctrl-C ends.", lab.lab.display());
-        if saves.recv().is_err() {
-            return Ok(());
-        }
-        while saves.recv_timeout(QUIET) != Err(RecvTimeoutError::Timeout) {}
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use formats::report::Score;
@@ -267,20 +269,23 @@ mod tests {
 
     use super::*;
 
-    fn after(here: Option<usize>, done: &[&str]) -> String {
+    /// The next exercise for a learner in lab `here`, who has passed the core of these labs.
+    fn after(here: Option<usize>, finished: impl IntoIterator<Item = usize>) -> Exercise {
         let repo = Repo::find().unwrap();
         let mut progress = Progress::default();
-        done.iter().for_each(|id| progress.exercise(id).state = "passed".into());
-        next_from(&repo, &progress, here).unwrap().unwrap().1.id
+        let all = finished.into_iter().flat_map(|lab| exercises::load(&repo, &repo.labs[lab]).unwrap());
+        all.filter(|exercise| exercise.core)
+            .for_each(|core| progress.exercise(&core.id).state = "passed".into());
+        next_from(&repo, &progress, here).unwrap().unwrap().1
     }
 
     #[test]
-    fn a_detour_is_for_those_who_take_it() {
-        let first = after(None, &[]);
-        assert!(first.starts_with("1."), "{first}");
-        let [wire, design] = [Some(0), Some(2)].map(|here| after(here, &["2.1", "2.3", "2.7", "2.10"]));
-        assert!(wire.starts_with("0."), "{wire}");
-        assert!(design.starts_with("4."), "after lab 2 comes lab 4, and not {design}");
+    fn the_core_of_the_next_lab_comes_before_designs_and_detours() {
+        let lab = |exercise: Exercise| exercises::number(&exercise.id).0;
+        assert_eq!(lab(after(None, [])), 1, "lab 0 is a detour");
+        assert_eq!(lab(after(Some(0), [])), 0, "for those who take it");
+        assert_eq!(lab(after(Some(1), [1])), 2);
+        assert!(after(Some(10), 1..=10).world.is_some());
     }
 
     #[test]

@@ -17,7 +17,7 @@ pub struct Catalog {
     pub layer: bool,
     /// In order.
     pub exercises: Vec<Exercise>,
-    /// The shortest way through the book leaves this lab out.
+    /// The main path through the book leaves this lab out.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub detour: bool,
     /// The design task. It has no points, rule or mistakes.

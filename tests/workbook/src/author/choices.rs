@@ -61,6 +61,12 @@ impl Runner {
         self.run(&mut command)
     }
 
+    /// Runs the suite with all of these choices, and returns whether `cargo test` would succeed.
+    pub(crate) fn passes(&self, choices: &[&str]) -> Result<bool, String> {
+        let status = self.command().env(CHOSEN, choices.join(",")).status();
+        Ok(status.map_err(|error| format!("cannot run {}: {error}", self.program.display()))?.success())
+    }
+
     /// The file with the run in which the last choice failed.
     pub(crate) fn failed_run(&self) -> PathBuf {
         self.report().with_file_name("failed-run.json")

@@ -113,7 +113,7 @@ pub(crate) fn starter(
         .replace(&format!("solution-{}", lab.id), &lab.package())
         .replace("reference answers", "your answers");
     let crate_root = path.file_name().is_some_and(|name| name == "lib.rs");
-    Ok(if crate_root { with_allowances(&text) } else { text })
+    Ok(if crate_root { with_introduction(&text) } else { text })
 }
 
 /// The body of an exercise that nobody has written, or the first design of a task.
@@ -154,14 +154,17 @@ pub(crate) fn without_tests(text: &str) -> String {
     format!("{}\n", out.trim_end())
 }
 
-/// The crate's own lints, behind the documentation at its head.
-fn with_allowances(text: &str) -> String {
-    const ALLOWANCES: &str = "\
+/// Adds a comment for the learner below the crate's documentation.
+///
+/// Its last line must stay as it is: earlier releases had two `allow` lines after it, and git reports a conflict if a
+/// line changes next to lines that a learner has deleted.
+fn with_introduction(text: &str) -> String {
+    const INTRODUCTION: &str = "\
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
 // generated code: `cargo workbook reset N.M` puts a body back.
+//
+// The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.
-#![allow(unused)]
-#![allow(clippy::all, clippy::todo)]
 ";
     let head = text.lines().take_while(|line| line.starts_with("//!")).count();
     let mut out = String::new();
@@ -169,7 +172,7 @@ fn with_allowances(text: &str) -> String {
         let _ = writeln!(out, "{line}");
     }
     let rest: Vec<_> = text.lines().skip(head).collect();
-    let _ = write!(out, "\n{ALLOWANCES}\n{}\n", rest.join("\n").trim_matches('\n'));
+    let _ = write!(out, "\n{INTRODUCTION}\n{}\n", rest.join("\n").trim_matches('\n'));
     out
 }
 
@@ -270,9 +273,9 @@ mod tests {
 
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
 // generated code: `cargo workbook reset N.M` puts a body back.
+//
+// The last two lines of `Cargo.toml` turn off a few warnings, such as those about unused variables.
 // While bodies are missing, what they will use looks unused or odd. Delete these two lines when you are done.
-#![allow(unused)]
-#![allow(clippy::all, clippy::todo)]
 
 use std::fmt;
 

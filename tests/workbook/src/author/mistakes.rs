@@ -10,10 +10,11 @@
 use std::collections::BTreeMap;
 
 use formats::report::{Report, State};
+use regions::copy::{Choice, Source};
 
-use crate::author::catalog;
 use crate::author::choices::{self, Runner};
 use crate::author::questions::Proof;
+use crate::author::{catalog, core_only};
 use crate::copies::Purpose;
 use crate::exercises;
 use crate::repo::{self, Lab, Repo};
@@ -26,12 +27,18 @@ const TIMEOUT_MS: &str = "60000";
 pub(crate) fn mistakes(repo: &Repo, lab: &Lab, record: bool) -> Result<bool, String> {
     let exercises = exercises::load(repo, lab)?;
     println!("\n  Lab {} · {}", lab.id, lab.title);
-    let runner = build(repo, lab)?;
+    let sources = regions::copy::reference(&repo.path(&lab.solution))?;
+    let unwritten = core_only::choices(&exercises, &sources);
+    let runner = build(repo, lab, &sources, &unwritten)?;
     let (clean, reached) = runner.run_as_it_is(&exercises)?;
     let mut good = true;
     for score in clean.open() {
         println!("  ✗ without a mistake, {score}");
         good = false;
+    }
+    for (what, holds) in core_only::check(&runner, &exercises, &unwritten)? {
+        println!("  {} {what}", if holds { "✓" } else { "✗ expected:" });
+        good &= holds;
     }
     let recorded = catalog::read(repo, lab)?;
     let needs = |id: &str| -> Option<Vec<String>> {
@@ -120,11 +127,10 @@ fn changed_fingerprint(expected: &str, fingerprint: &str) -> String {
     )
 }
 
-fn build(repo: &Repo, lab: &Lab) -> Result<Runner, String> {
-    let solution = repo.path(&lab.solution);
-    let sources = regions::copy::reference(&solution)?;
-    let mistakes = regions::mistakes::choices(&solution, &sources)?;
-    choices::build(repo, lab, Purpose::Mistakes, &sources, &mistakes, TIMEOUT_MS)?.map_err(|errors| {
+fn build(repo: &Repo, lab: &Lab, sources: &[Source], unwritten: &[Choice]) -> Result<Runner, String> {
+    let mut all = regions::mistakes::choices(&repo.path(&lab.solution), sources)?;
+    all.extend_from_slice(unwritten);
+    choices::build(repo, lab, Purpose::Mistakes, sources, &all, TIMEOUT_MS)?.map_err(|errors| {
         errors.into_iter().map(|error| error.text).collect::<String>() + "the mistakes do not compile"
     })
 }

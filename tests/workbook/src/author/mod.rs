@@ -5,6 +5,7 @@ mod catalog;
 mod check;
 mod choices;
 mod class;
+mod core_only;
 pub(crate) mod generate;
 pub(crate) mod handout;
 mod leaks;

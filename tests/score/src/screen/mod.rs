@@ -1,27 +1,34 @@
 //! The one screen: every exercise, the score, and the verdict on the first that fails.
 
+mod next;
+
 use std::fmt::Write;
 
 use colored::Colorize;
-use formats::catalog::{Exercise, Promise};
+use formats::catalog::{Catalog, Exercise, Promise};
 use formats::report::Cost;
 
 use crate::compare::{Gutter, Timeline};
+use crate::printed::Case;
 use crate::verdict::{Outcome, Verdict};
 
 /// One scored exercise.
 pub(crate) struct Row {
     pub(crate) exercise: Exercise,
     pub(crate) outcome: Outcome,
+    /// The run reaches a `todo!`, but the learner has written some of the exercise.
+    pub(crate) is_started: bool,
+    /// An extra that is not started, and that nobody has asked for.
+    pub(crate) is_ignored: bool,
 }
 
 /// Everything the screen shows.
 pub(crate) struct Screen<'a> {
     pub(crate) lab: u32,
-    pub(crate) title: &'a str,
     pub(crate) package: &'a str,
-    /// A node can run the answers.
-    pub(crate) layer: bool,
+    pub(crate) catalog: &'a Catalog,
+    /// Whether the learner's own `#[test]` functions pass, if any were run.
+    pub(crate) own_tests: Option<bool>,
     pub(crate) rows: &'a [Row],
     /// The design task.
     pub(crate) task: Option<&'a Row>,
@@ -32,6 +39,8 @@ pub(crate) struct Screen<'a> {
     pub(crate) seconds: f64,
     /// How many characters a line has; `usize::MAX` where the output is no terminal.
     pub(crate) columns: usize,
+    /// How many lines the screen may have, if there is a limit.
+    pub(crate) height: Option<usize>,
 }
 
 /// Longer lines of a timeline are cut: the screen stays readable.
@@ -40,27 +49,54 @@ const WIDEST: usize = 150;
 /// With fewer columns than this, titles take only the space that they need.
 const NARROW: usize = 90;
 
+/// How much the screen shows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Layout {
+    Full,
+    /// All exercises share a line, and a verdict has at most so many lines of context and of printed output.
+    Compact(usize),
+}
+
 impl Screen<'_> {
+    /// The fullest layout that fits.
     pub(crate) fn render(&self) -> String {
+        let fits = |text: &String| self.height.is_none_or(|height| text.lines().count() <= height);
+        let layouts = [Layout::Full].into_iter().chain((2..=20).rev().map(Layout::Compact));
+        layouts.map(|layout| self.render_as(layout)).find(fits).unwrap_or_else(|| {
+            let text = self.render_as(Layout::Compact(1));
+            text.split_inclusive('\n').filter(|line| *line != "\n").collect()
+        })
+    }
+
+    /// The exit code, as a `bool`.
+    pub(crate) fn passes(&self) -> bool {
+        self.own_tests != Some(false) && self.deciding().all(|row| passed(row) || row.is_ignored)
+    }
+
+    /// The stars are beside the points: a design decides only where it is all that was asked for.
+    fn deciding(&self) -> impl Iterator<Item = &Row> {
+        self.rows.iter().chain(self.task.filter(|_| self.rows.is_empty()))
+    }
+
+    fn render_as(&self, layout: Layout) -> String {
         let mut out = String::new();
         self.header(&mut out);
-        self.rows.iter().for_each(|row| self.exercise_line(&mut out, row));
-        if let Some(task) = self.task {
-            self.task_lines(&mut out, task);
-        }
-        if !self.rows.is_empty() || self.task.is_some() {
-            out.push('\n');
-        }
+        self.list(&mut out, layout);
         // A design is worth a look when nothing else is open.
-        let task = self.task.filter(|_| self.rows.iter().all(passed));
-        let failed = self.rows.iter().chain(task).find_map(|row| match &row.outcome {
-            Outcome::Failed(verdict) => Some((&row.exercise, verdict.as_ref())),
-            Outcome::Judged(stars, Some(verdict)) if !stars.all() => Some((&row.exercise, verdict.as_ref())),
-            _ => None,
-        });
-        match failed {
-            Some((exercise, verdict)) => self.verdict(&mut out, exercise, verdict),
-            None => self.next_step(&mut out),
+        let is_finished = self.rows.iter().all(|row| passed(row) || row.is_ignored);
+        let failed =
+            self.rows.iter().chain(self.task.filter(|_| is_finished)).find_map(|row| match &row.outcome {
+                Outcome::Failed(verdict) => Some((&row.exercise, verdict.as_ref())),
+                Outcome::Judged(stars, Some(verdict)) if !stars.all() => {
+                    Some((&row.exercise, verdict.as_ref()))
+                }
+                _ => None,
+            });
+        if let Some((exercise, verdict)) = failed {
+            self.verdict(&mut out, exercise, verdict, layout);
+        }
+        if failed.is_none() || (is_finished && layout == Layout::Full) {
+            self.next_step(&mut out);
         }
         if self.seed.is_some() {
             self.replays(&mut out);
@@ -70,27 +106,65 @@ impl Screen<'_> {
             let _ =
                 writeln!(out, "  The core is written. Check what you have understood:  {}\n", quiz.bold());
         }
-        // Tools look for the last line, so it is never broken.
         let mut out = terminal::fit(&out, Some(self.columns));
+        if self.height.is_some() {
+            return format!("{}\n", out.trim_matches('\n'));
+        }
+        // Tools look for the last line, so it is never broken.
         self.result_line(&mut out);
         out
+    }
+
+    fn list(&self, out: &mut String, layout: Layout) {
+        if layout == Layout::Full {
+            self.rows.iter().for_each(|row| self.exercise_line(out, row));
+        } else if !self.rows.is_empty() {
+            out.extend(self.rows.iter().map(|row| format!("  {} {}", mark(row), row.exercise.id)));
+            out.push('\n');
+        }
+        if let Some(task) = self.task {
+            self.task_lines(out, task);
+        }
+        if self.own_tests == Some(false) {
+            let _ = writeln!(
+                out,
+                "  {} Your own tests fail:  cargo test -p {} --lib",
+                "✗".red().bold(),
+                self.package
+            );
+        }
+        if !out.ends_with("\n\n") {
+            out.push('\n');
+        }
+    }
+
+    /// How many core exercises pass, and how many there are. None unless all of them were scored.
+    fn core(&self) -> Option<(usize, usize)> {
+        let all = self.catalog.exercises.iter().filter(|exercise| exercise.core).count();
+        let scored = || self.rows.iter().filter(|row| row.exercise.core);
+        (all > 0 && scored().count() == all).then(|| (scored().filter(|row| passed(row)).count(), all))
     }
 
     fn header(&self, out: &mut String) {
         let points: u64 = self.rows.iter().filter(|row| passed(row)).map(|row| row.exercise.points).sum();
         let of: u64 = self.rows.iter().map(|row| row.exercise.points).sum();
-        let name = match self.title {
-            "" => format!("Lab {}", self.lab),
-            title => format!("Lab {} · {title}", self.lab),
-        };
-        let score = if self.rows.is_empty() { String::new() } else { format!("{points} of {of} points") };
+        let core = self.core().map_or(String::new(), |(passed, all)| format!("core: {passed} of {all} · "));
+        let score =
+            if self.rows.is_empty() { String::new() } else { format!("{core}{points} of {of} points") };
+        let name = format!("Lab {} · {}", self.lab, self.catalog.title);
+        let fits = name.chars().count() + score.chars().count() + 4 <= self.columns;
+        let name = if fits && !self.catalog.title.is_empty() { name } else { format!("Lab {}", self.lab) };
         let gap =
             (self.columns - 2).min(72).saturating_sub(name.chars().count() + score.chars().count()).max(2);
         let line = format!("  {}{}{}", name.bold(), " ".repeat(gap), score.bold());
         let _ = writeln!(out, "\n{}\n", line.trim_end());
     }
 
-    fn verdict(&self, out: &mut String, exercise: &Exercise, verdict: &Verdict) {
+    fn verdict(&self, out: &mut String, exercise: &Exercise, verdict: &Verdict, layout: Layout) {
+        let context = match layout {
+            Layout::Full => usize::MAX,
+            Layout::Compact(lines) => lines,
+        };
         let rule = if verdict.rule.is_empty() { &exercise.rule } else { &verdict.rule };
         let heading = format!("{} {}", exercise.id, exercise.title);
         let _ = writeln!(out, "  {} {}", "✗".red().bold(), heading.bold());
@@ -104,30 +178,33 @@ impl Screen<'_> {
         }
         out.push('\n');
         indented(out, "  ", &verdict.happened);
-        verdict.details.iter().take(12).for_each(|detail| indented(out, "      ", &cut(detail)));
+        let details = verdict.details.iter().take(context.clamp(3, 12));
+        details.for_each(|detail| indented(out, "      ", &cut(detail)));
         if !verdict.timeline.is_empty() {
             out.push('\n');
-            self.timeline(out, &verdict.timeline);
+            self.timeline(out, &shortened(&verdict.timeline, context));
         }
-        if !verdict.printed.is_empty() {
-            let _ = writeln!(out, "\n  {}", "The last lines that your code printed:".dimmed());
-            verdict.printed.iter().for_each(|line| indented(out, "      ", &cut(line)));
-        }
+        printed(out, verdict, context.max(3));
         out.push('\n');
+        // A fingerprint is a symptom, which other mistakes can have, too.
         if let Some(mistake) = exercise.mistake(&verdict.fingerprint) {
-            let known = format!("{}: {}.", mistake.name, mistake.why.trim().trim_end_matches('.'));
-            self.paragraph(out, "Mistake", &known.yellow().to_string(), &known);
-            if let Some(Promise { name, address }) = &mistake.breaks {
-                let broken = format!("This breaks \"{name}\". See what this leads to:");
+            let known = format!("This often means: {}.", mistake.why.trim().trim_end_matches('.'));
+            self.paragraph(out, "Cause", &known.yellow().to_string(), &known);
+            if let Some(Promise { name, address }) =
+                mistake.breaks.as_ref().filter(|_| layout == Layout::Full)
+            {
+                let broken = format!("That would break \"{name}\". See what it leads to:");
                 self.paragraph(out, "Promise", &broken, &broken);
                 field(out, "", &format!("the book, {address}"));
             }
         }
         let helps = !verdict.blames_workbook();
-        if helps && !exercise.chapter.is_empty() {
+        if helps && !exercise.chapter.is_empty() && context > 2 {
             field(out, "Read", &format!("the book, {}", exercise.chapter));
         }
-        field(out, "Replay", &self.replay(&exercise.id, verdict.seed));
+        if layout == Layout::Full || verdict.seed.is_some() {
+            field(out, "Replay", &self.replay(&exercise.id, verdict.seed));
+        }
         if helps && self.package.starts_with("lab-") {
             field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
         }
@@ -137,83 +214,6 @@ impl Screen<'_> {
     fn replay(&self, id: &str, seed: Option<u64>) -> String {
         let seed = seed.map_or(String::new(), |seed| format!(" --seed {seed}"));
         format!("cargo test -p {} -- {id}{seed}", self.package)
-    }
-
-    /// Where the answers can run.
-    fn drill(&self, out: &mut String) {
-        if self.package.starts_with("lab-") && self.layer {
-            let run = format!("cargo workbook drill {}", self.lab);
-            let _ = writeln!(out, "  Now run them in real nodes, and crash one:  {}", run.bold());
-        }
-    }
-
-    /// Nothing failed: what to do now.
-    fn next_step(&self, out: &mut String) {
-        let waiting = |row: &&Row| matches!(row.outcome, Outcome::NotStarted { .. });
-        // First what the rest of the book builds on, then the design, then the extras.
-        let open = || self.rows.iter().filter(waiting);
-        let task = self.task.filter(waiting);
-        let next = open()
-            .find(|row| row.exercise.core)
-            .or_else(|| open().next().and_then(|extra| task.or(Some(extra))));
-        let Some(next) = next else {
-            if self.rows.is_empty() && self.task.is_some() {
-                return;
-            }
-            if self.rows.is_empty() {
-                indented(out, "  ", "No exercise of this lab matches. `-- --list` names them all.\n");
-            } else if self.filtered_out == 0 && self.seed.is_none() {
-                let all = format!("All {} exercises pass.", self.rows.len());
-                let _ = writeln!(out, "  {}", all.green().bold());
-                self.drill(out);
-                if let Some(Row { exercise, .. }) = task {
-                    let _ = writeln!(
-                        out,
-                        "  And a design of your own:  {}",
-                        self.replay(&exercise.id, None).bold()
-                    );
-                }
-                out.push('\n');
-            }
-            return;
-        };
-        let mut core = self.rows.iter().filter(|row| row.exercise.core).peekable();
-        let has_core = core.peek().is_some();
-        if has_core && core.all(passed) && self.filtered_out == 0 && self.seed.is_none() {
-            let _ = writeln!(out, "  {}", "All core exercises pass.".green().bold());
-            self.drill(out);
-            out.push('\n');
-        }
-        let untouched = |row: &Row| matches!(row.outcome, Outcome::NotStarted { missing: None, .. });
-        if self.rows.iter().all(untouched) {
-            let text = "Nothing is broken: every lab starts like this. Each · is a function whose body is still a \
-                        todo!(), and you will write it.";
-            terminal::wrap(text, (self.columns - 2).min(78))
-                .iter()
-                .for_each(|line| indented(out, "  ", line));
-            out.push('\n');
-        }
-        let id = match &next.outcome {
-            Outcome::NotStarted { reached, .. } => reached,
-            _ => &next.exercise.id,
-        };
-        let begin = self.rows.iter().find(|row| row.exercise.id == *id).unwrap_or(next);
-        let exercise = &begin.exercise;
-        let is_task = self.task.is_some_and(|task| task.exercise.id == exercise.id);
-        let any = self.rows.iter().any(passed);
-        let word = if any { "Next" } else { "Begin" };
-        let extra = if exercise.core || is_task || !has_core { "" } else { ", an extra" };
-        field(out, word, &format!("{}{extra}", format!("{} {}", exercise.id, exercise.title).bold()));
-        if !exercise.file.is_empty() {
-            let place =
-                if is_task { String::new() } else { format!(", at todo!(\"lab {}: …\")", exercise.id) };
-            field(out, "Open", &format!("{}{place}", exercise.file));
-        }
-        if !exercise.chapter.is_empty() {
-            field(out, "Read", &format!("the book, {}", exercise.chapter));
-        }
-        field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
-        out.push('\n');
     }
 
     /// `--seed N` shows whole runs, also those that pass.
@@ -229,30 +229,28 @@ impl Screen<'_> {
 
     fn exercise_line(&self, out: &mut String, row: &Row) {
         let exercise = &row.exercise;
-        let mark = match &row.outcome {
-            Outcome::Passed { .. } => "✓".green().bold(),
-            Outcome::NotStarted { .. } => "·".dimmed(),
-            Outcome::Failed(_) | Outcome::Judged(..) => "✗".red().bold(),
-        };
+        let is_narrow = self.columns < NARROW;
         let note = match &row.outcome {
+            _ if row.is_ignored => "extra, ignored".to_string(),
             Outcome::NotStarted { missing: Some(function), .. } => {
                 format!("begun, `{function}` is not written yet")
             }
             Outcome::NotStarted { reached, .. } if *reached != exercise.id => {
-                format!("not started, needs {reached} first")
+                let state = if row.is_started { "begun" } else { "not started" };
+                format!("{state}, needs {reached} first")
             }
+            Outcome::NotStarted { .. } if row.is_started => "begun, reaches its todo!()".to_string(),
             Outcome::NotStarted { .. } => "not started".to_string(),
             _ => String::new(),
         };
-        // In a narrow window the mark says enough.
         let titles = self.rows.iter().map(|row| row.exercise.title.chars().count());
-        let is_narrow = self.columns < NARROW;
         let width = if is_narrow { titles.max().unwrap_or(0).min(44) } else { 44 };
         let title = format!("{:<width$}", exercise.title);
         let points = format!("{:>3}", exercise.points);
+        // In a narrow window the mark says enough.
         let note =
             if is_narrow { note.replace("not started, ", "").replace("not started", "") } else { note };
-        let line = format!("  {mark} {:<5} {title} {points}   {}", exercise.id, note.dimmed());
+        let line = format!("  {} {:<5} {title} {points}   {}", mark(row), exercise.id, note.dimmed());
         let _ = writeln!(out, "{}", line.trim_end());
     }
 
@@ -329,14 +327,13 @@ impl Screen<'_> {
 
     /// As cargo's own harness ends, for people and tools that look for it.
     fn result_line(&self, out: &mut String) {
-        let decides =
-            if self.rows.is_empty() { self.task.as_slice() } else { &self.rows.iter().collect::<Vec<_>>() };
-        let passed = decides.iter().filter(|row| passed(row)).count();
-        let failed = decides.len() - passed;
-        let word = if failed == 0 { "ok".green() } else { "FAILED".red() };
+        let passed = self.deciding().filter(|row| passed(row)).count();
+        let ignored = self.deciding().filter(|row| row.is_ignored).count();
+        let failed = self.deciding().count() - passed - ignored + usize::from(self.own_tests == Some(false));
+        let word = if self.passes() { "ok".green() } else { "FAILED".red() };
         let _ = writeln!(
             out,
-            "test result: {word}. {passed} passed; {failed} failed; 0 ignored; 0 measured; {} filtered out; \
+            "test result: {word}. {passed} passed; {failed} failed; {ignored} ignored; 0 measured; {} filtered out; \
              finished in {:.2}s\n",
             self.filtered_out, self.seconds
         );
@@ -345,6 +342,43 @@ impl Screen<'_> {
 
 fn passed(row: &Row) -> bool {
     row.outcome.is_passed()
+}
+
+fn mark(row: &Row) -> colored::ColoredString {
+    match &row.outcome {
+        Outcome::Passed { .. } => "✓".green().bold(),
+        Outcome::NotStarted { .. } => "·".dimmed(),
+        Outcome::Failed(_) | Outcome::Judged(..) => "✗".red().bold(),
+    }
+}
+
+/// The lines with an arrow, and at most `context` lines before them. All of it, if it is no longer than that.
+fn shortened(timeline: &Timeline, context: usize) -> Timeline {
+    let has_arrow = |(gutter, _): &(Gutter, String)| !matches!(gutter, Gutter::Plain | Gutter::Remark);
+    match timeline.iter().position(has_arrow).zip(timeline.iter().rposition(has_arrow)) {
+        Some((first, last)) if timeline.len() > context => {
+            timeline[first.saturating_sub(context)..=last].to_vec()
+        }
+        _ => timeline.iter().take(context).cloned().collect(),
+    }
+}
+
+/// The last `limit` lines that the answer printed where it fails.
+fn printed(out: &mut String, verdict: &Verdict, limit: usize) {
+    let printed = &verdict.printed;
+    let scope = if matches!(verdict.case, Case::Row(_)) { "in this case" } else { "in this run" };
+    let heading = match printed.lines.len() {
+        0 if printed.any => format!("Your code printed nothing {scope}"),
+        0 => return,
+        lines if printed.dropped > 0 || lines > limit => {
+            format!("The end of your output {scope}")
+        }
+        _ => format!("Your output {scope}"),
+    };
+    let end = if printed.lines.is_empty() { '.' } else { ':' };
+    let _ = writeln!(out, "\n  {}", format!("{heading} (`-- --nocapture` shows all){end}").dimmed());
+    let lines = printed.lines.iter().skip(printed.lines.len().saturating_sub(limit));
+    lines.for_each(|line| indented(out, "      ", &cut(line)));
 }
 
 fn common_prefix(a: &str, b: &str) -> usize {

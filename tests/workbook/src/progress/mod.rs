@@ -1,5 +1,7 @@
 //! `progress.toml`: what a learner has done so far. Learners can read and change the file, and git ignores it.
 
+mod file;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::{fs, io};
@@ -9,8 +11,10 @@ use lessons::questions::{self, Question};
 use lessons::review::Record;
 use serde::{Deserialize, Serialize};
 
-use crate::exercises;
-use crate::repo::{self, Lab, Repo};
+use crate::repo::{Lab, Repo};
+use crate::{backup, exercises};
+
+const FILE: &str = "progress.toml";
 
 const HEAD: &str = "\
 # Your progress, kept by `cargo workbook`. Yours to read, to edit and to delete; git ignores it.
@@ -50,19 +54,16 @@ fn is_zero(number: &usize) -> bool {
 }
 
 impl Progress {
-    /// Reads the file, and what `cargo test -p lab-N` has found since.
+    /// Reads the file, and what `cargo test -p lab-N` has found since. Of a damaged file, it reads what it can.
     pub(crate) fn load(repo: &Repo) -> Result<Progress, String> {
-        let path = path(repo);
-        let mut progress = if path.exists() {
-            toml::from_str(&repo::read(&path)?)
-                .map_err(|error| format!("{}: {error}(Delete the file to start anew.)", path.display()))?
-        } else {
-            Progress::default()
-        };
+        Ok(file::read(&path(repo))?.progress.with_last_scores(repo))
+    }
+
+    fn with_last_scores(mut self, repo: &Repo) -> Progress {
         for report in repo.labs.iter().filter_map(|lab| Report::read(&last_score(repo, lab))) {
-            progress.absorb(&report);
+            self.absorb(&report);
         }
-        Ok(progress)
+        self
     }
 
     /// Takes over the states of a score report.
@@ -125,7 +126,15 @@ impl Progress {
         let lock = fs::File::create(repo.path("target/progress.lock")).map_err(complain)?;
         // Some network drives have no locks. There, progress is saved without one.
         let _ = lock.lock();
-        let mut progress = Progress::load(repo)?;
+        let contents = file::read(&path)?;
+        if contents.is_damaged {
+            let copy = backup::make(repo, [&PathBuf::from(FILE)])?.join(FILE);
+            eprintln!(
+                "warning: {FILE} was damaged. What could be read is kept; the old file is {}",
+                copy.display()
+            );
+        }
+        let mut progress = contents.progress.with_last_scores(repo);
         change(&mut progress);
         // Only the summary needs the questions, so a broken file of questions must not cost a result.
         let labs = repo.labs.iter().filter_map(|lab| questions::load(&repo.root, lab.id).ok());
@@ -180,7 +189,7 @@ pub(crate) fn last_score(repo: &Repo, lab: &Lab) -> PathBuf {
 }
 
 fn path(repo: &Repo) -> PathBuf {
-    repo.path("progress.toml")
+    repo.path(FILE)
 }
 
 #[cfg(test)]
@@ -188,6 +197,7 @@ mod tests {
     use formats::report::{Design, Score, Stars, State};
 
     use super::*;
+    use crate::repo;
 
     #[test]
     fn progress_is_readable_and_survives_the_way_to_the_disk() {
@@ -247,10 +257,24 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_file_is_named_and_left_as_it_is() {
+    fn a_damaged_file_is_set_aside_and_the_rest_of_it_is_kept() {
         let (_folder, repo) = crate::fixture::small_workbook();
-        repo::write(&path(&repo), "[exercises").unwrap();
-        assert!(Progress::edit(&repo, |_| ()).unwrap_err().contains("progress.toml"));
-        assert_eq!(repo::read(&path(&repo)).unwrap(), "[exercises");
+        let damaged = "[exercises.\"0.1\"]\nstate = \"passed\"\n\n[exercises";
+        repo::write(&path(&repo), damaged).unwrap();
+        for _ in 0..2 {
+            assert!(Progress::edit(&repo, |_| ()).unwrap().passed("0.1"));
+        }
+        assert_eq!(repo::read(&repo.path("progress-backup/001/progress.toml")).unwrap(), damaged);
+        assert!(!repo.path("progress-backup/002").exists(), "the new file is not damaged");
+    }
+
+    #[test]
+    fn a_file_in_a_newer_format_is_left_as_it_is() {
+        let (_folder, repo) = crate::fixture::small_workbook();
+        let newer = "version = 2\nexercises = [1]\n";
+        repo::write(&path(&repo), newer).unwrap();
+        assert!(Progress::edit(&repo, |_| ()).unwrap_err().contains("format version 2"));
+        assert_eq!(repo::read(&path(&repo)).unwrap(), newer);
+        assert!(!repo.path("progress-backup").exists());
     }
 }

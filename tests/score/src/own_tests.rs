@@ -1,0 +1,47 @@
+//! Runs the `#[test]` functions that a learner has written in a lab.
+//!
+//! The labs' manifests say `test = false`. Otherwise cargo would build each lab twice at every save, and start
+//! libtest first, which rejects `--seed`. So the harness calls cargo itself, and only if there are such tests.
+
+use std::path::Path;
+use std::process::Command;
+use std::{env, fs};
+
+use formats::catalog::Catalog;
+
+use crate::args::Request;
+use crate::{Lab, knobs, snapshot};
+
+/// Runs them with libtest's usual output, and returns whether they pass. None if there are none, or if only exercises
+/// are asked for.
+pub(crate) fn run(lab: &Lab, catalog: &Catalog, request: &Request) -> Option<bool> {
+    let arguments = &request.arguments;
+    if !lab.is_learners() || !knobs::has_reader() || request.names_exercises() || request.seed.is_some() {
+        return None;
+    }
+    let file = snapshot::root(lab.id)?.join(&catalog.exercises.first()?.file);
+    let sources = file.ancestors().find(|folder| folder.ends_with("src")).filter(|src| has_tests(src))?;
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.current_dir(sources).args(["test", "--quiet", "--package", lab.package, "--lib", "--"]);
+    cargo.args(&arguments.filter).args(arguments.skip.iter().flat_map(|name| ["--skip", name]));
+    let flags = [
+        ("--exact", arguments.exact),
+        ("--nocapture", arguments.nocapture),
+        ("--show-output", arguments.show_output),
+        ("--ignored", arguments.ignored),
+        ("--include-ignored", arguments.include_ignored),
+    ];
+    cargo.args(flags.into_iter().filter_map(|(flag, is_set)| is_set.then_some(flag)));
+    let status = cargo.status().inspect_err(|error| eprintln!("error: cannot run cargo: {error}"));
+    Some(status.is_ok_and(|status| status.success()))
+}
+
+fn has_tests(path: &Path) -> bool {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().any(|entry| has_tests(&entry.path())),
+        Err(_) if path.extension().is_some_and(|extension| extension == "rs") => {
+            fs::read_to_string(path).is_ok_and(|text| crate::source::code(&text).contains("#[test]"))
+        }
+        Err(_) => false,
+    }
+}

@@ -1,0 +1,118 @@
+//! What an answer prints with `println!` or `dbg!`.
+//!
+//! The child writes a marker into its output before each run, and the parent keeps only what follows the last one.
+//! To narrow that down to one [`Case`], the parent repeats the failing run: this time the child writes another marker
+//! where the case begins, and exits where it ends. So an answer that prints nothing costs nothing extra.
+
+use std::collections::VecDeque;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+/// The rest of its line names the run that begins.
+const MARKER: &str = "\u{1e}score: ";
+
+/// A verdict shows so many lines, the last ones.
+const MAX_LINES: usize = 20;
+
+/// Longer lines are split, so that output without line ends cannot fill the memory.
+const MAX_LINE_BYTES: u64 = 64 << 10;
+
+/// The part of a run in which it fails, counted in events of its trace.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Case {
+    /// The whole run.
+    #[default]
+    Run,
+    /// The run up to and including this event.
+    UpTo(usize),
+    /// One row of a table of calls: the first of these during which something is printed.
+    Row(Vec<usize>),
+}
+
+impl Case {
+    /// Where to look for output, in order. Each range is a number of events before its start, and at its end.
+    pub(crate) fn ranges(&self) -> impl Iterator<Item = Range<usize>> {
+        let (start_of_run, rows) = match self {
+            Case::Run => (Some(0..usize::MAX), &[][..]),
+            Case::UpTo(event) => (Some(0..event + 1), &[][..]),
+            Case::Row(rows) => (None, &rows[..]),
+        };
+        start_of_run.into_iter().chain(rows.iter().map(|&row| row..row + 1))
+    }
+}
+
+/// The output of a child since its last marker.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Printed {
+    /// The last lines that are not blank.
+    pub(crate) lines: VecDeque<String>,
+    /// How many came before these.
+    pub(crate) dropped: usize,
+    /// The child printed something, here or before the marker.
+    pub(crate) any: bool,
+}
+
+impl Printed {
+    /// Reads a child's output to its end. With `echo`, the ID of the exercise, all of it is also passed on.
+    pub(crate) fn read(pipe: impl Read, echo: Option<&str>) -> Printed {
+        let (mut pipe, mut bytes) = (BufReader::new(pipe), Vec::new());
+        let (mut printed, mut heading) = (Printed::default(), None);
+        while let Ok(1..) = pipe.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes) {
+            let text = String::from_utf8_lossy(&bytes);
+            let text = text.trim_end();
+            // After `print!`, the marker is not at the start of its line.
+            let (line, run) = text.split_once(MARKER).map_or((text, None), |(line, run)| (line, Some(run)));
+            if let Some(id) = echo.filter(|_| !line.is_empty() || run.is_none()) {
+                let heading = heading.take().map_or(String::new(), |run| format!("---- {id}, {run} ----\n"));
+                let _ = writeln!(io::stdout(), "{heading}{line}");
+            }
+            printed.push(line);
+            if let Some(run) = run {
+                printed = Printed { any: printed.any, ..Printed::default() };
+                heading = Some(run.to_string());
+            }
+            bytes.clear();
+        }
+        printed
+    }
+
+    fn push(&mut self, line: &str) {
+        if line.is_empty() {
+            return;
+        }
+        self.any = true;
+        self.lines.push_back(line.to_string());
+        if self.lines.len() > MAX_LINES {
+            self.lines.pop_front();
+            self.dropped += 1;
+        }
+    }
+
+    /// True if one of the lines has this text in it.
+    pub(crate) fn contains(&self, text: &str) -> bool {
+        self.lines.iter().any(|line| line.contains(text))
+    }
+}
+
+/// In the child: what is printed from here on belongs to this run or case.
+pub(crate) fn mark(name: &str) {
+    let _ = writeln!(io::stdout(), "{MARKER}{name}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_last_lines_after_the_last_marker_are_kept() {
+        let read = |text: String| Printed::read(text.as_bytes(), None);
+        assert_eq!(read(format!("{MARKER}seed 1\n")), Printed::default());
+        let quiet = read(format!("no line end{MARKER}seed 2\n"));
+        assert!(quiet.any && quiet.lines.is_empty());
+        let long = read(format!("old\n{MARKER}seed 3\n{}\nlast", "line\n".repeat(30)));
+        assert_eq!((long.dropped, long.lines.len()), (11, MAX_LINES));
+        assert!(long.contains("last") && !long.contains("old"));
+    }
+}

@@ -1,0 +1,93 @@
+//! The end of a screen on which nothing is wrong: the next exercise, or the next chapter.
+
+use std::fmt::Write;
+use std::fs;
+
+use colored::Colorize;
+use formats::catalog::Catalog;
+
+use super::{Row, Screen, field, indented, passed};
+use crate::snapshot;
+use crate::verdict::Outcome;
+
+impl Screen<'_> {
+    pub(super) fn next_step(&self, out: &mut String) {
+        let open = || self.rows.iter().filter(|row| !passed(row) && !row.is_ignored);
+        let next = open().find(|row| row.is_started).or_else(|| open().find(|row| row.exercise.core));
+        match next.or_else(|| open().next()) {
+            Some(next) => self.next_exercise(out, next),
+            None if self.rows.is_empty() && self.task.is_none() && self.own_tests.is_none() => {
+                indented(out, "  ", "No exercise of this lab matches. `-- --list` names them all.\n");
+            }
+            None if self.filtered_out == 0 && self.seed.is_none() && self.passes() => self.finished(out),
+            None => {}
+        }
+    }
+
+    fn next_exercise(&self, out: &mut String, next: &Row) {
+        let is_untouched = |row: &Row| matches!(row.outcome, Outcome::NotStarted { .. }) && !row.is_started;
+        let is_beginning = self.rows.iter().all(is_untouched);
+        if is_beginning && self.core().is_some() {
+            let text = "Nothing is broken: every lab starts red. Each · is a function whose body is still a todo!(). \
+                        The lab passes when you have written its core exercises.";
+            terminal::wrap(text, (self.columns - 2).min(78))
+                .iter()
+                .for_each(|line| indented(out, "  ", line));
+            out.push('\n');
+        }
+        // An exercise may have to wait for another one.
+        let id = match &next.outcome {
+            Outcome::NotStarted { reached, .. } => reached,
+            _ => &next.exercise.id,
+        };
+        let exercise = self.catalog.exercise(id).unwrap_or(&next.exercise);
+        let name = format!("{} {}", exercise.id, exercise.title).bold();
+        let extra = if exercise.core { "" } else { ", an extra" };
+        field(out, if is_beginning { "Begin" } else { "Next" }, &format!("{name}{extra}"));
+        if !exercise.file.is_empty() {
+            field(out, "Open", &format!("{}, at todo!(\"lab {}: …\")", exercise.file, exercise.id));
+        }
+        if !exercise.chapter.is_empty() {
+            field(out, "Read", &format!("the book, {}", exercise.chapter));
+        }
+        field(out, "Hint", &format!("cargo workbook hint {}", exercise.id));
+        if next.is_started && !next.exercise.core {
+            let reset = format!("cargo workbook reset {}", next.exercise.id);
+            field(out, "Or skip", &format!("{reset}  (an extra counts once it is begun)"));
+        }
+        out.push('\n');
+    }
+
+    fn finished(&self, out: &mut String) {
+        let extra = self.rows.iter().find(|row| row.is_ignored);
+        let result = match extra {
+            Some(_) => "All core exercises pass.".to_string(),
+            None => format!("All {} exercises pass.", self.rows.len()),
+        };
+        let _ = writeln!(out, "  {}\n", result.green().bold());
+        if !self.package.starts_with("lab-") {
+            return;
+        }
+        if self.catalog.layer {
+            field(out, "Drill", &format!("cargo workbook drill {}  (your code in real nodes)", self.lab));
+        }
+        if let Some(Row { exercise, .. }) = self.task.filter(|task| !passed(task)) {
+            field(out, "Design", &format!("{}  ({})", self.replay(&exercise.id, None), exercise.title));
+        }
+        if let Some(Row { exercise, .. }) = extra {
+            field(out, "Extra", &format!("{}  (optional)", self.replay(&exercise.id, None)));
+        }
+        let (name, page) =
+            next_chapter(self.lab + 1).unwrap_or(("Graduation".into(), "graduation.html".into()));
+        field(out, "Next", &name.bold().to_string());
+        field(out, "Read", &format!("the book, {page}\n"));
+    }
+}
+
+/// The name and the page of a chapter, if it has a lab.
+fn next_chapter(lab: u32) -> Option<(String, String)> {
+    let file = snapshot::root(lab)?.join(format!("tests/lab-{lab}/catalog.json"));
+    let catalog = Catalog::parse(&fs::read_to_string(file).ok()?).ok()?;
+    let page = catalog.exercises.first()?.chapter.split('#').next()?;
+    Some((format!("Chapter {lab}: {}", catalog.title), page.to_string()))
+}

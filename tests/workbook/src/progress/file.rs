@@ -1,0 +1,101 @@
+//! Reads `progress.toml`, even if it is damaged.
+
+use std::path::Path;
+use std::{fs, io};
+
+use super::Progress;
+use crate::source;
+
+/// The format that this program writes. A file without the key `version` has it.
+const VERSION: i64 = 1;
+
+/// What a file holds, and whether some of it could not be read.
+#[derive(Default)]
+pub(super) struct Contents {
+    pub(super) progress: Progress,
+    pub(super) is_damaged: bool,
+}
+
+/// A missing file is empty. One in a newer format is an error, because writing it again would lose what is new in it.
+pub(super) fn read(path: &Path) -> Result<Contents, String> {
+    let text = match fs::read(path) {
+        Ok(bytes) => source::text(&bytes),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Contents::default()),
+        Err(error) => return Err(format!("cannot read {}: {error}", path.display())),
+    };
+    if let Some(version) = version(&text).filter(|version| *version > VERSION) {
+        return Err(format!(
+            "{} has format version {version}, and this workbook reads version {VERSION}. The file is unchanged: \
+             use the newer workbook that wrote it, or move it away to start again",
+            path.display()
+        ));
+    }
+    Ok(match toml::from_str(&text) {
+        Ok(progress) => Contents { progress, is_damaged: false },
+        Err(_) => Contents { progress: salvage(&text), is_damaged: true },
+    })
+}
+
+/// Found line by line, so that it does not depend on the rest of the file.
+fn version(text: &str) -> Option<i64> {
+    let mut top_level = text.lines().take_while(|line| !is_header(line));
+    top_level.find_map(|line| line.parse::<toml::Table>().ok()?.get("version")?.as_integer())
+}
+
+fn is_header(line: &str) -> bool {
+    line.trim_start().starts_with('[')
+}
+
+/// Reads each table by itself, and of a damaged table the lines that are valid.
+fn salvage(text: &str) -> Progress {
+    let parse = |lines: &[&str]| toml::from_str::<Progress>(&lines.join("\n")).ok();
+    let lines: Vec<&str> = text.lines().collect();
+    let mut progress = Progress::default();
+    for table in lines.chunk_by(|_, next| !is_header(next)) {
+        let valid_lines = || {
+            let mut kept = vec![table[0]];
+            // After a blank line may come another table, whose header is what is damaged.
+            for line in table[1..].iter().take_while(|line| !line.trim().is_empty()) {
+                kept.push(line);
+                if parse(&kept).is_none() {
+                    kept.pop();
+                }
+            }
+            parse(&kept)
+        };
+        let part = parse(table).or_else(valid_lines).unwrap_or_default();
+        progress.exercises.extend(part.exercises);
+        progress.questions.extend(part.questions);
+    }
+    progress
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::Rng;
+
+    use super::*;
+
+    const FILE: &str = "[exercises.\"1.1\"]\nstate = \"passed\"\n\n[exercises.\"1.2\"]\nstate = \"failed\"\nhints = 2\n\n\
+        [questions.first]\nstreak = 1\n";
+
+    #[test]
+    fn a_damaged_byte_costs_at_most_its_own_table() {
+        let whole: Progress = toml::from_str(FILE).unwrap();
+        let mut rng = Rng::new(1);
+        for at in (0..FILE.len()).filter(|at| FILE.as_bytes()[*at] != b'\n') {
+            let mut bytes = FILE.as_bytes().to_vec();
+            bytes[at] = rng.between(128, 255) as u8;
+            let found = salvage(&source::text(&bytes));
+            let exercises =
+                whole.exercises.iter().filter(|(id, entry)| found.exercises.get(*id) == Some(entry));
+            let intact = exercises.count() + usize::from(found.questions == whole.questions);
+            assert!(intact >= 2, "byte {at}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn the_valid_lines_of_a_damaged_table_are_kept() {
+        assert_eq!(salvage(&FILE.replace("\"failed\"", "failed")).exercises["1.2"].hints, 2);
+    }
+}

@@ -1,0 +1,196 @@
+//! `cargo workbook watch`: scores a lab at each save, and takes single keys for a hint and to quit.
+
+use std::io::{self, IsTerminal, Read, Write};
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
+use std::time::Duration;
+
+use colored::Colorize;
+use notify::{RecommendedWatcher, RecursiveMode, Watcher};
+use terminal::say;
+
+use crate::answers;
+use crate::name::Name;
+use crate::repo::{self, Lab, Repo};
+use crate::scoring::{self, Output};
+
+/// An editor saves in several steps; wait until it is quiet for this long.
+const QUIET: Duration = Duration::from_millis(40);
+
+/// Clears the screen and moves the cursor to its top.
+const CLEAR: &str = "\x1b[2J\x1b[H";
+
+/// Rows below the score: a compiler warning or a blank line, the keys, and the cursor.
+const FOOTER_ROWS: usize = 3;
+
+enum Event {
+    Saved,
+    Key(u8),
+    /// Ctrl-C, or a signal to terminate.
+    Interrupted,
+}
+
+/// Watches what is named, or else the lab that the learner is in.
+pub(crate) fn watch(repo: &Repo, name: Option<Name>) -> Result<(), String> {
+    let name = match name {
+        Some(name) => name,
+        None => Name { lab: scoring::default_lab(repo)?.id, exercise: None },
+    };
+    scoring::require(repo, name)?;
+    let lab = repo.lab(name.lab)?;
+    let (sender, events) = mpsc::channel();
+    let _watcher = watch_sources(repo, lab, sender.clone())
+        .map_err(|error| format!("cannot watch {}: {error}", lab.lab.display()))?;
+    let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal();
+    let _keys = is_interactive.then(|| read_keys(sender));
+    let mut hint_for = name;
+    let mut event = Event::Saved;
+    loop {
+        match event {
+            Event::Saved | Event::Key(b'r') => {
+                if let Some(exercise) = score(repo, lab, name)? {
+                    hint_for = exercise;
+                }
+                footer(lab, is_interactive);
+            }
+            Event::Key(b'h') => {
+                if let Err(error) = answers::hint(repo, hint_for, false) {
+                    say!("\n  {error}\n");
+                }
+                footer(lab, is_interactive);
+            }
+            // 4 is Ctrl-D.
+            Event::Key(b'q' | 4) | Event::Interrupted => return Ok(()),
+            Event::Key(_) => {}
+        }
+        event = next_event(&events);
+    }
+}
+
+fn watch_sources(repo: &Repo, lab: &Lab, sender: Sender<Event>) -> notify::Result<RecommendedWatcher> {
+    let mut watcher = notify::recommended_watcher(move |event: notify::Result<notify::Event>| {
+        if event.is_ok_and(|event| event.kind.is_create() || event.kind.is_modify() || event.kind.is_remove())
+        {
+            let _ = sender.send(Event::Saved);
+        }
+    })?;
+    watcher.watch(&repo.path(&lab.lab).join("src"), RecursiveMode::Recursive)?;
+    Ok(watcher)
+}
+
+/// Waits for an event. The steps of one save count as one, and keys other than `q` are dropped during it.
+fn next_event(events: &Receiver<Event>) -> Event {
+    let first = events.recv().unwrap_or(Event::Interrupted);
+    if matches!(first, Event::Saved) {
+        while let Ok(event) = events.recv_timeout(QUIET) {
+            if matches!(event, Event::Key(b'q') | Event::Interrupted) {
+                return event;
+            }
+        }
+    }
+    first
+}
+
+/// Scores and draws the screen. Returns the exercise for which the screen offers a hint.
+fn score(repo: &Repo, lab: &Lab, name: Name) -> Result<Option<Name>, String> {
+    let can_clear = io::stdout().is_terminal() && !terminal::is_dumb();
+    let rows = terminal::rows().filter(|_| can_clear).map(|rows| rows.saturating_sub(FOOTER_ROWS));
+    if can_clear {
+        say!("  {}", "Scoring …".dimmed());
+    }
+    let Output { report, compiler, screen } = scoring::score_for_watch(repo, lab, name, rows)?;
+    let mut text = String::from(if can_clear { CLEAR } else { "" });
+    match rows {
+        Some(rows) if report.is_none() => text += &first_error(&format!("{compiler}{screen}"), rows),
+        // The score may push the warnings off the screen.
+        Some(_) => text += &format!("{compiler}{screen}{}", first_warning(&compiler).unwrap_or_default()),
+        None => text += &format!("{compiler}{screen}"),
+    }
+    // The compiler's messages go to standard output as well, so that they cannot overtake the clearing.
+    let _ = writeln!(io::stdout(), "{text}");
+    let screen = terminal::plain(&screen);
+    Ok(screen.split_once("cargo workbook hint ").and_then(|(_, rest)| rest.lines().next()?.parse().ok()))
+}
+
+fn footer(lab: &Lab, has_keys: bool) {
+    let keys = match has_keys {
+        true if cfg!(unix) => "h: hint  r: score again  q: quit",
+        true => "h: hint  r: score again  q: quit  (then Enter)",
+        false => "Save a file to score again; Ctrl-C ends.",
+    };
+    say!("  Watching {}.  {keys}", repo::slashes(&lab.lab));
+}
+
+/// The compiler's output. If it is longer than the screen, the part that begins with the first error comes last.
+fn first_error(output: &str, rows: usize) -> String {
+    let columns = terminal::columns().unwrap_or(usize::MAX);
+    let height = |line: &str| terminal::width(line).div_ceil(columns).max(1);
+    if output.lines().map(height).sum::<usize>() <= rows {
+        return output.to_string();
+    }
+    let mut used = 0;
+    let from_error = output.lines().skip_while(|line| !terminal::plain(line).starts_with("error"));
+    let fitting = from_error.take_while(|line| {
+        used += height(line);
+        used <= rows
+    });
+    let first: String = fitting.flat_map(|line| [line, "\n"]).collect();
+    format!("{output}\n{first}{}", "  Scroll up for all of the compiler's messages.".dimmed())
+}
+
+/// The first warning in one line: its place and its message.
+fn first_warning(output: &str) -> Option<String> {
+    let output = terminal::plain(output);
+    let mut lines = output.lines().skip_while(|line| !line.starts_with("warning"));
+    let (message, place) = (lines.next()?, lines.next()?.rsplit(['/', '\\']).next()?);
+    let line = format!("  {place}: {message}");
+    let line: String = line.chars().take(terminal::columns().unwrap_or(usize::MAX)).collect();
+    Some(line.yellow().to_string())
+}
+
+/// Sends each key as an event. Keys need no Enter until the result is dropped.
+fn read_keys(sender: Sender<Event>) -> impl Sized {
+    let interrupt = sender.clone();
+    // Ctrl-C must end the loop and not the process, or the terminal would stay without echo.
+    let is_handled = ctrlc::set_handler(move || drop(interrupt.send(Event::Interrupted))).is_ok();
+    let mode = is_handled.then(single_keys::enable);
+    thread::spawn(move || {
+        for key in io::stdin().lock().bytes().map_while(Result::ok) {
+            let _ = sender.send(Event::Key(key.to_ascii_lowercase()));
+        }
+        let _ = sender.send(Event::Interrupted);
+    });
+    mode
+}
+
+#[cfg(unix)]
+mod single_keys {
+    use std::io::stdin;
+
+    use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
+
+    /// Restores the terminal's settings when it is dropped.
+    pub(super) struct Guard(Termios);
+
+    /// Turns off line editing and echo. Unlike raw mode, this still lets Ctrl-C reach cargo and its children.
+    pub(super) fn enable() -> Option<Guard> {
+        let original = tcgetattr(stdin()).ok()?;
+        let mut settings = original.clone();
+        settings.local_modes -= LocalModes::ICANON | LocalModes::ECHO;
+        settings.special_codes[SpecialCodeIndex::VMIN] = 1;
+        tcsetattr(stdin(), OptionalActions::Now, &settings).ok()?;
+        Some(Guard(original))
+    }
+
+    impl Drop for Guard {
+        fn drop(&mut self) {
+            let _ = tcsetattr(stdin(), OptionalActions::Now, &self.0);
+        }
+    }
+}
+
+/// Elsewhere the terminal delivers keys after Enter.
+#[cfg(not(unix))]
+mod single_keys {
+    pub(super) fn enable() {}
+}
