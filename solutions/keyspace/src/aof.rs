@@ -1,7 +1,10 @@
 //! The data set as the commands that rebuild it: the base of an append-only file that has no RDB preamble.
 
+use std::ops::Range;
+
 use core_types::format_double;
 
+use crate::element::{Element, Sink};
 use crate::value::Digits;
 use crate::{Entry, Value};
 
@@ -16,69 +19,78 @@ pub(crate) fn write_select(index: usize, out: &mut Vec<u8>) {
 
 /// One key with its value, and with its expiry as the moment of its end.
 pub(crate) fn write_entry(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
-    let (mut one, mut two) = (Digits::default(), Digits::default());
-    match &entry.value {
-        Value::String(text) => write_parts(out, &[b"SET", key, text.as_bytes(&mut one)]),
-        Value::List(list) => {
-            let mut command = Batches::new(out, "RPUSH", key, list.len(), 1);
-            list.iter().for_each(|item| command.add(&[item.as_bytes(&mut one)]));
-        }
-        Value::Set(set) => {
-            let mut command = Batches::new(out, "SADD", key, set.len(), 1);
-            set.iter().for_each(|member| command.add(&[member.as_bytes(&mut one)]));
-        }
-        Value::Hash(hash) => {
-            let mut command = Batches::new(out, "HMSET", key, hash.len(), 2);
-            hash.iter().for_each(|(field, value)| {
-                command.add(&[field.as_bytes(&mut one), value.as_bytes(&mut two)]);
-            });
-        }
-        Value::Zset(zset) => {
-            let mut command = Batches::new(out, "ZADD", key, zset.len(), 2);
-            zset.iter().for_each(|(member, score)| {
-                command.add(&[format_double(score).as_bytes(), member.as_bytes(&mut one)]);
-            });
-        }
+    write_prefix(key, entry, out);
+    if let Value::String(text) = &entry.value {
+        out.put(text.as_bytes(&mut Digits::default()));
+    }
+    let (command, mut unwritten) = (command_for(&entry.value), 0..entry.value.len());
+    entry.value.for_each_element(|element| {
+        write_element(command, key, unwritten.clone(), element, out);
+        unwritten.start += 1;
+    });
+    write_suffix(key, entry, out);
+}
+
+/// The command that creates a value of this type.
+pub(crate) fn command_for(value: &Value) -> &'static str {
+    match value {
+        Value::String(_) => "SET",
+        Value::List(_) => "RPUSH",
+        Value::Set(_) => "SADD",
+        Value::Hash(_) => "HMSET",
+        Value::Zset(_) => "ZADD",
+    }
+}
+
+/// All that precedes the bytes of a string. Nothing precedes the elements of a collection.
+pub(crate) fn write_prefix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
+    if let Value::String(text) = &entry.value {
+        begin_command(out, command_for(&entry.value), key, 1);
+        write_length(out, b'$', text.len());
+    }
+}
+
+/// All that follows the bytes of a string, or the elements of a collection.
+pub(crate) fn write_suffix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
+    if let Value::String(_) = entry.value {
+        out.put(b"\r\n");
     }
     if let Some(at) = entry.expire_at() {
-        write_parts(out, &[b"PEXPIREAT", key, one.write(at.0)]);
+        write_parts(out, &[b"PEXPIREAT", key, Digits::default().write(at.0)]);
     }
 }
 
-/// As many commands as the elements of a collection need.
-struct Batches<'a> {
-    out: &'a mut Vec<u8>,
-    name: &'static str,
-    key: &'a [u8],
-    /// Elements that are still to come, and how many arguments each has.
-    left: usize,
-    width: usize,
-    /// How many of them the present command still takes.
-    room: usize,
-}
-
-impl<'a> Batches<'a> {
-    fn new(
-        out: &'a mut Vec<u8>,
-        name: &'static str,
-        key: &'a [u8],
-        left: usize,
-        width: usize,
-    ) -> Batches<'a> {
-        Batches { out, name, key, left, width, room: 0 }
+/// The first of the `unwritten` elements of a collection. Every [`ELEMENTS`] elements, a new `command` begins.
+pub(crate) fn write_element(
+    command: &str,
+    key: &[u8],
+    unwritten: Range<usize>,
+    element: Element<'_>,
+    out: &mut impl Sink,
+) {
+    if unwritten.start.is_multiple_of(ELEMENTS) {
+        let width = if matches!(element, Element::Single(_)) { 1 } else { 2 };
+        begin_command(out, command, key, unwritten.len().min(ELEMENTS) * width);
     }
-
-    fn add(&mut self, element: &[&[u8]]) {
-        if self.room == 0 {
-            self.room = self.left.min(ELEMENTS);
-            write_length(self.out, b'*', 2 + self.room * self.width);
-            write_part(self.out, self.name.as_bytes());
-            write_part(self.out, self.key);
+    let mut digits = Digits::default();
+    match element {
+        Element::Single(item) => write_part(out, item.as_bytes(&mut digits)),
+        Element::Field(field, value) => {
+            write_part(out, field.as_bytes(&mut digits));
+            write_part(out, value.as_bytes(&mut digits));
         }
-        self.room -= 1;
-        self.left -= 1;
-        element.iter().for_each(|part| write_part(self.out, part));
+        Element::Scored(member, score) => {
+            write_part(out, format_double(score).as_bytes());
+            write_part(out, member.as_bytes(&mut digits));
+        }
     }
+}
+
+/// A command up to its key; so many `arguments` follow.
+fn begin_command(out: &mut impl Sink, name: &str, key: &[u8], arguments: usize) {
+    write_length(out, b'*', 2 + arguments);
+    write_part(out, name.as_bytes());
+    write_part(out, key);
 }
 
 fn write_parts(out: &mut Vec<u8>, parts: &[&[u8]]) {
@@ -86,15 +98,15 @@ fn write_parts(out: &mut Vec<u8>, parts: &[&[u8]]) {
     parts.iter().for_each(|part| write_part(out, part));
 }
 
-fn write_part(out: &mut Vec<u8>, part: &[u8]) {
+fn write_part(out: &mut impl Sink, part: &[u8]) {
     write_length(out, b'$', part.len());
-    out.extend_from_slice(part);
-    out.extend_from_slice(b"\r\n");
+    out.put(part);
+    out.put(b"\r\n");
 }
 
 /// A length with its sign.
-fn write_length(out: &mut Vec<u8>, sign: u8, length: usize) {
-    out.push(sign);
-    out.extend_from_slice(Digits::default().write(length));
-    out.extend_from_slice(b"\r\n");
+fn write_length(out: &mut impl Sink, sign: u8, length: usize) {
+    out.put(&[sign]);
+    out.put(Digits::default().write(length));
+    out.put(b"\r\n");
 }

@@ -1,5 +1,6 @@
 use crate::Compact;
 use crate::dense::{Chunks, Dense, Slot};
+use crate::element::Element;
 use crate::packed::{At, Item, Packed};
 
 /// A hash: fields, each with a value.
@@ -20,10 +21,16 @@ pub enum Hash {
 pub struct Fields(Dense<Field>);
 
 #[derive(Clone, Debug)]
-struct Field {
+pub(crate) struct Field {
     name: Box<[u8]>,
     value: Box<[u8]>,
     hash: u32,
+}
+
+impl Field {
+    pub(crate) fn element(&self) -> Element<'_> {
+        Element::Field(Item::Bytes(&self.name), Item::Bytes(&self.value))
+    }
 }
 
 impl Slot for Field {
@@ -40,8 +47,18 @@ impl Slot for Field {
 
 impl Fields {
     /// The fields alone, to be freed.
-    pub(crate) fn into_slots(self) -> Chunks<impl Sized + use<>> {
+    pub(crate) fn into_slots(self) -> Chunks<Field> {
         self.0.into_slots()
+    }
+
+    /// The fields, to share them with a snapshot.
+    pub(crate) fn slots_mut(&mut self) -> &mut Chunks<Field> {
+        self.0.slots_mut()
+    }
+
+    /// The length of each of the fields, in bytes.
+    pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
+        self.0.iter().map(|field| field.name.len() + field.value.len())
     }
 
     /// Gives a field a value. True if the field is new.
@@ -97,10 +114,7 @@ impl Hash {
     pub(crate) fn memory(&self) -> usize {
         match self {
             Hash::Packed(packed) => packed.size(),
-            Hash::Table(table) => {
-                let texts: usize = table.0.iter().map(|field| field.name.len() + field.value.len()).sum();
-                size_of::<Fields>() + table.0.memory() + texts
-            }
+            Hash::Table(table) => size_of::<Fields>() + table.0.memory() + table.sizes().sum::<usize>(),
         }
     }
 

@@ -8,6 +8,7 @@
 //! memory is free, unless a directive such as `lazyfree-lazy-user-del` says otherwise. Here nobody waits.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use crate::db::Kept;
 use crate::dense::Chunks;
@@ -21,13 +22,13 @@ pub(crate) trait Parts {
     fn free_one(&mut self) -> bool;
 }
 
-impl<T> Parts for Chunks<T> {
+impl<T: Clone> Parts for Chunks<T> {
     fn count(&self) -> usize {
         self.len()
     }
 
     fn free_one(&mut self) -> bool {
-        self.pop().is_some()
+        self.drop_last()
     }
 }
 
@@ -62,6 +63,14 @@ impl Leftovers {
     pub(crate) fn add_value(&mut self, value: Value) {
         if !matches!(value, Value::String(_)) {
             self.values.extend(value.into_parts());
+        }
+    }
+
+    /// What a cancelled snapshot had not written of a large value. The parts that the value still uses are not freed.
+    pub(crate) fn add_view<T: 'static>(&mut self, mut view: VecDeque<Arc<T>>) {
+        view.retain(|part| Arc::strong_count(part) == 1);
+        if !view.is_empty() {
+            self.values.push(Box::new(view));
         }
     }
 

@@ -1,4 +1,6 @@
 use std::collections::VecDeque;
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
 
 use crate::packed::{Item, Packed};
 
@@ -10,10 +12,39 @@ use crate::packed::{Item, Packed};
 #[derive(Clone, Debug)]
 pub struct List {
     /// None of them is empty.
-    nodes: VecDeque<Packed>,
+    nodes: VecDeque<Node>,
     len: usize,
     /// What bounds a node; see [`Compact::list_node`](crate::Compact::list_node).
     fill: i32,
+}
+
+/// A run of elements. One that is shared with a snapshot is copied by the first write to it.
+#[derive(Clone, Debug)]
+pub(crate) enum Node {
+    Owned(Packed),
+    Shared(Arc<Packed>),
+}
+
+impl Deref for Node {
+    type Target = Packed;
+
+    #[inline]
+    fn deref(&self) -> &Packed {
+        match self {
+            Node::Owned(packed) => packed,
+            Node::Shared(packed) => packed,
+        }
+    }
+}
+
+impl DerefMut for Node {
+    #[inline]
+    fn deref_mut(&mut self) -> &mut Packed {
+        match self {
+            Node::Owned(packed) => packed,
+            Node::Shared(packed) => Arc::make_mut(packed),
+        }
+    }
 }
 
 /// An end of a list.
@@ -42,8 +73,26 @@ impl List {
     }
 
     /// The runs alone, to be freed.
-    pub(crate) fn into_nodes(self) -> VecDeque<Packed> {
+    pub(crate) fn into_nodes(self) -> VecDeque<Node> {
         self.nodes
+    }
+
+    /// Returns the runs as a view that later changes do not affect. Takes time per run, not per element.
+    pub(crate) fn share(&mut self) -> VecDeque<Arc<Packed>> {
+        let share = |node: &mut Node| {
+            let shared = match node {
+                Node::Owned(packed) => Arc::new(std::mem::take(packed)),
+                Node::Shared(packed) => Arc::clone(packed),
+            };
+            *node = Node::Shared(Arc::clone(&shared));
+            shared
+        };
+        self.nodes.iter_mut().map(share).collect()
+    }
+
+    /// The size of each run, in bytes.
+    pub(crate) fn node_sizes(&self) -> impl Iterator<Item = usize> {
+        self.nodes.iter().map(|node| node.size())
     }
 
     /// How many elements there are.
@@ -58,8 +107,8 @@ impl List {
 
     /// About how many bytes it takes.
     pub(crate) fn memory(&self) -> usize {
-        let nodes: usize = self.nodes.iter().map(Packed::size).sum();
-        size_of::<List>() + self.nodes.capacity() * size_of::<Packed>() + nodes
+        let nodes: usize = self.node_sizes().sum();
+        size_of::<List>() + self.nodes.capacity() * size_of::<Node>() + nodes
     }
 
     /// Would `node` still be within its bounds with `elements` more of `bytes` in all?
@@ -83,13 +132,13 @@ impl List {
         match end {
             End::Front => {
                 if !fits {
-                    self.nodes.push_front(Packed::new());
+                    self.nodes.push_front(Node::Owned(Packed::new()));
                 }
                 self.nodes[0].push_front(item);
             }
             End::Back => {
                 if !fits {
-                    self.nodes.push_back(Packed::new());
+                    self.nodes.push_back(Node::Owned(Packed::new()));
                 }
                 self.nodes.back_mut().expect("there is a node now").push_back(item);
             }
@@ -145,13 +194,13 @@ impl List {
 
     /// Elements in order, from either end.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = Item<'_>> {
-        self.nodes.iter().flat_map(Packed::iter)
+        self.nodes.iter().flat_map(|node| node.iter())
     }
 
     /// Elements in order from `index` on.
     pub fn iter_from(&self, index: usize) -> impl Iterator<Item = Item<'_>> {
         let (node, inside) = self.locate(index).unwrap_or((self.nodes.len(), 0));
-        self.nodes.range(node..).flat_map(Packed::iter).skip(inside)
+        self.nodes.range(node..).flat_map(|node| node.iter()).skip(inside)
     }
 
     /// Puts another element in the place of element `index`; false if there is none.
@@ -159,7 +208,10 @@ impl List {
         let Some((number, inside)) = self.locate(index) else { return false };
         let item = Item::new(text);
         let node = &self.nodes[number];
-        if node.len() == 1 || self.fits(node, 0, item.packed_size()) {
+        if node.len() == 1 {
+            // The old element may be huge, and shared: do not copy it first.
+            self.nodes[number] = Node::Owned(Packed::from_iter([item]));
+        } else if self.fits(node, 0, item.packed_size()) {
             let node = &mut self.nodes[number];
             let at = node.nth(inside).expect("it has just been located");
             node.replace(at, item);
@@ -188,14 +240,14 @@ impl List {
         if inside > 0 {
             let tail = self.nodes[number].split_off(at);
             behind += 1;
-            self.nodes.insert(behind, tail);
+            self.nodes.insert(behind, Node::Owned(tail));
         }
         if self.fits(&self.nodes[behind - 1], 1, size) {
             self.nodes[behind - 1].push_back(item);
         } else if self.fits(&self.nodes[behind], 1, size) {
             self.nodes[behind].push_front(item);
         } else {
-            self.nodes.insert(behind, Packed::from_iter([item]));
+            self.nodes.insert(behind, Node::Owned(Packed::from_iter([item])));
             self.merge(behind);
         }
         self.merge(behind);
@@ -247,15 +299,16 @@ impl List {
             if left == 0 {
                 break;
             }
-            left -= match from {
-                End::Front => self.nodes[index].remove_equal(item, 0, left),
-                End::Back => {
-                    let index = self.nodes.len() - 1 - index;
-                    let node = &mut self.nodes[index];
-                    let spared = node.iter().filter(|found| *found == item).count().saturating_sub(left);
-                    node.remove_equal(item, spared, left)
-                }
+            let index = if from == End::Front { index } else { self.nodes.len() - 1 - index };
+            let node = &mut self.nodes[index];
+            if matches!(node, Node::Shared(_)) && !node.iter().any(|found| found == item) {
+                continue;
+            }
+            let spared = match from {
+                End::Front => 0,
+                End::Back => node.iter().filter(|found| *found == item).count().saturating_sub(left),
             };
+            left -= node.remove_equal(item, spared, left);
         }
         self.nodes.retain(|node| !node.is_empty());
         self.len -= limit - left;
@@ -278,7 +331,7 @@ impl List {
     #[cfg(test)]
     pub(crate) fn is_sound(&self) -> bool {
         let bounded = |node: &Packed| node.len() == 1 || self.fits(node, 0, 0);
-        self.nodes.iter().map(Packed::len).sum::<usize>() == self.len
+        self.nodes.iter().map(|node| node.len()).sum::<usize>() == self.len
             && self.nodes.iter().all(|node| !node.is_empty() && bounded(node))
     }
 }

@@ -1,4 +1,5 @@
 use crate::dense::{Chunks, Dense, Slot};
+use crate::element::Element;
 use crate::intset::IntSet;
 use crate::keyspace::Compact;
 use crate::packed::Item;
@@ -22,9 +23,15 @@ pub enum Set {
 pub struct Members(Dense<Member>);
 
 #[derive(Clone, Debug)]
-struct Member {
+pub(crate) struct Member {
     text: Box<[u8]>,
     hash: u32,
+}
+
+impl Member {
+    pub(crate) fn element(&self) -> Element<'_> {
+        Element::Single(Item::Bytes(&self.text))
+    }
 }
 
 impl Slot for Member {
@@ -41,8 +48,18 @@ impl Slot for Member {
 
 impl Members {
     /// The members alone, to be freed.
-    pub(crate) fn into_slots(self) -> Chunks<impl Sized + use<>> {
+    pub(crate) fn into_slots(self) -> Chunks<Member> {
         self.0.into_slots()
+    }
+
+    /// The members, to share them with a snapshot.
+    pub(crate) fn slots_mut(&mut self) -> &mut Chunks<Member> {
+        self.0.slots_mut()
+    }
+
+    /// The length of each of the members, in bytes.
+    pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
+        self.0.iter().map(|member| member.text.len())
     }
 
     /// Adds a member. False if it was there already.
@@ -167,9 +184,7 @@ impl Set {
     pub(crate) fn memory(&self) -> usize {
         match self {
             Set::Ints(ints) => size_of::<i64>() * ints.len(),
-            Set::Members(members) => {
-                members.0.memory() + members.0.iter().map(|member| member.text.len()).sum::<usize>()
-            }
+            Set::Members(members) => members.0.memory() + members.sizes().sum::<usize>(),
         }
     }
 

@@ -1,6 +1,9 @@
+use std::ops::Range;
+
 use core_types::Millis;
 
 use crate::leftovers::{FEW_PARTS, Parts};
+use crate::shared_bytes::{BytesView, SharedBytes};
 use crate::{Hash, List, Set, Usage, Zset};
 
 /// What a key holds.
@@ -35,6 +38,7 @@ impl Value {
         match self {
             Value::String(Str::Int(_)) => 0,
             Value::String(Str::Bytes(bytes)) => bytes.capacity(),
+            Value::String(Str::Shared(shared)) => shared.as_slice().len(),
             Value::List(list) => list.memory(),
             Value::Hash(hash) => hash.memory(),
             Value::Set(set) => set.memory(),
@@ -51,6 +55,17 @@ impl Value {
             Value::Set(Set::Members(members)) => parts(members.into_slots()),
             Value::Zset(Zset::Large(tree)) => parts(tree.into_slots()),
             Value::Hash(Hash::Packed(_)) | Value::Set(Set::Ints(_)) | Value::Zset(Zset::Small(_)) => None,
+        }
+    }
+
+    /// The number of bytes of a string, or of elements of a collection.
+    pub(crate) fn len(&self) -> usize {
+        match self {
+            Value::String(string) => string.len(),
+            Value::List(list) => list.len(),
+            Value::Hash(hash) => hash.len(),
+            Value::Set(set) => set.len(),
+            Value::Zset(zset) => zset.len(),
         }
     }
 
@@ -165,6 +180,8 @@ pub enum Str {
     Int(i64),
     /// Anything else.
     Bytes(Vec<u8>),
+    /// A large string that was shared with a snapshot.
+    Shared(Box<SharedBytes>),
 }
 
 impl Str {
@@ -196,18 +213,37 @@ impl Str {
         match self {
             Str::Int(number) => digits.0.format(*number).as_bytes(),
             Str::Bytes(bytes) => bytes,
+            Str::Shared(shared) => shared.as_slice(),
         }
     }
 
-    /// The text as bytes to change; a number becomes its digits.
+    /// The text as bytes to change; a number becomes its digits. Copies a string that a snapshot is reading.
     pub fn make_bytes(&mut self) -> &mut Vec<u8> {
-        if let Str::Int(number) = *self {
-            *self = Str::Bytes(Digits::default().0.format(number).as_bytes().to_vec());
-        }
         match self {
-            Str::Bytes(bytes) => bytes,
-            Str::Int(_) => unreachable!("it has just become bytes"),
+            Str::Int(_) => *self = Str::Bytes(self.to_vec()),
+            Str::Shared(shared) => *self = Str::Bytes(shared.take()),
+            Str::Bytes(_) => {}
         }
+        let Str::Bytes(bytes) = self else { unreachable!("it has just become bytes") };
+        bytes
+    }
+
+    /// Runs `change`, which may overwrite `range` and append, but must leave all other bytes alone. Of a string that a
+    /// snapshot is reading, only that range is copied.
+    #[inline]
+    pub(crate) fn edit<R>(&mut self, range: Range<usize>, change: impl FnOnce(&mut Vec<u8>) -> R) -> R {
+        match self {
+            Str::Bytes(bytes) => change(bytes),
+            Str::Shared(shared) => shared.edit(range, change),
+            Str::Int(_) => change(self.make_bytes()),
+        }
+    }
+
+    /// Returns a view that later changes do not affect, without copying the text.
+    pub(crate) fn share(&mut self) -> BytesView {
+        let (shared, view) = SharedBytes::new(std::mem::take(self.make_bytes()));
+        *self = Str::Shared(Box::new(shared));
+        view
     }
 
     /// A copy of the text.
@@ -230,6 +266,7 @@ impl Str {
         match self {
             Str::Int(number) => Some(*number),
             Str::Bytes(bytes) => crate::number::parse_i64(bytes),
+            Str::Shared(shared) => crate::number::parse_i64(shared.as_slice()),
         }
     }
 }

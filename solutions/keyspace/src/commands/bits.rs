@@ -2,7 +2,7 @@
 
 use core_types::Args;
 
-use super::strings::lengthen;
+use super::strings::overwrite;
 use super::{Ctx, integer, store};
 use crate::context::{Outcome, Refusal};
 use crate::value::{Digits, Str, Value};
@@ -30,9 +30,11 @@ pub(crate) fn setbit(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         Some(position) => ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?.len(),
         None => 0,
     };
-    let bytes = lengthen(ctx, &args[1], found, byte + 1)?;
-    let before = bytes[byte] & mask != 0;
-    bytes[byte] = if on { bytes[byte] | mask } else { bytes[byte] & !mask };
+    let before = overwrite(ctx, &args[1], found, byte..byte + 1, |bytes| {
+        let before = bytes[0] & mask != 0;
+        bytes[0] = if on { bytes[0] | mask } else { bytes[0] & !mask };
+        before
+    })?;
     if byte >= length || before != on {
         ctx.event(Classes::STRING, "setbit", &args[1]);
         ctx.changed();

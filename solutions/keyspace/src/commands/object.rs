@@ -78,7 +78,7 @@ fn encoding(entry: &Entry) -> &'static str {
     match &entry.value {
         Value::String(Str::Int(_)) => "int",
         Value::String(Str::Bytes(bytes)) if bytes.len() <= EMBEDDED && !entry.edited => "embstr",
-        Value::String(Str::Bytes(_)) => "raw",
+        Value::String(Str::Bytes(_) | Str::Shared(_)) => "raw",
         Value::List(_) => "quicklist",
         Value::Hash(hash) => hash.encoding(),
         Value::Set(set) => set.encoding(),

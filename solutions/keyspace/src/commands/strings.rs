@@ -1,3 +1,5 @@
+use std::ops::Range;
+
 use core_types::{Args, Millis};
 
 use super::times::{self, Unit};
@@ -272,7 +274,7 @@ pub(crate) fn append(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             let string = ctx.keyspace.db(ctx.db).at(position).1.value.as_string()?;
             let length = ctx.grown(string.len(), args[2].len())?;
             let entry = ctx.keyspace.db_mut(ctx.db).at_mut(position);
-            entry.value.as_string_mut()?.make_bytes().extend_from_slice(&args[2]);
+            entry.value.as_string_mut()?.edit(0..0, |bytes| bytes.extend_from_slice(&args[2]));
             entry.edited = true;
             length
         }
@@ -319,23 +321,23 @@ pub(crate) fn setrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         return Ok(());
     }
     let end = ctx.grown(offset, patch.len())?;
-    let bytes = lengthen(ctx, &args[1], found, end)?;
-    bytes[offset..end].copy_from_slice(patch);
-    let length = bytes.len();
-    ctx.reply.integer(length as i64);
+    overwrite(ctx, &args[1], found, offset..end, |bytes| bytes.copy_from_slice(patch))?;
+    ctx.reply.integer(length.max(end) as i64);
     ctx.event(Classes::STRING, "setrange", &args[1]);
     ctx.changed();
     Ok(())
 }
 
-/// The string of `key`, which lies at `found` or is made now, to be changed: at least `length` bytes, filled up with
-/// zeros.
-pub(super) fn lengthen<'c>(
-    ctx: &'c mut Ctx<'_>,
+/// Lets `change` overwrite a range of the string of `key`, which lies at `found` or is made now. A string that is too
+/// short is padded with zeros first.
+pub(super) fn overwrite<R>(
+    ctx: &mut Ctx<'_>,
     key: &[u8],
     found: Option<usize>,
-    length: usize,
-) -> Result<&'c mut Vec<u8>, Refusal> {
+    range: Range<usize>,
+    change: impl FnOnce(&mut [u8]) -> R,
+) -> Result<R, Refusal> {
+    let length = range.end;
     // There may be less memory than the limit allows.
     let no_room = |_| errors::TOO_LONG;
     let position = match found {
@@ -348,12 +350,13 @@ pub(super) fn lengthen<'c>(
     };
     let entry = ctx.keyspace.db_mut(ctx.db).at_mut(position);
     entry.edited = true;
-    let bytes = entry.value.as_string_mut()?.make_bytes();
-    bytes.try_reserve(length.saturating_sub(bytes.len())).map_err(no_room)?;
-    if bytes.len() < length {
-        bytes.resize(length, 0);
-    }
-    Ok(bytes)
+    entry.value.as_string_mut()?.edit(range.clone(), |bytes| {
+        bytes.try_reserve(length.saturating_sub(bytes.len())).map_err(no_room)?;
+        if bytes.len() < length {
+            bytes.resize(length, 0);
+        }
+        Ok(change(&mut bytes[range]))
+    })
 }
 
 pub(crate) fn mget(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

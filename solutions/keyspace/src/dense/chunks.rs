@@ -1,8 +1,10 @@
 use std::ops::{Index, IndexMut};
 
+use super::shared::SharedChunks;
+
 /// How many elements a chunk holds. With slots of 64 bytes, as databases have them, a chunk has 64 KiB: few
 /// enough for their list to stay in a processor's cache, small enough to be filled in no time.
-const CHUNK: usize = 1024;
+pub(super) const CHUNK: usize = 1024;
 
 /// With fewer chunks than this, memory counts for more than the few moves that room saves.
 const FEW: usize = 8;
@@ -15,16 +17,18 @@ const STEP: usize = CHUNK / 16;
 /// Only while there are few chunks the last one grows and shrinks in small steps, so that little takes little and a
 /// small data set keeps to a small limit on memory. A chunk that has become empty is given back, but for one, lest a
 /// table at the brink allocates with every write.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Chunks<T> {
-    /// All but the last that holds something are full. One more may be there, empty.
-    chunks: Vec<Vec<T>>,
-    len: usize,
+    /// All but the last that holds something are full. One more may be there, empty. A shared chunk is empty here.
+    pub(super) chunks: Vec<Vec<T>>,
+    pub(super) len: usize,
+    /// The chunks that were [shared](super::shared) with a snapshot.
+    pub(super) shared: SharedChunks<T>,
 }
 
 impl<T> Chunks<T> {
     pub(crate) const fn new() -> Chunks<T> {
-        Chunks { chunks: Vec::new(), len: 0 }
+        Chunks { chunks: Vec::new(), len: 0, shared: SharedChunks::new() }
     }
 
     #[inline]
@@ -36,6 +40,19 @@ impl<T> Chunks<T> {
         self.len == 0
     }
 
+    pub(crate) fn iter(&self) -> Iter<'_, T> {
+        Iter { chunks: self, range: 0..self.len }
+    }
+
+    /// About how many bytes it takes, without what its elements point to.
+    pub(crate) fn memory(&self) -> usize {
+        let own: usize = self.chunks.iter().map(Vec::capacity).sum();
+        let shared: usize = self.shared.values().map(|chunk| chunk.capacity()).sum();
+        self.chunks.len() * size_of::<Vec<T>>() + (own + shared) * size_of::<T>()
+    }
+}
+
+impl<T: Clone> Chunks<T> {
     #[inline]
     pub(crate) fn push(&mut self, element: T) {
         let chunk = self.len / CHUNK;
@@ -44,10 +61,18 @@ impl<T> Chunks<T> {
         }
         let last = &mut self.chunks[chunk];
         if last.len() == last.capacity() {
-            last.reserve_exact(last.len().clamp(4, STEP));
+            return self.push_slow(element);
         }
         last.push(element);
         self.len += 1;
+    }
+
+    pub(super) fn grow_and_push(&mut self, element: T) {
+        let last = &mut self.chunks[self.len / CHUNK];
+        if last.len() == last.capacity() {
+            last.reserve_exact(last.len().clamp(4, STEP));
+        }
+        last.push(element);
     }
 
     #[cold]
@@ -61,7 +86,7 @@ impl<T> Chunks<T> {
     #[inline]
     pub(crate) fn pop(&mut self) -> Option<T> {
         let last = self.len.checked_sub(1)?;
-        let element = self.chunks[last / CHUNK].pop();
+        let element = self.chunks[last / CHUNK].pop().unwrap_or_else(|| self.pop_shared(last));
         self.len = last;
         if last.is_multiple_of(CHUNK) {
             self.chunks.truncate(last / CHUNK + 1);
@@ -69,7 +94,7 @@ impl<T> Chunks<T> {
         if self.chunks.len() < FEW {
             self.shrink(last / CHUNK);
         }
-        element
+        Some(element)
     }
 
     /// Takes an element out; the last one comes into its place.
@@ -90,17 +115,18 @@ impl<T> Chunks<T> {
         }
     }
 
-    pub(crate) fn iter(&self) -> Iter<'_, T> {
-        Iter { chunks: self, range: 0..self.len }
-    }
-
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut T> {
+        self.unshare_all();
         self.chunks.iter_mut().flatten()
     }
+}
 
-    /// About how many bytes it takes, without what its elements point to.
-    pub(crate) fn memory(&self) -> usize {
-        self.chunks.iter().map(|chunk| size_of::<Vec<T>>() + chunk.capacity() * size_of::<T>()).sum()
+/// The copy shares nothing with a snapshot.
+impl<T: Clone> Clone for Chunks<T> {
+    fn clone(&self) -> Chunks<T> {
+        let mut copy = Chunks::new();
+        self.iter().for_each(|element| copy.push(element.clone()));
+        copy
     }
 }
 
@@ -109,13 +135,16 @@ impl<T> Index<usize> for Chunks<T> {
 
     #[inline]
     fn index(&self, position: usize) -> &T {
-        &self.chunks[position / CHUNK][position % CHUNK]
+        self.chunks[position / CHUNK].get(position % CHUNK).unwrap_or_else(|| self.get_shared(position))
     }
 }
 
-impl<T> IndexMut<usize> for Chunks<T> {
+impl<T: Clone> IndexMut<usize> for Chunks<T> {
     #[inline]
     fn index_mut(&mut self, position: usize) -> &mut T {
+        if position % CHUNK >= self.chunks[position / CHUNK].len() {
+            return self.get_shared_mut(position);
+        }
         &mut self.chunks[position / CHUNK][position % CHUNK]
     }
 }

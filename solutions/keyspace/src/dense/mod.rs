@@ -21,6 +21,7 @@
 
 mod chunks;
 mod index;
+mod shared;
 
 use std::hash::{BuildHasher, Hasher};
 
@@ -28,9 +29,10 @@ use foldhash::fast::FixedState;
 
 pub(crate) use chunks::Chunks;
 use index::Index;
+pub(crate) use shared::View;
 
 /// What a [`Dense`] table holds: something with a name that does not change, and the hash of that name.
-pub(crate) trait Slot {
+pub(crate) trait Slot: Clone {
     /// Its name, unique in the table.
     fn key(&self) -> &[u8];
     /// What [`Dense::hash`] said of its name.
@@ -130,6 +132,11 @@ impl<S: Slot> Dense<S> {
     /// The slots in order, to change them, but not their keys.
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut S> {
         self.slots.iter_mut()
+    }
+
+    /// The slots, to share them with a snapshot. Their order and their keys must not change.
+    pub(crate) fn slots_mut(&mut self) -> &mut Chunks<S> {
+        &mut self.slots
     }
 
     /// The slots alone, when nobody has to find them any more.

@@ -50,7 +50,9 @@ pub use dump::{BadDump, dump, is_newer, restore, seal, unseal};
 pub use load::{Loader, Options, load};
 pub use lzf::{BadLzf, decompress};
 pub use write::save;
-pub(crate) use write::{moment, write_end, write_entry, write_header, write_select};
+pub(crate) use write::{
+    moment, write_element, write_end, write_entry, write_header, write_prefix, write_select,
+};
 
 /// The format that is written. Redis 5 to 7.0 write and read 9 or 10, later ones read all before.
 const VERSION: u32 = 10;

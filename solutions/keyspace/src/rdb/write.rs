@@ -2,9 +2,10 @@ use core_types::Millis;
 
 use super::crc64::crc64;
 use super::{Aux, VERSION, kind, opcode};
+use crate::element::{Element, Sink};
 use crate::usage::AccessStats;
 use crate::value::Digits;
-use crate::{Entry, Item, Keyspace, Set, Str, Value, Zset, parse_i64};
+use crate::{Entry, Item, Keyspace, Str, Value, parse_i64};
 
 /// Appends the whole data set to `out` as an RDB file. Keys whose time is up are written too: the one
 /// who loads the file decides what becomes of them. [`Snapshot`](crate::Snapshot) does the same in steps.
@@ -52,6 +53,18 @@ pub(crate) fn write_select(index: usize, sizes: Option<(usize, usize)>, out: &mu
 
 /// One key with its expiry, its use and its value.
 pub(crate) fn write_entry(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
+    write_key(key, entry, stats, out);
+    write_value(&entry.value, out);
+}
+
+/// All that precedes the elements of a collection, or the bytes of a large string.
+pub(crate) fn write_prefix(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
+    write_key(key, entry, stats, out);
+    write_length(entry.value.len() as u64, out);
+}
+
+#[inline]
+fn write_key(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
     if let Some(at) = entry.expire_at() {
         out.push(opcode::EXPIRE_MILLIS);
         out.extend_from_slice(&at.0.to_le_bytes());
@@ -65,7 +78,6 @@ pub(crate) fn write_entry(key: &[u8], entry: &Entry, stats: AccessStats, out: &m
     }
     out.push(kind_of(&entry.value));
     write_string(key, out);
-    write_value(&entry.value, out);
 }
 
 /// Nothing but the checksum follows.
@@ -116,38 +128,31 @@ pub(super) fn kind_of(value: &Value) -> u8 {
 pub(super) fn write_value(value: &Value, out: &mut Vec<u8>) {
     match value {
         Value::String(Str::Int(number)) => write_number(*number, out),
-        Value::String(Str::Bytes(bytes)) => write_string(bytes, out),
-        Value::List(list) => {
-            write_length(list.len() as u64, out);
-            list.iter().for_each(|item| write_item(item, out));
-        }
-        Value::Set(set) => write_set(set, out),
-        Value::Zset(zset) => write_zset(zset, out),
-        Value::Hash(hash) => {
-            write_length(hash.len() as u64, out);
-            for (field, value) in hash.iter() {
-                write_item(field, out);
-                write_item(value, out);
-            }
+        Value::String(string) => write_string(string.as_bytes(&mut Digits::default()), out),
+        collection => {
+            write_length(collection.len() as u64, out);
+            collection.for_each_element(|element| write_element(element, out));
         }
     }
 }
 
-fn write_set(set: &Set, out: &mut Vec<u8>) {
-    write_length(set.len() as u64, out);
-    set.iter().for_each(|member| write_item(member, out));
-}
-
-/// Scores as eight bytes each, which every version since Redis 4 reads.
-fn write_zset(zset: &Zset, out: &mut Vec<u8>) {
-    write_length(zset.len() as u64, out);
-    for (member, score) in zset.iter() {
-        write_item(member, out);
-        out.extend_from_slice(&score.to_le_bytes());
+/// Scores take eight bytes each, a form that every version since Redis 4 reads.
+#[inline]
+pub(crate) fn write_element(element: Element<'_>, out: &mut impl Sink) {
+    match element {
+        Element::Single(item) => write_item(item, out),
+        Element::Field(field, value) => {
+            write_item(field, out);
+            write_item(value, out);
+        }
+        Element::Scored(member, score) => {
+            write_item(member, out);
+            out.put(&score.to_le_bytes());
+        }
     }
 }
 
-fn write_item(item: Item<'_>, out: &mut Vec<u8>) {
+fn write_item(item: Item<'_>, out: &mut impl Sink) {
     match item {
         Item::Int(number) => write_number(number, out),
         Item::Bytes(bytes) => write_string(bytes, out),
@@ -158,7 +163,7 @@ fn write_item(item: Item<'_>, out: &mut Vec<u8>) {
 const LONGEST_INT32: usize = 11;
 
 /// Bytes behind their length; as a number, if they are a small one.
-fn write_string(bytes: &[u8], out: &mut Vec<u8>) {
+fn write_string(bytes: &[u8], out: &mut impl Sink) {
     if bytes.len() <= LONGEST_INT32
         && let Some(number) = parse_i64(bytes)
         && i32::try_from(number).is_ok()
@@ -167,39 +172,39 @@ fn write_string(bytes: &[u8], out: &mut Vec<u8>) {
         return;
     }
     write_length(bytes.len() as u64, out);
-    out.extend_from_slice(bytes);
+    out.put(bytes);
 }
 
 /// A number in the fewest bytes that hold it, or as text if it takes more than four.
-fn write_number(number: i64, out: &mut Vec<u8>) {
+fn write_number(number: i64, out: &mut impl Sink) {
     if let Ok(byte) = i8::try_from(number) {
-        out.push(0xc0);
-        out.extend_from_slice(&byte.to_le_bytes());
+        out.put(&[0xc0]);
+        out.put(&byte.to_le_bytes());
     } else if let Ok(short) = i16::try_from(number) {
-        out.push(0xc1);
-        out.extend_from_slice(&short.to_le_bytes());
+        out.put(&[0xc1]);
+        out.put(&short.to_le_bytes());
     } else if let Ok(int) = i32::try_from(number) {
-        out.push(0xc2);
-        out.extend_from_slice(&int.to_le_bytes());
+        out.put(&[0xc2]);
+        out.put(&int.to_le_bytes());
     } else {
         let mut digits = Digits::default();
         let text = digits.write(number);
         write_length(text.len() as u64, out);
-        out.extend_from_slice(text);
+        out.put(text);
     }
 }
 
 /// A length: 6 bits in one byte, 14 in two, or a marker and 32 or 64 bits, big-endian.
-fn write_length(length: u64, out: &mut Vec<u8>) {
+fn write_length(length: u64, out: &mut impl Sink) {
     if length < 1 << 6 {
-        out.push(length as u8);
+        out.put(&[length as u8]);
     } else if length < 1 << 14 {
-        out.extend_from_slice(&(length as u16 | 0x4000).to_be_bytes());
+        out.put(&(length as u16 | 0x4000).to_be_bytes());
     } else if let Ok(length) = u32::try_from(length) {
-        out.push(0x80);
-        out.extend_from_slice(&length.to_be_bytes());
+        out.put(&[0x80]);
+        out.put(&length.to_be_bytes());
     } else {
-        out.push(0x81);
-        out.extend_from_slice(&length.to_be_bytes());
+        out.put(&[0x81]);
+        out.put(&length.to_be_bytes());
     }
 }

@@ -9,6 +9,7 @@ use core_types::format_double;
 use crate::keyspace::Compact;
 use crate::packed::{At, Item, Packed};
 use crate::value::Digits;
+pub(crate) use tree::Node;
 pub use tree::Tree;
 
 /// A sorted set: members in the order of their scores, those of equal score in the order of their bytes.

@@ -3,6 +3,8 @@ use std::cmp::Ordering;
 use core_types::Rng;
 
 use crate::dense::{Chunks, Dense, Slot};
+use crate::element::Element;
+use crate::packed::Item;
 
 /// Members with their scores, to be found by member, by score and by rank.
 ///
@@ -27,7 +29,7 @@ pub struct Tree {
 }
 
 #[derive(Clone, Debug)]
-struct Node {
+pub(crate) struct Node {
     member: Box<[u8]>,
     score: f64,
     left: u32,
@@ -37,6 +39,12 @@ struct Node {
     /// Not below that of any node in the subtree.
     priority: u32,
     hash: u32,
+}
+
+impl Node {
+    pub(crate) fn element(&self) -> Element<'_> {
+        Element::Scored(Item::Bytes(&self.member), self.score)
+    }
 }
 
 impl Slot for Node {
@@ -68,8 +76,18 @@ impl Tree {
     }
 
     /// The members alone, to be freed.
-    pub(crate) fn into_slots(self) -> Chunks<impl Sized + use<>> {
+    pub(crate) fn into_slots(self) -> Chunks<Node> {
         self.nodes.into_slots()
+    }
+
+    /// The members, to share them with a snapshot.
+    pub(crate) fn slots_mut(&mut self) -> &mut Chunks<Node> {
+        self.nodes.slots_mut()
+    }
+
+    /// The length of each of the members, in bytes.
+    pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
+        self.nodes.iter().map(|node| node.member.len())
     }
 
     pub(super) fn len(&self) -> usize {
@@ -78,7 +96,7 @@ impl Tree {
 
     /// About how many bytes it takes.
     pub(super) fn memory(&self) -> usize {
-        self.nodes.memory() + self.nodes.iter().map(|node| node.member.len()).sum::<usize>()
+        self.nodes.memory() + self.sizes().sum::<usize>()
     }
 
     pub(super) fn score(&self, member: &[u8]) -> Option<f64> {

@@ -155,3 +155,140 @@ fn an_empty_data_set_is_done_at_once() {
     let entry = keyspace::Entry::new(keyspace::Value::String(keyspace::Str::Int(1)), Millis::ZERO);
     assert!(size_of_val(&entry) <= 40, "an entry has not grown by its epoch: {}", size_of_val(&entry));
 }
+
+/// One large value of each type, and a list and a hash that are large because of one element.
+fn with_large_values() -> Shell {
+    let mut shell = Shell::new();
+    for number in 0..4200 {
+        shell.run(&format!("RPUSH list element:{number:020}"));
+        shell.run(&format!("SADD set member:{number:020}"));
+        shell.run(&format!("HSET hash field:{number:020} {number}"));
+        shell.run(&format!("ZADD zset {} member:{number:020}", number % 97));
+    }
+    let text: String = (0..30_000).map(|number| format!("{number:05}")).collect();
+    for command in ["SET string", "RPUSH long-element a", "HSET long-field a b field"] {
+        shell.run(&format!("{command} {text}"));
+    }
+    shell.run("PEXPIRE string 100000");
+    shell.run("PEXPIRE zset 100000");
+    shell
+}
+
+/// A write to part of a large value or, now and then, one that replaces, moves or deletes it.
+fn write_to_large_value(shell: &mut Shell, rng: &mut Rng) {
+    let number = rng.below(5000);
+    let key = rng.pick(&["string", "list", "set", "hash", "zset", "long-element", "long-field"]).unwrap();
+    let command = match rng.below(20) {
+        0 => format!("SETRANGE string {} changed", number * 31),
+        1 => format!("SETBIT string {} 1", number * 240),
+        2 => "APPEND string more".into(),
+        3 => format!("LSET list {number} changed"),
+        4 => format!("LINSERT list BEFORE element:{number:020} new"),
+        5 => format!("LREM list 1 element:{number:020}"),
+        6 => "LMOVE list list LEFT RIGHT".into(),
+        7 => "RPOP list 50".into(),
+        8 => format!("SADD set member:{number:020}"),
+        9 => "SPOP set 20".into(),
+        10 => format!("HSET hash field:{number:020} changed"),
+        11 => format!("HDEL hash field:{number:020}"),
+        12 => format!("ZINCRBY zset 7 member:{number:020}"),
+        13 => format!("ZREMRANGEBYRANK zset {number} {}", number + 20),
+        14 => "LSET long-element 1 short".into(),
+        15 => "HSET long-field field short".into(),
+        16 | 17 => format!("SET small:{} {number}", number % 50),
+        _ => match rng.below(60) {
+            0 => format!("DEL {key}"),
+            1 => format!("SET {key} short"),
+            2 => format!("PEXPIRE {key} 1"),
+            3 => format!("MOVE {key} 1"),
+            4 => format!("COPY {key} copy:{key}"),
+            5 => "FLUSHALL".into(),
+            6 => "SWAPDB 0 1".into(),
+            7..20 => {
+                // Back under its old name, the value goes on being written to.
+                shell.run(&format!("RENAME {key} elsewhere"));
+                format!("RENAME elsewhere {key}")
+            }
+            _ => format!("RENAME small:{} other", number % 50),
+        },
+    };
+    shell.run(&command);
+    shell.pass(1);
+    shell.expire(1);
+    shell.keyspace.free_some(100);
+}
+
+#[test]
+fn large_values_are_written_in_bounded_steps_whatever_happens_to_them() {
+    const BUDGET: usize = 8 * 1024;
+    let full = with_large_values().keyspace;
+    for seed in 0..40 {
+        let mut rng = Rng::new(seed);
+        let mut shell = Shell::new();
+        shell.keyspace = full.clone();
+        for round in 0..2 {
+            let before = shell.keyspace.clone();
+            let commands = rng.chance(40);
+            let mut snapshot = match commands {
+                true => Snapshot::begin_commands(&mut shell.keyspace, Vec::new()),
+                false => Snapshot::begin(&mut shell.keyspace, &Aux::default()),
+            };
+            let cancel_at =
+                if round == 0 && rng.chance(30) { rng.below(600_000) as usize } else { usize::MAX };
+            let (mut file, mut done) = (Vec::new(), false);
+            while !done && file.len() < cancel_at {
+                (0..rng.below(6)).for_each(|_| write_to_large_value(&mut shell, &mut rng));
+                let so_far = file.len();
+                done = snapshot.step(&mut shell.keyspace, BUDGET, &mut file);
+                // A value that has shrunk to a small one is written whole, so only the first round has a bound.
+                let step = file.len() - so_far;
+                assert!(round > 0 || step <= 2 * BUDGET, "seed {seed}: a step of {step} bytes");
+            }
+            if done {
+                let found = if commands { replayed(&file) } else { loaded(&file) };
+                assert!(found == before, "seed {seed}, round {round}");
+            } else {
+                snapshot.cancel(&mut shell.keyspace);
+            }
+        }
+    }
+}
+
+#[test]
+fn commands_on_large_values_give_the_same_results_during_a_snapshot() {
+    let full = with_large_values().keyspace;
+    for seed in 0..10 {
+        let [plain, saved] = [false, true].map(|saves| {
+            let (mut shell, mut rng) = (Shell::new(), Rng::new(seed));
+            shell.keyspace = full.clone();
+            let mut snapshot = saves.then(|| Snapshot::begin(&mut shell.keyspace, &Aux::default()));
+            for _ in 0..300 {
+                write_to_large_value(&mut shell, &mut rng);
+                if let Some(snapshot) = &mut snapshot {
+                    snapshot.step(&mut shell.keyspace, 4096, &mut Vec::new());
+                }
+            }
+            shell.keyspace
+        });
+        assert!(plain == saved, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_large_string_is_changed_in_place_during_a_snapshot() {
+    let address = |shell: &Shell, key: &[u8]| {
+        let string = shell.keyspace.db(0).get(key).unwrap().value.as_string().unwrap();
+        string.as_bytes(&mut keyspace::Digits::default()).as_ptr()
+    };
+    let mut shell = Shell::new();
+    shell.run("SETRANGE bitmap 1000000 x");
+    let (before, original) = (shell.keyspace.clone(), address(&shell, b"bitmap"));
+    let mut snapshot = Snapshot::begin(&mut shell.keyspace, &Aux::default());
+    shell.run("SETBIT bitmap 7 1");
+    shell.run("RENAME bitmap renamed");
+    shell.run("SETRANGE renamed 500000 changed");
+    assert_eq!(address(&shell, b"renamed"), original);
+    let mut file = Vec::new();
+    while !snapshot.step(&mut shell.keyspace, 10_000, &mut file) {}
+    assert!(loaded(&file) == before);
+}

@@ -22,10 +22,16 @@
 //! and nothing ever stops for the whole data set. The price is that keys are not in one order in the file,
 //! and that the number of a database may stand there several times, which the format allows.
 //!
-//! What remains is one large value: it is written in one go, by a step or before its first change.
+//! A large value is never encoded in one go. The snapshot takes a copy-on-write view of it instead ([`large`]), and
+//! writes the view over many steps. Taking the view costs one pointer per chunk, much as `fork` copies page tables. A write
+//! then copies only what it touches: an element of a hash, set or sorted set, a node of a list, a page of a string. A large
+//! sorted set is written in the order of its table, not by score.
 //!
 //! The same walk writes an RDB file or, for an append-only file that people want to read, the commands that make the
 //! data set.
+
+mod large;
+mod queue;
 
 use core_types::Millis;
 
@@ -33,6 +39,8 @@ use crate::db::Kept;
 use crate::dense::{Chunks, Dense};
 use crate::rdb::{self, Aux, Crc64};
 use crate::{Db, Entry, Keyspace, Usage, aof};
+use large::is_large;
+use queue::Queue;
 
 /// What a database does for the snapshot in progress.
 #[derive(Clone)]
@@ -41,8 +49,8 @@ pub(crate) struct Capture {
     number: usize,
     /// So many entries, from the bottom, are still to be looked at.
     cursor: usize,
-    /// Old values, encoded, of keys that were changed before the walk had come to them.
-    old: Vec<u8>,
+    /// Old values of keys that were changed before the walk had come to them.
+    old: Queue,
     old_keys: u64,
     /// What a table held that was emptied meanwhile; what is not settled in it is still to be written.
     flushed: Option<Chunks<Kept>>,
@@ -67,6 +75,21 @@ impl Form {
             Form::Commands => aof::write_entry(key, entry, out),
         }
     }
+
+    /// All that precedes the content of a large value.
+    fn write_prefix(self, key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
+        match self {
+            Form::Rdb { usage, now } => rdb::write_prefix(key, entry, usage.export(entry.touched, now), out),
+            Form::Commands => aof::write_prefix(key, entry, out),
+        }
+    }
+
+    /// All that follows it.
+    fn write_suffix(self, key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
+        if let Form::Commands = self {
+            aof::write_suffix(key, entry, out);
+        }
+    }
 }
 
 impl Db {
@@ -83,7 +106,7 @@ impl Db {
         let Some(capture) = &mut self.capture else { return };
         let Kept { key, entry, .. } = self.entries.at_mut(position);
         if entry.epoch != self.epoch {
-            capture.form.write_entry(key, entry, &mut capture.old);
+            capture.old.push(capture.form, key, entry);
             capture.old_keys += 1;
             entry.epoch = self.epoch;
         }
@@ -106,6 +129,9 @@ impl Db {
 /// What a skipped entry costs of a step's budget, in bytes: about the time it takes.
 const SKIPPED: usize = 16;
 
+/// A step exceeds its budget by at most this many bytes, to keep up with the old values of changed keys.
+const CATCH_UP: usize = 1024 * 1024;
+
 /// A snapshot in progress. A [`Keyspace`] has one at a time.
 #[derive(Debug)]
 pub struct Snapshot {
@@ -113,7 +139,9 @@ pub struct Snapshot {
     header: Option<Vec<u8>>,
     sum: Crc64,
     form: Form,
-    /// The database that the file has selected.
+    /// What comes next in the file, before the walk continues.
+    queue: Queue,
+    /// The database that is selected at the end of the queue.
     selected: Option<usize>,
     /// Keys in all, and with an expiry, of each database when the snapshot began; taken once it is written.
     sizes: Vec<Option<(usize, usize)>>,
@@ -164,7 +192,8 @@ impl Snapshot {
             keys += db.len() as u64;
             if !db.is_empty() {
                 let cursor = db.len();
-                let capture = Capture { number, cursor, old: Vec::new(), old_keys: 0, flushed: None, form };
+                let capture =
+                    Capture { number, cursor, old: Queue::default(), old_keys: 0, flushed: None, form };
                 db.capture = Some(Box::new(capture));
             }
         }
@@ -172,6 +201,7 @@ impl Snapshot {
             header: Some(header),
             sum: Crc64::default(),
             form,
+            queue: Queue::default(),
             selected: None,
             sizes,
             keys,
@@ -185,7 +215,7 @@ impl Snapshot {
         (0..keyspace.databases()).any(|index| keyspace.db(index).capture.is_some())
     }
 
-    /// Appends about `budget` bytes more of the file to `out`, at least one key if there is one left.
+    /// Appends about `budget` bytes more of the file to `out`, at least one key, or a piece of a large one.
     /// True if that was the rest.
     ///
     /// # Panics
@@ -196,22 +226,17 @@ impl Snapshot {
         }
         let start = out.len();
         out.extend(self.header.take().into_iter().flatten());
-        self.write_old(keyspace, out);
-        // However much is written meanwhile, the walk goes on.
-        let mut left = budget.saturating_sub(out.len() - start).max(budget / 4).max(1);
-        let mut index = 0;
-        while index < keyspace.databases() {
-            let db = keyspace.db_mut(index);
-            if let Some(mut capture) = db.capture.take() {
-                let all = self.walk(db, &mut capture, &mut left, out);
-                if !all {
-                    db.capture = Some(capture);
-                    break;
-                }
+        let header = out.len() - start;
+        let old = self.queue_old(keyspace).min(CATCH_UP);
+        // However many keys were changed meanwhile, the walk goes on.
+        let mut left = budget.saturating_sub(header).max(old + (budget / 4).max(1));
+        let mut done = false;
+        while self.queue.write(keyspace, &mut left, out) {
+            done = self.walk_all(keyspace, &mut left, out);
+            if self.queue.is_empty() {
+                break;
             }
-            index += 1;
         }
-        let done = index == keyspace.databases();
         if done {
             // Otherwise this is not the data set it began with, and the file would look whole.
             assert_eq!(self.written, self.keys, "a snapshot holds every key of its beginning");
@@ -233,10 +258,13 @@ impl Snapshot {
     pub fn cancel(self, keyspace: &mut Keyspace) {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
-            if let Some(flushed) = db.capture.take().and_then(|capture| capture.flushed) {
+            let Some(capture) = db.capture.take() else { continue };
+            capture.old.discard(&mut db.leftovers);
+            if let Some(flushed) = capture.flushed {
                 db.leftovers.add_table(flushed);
             }
         }
+        self.queue.discard(&mut keyspace.db_mut(0).leftovers);
     }
 
     /// How many keys the file will hold.
@@ -244,30 +272,47 @@ impl Snapshot {
         self.keys
     }
 
-    /// How many keys have been written so far.
+    /// How many keys have been written or queued so far.
     pub fn keys_written(&self) -> u64 {
         self.written
     }
 
-    /// Writes what changes since the last step have left, so that it does not pile up.
-    fn write_old(&mut self, keyspace: &mut Keyspace, out: &mut Vec<u8>) {
+    /// Queues the old values of the keys that were changed since the last step. Returns how many encoded bytes they take.
+    fn queue_old(&mut self, keyspace: &mut Keyspace) -> usize {
+        let mut bytes = 0;
         for index in 0..keyspace.databases() {
-            let Some(mut capture) = keyspace.db_mut(index).capture.take() else { continue };
+            let Some(capture) = &mut keyspace.db_mut(index).capture else { continue };
             if !capture.old.is_empty() {
-                self.select(capture.number, out);
-                out.append(&mut capture.old);
-                capture.old.shrink_to(KEEP_OLD);
+                let mut select = Vec::new();
+                self.select(capture.number, &mut select);
+                bytes += select.len();
+                self.queue.buffer().append(&mut select);
+                bytes += self.queue.append(&mut capture.old);
                 self.written += std::mem::take(&mut capture.old_keys);
             }
-            keyspace.db_mut(index).capture = Some(capture);
         }
+        bytes
     }
 
-    /// Writes what one database has left, as far as the budget goes. True if that was all.
+    /// Walks the databases, until the budget is used up or a large value is queued. True if nothing is left.
+    fn walk_all(&mut self, keyspace: &mut Keyspace, left: &mut usize, out: &mut Vec<u8>) -> bool {
+        for index in 0..keyspace.databases() {
+            let db = keyspace.db_mut(index);
+            if let Some(mut capture) = db.capture.take()
+                && !self.walk(db, &mut capture, left, out)
+            {
+                db.capture = Some(capture);
+                return false;
+            }
+        }
+        true
+    }
+
+    /// The same for one database.
     fn walk(&mut self, db: &mut Db, capture: &mut Capture, left: &mut usize, out: &mut Vec<u8>) -> bool {
         self.select(capture.number, out);
         while let Some(flushed) = &mut capture.flushed {
-            if *left == 0 {
+            if *left == 0 || !self.queue.is_empty() {
                 return false;
             }
             match flushed.pop() {
@@ -281,20 +326,24 @@ impl Snapshot {
         // Removals may have made the table shorter than what was left of it.
         capture.cursor = capture.cursor.min(db.entries.len());
         while let Some(position) = capture.cursor.checked_sub(1) {
-            if *left == 0 {
+            if *left == 0 || !self.queue.is_empty() {
                 return false;
             }
             let Kept { key, entry, .. } = db.entries.at_mut(position);
             self.settle(key, entry, db.epoch, left, out);
             capture.cursor = position;
         }
-        true
+        self.queue.is_empty()
     }
 
     fn settle(&mut self, key: &[u8], entry: &mut Entry, epoch: u16, left: &mut usize, out: &mut Vec<u8>) {
         let before = out.len();
         if entry.epoch != epoch {
-            self.form.write_entry(key, entry, out);
+            if is_large(&entry.value) {
+                self.queue.push(self.form, key, entry);
+            } else {
+                self.form.write_entry(key, entry, out);
+            }
             entry.epoch = epoch;
             self.written += 1;
         }
@@ -312,6 +361,3 @@ impl Snapshot {
         }
     }
 }
-
-/// Memory that the buffer of old values keeps between steps, in bytes.
-const KEEP_OLD: usize = 64 * 1024;
