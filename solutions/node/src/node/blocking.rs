@@ -4,10 +4,12 @@
 //! nothing. Its client is put aside with the whole command. When one of its keys gets something, the
 //! command simply runs again, for that key; clients that wait for the same key get their turn in the order
 //! in which they began to wait. That keeps the commands free of any memory of having waited.
+//!
+//! Nothing here visits all blocked clients: they are indexed by key, by deadline and by client ID.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use core_types::{Args, ArgsBuf, Millis, Offset, Reply};
+use core_types::{Args, ArgsBuf, Millis, Offset, Reply, SlotSet};
 use keyspace::{TimeoutReply, Value, Wait};
 
 use crate::effect::ConnId;
@@ -18,12 +20,20 @@ use crate::node::conn::{Conn, Kind, Replies};
 /// A key, with its database.
 type Key = (usize, Box<[u8]>);
 
-/// All clients that wait. Each is counted once, and is in the queues of exactly the keys of its [`Blocked`].
+/// Numbers the waits in the order in which they began.
+type Ticket = u64;
+
+/// All clients that wait. Each is in exactly the indexes that its [`Blocked`] names.
 #[derive(Default)]
 pub(super) struct Blocking {
-    clients: usize,
+    /// By the ID that `CLIENT ID` shows.
+    clients: BTreeMap<u64, ConnId>,
     /// Who waits for which key, first come first.
-    waiting: BTreeMap<Key, VecDeque<ConnId>>,
+    waiting: BTreeMap<Key, BTreeMap<Ticket, ConnId>>,
+    deadlines: BTreeMap<(Millis, Ticket), ConnId>,
+    last_ticket: Ticket,
+    /// In a cluster: the slots of the keys that clients wait for. It may also hold slots that nobody waits for any more.
+    pub(super) slots: SlotSet,
     /// Keys that have got something, and no client that waits for them has had a try yet.
     ready: VecDeque<Key>,
     /// Clients that waited and may go on with what they sent meanwhile.
@@ -35,6 +45,7 @@ pub(super) struct Blocking {
 /// A command that waits on a connection.
 #[derive(Debug)]
 pub(crate) struct Blocked {
+    ticket: Ticket,
     command: ArgsBuf,
     keys: Vec<Key>,
     deadline: Option<Millis>,
@@ -60,20 +71,8 @@ impl Blocked {
 impl Blocking {
     /// The command has nothing to take: its client waits.
     pub(crate) fn block(&mut self, conn: &mut Conn, wait: Wait, args: Args<'_>) {
-        let keys: Vec<_> = wait.keys.into_iter().map(|key| (conn.db, key)).collect();
-        for key in &keys {
-            let queue = self.waiting.entry(key.clone()).or_default();
-            if !queue.contains(&conn.id) {
-                queue.push_back(conn.id);
-            }
-        }
-        conn.blocked = Some(Blocked {
-            command: args.to_buf(),
-            keys,
-            deadline: wait.deadline,
-            on_timeout: OnTimeout::Fixed(wait.on_timeout),
-        });
-        self.clients += 1;
+        let keys = wait.keys.into_iter().map(|key| (conn.db, key)).collect();
+        self.add(conn, args, keys, wait.deadline, OnTimeout::Fixed(wait.on_timeout));
     }
 
     /// The client waits, without a deadline, for work that its command has begun. [`Node::answer_waiting`] ends that.
@@ -83,18 +82,57 @@ impl Blocking {
 
     /// The client waits for replicas to acknowledge what it has written.
     pub(crate) fn block_for_acks(&mut self, conn: &mut Conn, wait: offsets::Wait, args: Args<'_>) {
-        conn.blocked = Some(Blocked {
-            command: args.to_buf(),
-            keys: Vec::new(),
-            deadline: wait.deadline,
-            on_timeout: OnTimeout::Acks(wait.offset),
-        });
-        self.clients += 1;
+        self.add(conn, args, Vec::new(), wait.deadline, OnTimeout::Acks(wait.offset));
+    }
+
+    fn add(
+        &mut self,
+        conn: &mut Conn,
+        args: Args<'_>,
+        keys: Vec<Key>,
+        deadline: Option<Millis>,
+        on_timeout: OnTimeout,
+    ) {
+        self.last_ticket += 1;
+        let ticket = self.last_ticket;
+        self.clients.insert(conn.client_id, conn.id);
+        for key in &keys {
+            self.waiting.entry(key.clone()).or_default().insert(ticket, conn.id);
+        }
+        if let Some(deadline) = deadline {
+            self.deadlines.insert((deadline, ticket), conn.id);
+        }
+        conn.blocked = Some(Blocked { ticket, command: args.to_buf(), keys, deadline, on_timeout });
+    }
+
+    /// Removes a wait from the indexes by key and by deadline.
+    fn dequeue(&mut self, blocked: &Blocked) {
+        for key in &blocked.keys {
+            if let Some(queue) = self.waiting.get_mut(key) {
+                queue.remove(&blocked.ticket);
+                if queue.is_empty() {
+                    self.waiting.remove(key);
+                }
+            }
+        }
+        if let Some(deadline) = blocked.deadline {
+            self.deadlines.remove(&(deadline, blocked.ticket));
+        }
+    }
+
+    /// The first client that waits for `key` and came after ticket `after`.
+    fn next_waiting(&self, key: &Key, after: Ticket) -> Option<(Ticket, ConnId)> {
+        self.waiting.get(key)?.range(after + 1..).next().map(|(ticket, id)| (*ticket, *id))
     }
 
     /// How many clients wait.
     pub(super) fn clients(&self) -> usize {
-        self.clients
+        self.clients.len()
+    }
+
+    /// The connection of the client with this ID, if it waits.
+    pub(super) fn find(&self, client_id: u64) -> Option<ConnId> {
+        self.clients.get(&client_id).copied()
     }
 
     /// These keys have got something.
@@ -115,9 +153,13 @@ impl Node {
             return;
         }
         while let Some(key) = self.blocking.ready.pop_front() {
-            let Some(queue) = self.blocking.waiting.get(&key) else { continue };
-            for id in queue.clone() {
+            let mut served = 0;
+            // Once the key is empty again, the rest of its queue has nothing to try.
+            while let Some((ticket, id)) = self.blocking.next_waiting(&key, served)
+                && self.keyspace.db(key.0).find(&key.1).is_some()
+            {
                 self.try_again(id, &key);
+                served = ticket;
             }
         }
     }
@@ -153,8 +195,9 @@ impl Node {
             }
             if tried.is_none() || conn.blocked.is_some() {
                 // In vain. It keeps its place in all queues, and its deadline.
-                self.blocking.clients -= usize::from(conn.blocked.is_some());
-                conn.blocked = Some(blocked);
+                if let Some(again) = conn.blocked.replace(blocked) {
+                    self.blocking.dequeue(&again);
+                }
             } else {
                 conn.blocked = Some(blocked);
                 self.unblock(&mut conn);
@@ -173,31 +216,18 @@ impl Node {
     /// Takes the client out of all queues.
     pub(crate) fn unblock(&mut self, conn: &mut Conn) -> Option<Blocked> {
         let blocked = conn.blocked.take()?;
-        self.blocking.clients -= 1;
+        self.blocking.clients.remove(&conn.client_id);
+        self.blocking.dequeue(&blocked);
         if let OnTimeout::Acks(_) = blocked.on_timeout {
             self.replication.stop_waiting(conn.id);
-        }
-        for key in &blocked.keys {
-            if let Some(queue) = self.blocking.waiting.get_mut(key) {
-                queue.retain(|waiting| *waiting != conn.id);
-                if queue.is_empty() {
-                    self.blocking.waiting.remove(key);
-                }
-            }
         }
         Some(blocked)
     }
 
     /// Answers those whose deadline has come.
     pub(crate) fn end_waits(&mut self) {
-        if self.blocking.clients == 0 {
-            return;
-        }
-        let now = self.now;
-        let late = |conn: &&Conn| {
-            conn.blocked.as_ref().and_then(|blocked| blocked.deadline).is_some_and(|deadline| now >= deadline)
-        };
-        let due: Vec<ConnId> = self.conns.iter().filter(late).map(|conn| conn.id).collect();
+        let due = self.blocking.deadlines.range(..=(self.now, Ticket::MAX));
+        let due: Vec<ConnId> = due.map(|(_, id)| *id).collect();
         for id in due {
             self.give_up(id, None);
         }
@@ -205,16 +235,12 @@ impl Node {
 
     /// How many clients wait no longer than to some moment.
     pub(crate) fn clients_with_deadline(&self) -> usize {
-        let deadlines = self.conns.iter().filter_map(|conn| conn.blocked.as_ref()?.deadline);
-        deadlines.count()
+        self.blocking.deadlines.len()
     }
 
     /// When the next wait ends.
     pub(crate) fn wait_deadline(&self) -> Option<Millis> {
-        if self.blocking.clients == 0 {
-            return None;
-        }
-        self.conns.iter().filter_map(|conn| conn.blocked.as_ref()?.deadline).min()
+        self.blocking.deadlines.first_key_value().map(|((deadline, _), _)| *deadline)
     }
 
     /// Ends a wait: with the reply for a wait in vain, or with an error.

@@ -220,6 +220,7 @@ impl Node {
         let wait = self.propagation.effects.wait.take();
         self.after_data(conn, args);
         if let Some(wait) = wait {
+            self.note_awaited_slots(&wait.keys);
             self.blocking.block(conn, wait, args);
         }
     }

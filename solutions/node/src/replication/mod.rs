@@ -55,7 +55,7 @@ use bytes::{Bytes, BytesMut};
 use core_types::{History, Millis, Offset, ReplId, Role};
 
 use crate::effect::ConnId;
-use crate::layers::offsets::{Acks, Backlog, Wait};
+use crate::layers::offsets::{Acks, Backlog};
 use crate::layers::one_replica::{LinkState, StreamWriter};
 use crate::layers::trees::Fanout;
 
@@ -97,7 +97,7 @@ pub struct Replication {
     outgoing: Option<Outgoing>,
     syncs: SyncCounts,
     /// Clients that wait for acknowledgements.
-    waiting: Vec<(ConnId, Wait)>,
+    waiting: wait::Waiters,
     /// This node is handing its place to a replica.
     failover: Option<Failover>,
     /// On a replica: everything about its master.
@@ -127,7 +127,7 @@ impl Replication {
             pinged_at: Millis::ZERO,
             outgoing: None,
             syncs: SyncCounts::default(),
-            waiting: Vec::new(),
+            waiting: wait::Waiters::default(),
             failover: None,
             upstream: None,
             saved: None,

@@ -2,6 +2,7 @@
 
 use core_types::{Endpoint, History, Position, ReplId, Role};
 
+use super::wait::Waiters;
 use super::{Context, Output, Upstream};
 use crate::layers::offsets::Backlog;
 use crate::layers::one_replica::{LinkInput, ReplicaOf, RoleStep, StreamWriter, replicaof};
@@ -95,7 +96,7 @@ impl Context<'_> {
 
     /// `at_start`: it had no replica before.
     fn become_replica(&mut self, master: Endpoint, at_start: bool) {
-        self.replication.waiting.clear();
+        self.replication.waiting = Waiters::default();
         self.ask(Output::UnblockClients);
         self.replication.flush_stream();
         let link = self.new_link(master.clone());

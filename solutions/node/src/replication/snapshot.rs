@@ -21,9 +21,34 @@ pub(super) struct Outgoing {
     /// Replicas that must get its length first.
     whole: Vec<ConnId>,
     /// What has been made, if a replica needs all of it.
-    payload: Option<Vec<u8>>,
+    payload: Option<GrowingBuffer>,
     /// Where the stream stood when it was begun.
     offset: Offset,
+}
+
+/// One contiguous buffer that grows without a pause. A full `Vec` moves all its bytes at once; here each append moves a few
+/// of them ahead of time.
+#[derive(Default)]
+struct GrowingBuffer {
+    bytes: Vec<u8>,
+    /// Twice the capacity, with the first bytes already copied. Copying begins when `bytes` is half full.
+    next: Vec<u8>,
+}
+
+impl GrowingBuffer {
+    fn append(&mut self, piece: &[u8]) {
+        let len = self.bytes.len() + piece.len();
+        let capacity = self.bytes.capacity();
+        let copied = (2 * len).saturating_sub(capacity).min(self.bytes.len());
+        if copied > 0 {
+            self.next.reserve_exact(2 * capacity - self.next.len());
+            self.next.extend_from_slice(&self.bytes[self.next.len()..copied]);
+        }
+        if len > capacity {
+            self.bytes = std::mem::take(&mut self.next);
+        }
+        self.bytes.extend_from_slice(piece);
+    }
 }
 
 impl Outgoing {
@@ -103,7 +128,7 @@ impl Context<'_> {
             }
         }
         let streamed = streamed.iter().map(|&id| (id, self.send_header(id))).collect();
-        let payload = (!whole.is_empty()).then(Vec::new);
+        let payload = (!whole.is_empty()).then(GrowingBuffer::default);
         self.replication.outgoing = Some(Outgoing { streamed, whole, payload, offset });
         self.ask(Output::BeginSnapshot);
     }
@@ -143,7 +168,7 @@ impl Context<'_> {
     pub fn snapshot_piece(&mut self, piece: Bytes) {
         let Some(outgoing) = &mut self.replication.outgoing else { return };
         if let Some(payload) = &mut outgoing.payload {
-            payload.extend_from_slice(&piece);
+            payload.append(&piece);
         }
         for (id, _) in outgoing.streamed.clone() {
             self.send_piece(id, piece.clone());
@@ -176,7 +201,7 @@ impl Context<'_> {
                 replica.payload = Payload::EndsAt(replica.handed);
             }
         }
-        let payload = Bytes::from(payload.unwrap_or_default());
+        let payload = Bytes::from(payload.unwrap_or_default().bytes);
         for id in whole {
             // This kind has no delimiter.
             self.queue_snapshot(id, &[b'0'; 40], payload.clone());
@@ -230,5 +255,25 @@ impl Context<'_> {
             ),
         };
         self.notice(text);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_append_moves_only_a_few_bytes_of_a_growing_buffer() {
+        let mut rng = core_types::Rng::new(1);
+        let (mut buffer, mut model) = (GrowingBuffer::default(), Vec::new());
+        for number in 0..2000 {
+            let piece = vec![number as u8; rng.below(1000) as usize];
+            let (before, capacity) = (buffer.next.len(), buffer.bytes.capacity());
+            buffer.append(&piece);
+            let after = if buffer.bytes.capacity() == capacity { buffer.next.len() } else { model.len() };
+            assert!(after - before <= 3000, "append {number} moved {} bytes", after - before);
+            model.extend(piece);
+        }
+        assert_eq!(buffer.bytes, model);
     }
 }

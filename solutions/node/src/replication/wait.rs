@@ -1,11 +1,46 @@
 //! What waits for acknowledgements: `WAIT`, the write gate, and a master that is about to end.
 
+use std::collections::BTreeMap;
+
 use core_types::{Millis, Offset};
 
 use super::{Context, Output, Replica, Replication};
 use crate::config::Config;
 use crate::effect::ConnId;
 use crate::layers::offsets::{Moment, Wait, WaitStep, WriteGate, may_write, wait_step};
+
+/// The replicas that a `WAIT` asks for, its offset, and a number that counts the calls.
+type Rank = (usize, Offset, u64);
+
+/// The clients that are blocked in `WAIT`.
+///
+/// Among those that ask for the same number of replicas, a lower offset is acknowledged first. So an acknowledgement
+/// needs to look only at the front of each such group.
+#[derive(Debug, Default)]
+pub(super) struct Waiters {
+    by_rank: BTreeMap<Rank, (ConnId, Wait)>,
+    ranks: BTreeMap<ConnId, Rank>,
+    calls: u64,
+}
+
+impl Waiters {
+    pub(super) fn is_empty(&self) -> bool {
+        self.ranks.is_empty()
+    }
+
+    fn insert(&mut self, client: ConnId, wait: Wait) {
+        self.calls += 1;
+        let rank = (wait.replicas, wait.offset, self.calls);
+        self.by_rank.insert(rank, (client, wait));
+        self.ranks.insert(client, rank);
+    }
+
+    fn remove(&mut self, client: ConnId) {
+        if let Some(rank) = self.ranks.remove(&client) {
+            self.by_rank.remove(&rank);
+        }
+    }
+}
 
 impl Replication {
     /// How many replicas have acknowledged the stream up to `offset`.
@@ -15,7 +50,7 @@ impl Replication {
 
     /// This client's `WAIT` has ended without [`Output::AnswerWait`]: it has timed out, or the client is gone.
     pub fn stop_waiting(&mut self, client: ConnId) {
-        self.waiting.retain(|(id, _)| *id != client);
+        self.waiting.remove(client);
     }
 
     /// Why clients of a master may not write for lack of replicas.
@@ -54,23 +89,30 @@ impl Context<'_> {
             return Some(count);
         }
         self.replication.turn.ask |= step == WaitStep::Ask;
-        self.replication.waiting.push((client, wait));
+        self.replication.waiting.insert(client, wait);
         None
     }
 
     /// Something may have changed for the clients that wait.
     pub(super) fn answer_waits(&mut self) {
         let Replication { waiting, acks, turn, outputs, .. } = &mut *self.replication;
-        waiting.retain(|(client, wait)| match wait_step(self.now, wait, Moment::Waiting, acks) {
-            WaitStep::Answer(count) => {
-                outputs.push(Output::AnswerWait(*client, count));
-                false
+        let mut answers = Vec::new();
+        let mut from = (0, Offset(0), 0);
+        while let Some((&(replicas, offset, call), (client, wait))) = waiting.by_rank.range(from..).next() {
+            from = (replicas, offset, call + 1);
+            match wait_step(self.now, wait, Moment::Waiting, acks) {
+                WaitStep::Answer(count) => answers.push((call, *client, count)),
+                WaitStep::Ask => turn.ask = true,
+                // Skip the rest of this group.
+                WaitStep::Keep => from = (replicas, Offset(u64::MAX), u64::MAX),
             }
-            step => {
-                turn.ask |= step == WaitStep::Ask;
-                true
-            }
-        });
+        }
+        // Clients are answered in the order of their calls.
+        answers.sort_unstable();
+        for (_, client, count) in answers {
+            waiting.remove(client);
+            outputs.push(Output::AnswerWait(client, count));
+        }
     }
 
     /// The host is about to end: the log says which replicas have not caught up.

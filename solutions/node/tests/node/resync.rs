@@ -107,6 +107,21 @@ fn wait_is_answered_when_enough_have_it_or_its_time_is_up() {
 }
 
 #[test]
+fn a_wait_for_more_replicas_does_not_hold_up_the_others() {
+    let mut net = two();
+    net.hold(7001, 7000);
+    let waits = ["WAIT 2 0", "WAIT 1 0", "WAIT 3 0", "WAIT 1 0"];
+    let clients = waits.map(|wait| net.send(7000, &format!("SET a 1\r\n{wait}")));
+    assert_eq!(clients.map(|client| net.take(7000, client)), ["+OK\r\n"; 4]);
+    net.release(7001, 7000);
+    net.pass(10);
+    assert_eq!(clients.map(|client| net.take(7000, client)), ["", ":1\r\n", "", ":1\r\n"]);
+    net.start(7002, follow(7000));
+    net.pass(10_000);
+    assert_eq!(clients.map(|client| net.take(7000, client)), [":2\r\n", "", "", ""]);
+}
+
+#[test]
 fn the_gate_closes_when_replicas_fall_silent() {
     let mut net = two();
     net.run(7000, "CONFIG SET min-slaves-to-write 1 min-replicas-max-lag 2");

@@ -67,6 +67,28 @@ fn a_wait_ends_at_its_deadline_and_what_was_sent_meanwhile_goes_on() {
 }
 
 #[test]
+fn a_client_that_is_served_or_gone_leaves_no_deadline_and_no_place_in_a_queue() {
+    let mut process = Process::with("");
+    let [served, gone, sorted, late] = [(); 4].map(|()| process.client());
+    process.send(sorted, "BZPOPMIN list 0");
+    process.send(gone, "BLPOP list 0.2");
+    process.send(served, "BLPOP other list list 0.3");
+    process.send(late, "BLPOP list other 0.5");
+    process.node.closed(process.now, gone);
+    process.run("RPUSH list a");
+    assert_eq!(process.take(served), "*2\r\n$4\r\nlist\r\n$1\r\na\r\n");
+    let info = process.run("INFO clients");
+    assert!(info.contains("blocked_clients:2\r") && info.contains("clients_in_timeout_table:1\r"), "{info}");
+    // Its first deadline must not end its second wait, and it is now the last in the queue.
+    process.send(served, "BLPOP other 0");
+    process.pass(400);
+    process.run("RPUSH other b");
+    assert_eq!(process.take(late), "*2\r\n$5\r\nother\r\n$1\r\nb\r\n");
+    process.pass(200);
+    assert_eq!([served, sorted, late].map(|client| process.take(client)), ["", "", ""]);
+}
+
+#[test]
 fn messages_reach_channels_and_patterns() {
     let mut process = Process::with("");
     let (listener, publisher) = (process.client(), process.client());

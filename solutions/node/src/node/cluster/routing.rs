@@ -1,7 +1,7 @@
 //! Every command on its way in: served here, or sent elsewhere. The decision is chapter 8's
 //! ([`route`](crate::layers::redirection::route)); this is where its questions are answered.
 
-use core_types::{Args, Endpoint, NodeId, Reply, Slot};
+use core_types::{Args, Endpoint, NodeId, Reply, Slot, SlotSet};
 use keyspace::{CommandSpec, Flags};
 
 use crate::cluster::{Cluster, preferred_name};
@@ -147,6 +147,15 @@ impl Node {
         conn.says.after(dealt, in_transaction);
     }
 
+    /// A client begins to wait for these keys.
+    pub(crate) fn note_awaited_slots(&mut self, keys: &[Box<[u8]>]) {
+        if self.cluster.is_some() {
+            for key in keys {
+                self.blocking.slots.insert(key_slot(key));
+            }
+        }
+    }
+
     /// Clients that wait for keys of slots which are not ours any more are sent after them, as are all while the cluster
     /// is down. (`clusterRedirectBlockedClientIfNeeded`)
     pub(super) fn redirect_waiting(&mut self) {
@@ -154,6 +163,14 @@ impl Node {
             return;
         }
         let Some(cluster) = &self.cluster else { return };
+        let is_served =
+            |slot| cluster.owner(slot) == Some(cluster.me()) || cluster.importing.contains_key(&slot);
+        // Clients are only visited after a slot was lost.
+        let lost: SlotSet =
+            self.blocking.slots.iter().filter(|slot| !cluster.health.ok || !is_served(*slot)).collect();
+        if lost.is_empty() {
+            return;
+        }
         let away = |conn: &Conn| {
             let mut keys = conn.blocked.as_ref()?.keys();
             let first = keys.next().filter(|_| matches!(conn.kind, Kind::Client))?;
@@ -161,17 +178,16 @@ impl Node {
                 return Route::Down.error(key_slot(first), |id| self.place_of(cluster, id));
             }
             std::iter::once(first).chain(keys).map(key_slot).find_map(|slot| {
-                let way = match cluster.owner(slot) {
-                    Some(owner) if owner == cluster.me() => return None,
-                    _ if cluster.importing.contains_key(&slot) => return None,
-                    Some(owner) => Route::Moved(owner),
-                    None => Route::Unbound,
-                };
+                let way =
+                    lost.contains(slot).then(|| cluster.owner(slot).map_or(Route::Unbound, Route::Moved))?;
                 way.error(slot, |id| self.place_of(cluster, id))
             })
         };
         let leave: Vec<(ConnId, String)> =
             self.conns.iter().filter_map(|conn| Some((conn.id, away(conn)?))).collect();
+        for slot in lost.iter() {
+            self.blocking.slots.remove(slot);
+        }
         for (id, text) in leave {
             self.give_up(id, Some(&text));
         }

@@ -257,8 +257,7 @@ fn unblock(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let Some(id) = parse_integer(&args[2]) else {
         return conn.encoder().error("ERR value is not an integer or out of range");
     };
-    let found = node.conns.iter().find(|other| other.client_id as i64 == id && other.blocked.is_some());
-    let found = found.map(|other| other.id);
+    let found = u64::try_from(id).ok().and_then(|id| node.blocking.find(id));
     let error = with_error.then_some("UNBLOCKED client unblocked via CLIENT UNBLOCK");
     let unblocked = found.is_some_and(|id| node.give_up(id, error));
     conn.encoder().integer(i64::from(unblocked));
