@@ -7,6 +7,8 @@
 //! - `… -- memory` compares what data sets take in memory ([`memory`]).
 //! - `… -- sync` compares full synchronisations, and how long a master keeps a client waiting meanwhile
 //!   ([`sync`]).
+//! - `… -- pauses` compares the longest pause during a snapshot of one large value ([`pauses`]).
+//! - `… -- blocked` compares the CPU time for 10,000 blocked clients ([`blocked`]).
 //! - `… -- sync-parts` takes full synchronisations apart, for the book ([`parts`]).
 //! - `… -- replicas` compares masters that feed 1, 2 and 4 replicas ([`replicas`]).
 //! - `… -- replication-memory` compares what a master needs for one replica that does not read, and for ten
@@ -19,6 +21,7 @@
 //! Each is done several times in turn, so that whatever else the machine does meets both alike, and the
 //! medians are shown. Everything that was started has ended when a command returns.
 
+mod blocked;
 mod cluster;
 mod cluster_failover;
 mod failovers;
@@ -26,6 +29,7 @@ mod load;
 mod measure;
 mod memory;
 mod parts;
+mod pauses;
 mod prepare;
 mod pressure;
 mod proxies;
@@ -60,6 +64,10 @@ enum What {
     Pressure(pressure::Options),
     /// A full synchronisation of a million keys, and the master's slowest reply meanwhile.
     Sync(sync::Options),
+    /// The slowest reply during snapshots of one value with a million elements.
+    Pauses(pauses::Options),
+    /// The CPU time for 10,000 clients that are blocked in BLPOP, WAIT and their relatives.
+    Blocked(blocked::Options),
     /// What each part of a full synchronisation takes.
     SyncParts(parts::Options),
     /// The throughput of a master with some replicas: all of them ours, or all Redis.
@@ -92,6 +100,8 @@ fn main() -> ExitCode {
         Some(What::Memory(options)) => memory::run(options),
         Some(What::Pressure(options)) => pressure::run(options),
         Some(What::Sync(options)) => sync::run(options),
+        Some(What::Pauses(options)) => pauses::run(options),
+        Some(What::Blocked(options)) => blocked::run(options),
         Some(What::SyncParts(options)) => parts::run(options),
         Some(What::Replicas(options)) => replicas::run(options),
         Some(What::ReplicationMemory(options)) => replication_memory::run(options),

@@ -12,7 +12,7 @@ use std::time::Duration;
 use clap::Args;
 use core_types::Frame;
 use system::wait::now;
-use system::{Client, Kind, Server};
+use system::{Client, Kind, Server, words};
 
 use crate::measure::{KINDS, cpu_time_nanos, median};
 use crate::report;
@@ -118,7 +118,7 @@ impl Options {
         let before = cpu();
         let begun = now();
         scope(|scope| {
-            let probing = scope.spawn(|| slowest_reply(watched, &done));
+            let probing = scope.spawn(|| slowest_reply(watched, &done, |_| words("GET nothing")));
             let looking = scope.spawn(|| {
                 let mut size = Vec::new();
                 while !done.load(Ordering::Relaxed) {
@@ -186,17 +186,21 @@ impl Options {
     }
 }
 
-/// Asks all the time. How long the slowest reply took, in milliseconds, less what both sides waited for a processor.
-fn slowest_reply(server: &Server, done: &AtomicBool) -> f64 {
+/// Sends one numbered command after the other. How long the slowest reply took, in milliseconds, less what both sides waited for a processor.
+pub(crate) fn slowest_reply(
+    server: &Server,
+    done: &AtomicBool,
+    command: impl Fn(u64) -> Vec<Vec<u8>>,
+) -> f64 {
     let mut client: Client = server.client();
     let waited = || {
         let ours = waited_nanos("/proc/thread-self/schedstat");
         ours + waited_nanos(&format!("/proc/{}/schedstat", server.pid()))
     };
     let mut slowest = Duration::ZERO;
-    while !done.load(Ordering::Relaxed) {
+    for command in (0..).map(command).take_while(|_| !done.load(Ordering::Relaxed)) {
         let (before, asked) = (waited(), now());
-        client.run("GET nothing");
+        client.call(&command);
         let took = asked.elapsed();
         slowest = slowest.max(took.saturating_sub(Duration::from_nanos(waited() - before)));
         park_timeout(PAUSE);

@@ -56,11 +56,12 @@ pub(crate) fn table(rows: &[Row], how: &str, other: &str) -> String {
 }
 
 /// Values of Redis and of ours with their ratio, with so many digits after the point, aligned, in Markdown.
-pub(crate) fn pairs(rows: &[(&str, [f64; 2])], digits: usize) -> String {
-    let width = rows.iter().map(|(what, _)| what.chars().count()).max().unwrap_or_default();
+pub(crate) fn pairs(rows: &[(impl AsRef<str>, [f64; 2])], digits: usize) -> String {
+    let width = rows.iter().map(|(what, _)| what.as_ref().chars().count()).max().unwrap_or_default();
     let mut text = format!("| {:<width$} |    redis |     ours | ratio |\n", "what");
     let _ = writeln!(text, "|-{:-<width$}-|---------:|---------:|------:|", "");
     for (what, [redis, ours]) in rows {
+        let what = what.as_ref();
         let _ = writeln!(
             text,
             "| {what:<width$} | {redis:>8.digits$} | {ours:>8.digits$} | {:>5.2} |",

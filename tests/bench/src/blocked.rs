@@ -1,0 +1,100 @@
+//! The CPU time that many blocked clients cost a server: to block them, to serve another client meanwhile, and to
+//! wake them. Needs a file descriptor for each client (`ulimit -n`).
+
+use clap::Args;
+use system::{Client, Kind, Server, wait, words};
+
+use crate::measure::{KINDS, cpu_time_nanos, in_turn, median};
+use crate::report;
+
+#[derive(Args, Debug)]
+pub(crate) struct Options {
+    /// Blocked clients. Another client sends as many requests meanwhile, one at a time.
+    #[arg(long, default_value_t = 10_000)]
+    clients: usize,
+    /// Rounds. The medians are shown.
+    #[arg(long, default_value_t = 3)]
+    rounds: usize,
+}
+
+/// In the commands, `#` stands for the number of the client or of the request.
+struct Case {
+    block: &'static str,
+    meanwhile: &'static [&'static str],
+    wake: Wake,
+}
+
+enum Wake {
+    /// This command, once for each client.
+    Command(&'static str),
+    /// A second replica.
+    Replica,
+    /// The clients' own timeouts.
+    Timeout,
+}
+
+const CASES: [Case; 8] = [
+    Case { block: "BLPOP key:# 0", meanwhile: &["SET other #"], wake: Wake::Command("RPUSH key:# x") },
+    Case { block: "BLPOP key:# 600", meanwhile: &["SET other #"], wake: Wake::Command("RPUSH key:# x") },
+    Case { block: "BLPOP queue 0", meanwhile: &["SET other #"], wake: Wake::Command("RPUSH queue x") },
+    Case { block: "BZPOPMIN queue 600", meanwhile: &["SET other #"], wake: Wake::Command("ZADD queue 1 x") },
+    Case {
+        block: "BLMOVE queue done LEFT LEFT 0",
+        meanwhile: &["SET other #"],
+        wake: Wake::Command("RPUSH queue x"),
+    },
+    Case { block: "BLPOP queue 1.#", meanwhile: &["SET other #"], wake: Wake::Timeout },
+    Case { block: "WAIT 2 0", meanwhile: &["SET other #", "WAIT 1 0"], wake: Wake::Replica },
+    Case { block: "WAIT 2 600000", meanwhile: &["SET other #", "WAIT 1 0"], wake: Wake::Replica },
+];
+
+/// Measures each case, and returns the table.
+pub(crate) fn run(options: &Options) -> Result<String, String> {
+    let mut rows = Vec::new();
+    for case in &CASES {
+        let found = in_turn(options.rounds, KINDS, |kind| measure(kind, case, options.clients))?;
+        rows.push((case.block, found.map(|runs| median(&runs, |millis| *millis))));
+    }
+    let Options { clients, rounds } = options;
+    let title = format!("ms of CPU time for {clients} blocked clients, medians of {rounds} rounds");
+    Ok(format!("{title}\n\n{}\nRatios below 1.00 are in favour of ha-server.", report::pairs(&rows, 0)))
+}
+
+/// Milliseconds of the server's CPU time, from the first blocking command to the last reply.
+fn measure(kind: Kind, case: &Case, count: usize) -> Result<f64, String> {
+    let server = Server::start(kind, &["--maxclients", &(count + 100).to_string()]);
+    let replica = || Server::start_replica(kind, &server, &[]);
+    let mut replicas = Vec::from_iter(matches!(case.wake, Wake::Replica).then(replica));
+    let mut other = server.client();
+    let connect = |_| {
+        let mut client = Client::connect(server.port())?;
+        client.try_call(&["PING"]).map(|_| client)
+    };
+    let clients: std::io::Result<Vec<Client>> = (0..count).map(connect).collect();
+    let mut clients = clients.map_err(|error| format!("{count} clients: {error}; see `ulimit -n`"))?;
+    let numbered = |command: &str, number: usize| command.replace('#', &number.to_string());
+    let cpu = || cpu_time_nanos(server.pid()).ok_or("this system does not report CPU time");
+
+    let before = cpu()?;
+    for (number, client) in clients.iter_mut().enumerate() {
+        client.send_command(&words(&numbered(case.block, number))).map_err(|error| error.to_string())?;
+    }
+    if !matches!(case.wake, Wake::Timeout) {
+        wait::until("all clients are blocked", || other.number("blocked_clients") == count as u64);
+    }
+    let mut repeat = |commands: &[&str]| {
+        for (number, command) in (0..count).zip(commands.iter().cycle()) {
+            other.run(&numbered(command, number));
+        }
+    };
+    repeat(case.meanwhile);
+    match case.wake {
+        Wake::Command(command) => repeat(&[command]),
+        Wake::Replica => replicas.push(replica()),
+        Wake::Timeout => {}
+    }
+    for client in &mut clients {
+        client.next_reply().map_err(|error| format!("{}: {error}", case.block))?;
+    }
+    Ok((cpu()? - before) as f64 / 1e6)
+}

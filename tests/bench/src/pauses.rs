@@ -1,0 +1,100 @@
+//! The longest pause that a snapshot of one large value causes, for a client that keeps writing to that value.
+//!
+//! As in [`pressure`](crate::pressure), the time that a process waits for a processor does not count.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::scope;
+
+use clap::{Args, ValueEnum};
+use system::{Server, wait};
+
+use crate::load::{self, each};
+use crate::measure::{KINDS, in_turn, median};
+use crate::pressure::slowest_reply;
+use crate::report;
+
+#[derive(Args, Debug)]
+pub(crate) struct Options {
+    /// Elements of the value. A string has 100 bytes for each.
+    #[arg(long, default_value_t = 1_000_000)]
+    members: u64,
+    /// Types of values.
+    #[arg(long, value_delimiter = ',', default_value = "zset,hash,set,list,string")]
+    types: Vec<Type>,
+    /// Rounds. The medians are shown.
+    #[arg(long, default_value_t = 3)]
+    rounds: usize,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Type {
+    Zset,
+    Hash,
+    Set,
+    List,
+    String,
+}
+
+impl Type {
+    /// The command that adds element `number`, or changes it.
+    fn write(self, number: u64) -> Vec<Vec<u8>> {
+        let (member, digits) = (each("member:", number, 9), |number| each("", number, 1));
+        let (name, arguments) = match self {
+            Type::Zset => ("ZINCRBY", vec![digits(number), member]),
+            Type::Hash => ("HINCRBY", vec![member, digits(number)]),
+            Type::Set => ("SADD", vec![member]),
+            Type::List => ("RPUSH", vec![member]),
+            Type::String => ("SETRANGE", vec![digits(100 * number), each("", number, 100)]),
+        };
+        [name.into(), "large".into()].into_iter().chain(arguments).collect()
+    }
+}
+
+/// Makes a server take a snapshot, and waits for its end.
+type Occasion = fn(&Server);
+
+const OCCASIONS: [(&str, Occasion); 4] = [
+    ("BGSAVE", |server| in_background(server, "BGSAVE", "rdb_bgsave_in_progress")),
+    ("BGREWRITEAOF", |server| in_background(server, "BGREWRITEAOF", "aof_rewrite_in_progress")),
+    ("diskless full sync", |server| full_sync(server, "yes")),
+    ("disk-backed full sync", |server| full_sync(server, "no")),
+];
+
+fn in_background(server: &Server, command: &str, field: &str) {
+    let mut client = server.client();
+    client.run(command);
+    wait::until(command, || client.info(field) == "0");
+}
+
+fn full_sync(master: &Server, diskless: &str) {
+    master.configure("repl-diskless-sync", diskless);
+    Server::start_replica(master.kind(), master, &[]);
+}
+
+/// Measures each type on each occasion, and returns the table.
+pub(crate) fn run(options: &Options) -> Result<String, String> {
+    let mut rows = Vec::new();
+    for &kind in &options.types {
+        let servers = KINDS.map(|server| Server::start(server, &[]));
+        for server in &servers {
+            load::run(server, (0..options.members).map(|number| kind.write(number)));
+        }
+        for (name, occasion) in OCCASIONS {
+            let found = in_turn(options.rounds, servers.each_ref(), |server| {
+                // A prime stride spreads the writes over the whole value.
+                let write = |count| kind.write(count * 7919 % options.members);
+                let done = AtomicBool::new(false);
+                scope(|scope| {
+                    let probe = scope.spawn(|| slowest_reply(server, &done, write));
+                    let snapshot = scope.spawn(|| occasion(server)).join();
+                    done.store(true, Ordering::Relaxed);
+                    snapshot.and(probe.join()).map_err(|_| format!("{name} failed:\n{}", server.log()))
+                })
+            })?;
+            rows.push((format!("{kind:?}: {name}"), found.map(|runs| median(&runs, |slowest| *slowest))));
+        }
+    }
+    let Options { members, rounds, .. } = options;
+    let title = format!("slowest reply in ms, {members} elements in one value, medians of {rounds} rounds");
+    Ok(format!("{title}\n\n{}\nRatios below 1.00 are in favour of ha-server.", report::pairs(&rows, 1)))
+}
