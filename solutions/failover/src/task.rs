@@ -110,6 +110,7 @@ impl Member for Process {
         }
         self.disk = Ballot { epoch: self.disk.epoch + 1, vote: Some(io.me()) };
         self.role = Role::Candidate((0..io.members()).map(|member| member == io.me()).collect());
+        self.leader = None;
         io.save(&self.disk);
         io.others().for_each(|other| io.send(other, Message::Stand(self.disk.epoch)));
         self.wait(io);

@@ -6,7 +6,7 @@ use std::path::Path;
 use design::Launch;
 use serde_json::json;
 
-use crate::{Judgement, Request, Star, World, judge};
+use crate::{FIRST_TARGETED, Judgement, Request, Star, World, judge};
 
 /// As many storms as a learner's answer meets.
 const SEEDS: u64 = 200;
@@ -40,6 +40,25 @@ pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
 /// # Panics
 /// If it is otherwise, with the story.
 pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &str) {
+    let judgement = judged_to_lose::<W>(name, launch, star, words);
+    // Costs take all storms, and `compare` shows that they stay the same.
+    if star != Star::Lean {
+        assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
+    }
+}
+
+/// This answer survives the random storms within its budget, and loses that star in a targeted storm.
+///
+/// # Panics
+/// If it is otherwise, with the story.
+pub fn loses_when_targeted<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &str) {
+    let judgement = judged_to_lose::<W>(name, launch, star, words);
+    let is_targeted = judgement.shown.as_ref().is_some_and(|shown| shown.seed >= FIRST_TARGETED);
+    let is_cheap = judgement.figures.iter().all(|(figure, spent)| *spent <= figure.most);
+    assert!(is_targeted && is_cheap, "{name} should pass the random storms\n{}", verdict(&judgement));
+}
+
+fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &str) -> Judgement {
     let judgement = judged::<W>(launch);
     let first = match judgement {
         Judgement { safe: false, .. } => Some(Star::Safe),
@@ -50,10 +69,7 @@ pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &
     let verdict = verdict(&judgement);
     assert_eq!(first, Some(star), "the first star that {name} loses\n{verdict}");
     assert!(verdict.contains(words), "the verdict on {name} does not say \"{words}\"\n{verdict}");
-    // Costs take all storms, and `compare` shows that they stay the same.
-    if star != Star::Lean {
-        assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
-    }
+    judgement
 }
 
 /// The stars and costs of several answers in the same storms, the reference first, as a table of the book:

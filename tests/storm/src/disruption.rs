@@ -49,6 +49,8 @@ impl FromIterator<Id> for Members {
 pub enum Disruption {
     /// The member crashes in the middle of its next call that has more `steps` than that: so many still happen. It starts again `after` that.
     Crash { member: Id, steps: usize, after: Millis },
+    /// The member crashes again and again, during or right after its calls, and each time restarts at once.
+    CrashLoop { member: Id, lasts: Millis },
     /// The member stands still.
     Pause { member: Id, lasts: Millis },
     /// What these send to those is lost; and if `both`, what those send to these.
@@ -65,6 +67,7 @@ impl Disruption {
         let mut disruption = self;
         let time = match &mut disruption {
             Disruption::Crash { after: time, .. }
+            | Disruption::CrashLoop { lasts: time, .. }
             | Disruption::Pause { lasts: time, .. }
             | Disruption::Cut { lasts: time, .. }
             | Disruption::Slow { lasts: time, .. }
@@ -90,7 +93,7 @@ impl Disruption {
     /// The members on both sides of a link.
     fn sides(&mut self) -> Vec<&mut Members> {
         match self {
-            Disruption::Crash { .. } | Disruption::Pause { .. } => Vec::new(),
+            Disruption::Crash { .. } | Disruption::CrashLoop { .. } | Disruption::Pause { .. } => Vec::new(),
             Disruption::Cut { from, to, .. }
             | Disruption::Slow { from, to, .. }
             | Disruption::Double { from, to, .. } => {
@@ -145,6 +148,9 @@ impl fmt::Display for Described<'_> {
                     "{} crashes in the middle of a call, after {uses} of `io`, and starts again after {after}",
                     self.1[*member]
                 )
+            }
+            Disruption::CrashLoop { member, lasts } => {
+                write!(f, "for {lasts}, {} crashes again and again, and restarts at once", self.1[*member])
             }
             Disruption::Pause { member, lasts } => write!(f, "{} stands still for {lasts}", self.1[*member]),
             Disruption::Cut { from, to, both: true, lasts } => {

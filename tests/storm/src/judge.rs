@@ -1,6 +1,7 @@
 //! Three stars for a design.
 
 use std::cell::Cell;
+use std::ops::Range;
 
 use core_types::{Broken, Rng};
 use design::{Launch, Task};
@@ -10,7 +11,7 @@ use crate::disruption::Described;
 use crate::run::{End, Run, run};
 use crate::shrink::shrink;
 use crate::summary::summary;
-use crate::{Act, Lost, Star, Timed, World};
+use crate::{Act, FIRST_TARGETED, Lost, Star, Timed, World};
 
 /// Something that a design may spend, on average over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub struct Figure {
 /// What to judge.
 #[derive(Clone, Copy, Debug)]
 pub struct Request {
-    /// So many runs, with the seeds from 0 on.
+    /// So many random storms, with the seeds from 0 on. Targeted storms follow.
     pub seeds: u64,
     /// Only this one.
     pub only: Option<u64>,
@@ -69,6 +70,9 @@ pub struct Shown {
 const ENOUGH_CALLS: u64 = 1_200_000;
 const A_FEW: usize = 20;
 
+/// There is one targeted storm for so many random ones.
+const RANDOM_PER_TARGETED: u64 = 5;
+
 /// Designs are tried with so many stories, of which the shortest is shown.
 const CANDIDATES: usize = 6;
 /// Runs that may be spent on making one of them shorter.
@@ -94,26 +98,23 @@ pub(crate) fn play<W: World>(
         return Judgement::failed(bench.show(seed, &bench.schedule(seed), Some(until)));
     }
     let seeds = request.only.map_or(0..request.seeds, |seed| seed..seed + 1);
-    let mut runs: Vec<(u64, Run)> = Vec::new();
-    let mut calls = 0;
-    for seed in seeds {
-        let has_failed = || runs.iter().any(|(_, run)| run.end != End::Kept);
-        if calls > ENOUGH_CALLS && (runs.len() >= A_FEW || has_failed()) {
-            break;
-        }
-        begin(seed);
-        let run = bench.run(seed, &bench.schedule(seed));
-        calls += run.calls;
-        runs.push((seed, run));
-    }
+    let runs = bench.run_all(seeds, ENOUGH_CALLS, begin);
     let Some((first, run)) = runs.first() else { return Judgement::failed(Shown::empty(0)) };
     begin(*first);
     let again = bench.run(*first, &bench.schedule(*first));
     if (again.sum, again.calls) != (run.sum, run.calls) {
         return Judgement::failed(Shown { broken: Some(two_runs()), ..Shown::empty(*first) });
     }
+    let is_unsafe = runs.iter().any(|(_, run)| fails(&run.end, None) || fails(&run.end, Some(Star::Safe)));
+    let count = if is_unsafe { 0 } else { runs.len() as u64 / RANDOM_PER_TARGETED };
+    let targeted =
+        bench.run_all(FIRST_TARGETED..FIRST_TARGETED + count, ENOUGH_CALLS / RANDOM_PER_TARGETED, begin);
+    // A targeted storm is shown only if no random one fails in the same way.
     let failing = |wanted: Option<Star>| -> Vec<u64> {
-        runs.iter().filter(|(_, run)| fails(&run.end, wanted)).map(|(seed, _)| *seed).collect()
+        let among = |runs: &[(u64, Run)]| -> Vec<u64> {
+            runs.iter().filter(|(_, run)| fails(&run.end, wanted)).map(|(seed, _)| *seed).collect()
+        };
+        Some(among(&runs)).filter(|seeds| !seeds.is_empty()).unwrap_or_else(|| among(&targeted))
     };
     if let [seed, ..] = failing(None)[..] {
         return Judgement::failed(bench.shortest(&[seed], None, begin));
@@ -180,7 +181,25 @@ struct Bench<W: World> {
 
 impl<W: World> Bench<W> {
     fn schedule(&self, seed: u64) -> Schedule<W> {
-        W::schedule(&mut Rng::new(seed))
+        let mut rng = Rng::new(seed);
+        if seed < FIRST_TARGETED { W::schedule(&mut rng) } else { W::targeted(&mut rng) }
+    }
+
+    /// Plays these seeds, or as many of them as fit into `enough_calls`.
+    fn run_all(&self, seeds: Range<u64>, enough_calls: u64, begin: &mut dyn FnMut(u64)) -> Vec<(u64, Run)> {
+        let mut runs: Vec<(u64, Run)> = Vec::new();
+        let mut calls = 0;
+        for seed in seeds {
+            let has_failed = || runs.iter().any(|(_, run)| run.end != End::Kept);
+            if calls > enough_calls && (runs.len() >= A_FEW || has_failed()) {
+                break;
+            }
+            begin(seed);
+            let run = self.run(seed, &self.schedule(seed));
+            calls += run.calls;
+            runs.push((seed, run));
+        }
+        runs
     }
 
     fn run(&self, seed: u64, schedule: &[Timed<<W::Task as Task>::Request>]) -> Run {

@@ -9,7 +9,7 @@ use trace::Trace;
 
 use crate::disruption::Described;
 use crate::world::Intent;
-use crate::{Act, Context, Disruption, Line, Lost, Timed, World};
+use crate::{Act, Context, Disruption, FIRST_TARGETED, Line, Lost, Timed, World};
 
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
 type ReportOf<W> = <<W as World>::Task as Task>::Report;
@@ -30,6 +30,9 @@ const HEADER: u64 = 40;
 
 /// A group that sends more than this in one run has a storm of its own making.
 const MOST_MESSAGES: u64 = 100_000;
+
+/// In a crash loop, so many of 100 calls end in a crash.
+const LOOP_CRASHES: u64 = 25;
 
 /// How a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,6 +80,7 @@ pub fn run<W: World>(
         world: W::default(),
         context: Context {
             now: Millis::ZERO,
+            is_targeted: seed >= FIRST_TARGETED,
             up: vec![false; W::MEMBERS],
             still: vec![Millis::ZERO; W::MEMBERS],
             meter: Meter::default(),
@@ -113,6 +117,8 @@ struct Host<T: Task> {
     calls: u64,
     /// The next call with more steps than that is its last: so many still happen. And when it starts again.
     doomed: Option<(usize, Millis)>,
+    /// Until when it is in a crash loop.
+    loops_until: Millis,
     paused: Millis,
     is_dead: bool,
     /// Its clock is so much ahead, and gains so many thousandths.
@@ -129,6 +135,7 @@ impl<T: Task> Host<T> {
             alarms: 0,
             calls: 0,
             doomed: None,
+            loops_until: Millis::ZERO,
             paused: Millis::ZERO,
             is_dead: false,
             ahead: rng.below(100_000),
@@ -191,7 +198,8 @@ impl<W: World> Play<'_, W> {
             self.plan(Millis::ZERO, Event::Start(member));
         }
         self.plan(W::STORM, Event::Calm);
-        self.plan(W::STORM + W::CALM, Event::End);
+        let calm = if self.context.is_targeted { W::TARGETED_CALM } else { W::CALM };
+        self.plan(W::STORM + calm, Event::End);
         for timed in schedule {
             self.plan(timed.at, Event::Act(timed.act.clone()));
         }
@@ -242,6 +250,7 @@ impl<W: World> Play<'_, W> {
         match disruption {
             Disruption::Crash { member, steps: 0, after } => self.crash(member, after)?,
             Disruption::Crash { member, steps, after } => self.hosts[member].doomed = Some((steps, after)),
+            Disruption::CrashLoop { member, lasts } => self.hosts[member].loops_until = self.until(lasts),
             Disruption::Pause { member, lasts } => {
                 let until = self.until(lasts);
                 self.hosts[member].paused = until;
@@ -365,6 +374,7 @@ impl<W: World> Play<'_, W> {
                     self.hosts[member].is_dead = true;
                     self.crash(member, Millis::ZERO)?;
                 }
+                Intent::Restart(member) => self.crash(member, Millis::ZERO)?,
                 Intent::Note(text) => {
                     if let Some(trace) = &mut self.trace {
                         trace.note(self.context.now, None, text);
@@ -401,12 +411,25 @@ impl<W: World> Play<'_, W> {
             seed: mix(&[self.seed, member as u64, host.calls]),
             is_told: self.trace.is_some(),
         };
+        let is_request = matches!(call, Call::Request(_));
         let Some(actor) = &mut host.actor else { return Ok(()) };
         let Ok(effects) = catch_unwind(AssertUnwindSafe(|| actor.call(place, call))) else {
             self.remark(member, &format!("{occasion} it panics"));
             return Err(End::Panicked(member));
         };
-        let doomed = host.doomed.take_if(|(steps, _)| effects.len() > *steps);
+        let mut doomed = host.doomed.take_if(|(steps, _)| effects.len() > *steps);
+        // What a member has sent outlives its crash. If it crashed while its line is busy, restarts alone would flood that.
+        let is_idle = self.context.lines[member].busy <= self.context.now;
+        if doomed.is_none() && host.loops_until > self.context.now && is_idle && !effects.is_empty() {
+            let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
+            // A request is never cut short here: a world counts it as received, so the member must be able to save it.
+            let steps = if is_request || rng.chance(50) {
+                effects.len()
+            } else {
+                rng.below(effects.len() as u64) as usize
+            };
+            doomed = rng.chance(LOOP_CRASHES).then(|| (steps, Millis(rng.between(1, 5))));
+        }
         let steps = doomed.map_or(usize::MAX, |(steps, _)| steps);
         for effect in effects.into_iter().take(steps) {
             self.happen(member, effect)?;

@@ -6,6 +6,7 @@ use core_types::{Broken, Millis, Rng};
 use design::{Id, Launch, Task};
 
 use crate::judge::play;
+use crate::targeted::harden;
 use crate::{Figure, Judgement, Meter, Request, Timed};
 
 /// What a design can earn.
@@ -62,6 +63,8 @@ pub trait World: Default {
     const STORM: Millis;
     /// How long the run goes on after that.
     const CALM: Millis;
+    /// The same after a targeted storm.
+    const TARGETED_CALM: Millis = Self::CALM;
     /// How many of 100 messages are lost with or without a storm.
     const LOSS: u64 = 0;
     /// How many bytes a member can send in a millisecond. What it sends while its line is busy waits for its turn. None: no limit.
@@ -76,6 +79,11 @@ pub trait World: Default {
 
     /// Everything that a run with this seed brings: faults, and what the members are asked.
     fn schedule(rng: &mut Rng) -> Vec<Timed<RequestOf<Self>>>;
+
+    /// The schedule of a targeted storm. By default a random one with a long outage, a power failure or crash loops.
+    fn targeted(rng: &mut Rng) -> Vec<Timed<RequestOf<Self>>> {
+        harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng)
+    }
 
     /// A member is about to be asked for something, by the schedule or by the world. It is up.
     fn asked(&mut self, _member: Id, _request: &RequestOf<Self>, _context: &mut Context<RequestOf<Self>>) {}
@@ -144,6 +152,8 @@ pub struct Line {
 pub struct Context<R> {
     /// The true time.
     pub now: Millis,
+    /// Is this a targeted storm?
+    pub is_targeted: bool,
     /// Which members run.
     pub up: Vec<bool>,
     /// Until when each member has stood still, or will. Zero if it never did.
@@ -161,6 +171,7 @@ pub(crate) enum Intent<R> {
     Ask(Id, R),
     Wake(Millis, u64),
     Kill(Id),
+    Restart(Id),
     Note(String),
     Finish,
 }
@@ -179,6 +190,11 @@ impl<R> Context<R> {
     /// A member dies for good.
     pub fn kill(&mut self, member: Id) {
         self.intents.push(Intent::Kill(member));
+    }
+
+    /// A member crashes, and starts again at once.
+    pub fn restart(&mut self, member: Id) {
+        self.intents.push(Intent::Restart(member));
     }
 
     /// A remark for the timeline.

@@ -12,7 +12,7 @@ use core_types::Rng;
 use design::launch;
 use solution_9::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Copies;
 use storm::{End, Lost, World, run};
 use votes::{Process as Votes, *};
@@ -29,6 +29,11 @@ fn each_mistake_loses_its_star() {
     loses::<Copies>("a thousand further", launch::<Votes<LEAP>>, Safe, "No ticket is greater");
     loses::<Copies>("all must have written", launch::<Votes<ALL_MUST_WRITE>>, Live, "has died");
     loses::<Copies>("sold with the next beat", launch::<Votes<ON_THE_BEAT>>, Lean, "`Own`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Copies>("votes are not saved", launch::<Votes<VOTE_NOT_SAVED>>, Safe, "sold twice");
 }
 
 #[test]

@@ -14,6 +14,7 @@ pub const LAST_COUNTS: u8 = 5;
 pub const LEAP: u8 = 6;
 pub const ALL_MUST_WRITE: u8 = 7;
 pub const ON_THE_BEAT: u8 = 8;
+pub const VOTE_NOT_SAVED: u8 = 9;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -92,7 +93,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 let is_better = tickets >= self.disk.tickets || MISTAKE == ANY_COPY;
                 if is_better && self.disk.vote.is_none_or(|vote| vote == from) {
                     self.disk.vote = Some(from);
-                    io.save(&self.disk);
+                    if MISTAKE != VOTE_NOT_SAVED {
+                        io.save(&self.disk);
+                    }
                     io.send(from, Message::Vote { epoch });
                     Self::wait(io);
                 }

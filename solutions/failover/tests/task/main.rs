@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_5::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Sentinels;
 
 #[test]
@@ -26,6 +26,22 @@ fn each_mistake_loses_its_star() {
     loses::<Sentinels>("all wait equally long", launch::<Wrong<IN_STEP>>, Live, "a new one");
     loses::<Sentinels>("a leader is for ever", launch::<Wrong<FOR_EVER>>, Live, "a new one");
     loses::<Sentinels>("a beat each 5 ms", launch::<Wrong<RESTLESS>>, Lean, "`Lead`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Sentinels>(
+        "a candidate does not save its own vote",
+        launch::<Wrong<CANDIDACY_NOT_SAVED>>,
+        Safe,
+        "Never two leaders",
+    );
+    loses_when_targeted::<Sentinels>(
+        "a leader needs four votes",
+        launch::<Wrong<FOUR_VOTES>>,
+        Live,
+        "a new one",
+    );
 }
 
 #[test]

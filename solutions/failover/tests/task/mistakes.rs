@@ -12,6 +12,8 @@ pub const TWO_VOTES: u8 = 4;
 pub const IN_STEP: u8 = 5;
 pub const FOR_EVER: u8 = 6;
 pub const RESTLESS: u8 = 7;
+pub const FOUR_VOTES: u8 = 8;
+pub const CANDIDACY_NOT_SAVED: u8 = 9;
 
 pub struct Process<const MISTAKE: u8> {
     disk: Disk,
@@ -69,7 +71,11 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 if MISTAKE == COUNTED_TWICE || !self.votes.contains(&from) {
                     self.votes.push(from);
                 }
-                let needed = if MISTAKE == TWO_VOTES { 2 } else { io.members() / 2 + 1 };
+                let needed = match MISTAKE {
+                    TWO_VOTES => 2,
+                    FOUR_VOTES => 4,
+                    _ => io.members() / 2 + 1,
+                };
                 if self.leader.is_none() && self.votes.len() >= needed {
                     self.follow(io.me(), io);
                     self.alarm(io);
@@ -95,7 +101,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         self.disk = Disk { epoch: self.disk.epoch + 1, vote: Some(io.me()) };
         self.votes = vec![io.me()];
         self.leader = None;
-        io.save(&self.disk);
+        if MISTAKE != CANDIDACY_NOT_SAVED {
+            io.save(&self.disk);
+        }
         io.others().for_each(|other| io.send(other, Message::Ask(self.disk.epoch)));
         Self::wait(io);
     }

@@ -13,7 +13,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_7::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Hundred;
 
 #[test]
@@ -30,6 +30,16 @@ fn mistakes_that_come_late_or_cost_too_much() {
     loses::<Hundred>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
     loses::<Hundred>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
     loses::<Hundred>("one tells all until they answer", launch::<faithful::Process>, Lean, "`Died`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Hundred>(
+        "only the latest four deaths are passed on",
+        launch::<Wrong<LATEST_FOUR>>,
+        Live,
+        "does not say that",
+    );
 }
 
 #[test]

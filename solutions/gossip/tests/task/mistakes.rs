@@ -11,6 +11,7 @@ pub const SILENT_RETURN: u8 = 3;
 pub const RARELY: u8 = 4;
 pub const TELLS_ALL: u8 = 5;
 pub const RESTLESS: u8 = 6;
+pub const LATEST_FOUR: u8 = 7;
 
 pub struct Process<const MISTAKE: u8> {
     dead: Vec<Id>,
@@ -40,10 +41,10 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     }
 
     fn message(&mut self, from: Id, News(nodes): News, io: &mut Io<Self>) {
-        let knows_more = self.dead.iter().any(|node| !nodes.contains(node));
+        let knows_more = self.news().0.iter().any(|node| !nodes.contains(node));
         self.hear(&nodes, io);
         if knows_more {
-            io.send(from, News(self.dead.clone()));
+            io.send(from, self.news());
         }
     }
 
@@ -59,6 +60,11 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         RESTLESS => 100,
         _ => 450,
     });
+
+    fn news(&self) -> News {
+        let skipped = if MISTAKE == LATEST_FOUR { self.dead.len().saturating_sub(4) } else { 0 };
+        News(self.dead[skipped..].to_vec())
+    }
 
     fn hear(&mut self, nodes: &[Id], io: &mut Io<Self>) {
         let known = self.dead.len();
@@ -80,7 +86,7 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
     fn tell(&self, others: usize, io: &mut Io<Self>) {
         for _ in 0..others {
             let other = io.random(0..io.members() as u64) as Id;
-            io.send(other, News(self.dead.clone()));
+            io.send(other, self.news());
         }
     }
 }

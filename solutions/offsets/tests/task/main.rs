@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_2::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Promotions;
 
 #[test]
@@ -43,6 +43,22 @@ fn a_replica_that_stays_behind_is_noticed() {
 fn waste_is_noticed() {
     loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next`");
     loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Promotions>(
+        "a reign is named after its node",
+        launch::<Wrong<NAMED_AFTER_NODE>>,
+        Safe,
+        "mixes two histories",
+    );
+    loses_when_targeted::<Promotions>(
+        "promotions are counted in memory",
+        launch::<Wrong<COUNTER_NOT_SAVED>>,
+        Safe,
+        "mixes two histories",
+    );
 }
 
 #[test]

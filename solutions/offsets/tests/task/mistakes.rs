@@ -15,10 +15,14 @@ pub const LONGER_WINS: u8 = 7;
 pub const ASKS_ONCE: u8 = 8;
 pub const ALL_AGAIN: u8 = 9;
 pub const RESTLESS: u8 = 10;
+pub const NAMED_AFTER_NODE: u8 = 11;
+pub const COUNTER_NOT_SAVED: u8 = 12;
 
 pub struct Process<const MISTAKE: u8> {
     master: Id,
     disk: Disk,
+    /// How often it was promoted since it started.
+    promotions: u32,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -42,7 +46,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     fn start(disk: Option<Disk>, io: &mut Io<Self>) -> Self {
         let disk = disk.unwrap_or_default();
         io.report(disk.writes.clone());
-        let process = Process { master: if MISTAKE == ROLE_FORGOTTEN { 0 } else { disk.master }, disk };
+        let process =
+            Process { master: if MISTAKE == ROLE_FORGOTTEN { 0 } else { disk.master }, disk, promotions: 0 };
         process.ask(io);
         process
     }
@@ -90,7 +95,17 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Request::Lead if self.master != me => {
                 self.master = me;
                 let last = self.disk.reigns.last().map_or(0, |(name, _)| *name);
-                let name = if MISTAKE == COUNTED_NAMES { last + 1 } else { io.random(0..1 << 32) as u32 };
+                self.promotions += 1;
+                let name = match MISTAKE {
+                    COUNTED_NAMES => last + 1,
+                    NAMED_AFTER_NODE => me as u32,
+                    COUNTER_NOT_SAVED => 10 * self.promotions + me as u32,
+                    _ => io.random(0..1 << 32) as u32,
+                };
+                if matches!(MISTAKE, NAMED_AFTER_NODE | COUNTER_NOT_SAVED) {
+                    // Forgetting a reign without writes is harmless, as long as no name is used twice.
+                    self.disk.reigns.retain(|(_, begin)| *begin < self.disk.writes.len());
+                }
                 if MISTAKE != NO_NEW_NAME {
                     self.disk.reigns.push((name, self.disk.writes.len()));
                 }

@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_1::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Pair;
 
 #[test]
@@ -41,6 +41,22 @@ fn a_replica_that_stays_behind_is_noticed() {
 fn waste_is_noticed() {
     loses::<Pair>("everything each time", launch::<Wrong<ALL_EACH_TIME>>, Lean, "`Copy`");
     loses::<Pair>("a question every 40 ms", launch::<Wrong<RESTLESS>>, Lean, "`Confirm`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Pair>(
+        "deletions are forgotten after a few seconds",
+        launch::<Wrong<DELETIONS_EXPIRE>>,
+        Safe,
+        "never had",
+    );
+    loses_when_targeted::<Pair>(
+        "an empty copy is not reported",
+        launch::<Wrong<EMPTY_NOT_REPORTED>>,
+        Live,
+        "soon has",
+    );
 }
 
 #[test]

@@ -15,6 +15,8 @@ pub const NEVER_AGAIN: u8 = 5;
 pub const CONFIRMED_FOR_EVER: u8 = 6;
 pub const ALL_EACH_TIME: u8 = 7;
 pub const RESTLESS: u8 = 8;
+pub const DELETIONS_EXPIRE: u8 = 9;
+pub const EMPTY_NOT_REPORTED: u8 = 10;
 
 #[derive(Default)]
 pub struct Process<const MISTAKE: u8> {
@@ -22,6 +24,8 @@ pub struct Process<const MISTAKE: u8> {
     keys: BTreeMap<char, (u64, Option<Value>)>,
     /// What the replica has said that it has.
     confirmed: u64,
+    /// When each key was changed last.
+    changed_at: BTreeMap<char, Millis>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -48,6 +52,13 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Request::Delete(key) => (key, None),
         };
         self.keys.insert(key, (self.last, value));
+        self.changed_at.insert(key, io.now());
+        if MISTAKE == DELETIONS_EXPIRE {
+            // "By now the replica has surely heard of it."
+            self.keys.retain(|key, (_, value)| {
+                value.is_some() || io.now().since(self.changed_at[key]) < Millis(5500)
+            });
+        }
         let after = if MISTAKE == ALL_EACH_TIME { 0 } else { self.last - 1 };
         io.send(REPLICA, self.since(after));
     }
@@ -72,7 +83,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                         io.report(self.data());
                     }
                 }
-                io.report(self.data());
+                if MISTAKE != EMPTY_NOT_REPORTED || !self.data().is_empty() {
+                    io.report(self.data());
+                }
             }
         }
     }

@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_8::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Houses;
 
 #[test]
@@ -27,6 +27,16 @@ fn each_mistake_loses_its_star() {
     loses::<Houses>("sent once", launch::<Wrong<SENT_ONCE>>, Live, at_last);
     loses::<Houses>("confirmed, but not saved", launch::<Wrong<NOT_SAVED>>, Live, at_last);
     loses::<Houses>("all keys in one message", launch::<Wrong<ALL_AT_ONCE>>, Lean, "`Take`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Houses>(
+        "recovery needs the former node",
+        launch::<Wrong<NEEDS_FORMER_NODE>>,
+        Live,
+        "soon at node 2",
+    );
 }
 
 #[test]

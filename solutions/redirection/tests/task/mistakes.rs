@@ -13,10 +13,13 @@ pub const NOT_SAVED: u8 = 4;
 pub const FORGETS_THAT_IT_LEFT: u8 = 5;
 pub const TAKEN_BACK: u8 = 6;
 pub const ALL_AT_ONCE: u8 = 7;
+pub const NEEDS_FORMER_NODE: u8 = 8;
 
 pub struct Process<const MISTAKE: u8> {
     slot: Slot,
     waiting: Vec<(Client, Key)>,
+    /// After a restart, it does nothing until the former node has answered.
+    is_recovering: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -37,6 +40,8 @@ pub enum Place {
 pub enum Message {
     Take(Vec<(Key, Value)>),
     Taken(Vec<Key>),
+    Restarted,
+    Resume,
 }
 
 impl<const MISTAKE: u8> Member for Process<MISTAKE> {
@@ -46,13 +51,15 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn start(disk: Option<Slot>, io: &mut Io<Self>) -> Self {
         let first = if io.me() == 0 { Place::Here(Value::default()) } else { Place::Before };
+        let is_recovering = MISTAKE == NEEDS_FORMER_NODE && io.me() > 0 && disk.is_some();
         let slot = disk.unwrap_or(Slot { keys: vec![first; KEYS], to: None });
         io.alarm(Millis(100));
-        Process { slot, waiting: Vec::new() }
+        Process { slot, waiting: Vec::new(), is_recovering }
     }
 
     fn request(&mut self, request: Request, io: &mut Io<Self>) {
         match request {
+            Request::Incr(..) if self.is_recovering => {}
             Request::Incr(client, key) => {
                 let place = &mut self.slot.keys[key];
                 match (*place, self.slot.to) {
@@ -80,6 +87,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
+            Message::Restarted => io.send(from, Message::Resume),
+            Message::Resume => self.is_recovering = false,
             Message::Take(keys) => {
                 for (key, value) in &keys {
                     let is_new = self.slot.keys[*key] == Place::Before;
@@ -107,6 +116,10 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
+        if self.is_recovering {
+            io.send(io.me() - 1, Message::Restarted);
+            return io.alarm(Millis(100));
+        }
         let Some(to) = self.slot.to else { return };
         let leaving = self.slot.keys.iter().any(|place| matches!(place, Place::Leaving(_)));
         if leaving && MISTAKE == TAKEN_BACK {

@@ -13,7 +13,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_6::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Clients;
 
 #[test]
@@ -33,6 +33,16 @@ fn each_mistake_loses_its_star() {
         launch::<ketama::Process>,
         Lean,
         between,
+    );
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Clients>(
+        "a very short list is ignored",
+        launch::<Wrong<SHORT_LIST_IGNORED>>,
+        Safe,
+        "that server exists",
     );
 }
 

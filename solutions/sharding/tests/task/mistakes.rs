@@ -11,6 +11,7 @@ pub const ALL_EQUAL: u8 = 3;
 pub const HALF_MIXED: u8 = 4;
 pub const FEW_POINTS: u8 = 5;
 pub const REMAINDER: u8 = 6;
+pub const SHORT_LIST_IGNORED: u8 = 7;
 
 pub struct Process<const MISTAKE: u8> {
     places: Vec<u64>,
@@ -26,6 +27,10 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     }
 
     fn request(&mut self, mut servers: Vec<Server>, io: &mut Io<Self>) {
+        // "So many servers cannot have gone at once."
+        if MISTAKE == SHORT_LIST_IGNORED && servers.len() < 3 {
+            return;
+        }
         servers.sort_by_key(|server| server.id);
         if MISTAKE == REMEMBERS {
             self.places = balanced(&self.places, servers);
@@ -55,7 +60,7 @@ fn place<const MISTAKE: u8>(key: u64, shelves: &[(u64, u64)], io: &mut Io<Proces
     let count = shelves.len() as u64;
     let found = match MISTAKE {
         DRAWS => shelves.get(io.random(0..count) as usize),
-        ALL_EQUAL => shelves.iter().max_by_key(|(_, random)| hash(key ^ random)),
+        ALL_EQUAL | SHORT_LIST_IGNORED => shelves.iter().max_by_key(|(_, random)| hash(key ^ random)),
         HALF_MIXED => shelves.iter().max_by_key(|(_, random)| key ^ random),
         FEW_POINTS => shelves.iter().min_by_key(|(_, random)| random.wrapping_sub(key)),
         _ => shelves.get((key % count) as usize),

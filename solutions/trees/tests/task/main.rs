@@ -11,7 +11,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_3::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, loses};
+use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Replicas;
 
 #[test]
@@ -41,6 +41,16 @@ fn each_mistake_loses_its_star() {
     );
     loses::<Replicas>("the master feeds all", launch::<Wrong<STAR>>, Live, busy);
     loses::<Replicas>("each node feeds one", launch::<Wrong<CHAIN>>, Lean, "the last to get it was");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Replicas>(
+        "a restarted replica asks only other replicas",
+        launch::<Wrong<RECOVERS_FROM_PEERS>>,
+        Live,
+        "soon has everything",
+    );
 }
 
 #[test]

@@ -16,6 +16,7 @@ pub const CHAIN: u8 = 7;
 pub const STAR: u8 = 8;
 pub const DEAF: u8 = 9;
 pub const IDLE: u8 = 10;
+pub const RECOVERS_FROM_PEERS: u8 = 11;
 
 pub struct Process<const MISTAKE: u8> {
     copy: Vec<Write>,
@@ -24,6 +25,7 @@ pub struct Process<const MISTAKE: u8> {
     /// Who has asked, and when.
     guests: Vec<(Id, Millis)>,
     asked: u32,
+    has_restarted: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -39,8 +41,11 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn start(disk: Option<usize>, io: &mut Io<Self>) -> Self {
         io.alarm(Millis(250));
+        if MISTAKE == RECOVERS_FROM_PEERS {
+            io.save(&0);
+        }
         let before = if MISTAKE == PLACE_SAVED { disk.unwrap_or_default() } else { 0 };
-        Process { copy: Vec::new(), before, guests: Vec::new(), asked: 0 }
+        Process { copy: Vec::new(), before, guests: Vec::new(), asked: 0, has_restarted: disk.is_some() }
     }
 
     fn request(&mut self, write: Write, io: &mut Io<Self>) {
@@ -87,6 +92,10 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         }
         if MISTAKE == ONE_SOURCE {
             node = Self::above(io.me());
+        }
+        if MISTAKE == RECOVERS_FROM_PEERS && node == MASTER && self.has_restarted && self.copy.is_empty() {
+            // "A whole copy is too much for the master's line."
+            node = io.me() % 3 + 1;
         }
         self.asked += 1;
         io.send(node, Message::Ask { next: self.next() });

@@ -12,7 +12,7 @@ use design::launch;
 use mistakes::{Process as Wrong, *};
 use solution_4::task::Process as Reference;
 use storm::Star::{Lean, Live, Safe};
-use storm::answers::{compare, earns, loses};
+use storm::answers::{compare, earns, loses, loses_when_targeted};
 use storm::tasks::Watchers;
 
 #[test]
@@ -35,6 +35,16 @@ fn each_mistake_loses_its_star() {
     loses::<Watchers>("a complaint is sent once", launch::<Wrong<SAID_ONCE>>, Safe, unnoticed);
     loses::<Watchers>("too little patience", launch::<Wrong<JUMPY>>, Lean, "the master stood still until");
     loses::<Watchers>("ten pings a second", launch::<Wrong<RESTLESS>>, Lean, "`Ping`");
+}
+
+#[test]
+fn targeted_storms_catch_what_random_ones_miss() {
+    loses_when_targeted::<Watchers>(
+        "the timeout grows with each false alarm",
+        launch::<Wrong<TIMEOUT_GROWS>>,
+        Live,
+        "noticed in time",
+    );
 }
 
 #[test]

@@ -15,6 +15,7 @@ pub const SAID_ONCE: u8 = 7;
 pub const NO_WAY_BACK: u8 = 8;
 pub const JUMPY: u8 = 9;
 pub const RESTLESS: u8 = 10;
+pub const TIMEOUT_GROWS: u8 = 11;
 
 pub struct Process<const MISTAKE: u8> {
     heard: Millis,
@@ -22,6 +23,7 @@ pub struct Process<const MISTAKE: u8> {
     complaints: Vec<Millis>,
     says: Master,
     has_complained: bool,
+    false_alarms: u64,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -39,7 +41,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(Millis(100));
         let complaints = vec![Millis::ZERO; io.members()];
-        Process { heard: io.now(), complaints, says: Master::Up, has_complained: false }
+        Process { heard: io.now(), complaints, says: Master::Up, has_complained: false, false_alarms: 0 }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -50,6 +52,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 self.has_complained = false;
                 if self.says == Master::Down && MISTAKE != NO_WAY_BACK {
                     self.says = Master::Up;
+                    self.false_alarms += 1;
                     io.report(Master::Up);
                 }
             }
@@ -72,6 +75,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             HASTY => 1000,
             JUMPY => 2400,
             LAZY => 6000,
+            TIMEOUT_GROWS => 3900 + 500 * self.false_alarms,
             _ => 3900,
         };
         if io.now().since(self.heard) < Millis(patience) {

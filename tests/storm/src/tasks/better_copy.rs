@@ -7,6 +7,7 @@ use design::better_copy::{Answer, BetterCopy, Client, Incr};
 use design::{Id, Launch};
 
 use crate::judge::play;
+use crate::targeted::{fault, harden};
 use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
 };
@@ -52,6 +53,8 @@ const CLIENTS: u64 = 80;
 /// At most so many in a storm.
 const POWER_FAILURES: u64 = 8;
 const DETOURS: u64 = 3;
+/// The time between two bursts of clients, in a targeted storm.
+const BURST: Millis = Millis(400);
 
 /// What the world wakes up for. Smaller numbers are nodes: it is time for a client to ask there.
 const ALL_HAVE_TICKETS: u64 = Copies::MEMBERS as u64;
@@ -120,10 +123,9 @@ fn power_failure(at: Millis, rng: &mut Rng) -> Vec<Timed<Incr>> {
 }
 
 /// Two nodes do not reach each other, and both reach the third.
-fn detour(rng: &mut Rng) -> Disruption {
-    let third = rng.below(Copies::MEMBERS as u64) as Id;
+fn detour(third: Id, lasts: Millis) -> Disruption {
     let [from, to] = [1, 2].map(|next| Members::one((third + next) % Copies::MEMBERS));
-    Disruption::Cut { from, to, both: true, lasts: Millis(rng.between(500, 3000)) }
+    Disruption::Cut { from, to, both: true, lasts }
 }
 
 impl World for Copies {
@@ -152,10 +154,28 @@ impl World for Copies {
         }
         for _ in 0..rng.between(0, DETOURS) {
             let at = Millis(rng.below(Self::STORM.0));
-            schedule.push(Timed { at, act: Act::Disruption(detour(rng)) });
+            let third = rng.below(Self::MEMBERS as u64) as Id;
+            schedule.push(fault(at, detour(third, Millis(rng.between(500, 3000)))));
         }
         schedule.sort_by_key(|timed| timed.at);
         schedule
+    }
+
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Incr>> {
+        let mut schedule = Self::schedule(rng);
+        if rng.chance(50) {
+            // Clients come in bursts, so that several sales are in flight at once.
+            let requests = schedule.iter_mut().filter(|timed| matches!(timed.act, Act::Request(..)));
+            requests.for_each(|timed| timed.at.0 -= timed.at.0 % BURST.0);
+        }
+        if rng.chance(50) {
+            return harden(schedule, 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        // Two nodes compete for the third from the start, and the third keeps crashing.
+        schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
+        let (member, lasts) = (rng.below(Self::MEMBERS as u64) as Id, Self::STORM);
+        let faults = [detour(member, lasts), Disruption::CrashLoop { member, lasts }];
+        faults.into_iter().map(|disruption| fault(Millis::ZERO, disruption)).chain(schedule).collect()
     }
 
     fn asked(&mut self, _: Id, Incr(client): &Incr, context: &mut Context<Incr>) {

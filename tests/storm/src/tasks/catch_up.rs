@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Millis, Rng};
-use design::Id;
 use design::catch_up::{CatchUp, Request, Write};
+use design::{Id, Launch};
 
+use crate::judge::play;
+use crate::targeted::{fault, harden, isolate};
 use crate::waste::Waste;
-use crate::{Act, Context, DisruptionMix, Figure, Lost, Meter, Timed, World};
+use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
 /// Three members, one of them the master. Now and then an operator promotes another one, and does not reach everybody at once. Clients
 /// write to the member that they take for the master.
@@ -77,22 +79,45 @@ impl World for Promotions {
             masters.push((at, rng.below(Self::MEMBERS as u64) as Id));
         }
         masters.sort();
-        let promotion = |(at, to): &(Millis, Id)| Timed { at: *at, act: Act::Request(*to, Request::Lead) };
-        schedule.extend(masters[1..].iter().map(promotion));
-        let mut times = vec![(Millis::ZERO, FILLED); EARLY];
-        times.resize(WRITES, (FILLED, Self::STORM));
-        let mut times: Vec<_> =
-            times.into_iter().map(|(from, to)| Millis(rng.between(from.0, to.0))).collect();
-        times.sort();
-        for (number, at) in (1..).zip(times) {
-            let last = masters.partition_point(|(since, _)| *since <= at) - 1;
-            // Not every client knows about the last promotion.
-            let known = if rng.chance(40) { last.saturating_sub(1) } else { last };
-            let write = Request::Write(Write::new(text(rng), number));
-            schedule.push(Timed { at, act: Act::Request(masters[known].1, write) });
+        with_requests(schedule, &masters, rng)
+    }
+
+    /// A row of promotions. During each master's reign, one member is cut off and keeps an older history.
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
+        let other = |member: Id, rng: &mut Rng| (member + rng.between(1, 2) as Id) % Self::MEMBERS;
+        let first = rng.below(Self::MEMBERS as u64) as Id;
+        let second = other(first, rng);
+        let third = (0..Self::MEMBERS).sum::<Id>() - first - second;
+        // `first` leads twice. In between, `second` undoes its first reign, of which `third` keeps a part.
+        let mut planned =
+            if rng.chance(60) { vec![(first, third), (second, third), (first, second)] } else { Vec::new() };
+        // A reign without writes leaves no trace in the data.
+        let idle = (!planned.is_empty() && rng.chance(70)).then_some(second);
+        let (mut schedule, mut masters, mut at) = (Vec::new(), vec![(Millis::ZERO, 0)], FILLED);
+        while at < Self::STORM {
+            let is_short = planned.is_empty() && rng.chance(30);
+            let lasts = Millis(if is_short { rng.between(1, 50) } else { rng.between(1200, 2000) });
+            let (master, absent) = planned.pop().unwrap_or_else(|| {
+                let master = other(masters[masters.len() - 1].1, rng);
+                (master, other(master, rng))
+            });
+            schedule.push(isolate(absent, at, lasts));
+            if rng.chance(40) {
+                let member = other(absent, rng);
+                schedule.push(fault(
+                    at + Millis(rng.below(lasts.0)),
+                    Disruption::Crash { member, steps: 0, after: Millis(2) },
+                ));
+            }
+            masters.push((at, master));
+            at += lasts;
         }
-        schedule.sort_by_key(|timed| timed.at);
-        schedule
+        schedule.retain(|timed| timed.at < Self::STORM);
+        let mut schedule = with_requests(schedule, &masters, rng);
+        schedule.retain(|timed| {
+            timed.at < FILLED || !matches!(timed.act, Act::Request(to, Request::Write(_)) if Some(to) == idle)
+        });
+        if rng.chance(30) { harden(schedule, 0..Self::MEMBERS, Self::STORM, rng) } else { schedule }
     }
 
     fn asked(&mut self, member: Id, request: &Request, context: &mut Context<Request>) {
@@ -174,6 +199,10 @@ impl World for Promotions {
 
     fn costly(&self) -> String {
         self.waste.describe()
+    }
+
+    fn judge(launch: Launch<CatchUp>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {
+        play::<Self>(launch, request, begin)
     }
 }
 
@@ -259,6 +288,29 @@ impl Promotions {
             self.quiet.took.push(now.since(self.quiet.asked[self.quiet.took.len()]).0);
         }
     }
+}
+
+/// Adds the promotions of all `masters` but the first, and the clients' writes.
+fn with_requests(
+    mut schedule: Vec<Timed<Request>>,
+    masters: &[(Millis, Id)],
+    rng: &mut Rng,
+) -> Vec<Timed<Request>> {
+    let promotion = |(at, to): &(Millis, Id)| Timed { at: *at, act: Act::Request(*to, Request::Lead) };
+    schedule.extend(masters[1..].iter().map(promotion));
+    let mut times = vec![(Millis::ZERO, FILLED); EARLY];
+    times.resize(WRITES, (FILLED, Promotions::STORM));
+    let mut times: Vec<_> = times.into_iter().map(|(from, to)| Millis(rng.between(from.0, to.0))).collect();
+    times.sort();
+    for (number, at) in (1..).zip(times) {
+        let last = masters.partition_point(|(since, _)| *since <= at) - 1;
+        // Not every client knows about the last promotion.
+        let known = if rng.chance(40) { last.saturating_sub(1) } else { last };
+        let write = Request::Write(Write::new(text(rng), number));
+        schedule.push(Timed { at, act: Act::Request(masters[known].1, write) });
+    }
+    schedule.sort_by_key(|timed| timed.at);
+    schedule
 }
 
 /// There are few, so that different lists often end alike.

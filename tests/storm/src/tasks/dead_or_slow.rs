@@ -5,6 +5,7 @@ use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
 use design::{Id, Launch, Task};
 
 use crate::judge::play;
+use crate::targeted::fault;
 use crate::{Act, Context, Disruption, Figure, Judgement, Lost, Members, Meter, Request, Timed, World};
 
 /// The world asks these members for nothing.
@@ -67,6 +68,27 @@ impl World for Watchers {
         let begins =
             |disruption| Timed { at: Millis(rng.below(Self::STORM.0)), act: Act::Disruption(disruption) };
         let mut storm: Vec<_> = storm.into_iter().map(begins).collect();
+        storm.sort_by_key(|timed| timed.at);
+        storm
+    }
+
+    /// The master stands still again and again, while two sentinels are cut off together, or keep crashing.
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
+        let mut storm = Vec::new();
+        let mut at = Millis(rng.below(2000));
+        while at < Self::STORM {
+            let lasts = Millis(rng.between(1500, 6000));
+            storm.push(fault(at, Disruption::Pause { member: MASTER, lasts }));
+            at += lasts + Millis(rng.between(500, 4000));
+        }
+        let pair = troubled(rng);
+        let (at, lasts) = (Millis(rng.below(Self::STORM.0 / 2)), Self::STORM);
+        if rng.chance(50) {
+            let from: Members = pair.into_iter().collect();
+            storm.push(fault(at, Disruption::Cut { from, to: from.others(), both: true, lasts }));
+        } else {
+            storm.extend(pair.map(|member| fault(at, Disruption::CrashLoop { member, lasts })));
+        }
         storm.sort_by_key(|timed| timed.at);
         storm
     }

@@ -7,6 +7,7 @@ use design::everybody_knows::{Dead, EverybodyKnows};
 use design::{Id, Launch};
 
 use crate::judge::play;
+use crate::targeted::harden;
 use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Star, Timed, World,
 };
@@ -29,6 +30,8 @@ const IN_TIME: Millis = Millis(5000);
 const GIVEN_UP: Millis = Millis(10_000);
 /// How long it takes until a death is noticed once more.
 const NOTICED: Millis = Millis(200);
+/// So many neighbours die together in some targeted storms.
+const RACK: usize = 6;
 /// What [`World::woken`] is told when all should know. Otherwise it is told which death may need another witness.
 const ALL_SHOULD_KNOW: u64 = 1000;
 
@@ -64,6 +67,20 @@ impl World for Hundred {
             }
             storm.push(Timed { at, act: Act::Request(witness, Dead(node)) });
         }
+        storm.sort_by_key(|timed| timed.at);
+        storm
+    }
+
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Dead>> {
+        let mut storm = Self::schedule(rng);
+        if rng.chance(60) {
+            return harden(storm, 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        // A rack fails instead, and the nodes of the next rack notice.
+        storm.retain(|timed| matches!(timed.act, Act::Disruption(_)));
+        let (first, at) = (rng.below(Self::MEMBERS as u64) as Id, Millis(rng.below(Self::STORM.0 - 1000)));
+        let death = |node| Act::Request((node + RACK) % Self::MEMBERS, Dead(node % Self::MEMBERS));
+        storm.extend((first..first + RACK).map(|node| Timed { at, act: death(node) }));
         storm.sort_by_key(|timed| timed.at);
         storm
     }

@@ -5,6 +5,7 @@ use design::feed_thirty::{FeedThirty, MASTER, Write};
 use design::{Id, Launch};
 
 use crate::judge::play;
+use crate::targeted::harden;
 use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
 /// A master and thirty replicas. When the storm is over, the replica that sends the most dies, and the others still need everything.
@@ -77,6 +78,10 @@ impl World for Replicas {
                 .map(|(at, number)| Timed { at: Millis(at), act: Act::Request(MASTER, Write::new(number)) }),
         );
         storm
+    }
+
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Write>> {
+        harden(Self::schedule(rng), MASTER + 1..Self::MEMBERS, Self::STORM, rng)
     }
 
     fn reported(&mut self, by: Id, write: Write, context: &mut Context<Write>) -> Result<(), Lost> {

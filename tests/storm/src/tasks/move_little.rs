@@ -95,6 +95,10 @@ impl World for Clients {
 
     fn calm(&mut self, context: &mut Context<Vec<Server>>) {
         self.pool = Pool::new(&mut context.rng);
+        if context.is_targeted {
+            // Most servers go at once, and the pool grows again from one or two.
+            self.pool.servers.truncate(context.rng.between(1, 2) as usize);
+        }
         Self::spread(context);
     }
 

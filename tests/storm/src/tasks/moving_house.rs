@@ -7,6 +7,7 @@ use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request};
 use design::{Id, Launch};
 
 use crate::judge::play;
+use crate::targeted::harden;
 use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
 /// A slot moves from node 0 to node 1 in a storm, and on to node 2 when all is quiet. Clients know its former address, and are sent on.
@@ -161,6 +162,10 @@ impl World for Houses {
         schedule
     }
 
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
+        harden(Self::schedule(rng), 0..2, Self::STORM, rng)
+    }
+
     fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {
         if let Request::Incr(client, key) = *request {
             *self.requests.entry(key).or_default() += 1;
@@ -211,6 +216,10 @@ impl World for Houses {
                 } else {
                     context.note(format!("node {former} is empty, and goes for good"));
                     context.kill(former);
+                    if context.is_targeted {
+                        // The new node must recover without the former one.
+                        context.restart(next);
+                    }
                     self.left_at = Some(context.now);
                     self.asked_for = 0;
                     context.ask(next, Request::Move(next + 1));

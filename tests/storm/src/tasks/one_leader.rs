@@ -7,12 +7,16 @@ use design::one_leader::{Leader, OneLeader};
 use design::{Id, Launch, Task};
 
 use crate::judge::play;
-use crate::{Context, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
+use crate::targeted::{fault, harden};
+use crate::{
+    Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
+};
 
 /// The world asks these members for nothing.
 type Nothing = <OneLeader as Task>::Request;
 
-/// Five sentinels. When the storm is over, the one that leads dies, and the others need another.
+/// Five sentinels. When the storm is over, the one that leads dies, and the others need another. After a targeted storm,
+/// that one dies too.
 #[derive(Default)]
 pub struct Sentinels {
     /// Who was named first in each epoch, and by whom.
@@ -20,12 +24,19 @@ pub struct Sentinels {
     /// What each member that is up has said last.
     views: [Option<Leader>; Sentinels::MEMBERS],
     killed_at: Option<Millis>,
+    is_second_death: bool,
     messages_before: u64,
     agreed: Option<(Millis, Leader)>,
 }
 
 const SETTLES: Millis = Millis(3000);
 const NEW_LEADER: Millis = Millis(5000);
+/// Three members are left, and an election may need all of them. So they get more time.
+const THIRD_LEADER: Millis = Millis(15_000);
+
+/// What the world wakes up for.
+const FIRST_DEATH: u64 = 0;
+const SECOND_DEATH: u64 = 1;
 
 impl Sentinels {
     /// The leader that all who are up agree on, itself included.
@@ -49,6 +60,7 @@ impl World for Sentinels {
     const MEMBERS: usize = 5;
     const STORM: Millis = Millis(8000);
     const CALM: Millis = Millis(SETTLES.0 + NEW_LEADER.0);
+    const TARGETED_CALM: Millis = Millis(Self::CALM.0 + THIRD_LEADER.0);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "time to a new leader", unit: "ms", most: 1500, reference: 619 },
         Figure { name: "messages a second, in quiet times", unit: "", most: 60, reference: 21 },
@@ -57,6 +69,29 @@ impl World for Sentinels {
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mix = DisruptionMix { crashes: 12, pauses: 2, cuts: 4, slow: 5, doubles: 4 };
         mix.draw(Self::MEMBERS, Self::STORM, rng)
+    }
+
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
+        if rng.chance(40) {
+            return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
+        }
+        // A minority often misses an election and holds its own in the same epoch. Meanwhile the majority keeps crashing.
+        let first = rng.below(Self::MEMBERS as u64) as Id;
+        let members = [0, 1, 2].map(|next| (first + next) % Self::MEMBERS);
+        let (majority, lasts) = (Members::from_iter(members), Self::STORM);
+        let mut storm =
+            Vec::from(members.map(|member| fault(Millis::ZERO, Disruption::CrashLoop { member, lasts })));
+        let by = Millis(rng.between(500, 1000));
+        storm
+            .push(fault(Millis::ZERO, Disruption::Slow { from: majority.others(), to: majority, by, lasts }));
+        for at in (0..Self::STORM.0).step_by(1500) {
+            let lasts = Millis(rng.between(700, 1200));
+            storm.push(fault(
+                Millis(at),
+                Disruption::Cut { from: majority, to: majority.others(), both: false, lasts },
+            ));
+        }
+        storm
     }
 
     fn reported(&mut self, by: Id, leader: Leader, context: &mut Context<Nothing>) -> Result<(), Lost> {
@@ -70,6 +105,9 @@ impl World for Sentinels {
         }
         self.views[by] = Some(leader);
         self.look(context);
+        if self.is_second_death && self.agreed.is_some() {
+            context.finish();
+        }
         Ok(())
     }
 
@@ -80,10 +118,17 @@ impl World for Sentinels {
 
     fn calm(&mut self, context: &mut Context<Nothing>) {
         self.messages_before = context.meter.messages;
-        context.wake(SETTLES, 0);
+        context.wake(SETTLES, FIRST_DEATH);
     }
 
-    fn woken(&mut self, _: u64, context: &mut Context<Nothing>) -> Result<(), Lost> {
+    fn woken(&mut self, token: u64, context: &mut Context<Nothing>) -> Result<(), Lost> {
+        if token == SECOND_DEATH {
+            let Some((_, leader)) = self.agreed else { return self.end(context) };
+            self.is_second_death = true;
+            context.note("now the new leader dies for good, too");
+            context.kill(leader.id);
+            return Ok(());
+        }
         let Some((_, leader)) = self.agreed else {
             return Err(Lost::live(
                 "Once the network is whole, all soon agree on a leader.",
@@ -94,6 +139,9 @@ impl World for Sentinels {
         self.killed_at = Some(context.now);
         context.note("now the leader dies for good");
         context.kill(leader.id);
+        if context.is_targeted {
+            context.wake(NEW_LEADER, SECOND_DEATH);
+        }
         Ok(())
     }
 

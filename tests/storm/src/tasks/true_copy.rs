@@ -1,11 +1,13 @@
 //! Task 1: whatever the network does, once it is quiet the replica has exactly what its master has.
 
 use core_types::{Millis, Rng};
-use design::Id;
 use design::true_copy::{Data, MASTER, REPLICA, Request, TrueCopy, Value};
+use design::{Id, Launch};
 
+use crate::judge::play;
+use crate::targeted::{harden, isolate};
 use crate::waste::Waste;
-use crate::{Act, Context, Disruption, DisruptionMix, Figure, Lost, Meter, Timed, World};
+use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
 /// A master that never crashes, and a replica that sometimes does.
 #[derive(Default)]
@@ -72,6 +74,25 @@ impl World for Pair {
         }
         schedule.sort_by_key(|timed| timed.at);
         schedule
+    }
+
+    fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
+        let mut schedule = Self::schedule(rng);
+        if rng.chance(25) {
+            // The master ends up without any key.
+            let at = Self::STORM.since(Millis(1));
+            schedule.retain(|timed| timed.at < at);
+            let delete = |key| Timed { at, act: Act::Request(MASTER, Request::Delete(key)) };
+            schedule.extend(('a'..).take(KEYS as usize).map(delete));
+        }
+        if rng.chance(30) {
+            // The replica keeps its data, but misses every write of the storm.
+            schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
+            let at = schedule.partition_point(|timed| timed.at < FILLED);
+            schedule.insert(at, isolate(REPLICA, FILLED, Self::STORM));
+            return schedule;
+        }
+        harden(schedule, REPLICA..REPLICA + 1, Self::STORM, rng)
     }
 
     fn asked(&mut self, _: Id, request: &Request, context: &mut Context<Request>) {
@@ -147,6 +168,10 @@ impl World for Pair {
 
     fn costly(&self) -> String {
         self.waste.describe()
+    }
+
+    fn judge(launch: Launch<TrueCopy>, request: crate::Request, begin: &mut dyn FnMut(u64)) -> Judgement {
+        play::<Self>(launch, request, begin)
     }
 }
 

@@ -1,0 +1,58 @@
+//! Targeted storms: faults that random storms rarely or never produce.
+//!
+//! A random storm draws each fault on its own, and none lasts longer than three seconds. So a member hardly ever crashes
+//! while it recovers, members hardly ever fail together, and no outage is long. Targeted storms add these cases. They count
+//! for *safe* and *live* only: costs are measured in the random storms.
+
+use std::ops::Range;
+
+use core_types::{Millis, Rng};
+use design::Id;
+
+use crate::{Act, Disruption, Members, Timed};
+
+/// The seed of the first targeted storm. Smaller seeds give random storms.
+pub const FIRST_TARGETED: u64 = 1_000_000;
+
+pub(crate) fn fault<R>(at: Millis, disruption: Disruption) -> Timed<R> {
+    Timed { at, act: Act::Disruption(disruption) }
+}
+
+/// Cuts `member` off from all others.
+pub(crate) fn isolate<R>(member: Id, at: Millis, lasts: Millis) -> Timed<R> {
+    fault(at, Disruption::Cut { from: Members::one(member), to: Members::ALL, both: true, lasts })
+}
+
+/// Adds one kind of hard fault to a storm that lasts until `until`. It hits only `members`.
+pub(crate) fn harden<R>(
+    mut schedule: Vec<Timed<R>>,
+    members: Range<Id>,
+    until: Millis,
+    rng: &mut Rng,
+) -> Vec<Timed<R>> {
+    let early = Millis(rng.below(until.0 / 4));
+    let long = Millis(until.since(early).0 - rng.below(until.0 / 8));
+    let victim = members.start + rng.below(members.len() as u64) as Id;
+    match rng.below(8) {
+        // A long outage.
+        0 | 1 => schedule.push(isolate(victim, early, long)),
+        2 => schedule.push(fault(early, Disruption::Crash { member: victim, steps: 0, after: long })),
+        // A power failure, late enough for little to happen after it.
+        3 | 4 => {
+            let at = Millis(rng.between(until.0 * 3 / 4, until.0 - 1));
+            let crash = |member| {
+                fault(at, Disruption::Crash { member, steps: 0, after: Millis(rng.between(2, 300)) })
+            };
+            schedule.extend(members.map(crash));
+        }
+        // Crashes during recovery, of a few members.
+        _ => {
+            let chance = 300 / members.len() as u64;
+            let victims = members.filter(|member| *member == victim || rng.below(100) < chance);
+            schedule
+                .extend(victims.map(|member| fault(early, Disruption::CrashLoop { member, lasts: long })));
+        }
+    }
+    schedule.sort_by_key(|timed| timed.at);
+    schedule
+}
