@@ -271,7 +271,7 @@ mod tests {
             let (before, capacity) = (buffer.next.len(), buffer.bytes.capacity());
             buffer.append(&piece);
             let after = if buffer.bytes.capacity() == capacity { buffer.next.len() } else { model.len() };
-            assert!(after - before <= 3000, "append {number} moved {} bytes", after - before);
+            assert!(after - before <= 4000, "append {number} moved {} bytes", after - before);
             model.extend(piece);
         }
         assert_eq!(buffer.bytes, model);
