@@ -25,14 +25,14 @@ pub(crate) enum Task {
     ///
     /// The first node listens on port 7000, or on that of `--port`, the others on the ports after it. These are the shapes:
     ///
-    ///   pair     master ── replica
-    ///   star     master ── replica-1, replica-2, replica-3, replica-4
-    ///   tree     master ── replica-1 ── replica-3, replica-4
-    ///                   └─ replica-2
-    ///   chain    master ── replica-1 ── replica-2 ── replica-3 ── replica-4
-    ///   sentinel master ── replica-1, replica-2, watched by sentinel-1, sentinel-2, sentinel-3
+    ///   pair           master ── replica
+    ///   star           master ── replica-1, replica-2, replica-3, replica-4
+    ///   tree           master ── replica-1 ── replica-3, replica-4
+    ///                         └─ replica-2
+    ///   chain          master ── replica-1 ── replica-2 ── replica-3 ── replica-4
+    ///   sentinel       master ── replica-1, replica-2, watched by sentinel-1, sentinel-2, sentinel-3
     ///   sentinel-tree  the same, and replica-3 follows replica-1
-    ///   cluster  node-0 … node-5: three masters that share the slots, and a replica of each
+    ///   cluster        node-0 … node-5: three masters that share the slots, and a replica of each
     ///
     /// Without an option, `up` starts the nodes of the current shape that are down, or a pair if there is no shape yet.
     /// Before you start another shape, stop the current one with `down`.

@@ -14,6 +14,9 @@ use crate::exercises;
 use crate::nodes::credit::Credit;
 use crate::nodes::shape::Shape;
 
+/// A write that takes this long counts as an outage, even if it succeeds.
+const SLOW_WRITE_MS: u64 = 250;
+
 /// One write of the client. Its number is its index in [`Record::writes`].
 #[derive(Clone, Copy, Debug, Deserialize)]
 pub(super) struct Write {
@@ -92,10 +95,14 @@ impl Record {
         numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
     }
 
-    /// Milliseconds from the start of the first write that failed to the end of the last one.
+    /// Milliseconds from the start of the first write that failed to the end of the last one. The client retries
+    /// after a redirection or `CLUSTERDOWN`, so a short outage shows only as one slow write.
     pub(super) fn outage(&self, writes: Range<usize>) -> u64 {
         let failed = || self.writes[writes.clone()].iter().filter(|write| write.outcome == Outcome::Failed);
-        failed().next().zip(failed().next_back()).map_or(0, |(first, last)| last.done_ms - first.sent_ms)
+        let span =
+            failed().next().zip(failed().next_back()).map(|(first, last)| last.done_ms - first.sent_ms);
+        let durations = self.writes[writes.clone()].iter().map(|write| write.done_ms - write.sent_ms);
+        durations.filter(|millis| *millis >= SLOW_WRITE_MS).chain(span).max().unwrap_or(0)
     }
 
     /// For each master that was replaced: its name, and the writes that were lost with it.
@@ -162,6 +169,14 @@ mod tests {
             let record = Record::example(lost);
             assert_eq!((record.forbidden_losses(), record.passes()), (forbidden, forbidden == 0), "{why}");
         }
+    }
+
+    #[test]
+    fn an_outage_is_the_span_of_the_failed_writes_or_one_slow_write() {
+        let mut record = Record::example(&[]);
+        record.writes[2].outcome = Outcome::Failed;
+        record.writes[8].done_ms += 1000;
+        assert_eq!([0..2, 2..7, 7..9].map(|writes| record.outage(writes)), [0, 290, 1090]);
     }
 
     #[test]
