@@ -292,8 +292,8 @@ impl Ctx<'_> {
         }
     }
 
-    /// True for a command from a master or from the append-only file. It may use options of newer servers. A client may
-    /// not, because a replica that runs Redis 7.0 would skip its write.
+    /// True for a command from a master or from the append-only file. It may use options of newer servers. A
+    /// client may not, because a replica that runs Redis 7.0 would skip its write.
     pub(crate) fn is_propagated(&self) -> bool {
         self.expired == ExpiredKey::Keep
     }

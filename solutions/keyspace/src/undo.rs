@@ -15,8 +15,9 @@ const MAX_BYTES: usize = 8 * 1024;
 pub struct Undo<'a>(BTreeMap<(usize, &'a [u8]), Option<Entry>>);
 
 impl<'a> Undo<'a> {
-    /// Saves the keys of a write that is about to run in database `db`. False if the write cannot be taken back: a
-    /// value is too large to copy, or the command changes more than the keys that it names in that database.
+    /// Saves the keys of a write that is about to run in database `db`. False if the write cannot be taken
+    /// back: a value is too large to copy, or the command changes more than the keys that it names in that
+    /// database.
     pub fn save(&mut self, keyspace: &Keyspace, db: usize, spec: &CommandSpec, args: Args<'a>) -> bool {
         let mut keys = spec.key_places(args).filter_map(|index| args.get(index)).peekable();
         if db >= keyspace.databases() || keys.peek().is_none() || ["move", "copy"].contains(&spec.name) {

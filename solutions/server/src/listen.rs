@@ -176,7 +176,8 @@ fn may_be_missing(error: &io::Error) -> bool {
         || error.raw_os_error().is_some_and(|code| NOT_SUPPORTED.contains(&code))
 }
 
-/// The system lacks this protocol, socket type or address family. Redis skips an optional address for the same errors.
+/// The system lacks this protocol, socket type or address family. Redis skips an optional address for the
+/// same errors.
 #[cfg(unix)]
 const NOT_SUPPORTED: [i32; 5] =
     [libc::ENOPROTOOPT, libc::EPROTONOSUPPORT, libc::ESOCKTNOSUPPORT, libc::EPFNOSUPPORT, libc::EAFNOSUPPORT];

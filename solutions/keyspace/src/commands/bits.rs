@@ -210,7 +210,8 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// Applies `operation` to each byte of `result` and the byte of `other` at the same index, or zero behind its end.
+/// Applies `operation` to each byte of `result` and the byte of `other` at the same index, or zero behind its
+/// end.
 fn combine(result: &mut [u8], other: &[u8], operation: fn(u8, u8) -> u8) {
     let other = other.iter().copied().chain(std::iter::repeat(0));
     result.iter_mut().zip(other).for_each(|(byte, other)| *byte = operation(*byte, other));

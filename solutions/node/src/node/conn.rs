@@ -131,8 +131,8 @@ pub(crate) struct Conn {
     pub(crate) reply_begins: usize,
     /// Whether its output has been over the soft limit, and since when.
     pub(crate) over_limit: OverLimit,
-    /// Where the stream stood after its last command: what `WAIT` waits for. As in Redis 7.0, a read moves it, too.
-    /// Since Redis 7.2 only a command that adds to the stream does.
+    /// Where the stream stood after its last command: what `WAIT` waits for. As in Redis 7.0, a read moves
+    /// it, too. Since Redis 7.2 only a command that adds to the stream does.
     pub(crate) spoken_at: Offset,
     /// What it listens to.
     pub(crate) subscriptions: Subscriptions,

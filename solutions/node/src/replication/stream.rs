@@ -149,7 +149,8 @@ impl Replication {
     }
 }
 
-/// Moves the reader past a command. The reader ignores a malformed `SELECT`, so that goes to the host, which refuses it.
+/// Moves the reader past a command. The reader ignores a malformed `SELECT`, so that goes to the host, which
+/// refuses it.
 #[inline]
 fn advance(reader: &mut StreamReader, args: Args<'_>, length: usize) -> Apply {
     match reader.apply(args, length) {

@@ -261,7 +261,8 @@ fn a_write_to_a_database_that_a_replica_does_not_have_ends_its_link() {
     assert_eq!(net.info(7001, "master_link_status"), "down");
 }
 
-/// Sends these commands down the stream of 7000, and expects 7001 to halt before all of them, with `reason` in its log.
+/// Sends these commands down the stream of 7000, and expects 7001 to halt before all of them, with `reason`
+/// in its log.
 fn assert_halts(mut net: Network, commands: &[&str], reason: &str) {
     let (offset, data) = (net.node(7001).replication_offset(), net.node(7001).keyspace().clone());
     for command in commands {

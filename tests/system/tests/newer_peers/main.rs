@@ -28,13 +28,15 @@
 //!   these are hashes with fields that expire and the arrays of Redis 8.8.
 //! - **Newer commands.** `ha-server` knows the commands of Redis 7.0. `CLUSTER MIGRATION` (Redis 8.4) and `CLUSTER MIGRATESLOTS` (Valkey 9)
 //!   move slots only between nodes that know them. Replicas follow their master through such a move, also those that are `ha-server`.
-//! - **Newer writes.** A replica follows any master whose clients write with commands that `ha-server` has, even with newer options
-//!   (`SET … IFEQ`, `BITOP DIFF`, `AGGREGATE COUNT`), and so does loading an append-only file. Its own clients cannot use these options.
-//!   At any other write, such as `HEXPIRE` or `MSETEX`, it [halts](#what-a-replica-cannot-apply).
-//! - **`WAIT` after a read.** In Redis 7.0 and `ha-server`, `WAIT` also covers what the client has read. In Redis 8 and Valkey 9 it
-//!   covers the stream only up to the client's own last write.
-//! - **Several databases in a cluster** (Valkey 9). An `ha-server` cluster node has only database 0. `ha-cli --cluster` moves the keys
-//!   of all databases between Valkey nodes, and refuses to move them to a node that lacks their database.
+//! - **Newer writes.** A replica follows any master whose clients write with commands that `ha-server` has,
+//!   even with newer options (`SET … IFEQ`, `BITOP DIFF`, `AGGREGATE COUNT`), and so does loading an
+//!   append-only file. Its own clients cannot use these options. At any other write, such as `HEXPIRE` or
+//!   `MSETEX`, it [halts](#what-a-replica-cannot-apply).
+//! - **`WAIT` after a read.** In Redis 7.0 and `ha-server`, `WAIT` also covers what the client has read. In
+//!   Redis 8 and Valkey 9 it covers the stream only up to the client's own last write.
+//! - **Several databases in a cluster** (Valkey 9). An `ha-server` cluster node has only database 0.
+//!   `ha-cli --cluster` moves the keys of all databases between Valkey nodes, and refuses to move them to a
+//!   node that lacks their database.
 //! - **A second connection for snapshots** (`repl-rdb-channel`, `dual-channel-replication-enabled`) is used only if both sides know it.
 //! - **Light headers.** Valkey's nodes send one another shorter packets, and full ones to `ha-server`.
 

@@ -1,4 +1,5 @@
-//! Every write command, in whatever form a newer master propagates it: to our replica, and through its append-only file.
+//! Every write command, in whatever form a newer master propagates it: to our replica, and through its
+//! append-only file.
 //!
 //! `HA_SEED=…` draws other commands, and `HA_COMMANDS=…` sets how many run in each database.
 
@@ -34,9 +35,12 @@ fn draw(rng: &mut Rng) -> Vec<Vec<Vec<u8>>> {
         let exact = |word: Vec<u8>| if word == b"0.1" || word == b"1e300" { b"2.5".to_vec() } else { word };
         make(pattern, rng).into_iter().map(exact).collect()
     };
-    match rng.chance(10) {
-        true => vec![words("MULTI"), command(rng), command(rng), command(rng), words("EXEC")],
-        false => vec![command(rng)],
+    let first: Vec<Vec<u8>> = command(rng);
+    // In a transaction a blocking command does not hold up the pipeline.
+    let may_block = [b"BL", b"BR", b"BZ"].iter().any(|prefix| first[0].starts_with(*prefix));
+    match may_block || rng.chance(10) {
+        true => vec![words("MULTI"), first, command(rng), command(rng), words("EXEC")],
+        false => vec![first],
     }
 }
 
@@ -55,7 +59,7 @@ fn assert_aof_loads(source: &Server) {
 #[test]
 fn generated_writes_of_newer_masters_reach_our_replica_and_load_from_the_aof() {
     each_newer(|newer| {
-        let flags = ["--appendonly", "yes", "--appendfsync", "no", "--hz", "200"];
+        let flags = ["--appendonly", "yes", "--appendfsync", "no", "--hz", "100"];
         let master = Server::start(newer, &flags);
         let replica = Server::start_replica(Kind::Ours, &master, &flags);
         let (mut client, mut rng) = (master.client(), Rng::new(setting("HA_SEED", 1)));
@@ -83,7 +87,8 @@ fn generated_writes_of_newer_masters_reach_our_replica_and_load_from_the_aof() {
     });
 }
 
-/// Also what only a cluster propagates: an atomic migration, and `CLUSTER FLUSHSLOT`, which Redis does not have.
+/// Also what only a cluster propagates: an atomic migration, and `CLUSTER FLUSHSLOT`, which Redis does not
+/// have.
 #[test]
 fn the_aof_of_newer_cluster_nodes_loads_after_slots_have_moved() {
     each_newer(|newer| {

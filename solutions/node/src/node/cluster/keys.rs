@@ -44,7 +44,8 @@ impl Node {
         keys.len()
     }
 
-    /// Counts and propagates the deletion of a key whose slot is not ours any more. As in Redis, no event is published.
+    /// Counts and propagates the deletion of a key whose slot is not ours any more. As in Redis, no event is
+    /// published.
     pub(crate) fn note_dropped_key(&mut self, db: usize, key: &[u8]) {
         self.persistence.changes += 1;
         self.touch_key(db, key);

@@ -1,7 +1,7 @@
 //! Commands of an append-only file, run again.
 //!
-//! Each command is [applied](crate::node::propagated), or the start ends with one line that names it and its position:
-//! skipping it would lose data.
+//! Each command is [applied](crate::node::propagated), or the start ends with one line that names it and its
+//! position: skipping it would lose data.
 
 use core_types::{Args, ArgsBuf, ExpiredKey};
 
@@ -169,8 +169,8 @@ impl Node {
 
     fn run_loaded_write(&mut self, db: usize, write: &Write, args: Args<'_>) -> Result<(), ApplyError> {
         if self.run_write(db, ExpiredKey::Keep, write, args).is_err() {
-            // A writable replica removes an expired key before a client's write, and records no `DEL` for it. Then
-            // the write succeeds only without that key.
+            // A writable replica removes an expired key before a client's write, and records no `DEL` for it.
+            // Then the write succeeds only without that key.
             let own = write.args(args);
             for key in write.command.spec.key_places(own).map(|index| &own[index]) {
                 if self.keyspace.db(db).get(key).is_some_and(|entry| entry.is_expired(self.now)) {

@@ -1,9 +1,10 @@
-//! Commands that have already run on another server, or in an earlier process: those of the replication stream and of
-//! the append-only file.
+//! Commands that have already run on another server, or in an earlier process: those of the replication
+//! stream and of the append-only file.
 //!
-//! Each of them is applied, or the node stops following its source. [`Node::decode`] maps a command to an [`Action`],
-//! and whatever it does not list is an [`ApplyError`]. So is any error reply: servers propagate only commands that
-//! succeeded, so a command that fails here leaves this node with other data than its source.
+//! Each of them is applied, or the node stops following its source. [`Node::decode`] maps a command to an
+//! [`Action`], and whatever it does not list is an [`ApplyError`]. So is any error reply: servers propagate
+//! only commands that succeeded, so a command that fails here leaves this node with other data than its
+//! source.
 //!
 //! - `newer`: the forms that only servers after Redis 7.0 propagate.
 //! - `run`: running a write without a client.
@@ -35,7 +36,8 @@ pub(super) enum Action {
     Publish(Space),
     /// `CLUSTER SETSLOT`: the master has changed the migration state of a slot. No key changes.
     SetSlot,
-    /// Change the function libraries. They hold no data, and a function's writes are propagated as plain commands.
+    /// Change the function libraries. They hold no data, and a function's writes are propagated as plain
+    /// commands.
     Functions,
     /// The command is known to change no data.
     Nothing,
@@ -110,7 +112,8 @@ impl fmt::Display for ApplyError {
 }
 
 impl Node {
-    /// What a propagated command asks for, and its row in the command table if it has one. Nothing is changed yet.
+    /// What a propagated command asks for, and its row in the command table if it has one. Nothing is changed
+    /// yet.
     #[inline]
     pub(super) fn decode(&self, args: Args<'_>) -> Result<(Action, Option<&'static Command>), ApplyError> {
         let Some(command) = self.config.commands.lookup_propagated(args.name()) else {
@@ -142,7 +145,8 @@ fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
         "spublish" => Some(Action::Publish(Space::Shard)),
         // The caller collects the commands between `MULTI` and `EXEC`.
         "multi" | "exec" | "ping" => Some(Action::Nothing),
-        // Redis 6 fills its replicas' script cache. A call of a script is `EVAL` or `EVALSHA`, which are errors here.
+        // Redis 6 fills its replicas' script cache. A call of a script is `EVAL` or `EVALSHA`, which are
+        // errors here.
         "script" if has_subcommand(&["load", "flush"]) => Some(Action::Nothing),
         "function" if has_subcommand(&["load", "restore", "delete", "flush"]) => Some(Action::Functions),
         "cluster" => newer::cluster_action(args),

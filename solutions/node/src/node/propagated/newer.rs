@@ -9,7 +9,8 @@
 //! | `CLUSTER SYNCSLOTS …` | Redis 8.4, Valkey 9 | the progress of an atomic slot migration | nothing: its keys come as writes |
 //! | `CLUSTER SETSLOT …` | Valkey 8 | the same command | [`Action::SetSlot`] |
 //!
-//! The data set's own commands accept the newer `BITOP` operations and `AGGREGATE COUNT` when they are propagated.
+//! The data set's own commands accept the newer `BITOP` operations and `AGGREGATE COUNT` when they are
+//! propagated.
 
 use std::ops::RangeInclusive;
 
@@ -32,8 +33,8 @@ pub(super) fn decode(args: Args<'_>) -> Result<Action, ApplyError> {
     action.ok_or_else(|| ApplyError::unsupported(args))
 }
 
-/// `HSETEX key [FNX|FXX] [KEEPTTL] FIELDS count field value …`. The condition held on the master, and no field has a TTL
-/// to keep. `None` with an option that sets one.
+/// `HSETEX key [FNX|FXX] [KEEPTTL] FIELDS count field value …`. The condition held on the master, and no
+/// field has a TTL to keep. `None` with an option that sets one.
 fn hset(args: Args<'_>) -> Option<Write> {
     let fields = (2..args.len()).find(|&index| !is_any(args, index, &["FNX", "FXX", "KEEPTTL"]))?;
     let count = usize::try_from(parse_i64(args.get(fields + 1)?)?).ok().filter(|count| *count > 0)?;
@@ -47,7 +48,8 @@ fn hset(args: Args<'_>) -> Option<Write> {
     Some(Write { command, handler, translated: Some(translated) })
 }
 
-/// A `SET` without its comparison, if it has one. The comparison held on the master, or nothing would be propagated.
+/// A `SET` without its comparison, if it has one. The comparison held on the master, or nothing would be
+/// propagated.
 #[inline]
 pub(super) fn without_condition(spec: &CommandSpec, args: Args<'_>) -> Option<ArgsBuf> {
     if args.len() < 5 || spec.name != "set" {
@@ -65,7 +67,8 @@ fn trimmed_slots(args: Args<'_>) -> Option<Vec<RangeInclusive<u16>>> {
     is_valid.then(|| bounds.chunks_exact(2).map(|pair| pair[0]..=pair[1]).collect())
 }
 
-/// The steps of an atomic slot migration that the replicas of its source and target see: Redis's one, then Valkey's.
+/// The steps of an atomic slot migration that the replicas of its source and target see: Redis's one, then
+/// Valkey's.
 const MIGRATION_STEPS: [&str; 8] =
     ["CONF", "ESTABLISH", "CAPA", "ACK", "SNAPSHOT-EOF", "PAUSED", "FAILOVER-GRANTED", "FINISH"];
 

@@ -10,7 +10,8 @@ use crate::layers::sharding::key_slot;
 use crate::node::Node;
 
 impl Node {
-    /// Runs a write in database `db`, and leaves its effects in `propagation`. After an error the data set is unchanged.
+    /// Runs a write in database `db`, and leaves its effects in `propagation`. After an error the data set is
+    /// unchanged.
     #[inline]
     pub(in crate::node) fn run_write(
         &mut self,
@@ -43,8 +44,8 @@ impl Node {
     }
 }
 
-/// Finds the errors of a write that do not depend on the data, such as an unknown option, by running it on `scratch`,
-/// an empty data set.
+/// Finds the errors of a write that do not depend on the data, such as an unknown option, by running it on
+/// `scratch`, an empty data set.
 pub(in crate::node) fn rehearse(
     scratch: &mut Keyspace,
     db: usize,

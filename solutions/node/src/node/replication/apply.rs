@@ -60,8 +60,9 @@ impl Node {
 
     /// Applies all commands or none: after an error the keys get their old values back.
     ///
-    /// Where saving those values would cost too much, the commands are rehearsed instead. That finds every error but
-    /// one that depends on the data, which means that they differed from the master's before the transaction.
+    /// Where saving those values would cost too much, the commands are rehearsed instead. That finds every
+    /// error but one that depends on the data, which means that they differed from the master's before the
+    /// transaction.
     fn apply_transaction(&mut self, commands: &[(usize, ArgsBuf)]) -> Result<(), ApplyError> {
         let steps = commands.iter().map(|(db, command)| self.admit_step(*db, command.as_args()));
         let mut steps: Vec<Step<'_>> = steps.collect::<Result<_, _>>()?;

@@ -1,7 +1,8 @@
 //! Counting and moving the keys of a slot, in all databases.
 //!
-//! A Redis cluster has only database 0. A Valkey 9 cluster may have more (`cluster-databases`). A slot then has keys in
-//! each of them, but `CLUSTER COUNTKEYSINSLOT`, `CLUSTER GETKEYSINSLOT` and `MIGRATE` see only the selected one.
+//! A Redis cluster has only database 0. A Valkey 9 cluster may have more (`cluster-databases`). A slot then
+//! has keys in each of them, but `CLUSTER COUNTKEYSINSLOT`, `CLUSTER GETKEYSINSLOT` and `MIGRATE` see only
+//! the selected one.
 
 use std::collections::BTreeMap;
 
@@ -72,8 +73,8 @@ pub(super) struct KeyMove<'a> {
 }
 
 impl KeyMove<'_> {
-    /// Moves all of them, and returns their number. Without `replace`, a key that has another value at the target is an
-    /// error.
+    /// Moves all of them, and returns their number. Without `replace`, a key that has another value at the
+    /// target is an error.
     pub(super) fn run(self, links: &mut Links, replace: bool) -> Result<usize, Failure> {
         let KeyMove { slot, db, from, to } = self;
         let call =
@@ -105,8 +106,8 @@ impl KeyMove<'_> {
         }
     }
 
-    /// True if every one of these keys that is on both sides has the same value on both. The side that only imports the
-    /// slot needs `ASKING`, which does no harm at the owner.
+    /// True if every one of these keys that is on both sides has the same value on both. The side that only
+    /// imports the slot needs `ASKING`, which does no harm at the owner.
     fn are_equal(self, links: &mut Links, keys: &[Bytes]) -> Result<bool, Failure> {
         let mut dump = |at: &Endpoint| {
             let commands =

@@ -76,7 +76,8 @@ impl Links {
         Ok(String::from_utf8_lossy(reply.as_bytes().unwrap_or_default()).into_owned())
     }
 
-    /// Commands for one database of a node, and their replies. Afterwards the connection is in database 0 again.
+    /// Commands for one database of a node, and their replies. Afterwards the connection is in database 0
+    /// again.
     pub(super) fn call_in(
         &mut self,
         at: &Endpoint,

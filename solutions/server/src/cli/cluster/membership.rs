@@ -117,8 +117,8 @@ pub(super) fn remove(links: &mut Links, view: &View, id: &str) -> Result<(), Fai
     Ok(())
 }
 
-/// A master without slots may still hold the keys of an unfinished migration, which would leave the cluster with it.
-/// Other problems of the cluster are no obstacle: removing a node may be part of the repair.
+/// A master without slots may still hold the keys of an unfinished migration, which would leave the cluster
+/// with it. Other problems of the cluster are no obstacle: removing a node may be part of the repair.
 fn require_unused(links: &mut Links, view: &View, leaving: &Member) -> Result<(), Failure> {
     let is_target = view.members.iter().flat_map(|member| &member.migrating).any(|(_, to)| *to == leaving.id);
     let (at, entry) = (&leaving.at, &view.entry);

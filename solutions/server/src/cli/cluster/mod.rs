@@ -8,13 +8,13 @@
 //!
 //! - Slots are moved sixteen at a time, not one after the other; each of them in the same order of steps.
 //! - A node's id may be shortened wherever one is named, if it is clear which one is meant.
-//! - Before it changes a cluster, it waits up to ten seconds until the nodes agree and all masters serve. After moving
-//!   slots it waits again. With `redis-cli` a second command may come too early.
-//! - It moves and counts the keys of all databases, which a Valkey 9 cluster may have. It refuses to begin if the target
-//!   lacks one of them.
+//! - Before it changes a cluster, it waits up to ten seconds until the nodes agree and all masters serve.
+//!   After moving slots it waits again. With `redis-cli` a second command may come too early.
+//! - It moves and counts the keys of all databases, which a Valkey 9 cluster may have. It refuses to begin if
+//!   the target lacks one of them.
 //! - `del-node` refuses a master that still has keys or open slots.
-//! - It warns about a `--cluster-…` option that has no effect on the command, and refuses `--cluster-simulate` where the
-//!   cluster would be changed all the same.
+//! - It warns about a `--cluster-…` option that has no effect on the command, and refuses
+//!   `--cluster-simulate` where the cluster would be changed all the same.
 //! - Keys that are on both sides of a slot are compared by `DUMP` before one of them is overwritten; `redis-cli`
 //!   compares digests, which a server shows only if `DEBUG` is allowed.
 //! - A list of slots is written as ranges.

@@ -144,8 +144,9 @@ impl Mover<'_> {
         replies.into_iter().zip(&places).map(outcome).collect()
     }
 
-    /// A transfer hands its slot over when database 0 has no key of it left. So the keys of the other databases move now,
-    /// or else the transfer is told of an error. No new ones can appear: the source redirects to the target already.
+    /// A transfer hands its slot over when database 0 has no key of it left. So the keys of the other
+    /// databases move now, or else the transfer is told of an error. No new ones can appear: the source
+    /// redirects to the target already.
     fn move_other_databases(&mut self, running: &[Running], replies: &mut [(Told, String)]) {
         let mut databases = BTreeMap::new();
         for (one, reply) in running.iter().zip(replies) {

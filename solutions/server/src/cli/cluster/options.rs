@@ -1,7 +1,8 @@
 //! Sorts a command line with `--cluster` into the order that clap expects.
 //!
-//! `redis-cli` has one parser for all its modes. It takes every option in any position, and ignores those that the mode
-//! has no use for. Tutorials and scripts rely on that: `redis-cli -c --cluster check … --verbose`.
+//! `redis-cli` has one parser for all its modes. It takes every option in any position, and ignores those
+//! that the mode has no use for. Tutorials and scripts rely on that:
+//! `redis-cli -c --cluster check … --verbose`.
 
 use std::ffi::{OsStr, OsString};
 
@@ -31,7 +32,8 @@ pub(in crate::cli) struct Sorted {
     pub(in crate::cli) ignored: Vec<String>,
 }
 
-/// `None` if this is no `--cluster` command line: the option is missing, or is an argument of a client's command.
+/// `None` if this is no `--cluster` command line: the option is missing, or is an argument of a client's
+/// command.
 pub(in crate::cli) fn sort(args: &[OsString]) -> Option<Sorted> {
     if !args.iter().any(|arg| arg == "--cluster") {
         return None;
@@ -93,7 +95,8 @@ fn arrange(
         return sorted;
     };
     for &(name, value) in options {
-        // A user who asks for a simulation must not get the real thing: clap refuses the option where it has no effect.
+        // A user who asks for a simulation must not get the real thing: clap refuses the option where it has
+        // no effect.
         let is_vital = name == "--cluster-simulate" && !["check", "info"].contains(&task.get_name());
         if is_vital || find(cluster, name).or_else(|| find(task, name)).is_some() {
             let mut option = OsString::from(name);

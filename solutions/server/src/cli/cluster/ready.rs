@@ -1,7 +1,8 @@
 //! Is a cluster ready to be changed?
 //!
-//! Shortly after an earlier command it may not be. Gossip needs a moment, and a master that has just joined answers
-//! `CLUSTERDOWN` for about two seconds. A migration that began then would stop half way, and leave its slots open.
+//! Shortly after an earlier command it may not be. Gossip needs a moment, and a master that has just joined
+//! answers `CLUSTERDOWN` for about two seconds. A migration that began then would stop half way, and leave
+//! its slots open.
 
 use std::time::Duration;
 
@@ -30,8 +31,8 @@ pub(super) fn load(links: &mut Links, entry: &Endpoint) -> Result<View, Failure>
     View::load(links, entry)
 }
 
-/// Checks the cluster, and refuses to go on unless it is in order and all masters serve. `quiet`: without the list of
-/// nodes. `before` names what the user wants to do.
+/// Checks the cluster, and refuses to go on unless it is in order and all masters serve. `quiet`: without the
+/// list of nodes. `before` names what the user wants to do.
 pub(super) fn require(links: &mut Links, view: &View, quiet: bool, before: &str) -> Result<(), Failure> {
     if check::check(links, view, quiet).is_good() {
         let Some(obstacle) = obstacle(links, view) else { return Ok(()) };
