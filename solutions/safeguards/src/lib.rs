@@ -11,6 +11,7 @@
 //! | [`roles`] | which announcements of a role to believe | 11.4 |
 //! | [`elections`] | how a stalled election continues | 11.5 |
 //! | [`migration`] | how an open slot migration survives a failover | 11.6 |
+//! | [`sentinel`] | which replica a sentinel promotes, and how | 11.7 to 11.9 |
 //!
 //! For each region, `redis-7.0/` declares what Redis 7.0 does there as a known mistake. With the switch, a mistake is
 //! chosen by its name, and the name `redis-7.0` chooses all of them.
@@ -20,3 +21,4 @@ pub mod history;
 pub mod identity;
 pub mod migration;
 pub mod roles;
+pub mod sentinel;

@@ -210,6 +210,11 @@ impl Node {
         all.map(|((_, name), ids)| (&**name, ids.len()))
     }
 
+    /// True if a client has subscribed to this channel by its name.
+    pub(super) fn has_subscribers(&self, channel: &[u8]) -> bool {
+        self.listeners.by_name.contains_key(&(Space::Channel, channel.into()))
+    }
+
     /// How many channels, patterns and shard channels have subscribers (`INFO stats`).
     pub(crate) fn listened(&self, space: Space) -> usize {
         self.channels(space).count()

@@ -11,11 +11,12 @@
 //! While it lasts no client may write, so the offset stands still and the target can reach it. The target is
 //! told to become a master by the very `PSYNC` by which its old master asks to follow it.
 
-use core_types::{Args, Endpoint, Millis};
+use core_types::{Args, Endpoint, Millis, Offset};
 
 use super::hello::NO_INTEGER;
 use super::{Client, Context, Output, Replica, Replication};
 use crate::layers::one_replica::ReplicaOf;
+use crate::layers::safeguards::sentinel::accepts_handover;
 use crate::layers::wire::parse_integer;
 
 /// A failover that this node has begun.
@@ -205,13 +206,20 @@ impl Context<'_> {
     }
 
     /// `PSYNC id offset FAILOVER` from our master: become a master in its place.
-    pub(super) fn take_over_place(&mut self, client: &Client, id: &[u8]) -> Result<(), &'static str> {
+    pub(super) fn take_over_place(&mut self, client: &Client, args: Args<'_>) -> Result<(), &'static str> {
+        let id = &args[1];
         self.warn(format!("Failover request received for replid {}.", String::from_utf8_lossy(id)));
         if !self.replication.is_replica() {
             return Err("ERR PSYNC FAILOVER can't be sent to a master.");
         }
         if !id.eq_ignore_ascii_case(self.replication.history.id.as_str().as_bytes()) {
             return Err("ERR PSYNC FAILOVER replid must match my replid.");
+        }
+        // `PSYNC` names the first byte that its sender lacks.
+        let offered = parse_integer(&args[2]).and_then(|next| u64::try_from(next).ok()?.checked_sub(1));
+        let synced = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.pairing.has_synced);
+        if !accepts_handover(synced, self.replication.offset(), Offset(offered.unwrap_or(0))) {
+            return Err("ERR PSYNC FAILOVER refused: this replica has restarted and is behind its master.");
         }
         let who = format!("failover request from 'id={} addr={} {}'", client.id, client.addr, client.name());
         self.change_role(&ReplicaOf::NoOne, &who);

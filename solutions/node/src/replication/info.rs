@@ -5,6 +5,7 @@ use core_types::{Millis, Offset, Reply, Role};
 use super::{Replica, Replication, Upstream};
 use crate::config::Config;
 use crate::layers::one_replica::LinkState;
+use crate::layers::safeguards::sentinel::{SyncState, advertised_priority};
 use crate::reply::ReplyExt;
 
 impl Replication {
@@ -98,8 +99,14 @@ impl Upstream {
         if !online {
             add("master_link_down_since_seconds", self.since_down.map_or("-1".into(), seconds_since));
         }
+        let sync_state = match (known, self.pairing.has_asked && !self.pairing.has_synced) {
+            (false, _) => SyncState::NoPosition,
+            (true, true) => SyncState::NotAccepted,
+            (true, false) => SyncState::Plausible,
+        };
         // Sentinels never promote a replica of priority 0.
-        add("slave_priority", if self.incomplete { 0 } else { config.replica_priority }.to_string());
+        let priority = if self.incomplete { 0 } else { config.replica_priority };
+        add("slave_priority", advertised_priority(priority, sync_state).to_string());
         add("slave_read_only", u8::from(config.replica_read_only).to_string());
         add("replica_announced", u8::from(config.replica_announced).to_string());
     }

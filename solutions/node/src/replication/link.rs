@@ -167,6 +167,7 @@ impl Context<'_> {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let args = command.as_args();
         upstream.asked |= args.is(0, "PSYNC");
+        upstream.pairing.has_asked |= upstream.asked;
         if let Some(keepalive) = &mut upstream.keepalive
             && args.is(1, "ACK")
         {

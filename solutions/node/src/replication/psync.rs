@@ -41,7 +41,7 @@ impl Context<'_> {
     /// The reply to a client that stays a client.
     pub fn attach_replica(&mut self, client: Client, args: Args<'_>) -> Result<(), String> {
         if args.len() > 3 && args.is(3, "FAILOVER") {
-            self.take_over_place(&client, &args[1])?;
+            self.take_over_place(&client, args)?;
         }
         let replication = &*self.replication;
         accepts(&replication.role, replication.link_is_online(), replication.is_failing_over())

@@ -1,10 +1,11 @@
 //! How a replica comes in step with its master: it goes on where it was, or loads a snapshot.
 
 use bytes::Bytes;
-use core_types::{Offset, Position, ReplId};
+use core_types::{History, Offset, Position, ReplId};
 
 use super::upstream::reader_at;
 use super::{Context, Output};
+use crate::layers::safeguards::sentinel::{Dataset, refuses_snapshot};
 use crate::layers::trees;
 
 impl Context<'_> {
@@ -51,6 +52,25 @@ impl Context<'_> {
             upstream.snapshot_bytes += bytes.len() as u64;
             self.ask(Output::Load(bytes));
         }
+    }
+
+    /// Should a replica that sentinels watch keep its `own_keys`, and drop the snapshot that has just arrived?
+    pub fn refuses_snapshot(&mut self, snapshot_keys: u64, own_keys: u64) -> bool {
+        let own = Dataset {
+            history: Some(self.replication.history),
+            offset: self.replication.offset(),
+            keys: own_keys,
+        };
+        let Some(upstream) = &mut self.replication.upstream else { return false };
+        let Some(Position { id, offset }) = upstream.incoming.filter(|_| upstream.pairing.has_synced) else {
+            return false;
+        };
+        let snapshot = Dataset { history: Some(History::new(id)), offset, keys: snapshot_keys };
+        refuses_snapshot(
+            &snapshot,
+            &own,
+            self.now.since(*upstream.pairing.refused_at.get_or_insert(self.now)),
+        )
     }
 
     /// The answer to [`Output::FinishLoad`]: why the snapshot was of no use, or else the database that its stream has selected.

@@ -38,6 +38,18 @@ pub(super) struct Upstream {
     pub(super) since_down: Option<Millis>,
     /// `PSYNC` has been sent on this connection, and nothing came of it yet.
     pub(super) asked: bool,
+    pub(super) pairing: Pairing,
+}
+
+/// What has happened between a replica and its current master, over all their connections.
+#[derive(Default)]
+pub(super) struct Pairing {
+    /// It has sent `PSYNC`.
+    pub(super) has_asked: bool,
+    /// It has been in step.
+    pub(super) has_synced: bool,
+    /// When it first refused a snapshot since then.
+    pub(super) refused_at: Option<Millis>,
 }
 
 /// A reader that begins in the middle of a stream that has selected a database.
@@ -69,6 +81,7 @@ impl Upstream {
             keepalive: None,
             since_down: None,
             asked: false,
+            pairing: Pairing::default(),
         }
     }
 
@@ -78,6 +91,7 @@ impl Upstream {
         self.link = link;
         self.keepalive = None;
         self.asked = false;
+        self.pairing = Pairing::default();
         self.halted = false;
         self.since_down = self.since_down.map(|_| now);
     }
@@ -85,6 +99,7 @@ impl Upstream {
     /// The link is online, and the data are the master's.
     pub(super) fn come_in_step(&mut self, now: Millis) {
         self.in_step = true;
+        self.pairing = Pairing { has_asked: true, has_synced: true, refused_at: None };
         self.in_doubt = false;
         self.incomplete = false;
         self.cut_short = false;

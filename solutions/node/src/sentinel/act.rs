@@ -5,9 +5,10 @@ use core_types::{Endpoint, LogLevel, Millis};
 use super::links::Asked;
 use super::{Instance, Key, Output, Sentinel};
 use crate::layers::failover::{
-    Act, Attempt, Candidate, Facts, Failover, Reconfiguration, Situation, Stage, Timing, Vote, choose,
-    election_is_over, favourite, leader, may_start, next_to_rewire, rewire_is_over,
+    Act, Attempt, Facts, Failover, Reconfiguration, Stage, Timing, Vote, election_is_over, favourite, leader,
+    may_start, next_to_rewire, rewire_is_over,
 };
+use crate::layers::safeguards::sentinel::{HandoverStep, ends_early};
 
 impl Sentinel {
     fn timing(&self, name: &str) -> Timing {
@@ -46,6 +47,7 @@ impl Sentinel {
         let failover = Failover::new(self.now, self.current_epoch, forced);
         let master = self.master_mut(name);
         master.attempt = attempt;
+        master.failover_began = failover.since;
         master.failover = Some(failover);
         let key = master.key;
         self.save();
@@ -55,12 +57,20 @@ impl Sentinel {
 
     /// Takes one step of the failover, if there is one.
     pub(super) fn drive_failover(&mut self, name: &str) {
+        self.watch_handover(name);
         let Some(mut failover) = self.masters.get(name).and_then(|master| master.failover.clone()) else {
             return;
         };
         let facts = self.facts(name, &failover);
-        if facts.choice.is_none() && self.awaits_info(name, &failover) {
-            return;
+        if failover.stage == Stage::ChooseReplica {
+            let lacks_choice = facts.choice.is_none() && self.awaits_info(name, &failover);
+            if lacks_choice || self.awaits_fresh_info(name, failover.since) {
+                return;
+            }
+            self.log_ineligible(name);
+        }
+        if ends_early(failover.stage == Stage::Rewire, facts.promoted_down) {
+            return self.end_failover(name, true);
         }
         let act = failover.step(self.now, &facts, &self.timing(name));
         let stage = failover.stage;
@@ -75,8 +85,7 @@ impl Sentinel {
     fn awaits_info(&self, name: &str, failover: &Failover) -> bool {
         const LONGEST: Millis = Millis::from_secs(2);
         let master = &self.masters[name];
-        failover.stage == Stage::ChooseReplica
-            && master.sentinels.is_empty()
+        master.sentinels.is_empty()
             && self.now.since(failover.since) < LONGEST
             && master.replicas.iter().any(|key| self.instance(*key).commands.asked.contains(&Asked::Info))
     }
@@ -91,14 +100,17 @@ impl Sentinel {
             }
             Stage::ChooseReplica => {
                 facts.choice = self
-                    .choose_replica(name)
+                    .choose_replica(name, failover.forced)
                     .and_then(|chosen| self.masters[name].replicas.iter().position(|key| *key == chosen));
             }
             _ => {}
         }
         if let Some(promoted) = self.masters[name].promoted {
             let instance = self.instance(promoted);
-            facts.promoted_connected = instance.connected();
+            let needs_master = self.next_handover_step(name) == Some(HandoverStep::Send);
+            facts.promoted_connected = instance.connected()
+                && instance.has_current_info()
+                && (!needs_master || self.instance(self.masters[name].key).connected());
             // That it is a master is said by an `INFO` that comes while we wait for it (see `promoted`), never by what
             // was heard before, or in TILT, when nothing was made of it.
             facts.promoted_down = instance.is_down();
@@ -126,32 +138,6 @@ impl Sentinel {
         leader(failover.epoch, own, &votes, known, quorum) == Some(self.id)
     }
 
-    /// The replica that would be promoted now.
-    pub(crate) fn choose_replica(&self, name: &str) -> Option<Key> {
-        let master = &self.masters[name];
-        let candidates: Vec<Candidate> = master
-            .replicas
-            .iter()
-            .map(|key| self.instance(*key))
-            .map(|replica| Candidate {
-                id: replica.run_id,
-                down: replica.is_down(),
-                connected: replica.connected(),
-                alive_at: replica.contact.alive_at,
-                info_at: replica.contact.info_at,
-                without_master: replica.without_master(),
-                priority: replica.priority,
-                offset: replica.offset,
-            })
-            .collect();
-        let situation = Situation {
-            master_down_since: self.instance(master.key).down_since,
-            down_after: master.settings.down_after,
-        };
-        let chosen = choose(self.now, &situation, &candidates, &self.periods)?;
-        Some(master.replicas[chosen])
-    }
-
     fn carry_out(&mut self, name: &str, act: Act, stage: Stage) {
         let key = self.masters[name].key;
         match act {
@@ -170,7 +156,12 @@ impl Sentinel {
             }
             Act::SendNoOne => {
                 if let Some(promoted) = self.masters[name].promoted {
-                    self.send_replicaof(promoted, None);
+                    if self.next_handover_step(name) == Some(HandoverStep::Send) {
+                        self.send_handover(name, promoted);
+                    } else {
+                        self.cancel_handover(name);
+                        self.send_replicaof(promoted, None);
+                    }
                     self.event(LogLevel::Notice, "+failover-state-wait-promotion", promoted, "");
                 }
             }
@@ -184,7 +175,7 @@ impl Sentinel {
             }
             Act::SwitchOver => {
                 if stage == Stage::SwitchOver && self.masters[name].promoted.is_some() {
-                    self.end_failover(name);
+                    self.end_failover(name, false);
                 }
             }
             Act::NotElected => self.give_up(name, "-failover-abort-not-elected"),
@@ -198,6 +189,7 @@ impl Sentinel {
         let name = self.instance(key).master.clone();
         let now = self.now;
         let timing = self.timing(&name);
+        let had_lost_data = self.survivor(&name).is_some();
         let master = self.master_mut(&name);
         let Some(failover) = &mut master.failover else { return };
         let facts = Facts { promoted_is_master: true, ..Facts::default() };
@@ -216,6 +208,10 @@ impl Sentinel {
         let (from, to) = (self.instance(old).at.clone(), self.instance(key).at.clone());
         self.call_reconfig_script(&name, "leader", &from, &to);
         self.greet_all(&name);
+        // A master that is replaced for having lost its data still takes writes, which would be lost as well.
+        if had_lost_data {
+            self.send_replicaof(old, Some(&to));
+        }
     }
 
     /// All replicas but the promoted one.
@@ -281,7 +277,8 @@ impl Sentinel {
         }
     }
 
-    fn end_failover(&mut self, name: &str) {
+    /// `early`: the other replicas are left as they are.
+    fn end_failover(&mut self, name: &str, early: bool) {
         let master = &self.masters[name];
         let key = master.key;
         let timed_out = self.others(name).iter().any(|other| {
@@ -289,7 +286,7 @@ impl Sentinel {
             !other.is_down() && !other.is_rewired()
         });
         // With a time limit it was said before the last ones were told.
-        if !timed_out {
+        if early || !timed_out {
             self.event(LogLevel::Warning, "+failover-end", key, "");
         }
         if let Some(promoted) = self.masters[name].promoted {
@@ -299,7 +296,8 @@ impl Sentinel {
     }
 
     /// Gives up, without a trace: no instance was told anything yet that lasts.
-    fn give_up(&mut self, name: &str, event: &'static str) {
+    pub(super) fn give_up(&mut self, name: &str, event: &'static str) {
+        self.cancel_handover(name);
         let key = self.masters[name].key;
         self.event(LogLevel::Warning, event, key, "");
         let master = self.master_mut(name);
@@ -320,16 +318,19 @@ impl Sentinel {
         let text =
             format!("{name} {} {} {} {}", old_shown.host, old_shown.port, new_shown.host, new_shown.port);
         self.event_about(LogLevel::Warning, "+switch-master", name, text);
-        let mut replicas: Vec<Endpoint> =
-            self.masters[name].replicas.iter().map(|key| self.instance(*key).at.clone()).collect();
-        replicas.push(old);
-        replicas.retain(|at| !self.same(at, &to));
+        let master = &self.masters[name];
+        let nodes = master.replicas.iter().chain([&master.key]).map(|key| self.instance(*key));
+        let (new, others): (Vec<&Instance>, _) = nodes.partition(|node| self.same(&node.at, &to));
+        let replicas: Vec<(Endpoint, bool)> =
+            others.iter().map(|node| (node.at.clone(), node.foreign)).collect();
+        self.master_mut(name).run_id = new.first().and_then(|new| new.run_id);
         for key in self.masters[name].replicas.clone() {
             self.remove_instance(key);
         }
         self.renew_master(name, to.clone());
-        for at in replicas {
+        for (at, foreign) in replicas {
             if let Some(found) = self.add_replica(name, at) {
+                self.instance_mut(found).foreign = foreign;
                 self.event(LogLevel::Notice, "+slave", found, "");
             }
         }
@@ -358,17 +359,25 @@ impl Sentinel {
             Some(master) => (self.shown(master).host, master.port.to_string()),
             None => ("NO".into(), "ONE".into()),
         };
-        let commands: [&[&str]; 6] = [
-            &["MULTI"],
-            &["SLAVEOF", &host, &port],
+        let replicaof: &[&str] = &["SLAVEOF", &host, &port];
+        // A node that is stuck in its own `FAILOVER` refuses `SLAVEOF`. Other nodes are not sent the command, which
+        // the sentinels' user may not be allowed to run.
+        match self.instance(key).failing_over {
+            Some(true) => self.reconfigure(key, &[&["FAILOVER", "ABORT"], replicaof], &[]),
+            _ => self.reconfigure(key, &[replicaof], &[]),
+        }
+        true
+    }
+
+    /// Sends one transaction that rewrites the instance's configuration file and disconnects its clients.
+    pub(super) fn reconfigure(&mut self, key: Key, before: &[&[&str]], after: &[&[&str]]) {
+        let common: &[&[&str]] = &[
             &["CONFIG", "REWRITE"],
             &["CLIENT", "KILL", "TYPE", "normal"],
             &["CLIENT", "KILL", "TYPE", "pubsub"],
-            &["EXEC"],
         ];
-        for command in commands {
+        for command in [&[&["MULTI"][..]], before, common, after, &[&["EXEC"]]].concat() {
             self.send(key, Asked::Nothing, command);
         }
-        true
     }
 }

@@ -5,6 +5,7 @@
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId};
 
+use super::instance::HandoverStage;
 use super::{Key, Sentinel, Settings};
 use crate::layers::failover::votes_needed;
 use crate::layers::wire::parse_integer;
@@ -41,7 +42,12 @@ impl Sentinel {
                 self.show_all(&announced, reply);
             }
             b"sentinels" => self.show_all(&self.masters[name].sentinels, reply),
-            b"failover" => self.fail_over_by_hand(name, reply),
+            b"failover" => match args.len() {
+                3 => self.fail_over_by_hand(name, false, reply),
+                4 if args.is(3, "coordinated") => self.fail_over_by_hand(name, true, reply),
+                4 => reply.error("ERR Unknown failover option specified"),
+                _ => reply.error("ERR wrong number of arguments for 'sentinel|failover' command"),
+            },
             b"ckquorum" => self.check_quorum(name, reply),
             b"remove" => {
                 self.event(LogLevel::Warning, "-monitor", self.masters[name].key, "");
@@ -130,15 +136,23 @@ impl Sentinel {
         self.save();
     }
 
-    fn fail_over_by_hand(&mut self, name: &str, reply: &mut dyn Reply) {
+    fn fail_over_by_hand(&mut self, name: &str, coordinated: bool, reply: &mut dyn Reply) {
         if self.masters[name].failover.is_some() {
             return reply.error("INPROG Failover already in progress");
         }
-        if self.choose_replica(name).is_none() {
+        if coordinated && self.instance(self.masters[name].key).failing_over.is_none() {
+            return reply.error("NOGOODPRIMARY Primary does not support FAILOVER command");
+        }
+        if self.choose_replica(name, !coordinated).is_none() {
+            self.log_ineligible(name);
             return reply.error("NOGOODSLAVE No suitable replica to promote");
         }
         self.log(LogLevel::Warning, format!("Executing user requested FAILOVER of '{name}'"));
-        self.start_failover(name, true);
+        self.start_failover(name, !coordinated);
+        if coordinated {
+            self.master_mut(name).handover = Some(HandoverStage::Requested);
+            self.ask_others(name, true);
+        }
         reply.simple("OK");
     }
 

@@ -5,6 +5,7 @@ use core_types::{Endpoint, Frame, LogLevel};
 use super::links::{Asked, HELLO_CHANNEL};
 use super::{Key, Sentinel};
 use crate::layers::failover::{AdvertisedConfig, newer};
+use crate::layers::safeguards::sentinel::wins_tie;
 use crate::layers::watching::{Hello, Kind, Peer, Sighting, sighting};
 
 impl Sentinel {
@@ -14,6 +15,10 @@ impl Sentinel {
         let name = instance.master.clone();
         let own_ip = instance.commands.local_ip.clone();
         let master = &self.masters[&name];
+        // A paused node would hold the `PUBLISH` back, and with it the commands that end the pause.
+        if instance.failing_over == Some(true) || (key == master.key && master.is_handing_over()) {
+            return;
+        }
         let Some(address) = self.master_address(&name) else { return };
         let hello = Hello {
             from: Endpoint::new(
@@ -124,7 +129,11 @@ impl Sentinel {
         let said = if self.same(&at, &hello.master) { at.clone() } else { hello.master.clone() };
         let ours = AdvertisedConfig { master: at.clone(), epoch: master.config_epoch };
         let theirs = AdvertisedConfig { master: said.clone(), epoch: hello.config_epoch };
-        if !newer(&ours, &theirs) {
+        let announced = self.master_address(name).filter(|announced| !self.same(announced, &hello.master));
+        let loses_tie = announced.is_some_and(|announced| {
+            wins_tie((&self.place(&announced), ours.epoch), (&self.place(&hello.master), theirs.epoch))
+        });
+        if !newer(&ours, &theirs) && !loses_tie {
             return;
         }
         self.masters.get_mut(name).expect("it was there a moment ago").config_epoch = hello.config_epoch;
@@ -133,6 +142,13 @@ impl Sentinel {
         let leads_elsewhere = self.masters[name]
             .promoted_master()
             .is_some_and(|promoted| at == said && !self.same(&self.instance(promoted).at, &said));
+        // A failover of an older epoch must not promote anybody now: its configuration would be outdated at once.
+        let master = &self.masters[name];
+        let is_overtaken =
+            master.failover.as_ref().is_some_and(|failover| failover.epoch < hello.config_epoch);
+        if at == said && is_overtaken && master.promoted_master().is_none() {
+            self.give_up(name, "-failover-abort-not-elected");
+        }
         if (at == said && !leads_elsewhere) || !self.accepts_host(&hello.master.host) {
             return;
         }

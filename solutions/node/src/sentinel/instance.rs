@@ -4,6 +4,7 @@ use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
 
 use super::links::Link;
 use crate::layers::failover::{Attempt, Ballot, Failover, Reconfiguration, Stage};
+use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
 use crate::layers::watching::{Contact, Kind, Opinions};
 
 /// Names one instance for as long as the sentinel runs.
@@ -43,6 +44,14 @@ pub(crate) struct Instance {
     pub(crate) role_since: Millis,
     /// A master that restarted; `master-reboot-down-after-period` counts from here.
     pub(crate) rebooted_at: Option<Millis>,
+    /// Its data, by its last `INFO`.
+    pub(crate) data: Dataset,
+    /// It was still loading them, so `data` is incomplete.
+    pub(crate) loading: bool,
+    /// It is in the middle of its own `FAILOVER`. `None` if it has not said, or has no such command.
+    pub(crate) failing_over: Option<bool>,
+    /// A replica that has never held the group's data, or has been seen with other data since.
+    pub(crate) foreign: bool,
     // What a replica says of itself.
     pub(crate) its_master: Option<Endpoint>,
     pub(crate) its_master_since: Millis,
@@ -85,6 +94,10 @@ impl Instance {
             role: if kind == Kind::Master { Role::Master } else { Role::Replica },
             role_since: now,
             rebooted_at: None,
+            data: Dataset::default(),
+            loading: false,
+            failing_over: None,
+            foreign: false,
             its_master: None,
             its_master_since: now,
             link_up: false,
@@ -103,6 +116,11 @@ impl Instance {
     /// Commands can be sent to it.
     pub(crate) fn connected(&self) -> bool {
         self.commands.up
+    }
+
+    /// Its last `INFO` is known to come from the process that runs now.
+    pub(crate) fn has_current_info(&self) -> bool {
+        !needs_fresh_info(self.commands.informed, self.contact.info_at, None)
     }
 
     /// For how long it has been without its master.
@@ -159,6 +177,19 @@ impl Settings {
     }
 }
 
+/// How far a coordinated failover is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum HandoverStage {
+    /// The sentinel has not contacted the master yet.
+    Requested,
+    /// It has sent `FAILOVER`.
+    Sent,
+    /// The master has replied.
+    Answered,
+    /// An `INFO` of the master has come since.
+    Observed,
+}
+
 /// A master with everything that belongs to it.
 #[derive(Debug)]
 pub(crate) struct Master {
@@ -175,11 +206,20 @@ pub(crate) struct Master {
     /// Whom this sentinel has voted for. The current epoch in it is the sentinel's, copied in and out.
     pub(crate) ballot: Ballot,
     pub(crate) failover: Option<Failover>,
+    /// When that failover began.
+    pub(crate) failover_began: Millis,
+    /// Set in a coordinated failover, until the new master is announced.
+    pub(crate) handover: Option<HandoverStage>,
     /// The replica chosen by the failover.
     pub(crate) promoted: Option<Key>,
     pub(crate) attempt: Attempt,
     /// The attempt for which the log has said how long the next one waits.
     pub(crate) delay_logged: Option<Millis>,
+    pub(crate) lineage: Lineage,
+    /// The run ID of the master's process. After a failover it is the one that the promoted replica had.
+    pub(crate) run_id: Option<RunId>,
+    /// When the master last reported another run ID.
+    pub(crate) restarted_at: Option<Millis>,
 }
 
 impl Master {
@@ -194,9 +234,25 @@ impl Master {
             opinions: Opinions::new(),
             ballot: Ballot::default(),
             failover: None,
+            failover_began: Millis::ZERO,
+            handover: None,
             promoted: None,
             attempt: Attempt::default(),
             delay_logged: None,
+            lineage: Lineage::default(),
+            run_id: None,
+            restarted_at: None,
+        }
+    }
+
+    /// The master has been asked to hand over, and the outcome is open.
+    pub(crate) fn is_handing_over(&self) -> bool {
+        self.handover > Some(HandoverStage::Requested)
+    }
+
+    pub(crate) fn advance_handover(&mut self, from: HandoverStage, to: HandoverStage) {
+        if self.handover == Some(from) {
+            self.handover = Some(to);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use core_types::{Endpoint, Epoch, Frame, LogLevel, Millis, RunId};
 
-use super::instance::Role;
+use super::instance::{HandoverStage, Role};
 use super::links::Asked;
 use super::{Key, Sentinel};
 use crate::layers::failover::{Attempt, Vote, VoteAnswer};
@@ -17,7 +17,13 @@ impl Sentinel {
         let claims_replica =
             (instance.kind == Kind::Master && instance.role == Role::Replica).then_some(instance.role_since);
         let rebooted = instance.rebooted_at.is_some_and(|at| now.since(at) > settings.reboot_down_after);
+        let survivor = (instance.kind == Kind::Master).then(|| self.survivor(&instance.master)).flatten();
+        let loss = survivor.map(|survivor| {
+            let (name, at) = (&instance.master, &survivor.at);
+            format!("Master {name} has restarted without data that its replica {at} still holds")
+        });
         let down = rebooted
+            || loss.is_some()
             || subjectively_down(
                 now,
                 instance.kind,
@@ -28,6 +34,9 @@ impl Sentinel {
             );
         if down == instance.is_down() {
             return;
+        }
+        if let Some(text) = loss {
+            self.log(LogLevel::Warning, text);
         }
         let instance = self.instance_mut(key);
         if down {
@@ -80,7 +89,9 @@ impl Sentinel {
         let (ip, port) = (at.host, at.port.to_string());
         let candidate = if master.failover.is_some() { self.id.to_string() } else { "*".into() };
         let epoch = self.current_epoch.to_string();
-        for place in whom_to_ask(now, instance.is_down(), at_once, &questions, &self.periods) {
+        // A coordinated failover needs votes although the master is up.
+        let asks = instance.is_down() || master.handover == Some(HandoverStage::Requested);
+        for place in whom_to_ask(now, asks, at_once, &questions, &self.periods) {
             self.send(
                 peers[place],
                 Asked::Opinion,

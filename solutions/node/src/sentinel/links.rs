@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use core_types::{ArgsBuf, Endpoint, Frame, LogLevel, Millis};
 
 use super::{Key, Output, Sentinel};
+use crate::layers::watching::schedule::INFO_PERIOD_IN_TROUBLE;
 use crate::layers::watching::{Kind, Probe, command_link_is_dead, due, hello_link_is_dead};
 
 /// The channel on which sentinels say hello.
@@ -24,6 +25,8 @@ pub(crate) enum Asked {
     Info,
     Hello,
     Opinion,
+    /// The transaction with `FAILOVER`.
+    Handover,
     /// To hear the hellos. Without that the connection is of no use.
     Subscription,
     /// The answer does not matter: the effect will show.
@@ -40,6 +43,8 @@ pub(crate) struct Link {
     pub(crate) since: Millis,
     /// When something last came over it.
     pub(crate) heard_at: Millis,
+    /// An `INFO` has come over it, and the instance had finished loading its data.
+    pub(crate) informed: bool,
     /// The address of our own end.
     pub(crate) local_ip: String,
     pub(crate) asked: VecDeque<Asked>,
@@ -196,6 +201,7 @@ impl Sentinel {
                 }
             }
             Asked::Opinion => self.opinion(key, &frame),
+            Asked::Handover => self.handover_answered(key, &frame),
         }
     }
 
@@ -226,14 +232,31 @@ impl Sentinel {
         let master = &self.masters[&instance.master];
         let in_trouble = master.odown_since.is_some() || master.failover.is_some() || instance.link_down != 0;
         let down_after = master.settings.down_after;
-        for probe in due(now, instance.kind, &instance.contact.clone(), in_trouble, down_after, &self.periods)
-        {
+        let mut probes = due(now, instance.kind, &instance.contact, in_trouble, down_after, &self.periods);
+        if !probes.contains(&Probe::Info) && self.wants_info_early(key) {
+            probes.insert(0, Probe::Info);
+        }
+        for probe in probes {
             match probe {
                 Probe::Info => self.send(key, Asked::Info, &["INFO"]),
                 Probe::Ping => self.ping(key),
                 Probe::Hello => self.greet(key),
             }
         }
+    }
+
+    /// An `INFO` is needed before its period is over.
+    fn wants_info_early(&self, key: Key) -> bool {
+        let instance = self.instance(key);
+        if instance.kind == Kind::Sentinel || instance.commands.asked.contains(&Asked::Info) {
+            return false;
+        }
+        let master = &self.masters[&instance.master];
+        // Clients wait for the end of a handover, so its two nodes are asked in every tick.
+        let in_handover = master.is_handing_over() && (key == master.key || Some(key) == master.promoted);
+        let is_old = instance.contact.info_at.is_some_and(|at| self.now.since(at) > INFO_PERIOD_IN_TROUBLE);
+        let is_outdated = self.is_outdated(instance) && (is_old || !instance.loading);
+        in_handover || is_outdated || (is_old && instance.failing_over == Some(true))
     }
 
     fn ping(&mut self, key: Key) {

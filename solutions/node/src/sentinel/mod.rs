@@ -16,7 +16,7 @@
 //! | `greeting` | hellos, sent and heard |
 //! | `names` | hosts that are known by a name |
 //! | `judge` | opinions: subjectively and objectively down, asking the others, votes |
-//! | `act` | the failover |
+//! | `act`, `choice`, `handover` | the failover, the replica that it promotes, and `COORDINATED` |
 //! | `events`, `scripts` | what is told to the log, to subscribers and to programs |
 //! | `commands`, `itself`, `show`, `settings` | what operators see and set, and the lines of the file |
 //!
@@ -24,6 +24,24 @@
 //!
 //! # Differences from Redis
 //!
+//! - **Replicas are chosen by their history first.** A sentinel remembers the replication IDs of its masters, and compares
+//!   offsets only within one history. It does not promote a replica that has not synchronised with a master that has keys, or
+//!   that has restarted without its data; the log names each one. While the master is down, `SENTINEL FAILOVER` promotes such a replica
+//!   if there is no other. The IDs are not in the file, so a sentinel that starts while the master is down prefers the
+//!   replicas whose link was up last.
+//! - **A master that restarts and has lost data** is subjectively down for up to 30 seconds, while a replica still holds those
+//!   data. Lost means an RDB file that ends before the replica's offset, or fewer than half of the replica's keys. Writes that
+//!   the master takes between its restart and the failover are lost. An `ha-server` replica that sentinels watch refuses a
+//!   snapshot with fewer than half of its keys from that master for 10 seconds. A Redis replica is saved only if the failover is
+//!   faster than its synchronisation, which `repl-diskless-sync-delay` holds back for 5 seconds by default.
+//! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports `slave_priority:2147483647` while
+//!   a new master has not accepted its offset, and at least 100 while it has no offset at all.
+//! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`, `+client|pause` and
+//!   `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until the replica has caught up.
+//! - A sentinel asks for `INFO` on each new connection and at the start of a failover. If the chosen replica restarts before its
+//!   promotion, the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can begin.
+//! - If two configurations have the same epoch, which `SENTINEL FAILOVER` can cause, the greater address wins. Sentinels of
+//!   Redis disagree until the next failover.
 //! - Redis shares the connection to a sentinel between all masters that both watch. Here each master has its own: one
 //!   connection more for each, and nothing to be disentangled when a master goes.
 //! - A name (`resolve-hostnames yes`) is looked up whenever a connection is made, by the driver, and shown as it is until
@@ -40,9 +58,11 @@
 //!   `tests/system/tests/sentinels/sentinel_*.rs`.
 
 mod act;
+mod choice;
 mod commands;
 mod events;
 mod greeting;
+mod handover;
 mod instance;
 mod itself;
 mod judge;
@@ -325,7 +345,9 @@ impl Sentinel {
         master.key = key;
         master.odown_since = None;
         master.failover = None;
+        master.handover = None;
         master.promoted = None;
+        master.restarted_at = None;
         master.attempt = Default::default();
         key
     }

@@ -1,12 +1,13 @@
 //! What the `INFO` of a master or replica changes.
 
-use core_types::{Endpoint, LogLevel, Millis, Offset, RunId};
+use core_types::{Endpoint, History, LogLevel, Millis, Offset, Position, ReplId, RunId};
 
-use super::instance::Role;
+use super::instance::{HandoverStage, Role};
 use super::{Key, Sentinel};
 use crate::layers::failover::{
     Correction, Reconfiguration, ReconfigurationStep, Reported, Stage, Standing, correction, rewired,
 };
+use crate::layers::safeguards::sentinel::{Dataset, needs_fresh_info};
 use crate::layers::watching::Kind;
 
 /// The lines of an `INFO` that a sentinel reads.
@@ -22,6 +23,14 @@ struct Report {
     priority: Option<u32>,
     offset: Option<Offset>,
     announced: Option<bool>,
+    id: Option<ReplId>,
+    second_id: Option<ReplId>,
+    /// The last offset that belongs to `second_id`.
+    second_offset: Option<Offset>,
+    master_offset: Offset,
+    keys: u64,
+    loading: bool,
+    failing_over: Option<bool>,
 }
 
 impl Report {
@@ -43,11 +52,34 @@ impl Report {
                 "slave_priority" => report.priority = value.parse().ok(),
                 "slave_repl_offset" => report.offset = value.parse().ok().map(Offset),
                 "replica_announced" => report.announced = Some(value != "0"),
+                "master_replid" => report.id = ReplId::parse(value.as_bytes()).ok(),
+                "master_replid2" => report.second_id = ReplId::parse(value.as_bytes()).ok(),
+                "second_repl_offset" => {
+                    report.second_offset = value.parse().ok().map(|next: u64| Offset(next.saturating_sub(1)));
+                }
+                "master_repl_offset" => report.master_offset = Offset(value.parse().unwrap_or(0)),
+                "loading" => report.loading = value == "1",
+                "master_failover_state" => report.failing_over = Some(value != "no-failover"),
+                _ if name.starts_with("db") => report.keys = report.keys.saturating_add(key_count(value)),
                 _ => report.replicas.extend(replica_line(name, value)),
             }
         }
         report
     }
+
+    fn dataset(&self) -> Dataset {
+        let earlier = self.second_id.zip(self.second_offset).map(|(id, offset)| Position { id, offset });
+        // A replica without a position reports offset 1, and an ID that says nothing about its data.
+        let id = self.id.filter(|_| self.offset != Some(Offset(1)));
+        let history = id.map(|id| History { id, earlier });
+        Dataset { history, offset: self.offset.unwrap_or(self.master_offset), keys: self.keys }
+    }
+}
+
+/// `keys=12,expires=0,avg_ttl=0`
+fn key_count(value: &str) -> u64 {
+    let count = value.split(',').find_map(|field| field.strip_prefix("keys="));
+    count.and_then(|count| count.parse().ok()).unwrap_or(0)
 }
 
 /// `slave0:ip=127.0.0.1,port=7001,state=online,…`
@@ -71,7 +103,10 @@ impl Sentinel {
         let instance = self.instance_mut(key);
         instance.info = text;
         instance.contact.informed(now);
+        instance.commands.informed = !report.loading;
         instance.link_down = report.link_down;
+        instance.data = report.dataset();
+        (instance.loading, instance.failing_over) = (report.loading, report.failing_over);
         if let Some(id) = report.run_id {
             let before = instance.run_id.replace(id);
             if before.is_some_and(|before| before != id) {
@@ -79,11 +114,14 @@ impl Sentinel {
                     instance.rebooted_at = Some(now);
                 }
                 self.event(LogLevel::Notice, "+reboot", key, "");
+                self.rebooted(key);
             }
         }
         if self.instance(key).kind == Kind::Master {
+            self.master_mut(&master).advance_handover(HandoverStage::Answered, HandoverStage::Observed);
             for at in report.replicas.clone() {
                 if let Some(found) = self.add_replica(&master, at) {
+                    self.instance_mut(found).foreign = true;
                     self.event(LogLevel::Notice, "+slave", found, "");
                     self.save();
                 }
@@ -94,6 +132,7 @@ impl Sentinel {
             self.note_replica(key, &report);
         }
         self.note_role(key, role);
+        self.note_lineage(key);
         if self.tilt.is_on() || self.instance(key).kind != Kind::Replica {
             // A master that calls itself a replica is down, after a while: see `judge`.
             return;
@@ -103,6 +142,22 @@ impl Sentinel {
         }
         self.correct(key, role);
         self.follow_rewire(key, role);
+    }
+
+    /// If the chosen replica restarts before it is announced, it may no longer have the data for which it was chosen.
+    fn rebooted(&mut self, key: Key) {
+        let name = self.instance(key).master.clone();
+        let master = &self.masters[&name];
+        let is_chosen = master.promoted == Some(key) && master.promoted_master().is_none();
+        // The choice rests on an `INFO` from another connection.
+        if !is_chosen || !needs_fresh_info(false, self.instance(key).contact.info_at, None) {
+            return;
+        }
+        if master.is_handing_over() {
+            self.give_up(&name, "-failover-abort-slave-timeout");
+        } else {
+            self.choose_again(&name);
+        }
     }
 
     fn note_replica(&mut self, key: Key, report: &Report) {
@@ -148,7 +203,7 @@ impl Sentinel {
     fn is_awaited(&self, key: Key) -> bool {
         let master = &self.masters[&self.instance(key).master];
         let waits = master.failover.as_ref().is_some_and(|failover| failover.stage == Stage::WaitPromotion);
-        waits && master.promoted == Some(key)
+        waits && master.promoted == Some(key) && master.handover.is_none()
     }
 
     /// Does a replica live up to the configuration? If not for long enough, it is told.

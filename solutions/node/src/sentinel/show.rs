@@ -110,6 +110,7 @@ impl Sentinel {
             ("reconf_inprog", is(Reconfiguration::InProgress)),
             ("reconf_done", instance.is_rewired()),
             ("force_failover", of_master && master.failover.as_ref().is_some_and(|it| it.forced)),
+            ("coordinated_failover", of_master && master.handover.is_some()),
             ("script_kill_sent", instance.asked_to_end_script),
         ];
         let set: Vec<&str> = flags.into_iter().filter(|(_, set)| *set).map(|(name, _)| name).collect();

@@ -196,7 +196,7 @@ fn a_sentinel_without_others_does_not_give_up_while_its_vote_is_written() {
         bench.now += Millis(100);
         bench.sentinel.tick(bench.now);
     }
-    assert!(bench.sentinel.choose_replica(NAME).is_none(), "the replica's INFO is too old");
+    assert!(bench.sentinel.choose_replica(NAME, false).is_none(), "the replica's INFO is too old");
     // The disk takes three ticks, in which nothing leaves the sentinel.
     for _ in 0..3 {
         bench.now += Millis(100);

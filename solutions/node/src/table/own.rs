@@ -183,7 +183,7 @@ pub(super) static SUBCOMMANDS: &[CommandSpec] = command_table! {
     "sentinel|ckquorum"                 3 "sentinel" [ADMIN];
     "sentinel|config"                  -3 "sentinel" [ADMIN];
     "sentinel|debug"                   -2 "sentinel" [ADMIN];
-    "sentinel|failover"                 3 "sentinel" [ADMIN];
+    "sentinel|failover"                -3 "sentinel" [ADMIN];
     "sentinel|flushconfig"              2 "sentinel" [ADMIN];
     "sentinel|get-master-addr-by-name"  3 "sentinel" [ADMIN];
     "sentinel|help"                     2 "sentinel" [LOADING STALE];

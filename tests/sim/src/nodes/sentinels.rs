@@ -9,13 +9,17 @@
 //! - [`ONE_CLAIM`]: two sentinels with the same configuration epoch name the same master;
 //! - [`EPOCHS_GROW`];
 //! - [`QUORUM`]: so many sentinels have really considered *that master* down; [`ONLY_MASTERS`];
-//! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one.
+//! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one;
+//! - [`HAS_DATA`] and [`ONE_HISTORY`]: it has the group's data, and has not won by an offset of another history.
+//!
+//! A failover that an operator forces has no election, so the rules about leaders do not apply to its epoch.
 //!
 //! What holds only after everything is repaired ([`settled`]) is asked for by the scenario. Failovers are timed on
 //! the way, in [`Audit::tally`].
 
 mod audit;
 mod choice;
+mod data;
 mod takeover;
 mod tap;
 
@@ -28,6 +32,7 @@ use super::rules;
 use crate::world::{HostId, World};
 
 pub use audit::{Audit, Roster};
+pub use data::ORIGIN;
 pub use tap::SentinelTap;
 
 /// The name under which all sentinels of a scenario watch their master.
@@ -51,6 +56,11 @@ pub const ONLY_MASTERS: &str = "only masters are objectively down";
 pub const LEGAL: &str = "only an eligible replica is promoted";
 /// See the [module](self).
 pub const BEST: &str = "the best eligible replica is promoted";
+/// See the [module](self).
+pub const HAS_DATA: &str = "a node without the group's data never takes over while an eligible one has them";
+/// See the [module](self).
+pub const ONE_HISTORY: &str =
+    "a replica of the master's history is never passed over for one of an older history";
 
 /// The master that all sentinels agree on, if there is nothing left to do: everybody is up and hears everybody, no
 /// sentinel considers the master down or is in a failover, all name the same address with the same epoch; the node there is a master, and
@@ -59,7 +69,9 @@ pub fn settled(world: &World<'_>, roster: &Roster) -> Option<HostId> {
     let mut agreed: Option<(Endpoint, core_types::Epoch)> = None;
     for id in &roster.sentinels {
         let watched = rules::node(world, *id)?.watched(NAME)?;
-        let agrees = !watched.is_down() && watched.failover().is_none() && watched.hears_all();
+        // Sentinels never forget a replica, not even one that has moved to another address.
+        let hears_all = watched.unheard().all(|at| world.hosts().all(|host| world.ip(host) != at.host));
+        let agrees = !watched.is_down() && watched.failover().is_none() && hears_all;
         if !agrees || watched.sentinels() != roster.sentinels.len() {
             return None;
         }

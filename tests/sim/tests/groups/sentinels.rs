@@ -10,6 +10,8 @@
 //! A third of the runs are *calm*: nothing happens but the master's death, and there must be another before anything is
 //! repaired. The others are as bad as it gets ([`chaos`]).
 //!
+//! A second family, [`operations`], adds an operator, lost disks and new addresses, and checks what becomes of the data.
+//!
 //! What is not in it, because no sentinel survives it: one that comes back without its file. It is a new sentinel, with
 //! a vote of its own in an epoch in which it has voted already. And discovery under faults: as long as sentinels don't
 //! know each other, their majorities need not meet, so the faults begin when all know all. Redis is the same in both.
@@ -20,6 +22,7 @@ mod chaos;
 #[cfg(feature = "switch")]
 mod known_bad;
 mod nervous;
+mod operations;
 mod play;
 mod setting;
 mod stall;
@@ -35,4 +38,13 @@ fn sentinels_agree_on_one_master_once_faults_are_over() {
     report.require("failovers amid faults", 1);
     report.require("epochs with rivals", 5);
     report.require("voters killed", 5);
+}
+
+#[test]
+fn sentinels_keep_the_data_through_operations_and_lost_disks() {
+    let report = family::check("sentinel operations", SEEDS, operations::play);
+    report.require("coordinated failovers", 3);
+    report.require("runs that must keep every write", 3);
+    report.require("emptied masters replaced", 2);
+    report.require("second masters replaced", 1);
 }

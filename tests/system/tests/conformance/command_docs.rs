@@ -7,6 +7,7 @@
 //! - `complexity` is the formula, without the words that explain its letters, and missing where Redis has only words.
 //! - `history` names the versions that brought new arguments, and no other changes.
 //! - `replaced_by` shows the call itself.
+//! - `SENTINEL FAILOVER` has the option `COORDINATED`, as in Valkey 9.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,5 +102,8 @@ fn a_sentinel_documents_commands_as_redis_does() {
     let Some(master) = redis_or_skip(&[]) else { return };
     let [ours, real] =
         [Kind::Ours, Kind::Redis].map(|kind| Sentinel::with_lines(kind, &watching(master.port(), 1)));
-    compare(docs(ours.client()), docs(real.client()));
+    let mut ours = docs(ours.client());
+    let failover = ours.remove("sentinel|failover");
+    assert!(format!("{failover:?}").contains("COORDINATED"), "{failover:?}");
+    compare(ours, docs(real.client()));
 }

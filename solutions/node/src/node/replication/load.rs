@@ -1,9 +1,10 @@
 //! Our master's snapshot: read as it arrives, into a data set of its own.
 
-use keyspace::rdb;
+use keyspace::{Keyspace, rdb};
 
 use super::halt::is_permanent;
 use crate::node::Node;
+use crate::sentinel::HELLO_CHANNEL;
 
 /// A snapshot that is being received.
 pub(super) struct Load {
@@ -42,6 +43,18 @@ impl Node {
         error.map_or(Ok(()), Err)?;
         let passed_over = loader.passed_over().to_vec();
         let (keyspace, aux) = loader.finish().map_err(|error| error.to_string())?;
+        let count = |data: &Keyspace| (0..data.databases()).map(|db| data.len(db) as u64).sum();
+        let (new_keys, own_keys) = (count(&keyspace), count(&self.keyspace));
+        if self.has_subscribers(HELLO_CHANNEL.as_bytes())
+            && self.in_replication(|context| context.refuses_snapshot(new_keys, own_keys))
+        {
+            self.keyspace.free_later(keyspace);
+            self.leave_work();
+            return Err(format!(
+                "the master has a new history and only {new_keys} keys. Keeping our {own_keys} keys for a few seconds, so \
+                 that the sentinels can fail over"
+            ));
+        }
         self.log_passed_over("The snapshot of our master", &passed_over);
         // A snapshot in progress is one of data that are gone.
         self.abandon_job();

@@ -2,7 +2,7 @@
 //!
 //! Nothing here changes anything, and nothing in the node reads it.
 
-use core_types::{Endpoint, Epoch, Millis, Offset, RunId};
+use core_types::{Endpoint, Epoch, History, Millis, Offset, RunId};
 
 use crate::layers::failover::Stage;
 use crate::node::Node;
@@ -37,6 +37,12 @@ pub struct WatchedReplica {
     pub priority: u32,
     /// Its offset then.
     pub offset: Offset,
+    /// Its replication IDs then.
+    pub history: Option<History>,
+    /// That `INFO` is known to come from the process that runs now.
+    pub is_current: bool,
+    /// The connection for commands is younger than that `INFO`.
+    pub has_reconnected: bool,
 }
 
 impl Node {
@@ -105,6 +111,26 @@ impl Watched<'_> {
         self.master.failover.as_ref().map(|failover| (failover.epoch, failover.stage))
     }
 
+    /// That failover was ordered by `SENTINEL FAILOVER`, and has no election.
+    pub fn is_forced(&self) -> bool {
+        self.master.failover.as_ref().is_some_and(|failover| failover.forced)
+    }
+
+    /// It is a coordinated failover, and the new master has not been announced yet.
+    pub fn is_coordinated(&self) -> bool {
+        self.master.handover.is_some()
+    }
+
+    /// The replication IDs in the master's last `INFO`, if that said "master".
+    pub fn history(&self) -> Option<History> {
+        self.instance().data.history.filter(|_| self.instance().role == Role::Master)
+    }
+
+    /// The master has reported a new run ID.
+    pub fn has_restarted(&self) -> bool {
+        self.master.restarted_at.is_some()
+    }
+
     /// The replica that this failover has chosen.
     pub fn promoted(&self) -> Option<&Endpoint> {
         self.master.promoted.map(|key| &self.sentinel.instance(key).at)
@@ -134,17 +160,25 @@ impl Watched<'_> {
                 info_at: replica.contact.info_at,
                 without_master: replica.without_master(),
                 priority: replica.priority,
-                offset: replica.offset,
+                offset: replica.data.offset,
+                history: replica.data.history,
+                is_current: replica.has_current_info(),
+                has_reconnected: !replica.commands.informed,
             }
         })
     }
 
     /// True if the master, all replicas and all other sentinels are connected, and have answered since they are.
     pub fn hears_all(&self) -> bool {
+        self.unheard().next().is_none()
+    }
+
+    /// Where those are of which that is not true.
+    pub fn unheard(&self) -> impl Iterator<Item = &Endpoint> {
         let Master { key, replicas, sentinels, .. } = self.master;
         let all = std::iter::once(key).chain(replicas).chain(sentinels);
-        let mut contacts = all.map(|key| &self.sentinel.instance(*key).contact);
-        contacts.all(|contact| contact.connected_at.is_some_and(|at| contact.alive_at >= at))
+        let is_heard = |it: &Instance| it.contact.connected_at.is_some_and(|at| it.contact.alive_at >= at);
+        all.map(|key| self.sentinel.instance(*key)).filter(move |it| !is_heard(it)).map(|it| &it.at)
     }
 
     fn instance(&self) -> &Instance {

@@ -9,6 +9,7 @@ use node::layers::failover::Stage;
 use node::layers::one_replica::LinkState;
 use node::{Node, Watched};
 
+use super::data::DataRecord;
 use super::takeover::Stopwatch;
 use super::{EPOCHS_GROW, MAJORITY, NAME, ONE_CLAIM, ONE_LEADER, ONE_VOTE, ONLY_MASTERS, QUORUM};
 use crate::Tally;
@@ -50,6 +51,9 @@ struct SentinelRecord {
     /// The epoch of its newest attempt.
     attempt: Option<Epoch>,
     chosen: bool,
+    forced: bool,
+    /// An operator has ordered that attempt with `COORDINATED`, and the master has not been down since.
+    coordinated: bool,
     config_epoch: Epoch,
     current_epoch: Epoch,
     /// When it last held a master for down, by its address.
@@ -78,6 +82,9 @@ pub struct Audit {
     candidates: BTreeMap<Epoch, BTreeSet<usize>>,
     leaders: BTreeMap<Epoch, usize>,
     claims: BTreeMap<Epoch, (Endpoint, usize)>,
+    /// Epochs that a sentinel has taken without an election.
+    forced: BTreeSet<Epoch>,
+    pub(super) data: DataRecord,
     /// What has happened so far, except for the [`elections`](Audit::elections).
     pub tally: Tally,
     pub(super) stopwatch: Stopwatch,
@@ -98,6 +105,8 @@ impl Audit {
             candidates: BTreeMap::new(),
             leaders: BTreeMap::new(),
             claims: BTreeMap::new(),
+            forced: BTreeSet::new(),
+            data: DataRecord::default(),
             tally: Tally::default(),
             stopwatch: Stopwatch::default(),
             newest_voter: None,
@@ -142,6 +151,7 @@ impl Audit {
             self.check_sentinel(world, place)?;
         } else if let Some(place) = self.nodes.iter().position(|node_record| node_record.host == id) {
             self.look_at_node(world, place);
+            self.data.look_at(world, id);
         }
         let newest = self.claims.last_key_value().map(|(_, (at, _))| at);
         let nodes = &self.roster.nodes;
@@ -239,20 +249,27 @@ impl Audit {
             let chosen = stage > Stage::ChooseReplica;
             let just_chosen = chosen && (!record.chosen || is_new);
             record.chosen = chosen;
-            if is_new {
+            record.coordinated = if is_new { watched.is_coordinated() } else { record.coordinated };
+            record.coordinated &= !watched.is_objectively_down();
+            self.data.may_have_lost_writes |= chosen && !record.coordinated;
+            record.forced = watched.is_forced();
+            if record.forced {
+                self.forced.insert(epoch);
+            } else if is_new {
                 self.candidates.entry(epoch).or_default().insert(place);
             }
             if just_chosen {
                 self.check_choice(world, self.sentinels[place].host, watched)?;
             }
         }
+        self.data.look_at_master(world, watched);
         let record = &mut self.sentinels[place];
         if record.config_epoch != watched.config_epoch() {
             record.config_epoch = watched.config_epoch();
             let at = watched.address();
             let (before, by) =
                 self.claims.entry(watched.config_epoch()).or_insert_with(|| (at.clone(), place));
-            if *before != at {
+            if *before != at && !self.forced.contains(&watched.config_epoch()) {
                 let other = world.name(self.sentinels[*by].host);
                 let detail = format!("{at} in epoch {}, {other} says {before}", watched.config_epoch());
                 return Err(Broken::new(ONE_CLAIM, detail));
@@ -284,6 +301,9 @@ impl Audit {
                 }
             }
             ["+elected-leader", ..] => self.check_leader(world, place)?,
+            ["+promoted-slave", ..] => {
+                self.tally.count("coordinated failovers", u64::from(self.sentinels[place].coordinated));
+            }
             ["+odown", "master", _, ip, ..] => self.check_agreement(world, place, ip)?,
             ["+odown", ..] => return Err(Broken::new(ONLY_MASTERS, event)),
             ["+switch-master", _, from, ..] => {
@@ -302,6 +322,9 @@ impl Audit {
     fn check_leader(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
         let record = &self.sentinels[place];
         let (Some(epoch), Some(id)) = (record.attempt, record.id) else { return Ok(()) };
+        if record.forced {
+            return Ok(());
+        }
         let other = *self.leaders.entry(epoch).or_insert(place);
         if other != place {
             let other = world.name(self.sentinels[other].host);

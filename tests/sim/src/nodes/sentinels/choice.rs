@@ -35,8 +35,15 @@ impl Audit {
             let id = self.true_id(world, replica);
             (replica.priority, Reverse(replica.offset), id.is_none(), id)
         };
-        let able = replicas.iter().filter(|other| self.objection(now, watched, other).is_none());
-        match able.min_by_key(|other| rank(other)) {
+        // A coordinated failover takes only replicas that are attached to the master.
+        let is_able = |other: &&WatchedReplica| {
+            self.objection(now, watched, other).is_none() && !watched.is_coordinated()
+        };
+        let able: Vec<&WatchedReplica> = replicas.iter().filter(is_able).collect();
+        self.data.check_choice(world, watched, replica, &able)?;
+        let id = |replica: &WatchedReplica| replica.history.map(|history| history.id);
+        let comparable = able.into_iter().filter(|other| id(other).is_some() && id(other) == id(replica));
+        match comparable.min_by_key(|other| rank(other)) {
             Some(best) if rank(best) < rank(replica) => {
                 let detail =
                     format!("{chosen} {:?} was chosen, not {} {:?}", rank(replica), best.at, rank(best));
@@ -60,7 +67,7 @@ impl Audit {
             Some("it is down or cannot be reached".into())
         } else if replica.priority == 0 {
             Some("its priority is 0".into())
-        } else if age.is_none_or(|age| age > fresh) {
+        } else if !replica.is_current || age.is_none_or(|age| age > fresh) {
             Some(format!("what is known of it is {age:?} old"))
         } else if replica.without_master > apart {
             Some(format!("it was without its master for {}, the limit is {apart}", replica.without_master))
@@ -77,7 +84,7 @@ impl Audit {
         watched: &Watched<'_>,
         replica: &WatchedReplica,
     ) -> Option<String> {
-        let place = self.roster.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
+        let place = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
         // A master's `INFO` says nothing of its priority. An old one that is back counts as 100 until it is a replica,
         // in Redis too, and may be promoted although its file says 0.
         if self.roster.priorities[place] == 0 && !replica.says_master {
@@ -96,7 +103,7 @@ impl Audit {
     /// The run id of the process that told the sentinel about itself, whatever the sentinel made of it.
     fn true_id(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<String> {
         let believed = replica.run_id.map(|id| id.as_str().to_string());
-        let place = self.roster.nodes.iter().position(|id| world.ip(*id) == replica.at.host)?;
+        let place = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
         let known = &self.nodes[place].run_ids;
         if believed.as_ref().is_some_and(|id| known.contains(id)) {
             return believed;

@@ -30,7 +30,13 @@ pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster) -> Fa
     plan
 }
 
-fn add_fault(plan: &mut FaultPlan, rng: &mut Rng, span: (Millis, Millis), roster: &Roster, all: &[HostId]) {
+pub(crate) fn add_fault(
+    plan: &mut FaultPlan,
+    rng: &mut Rng,
+    span: (Millis, Millis),
+    roster: &Roster,
+    all: &[HostId],
+) {
     let sentinel = *rng.pick(&roster.sentinels).expect("there are sentinels");
     // The client is not worth a fault of its own.
     let servers = all.len() as u64 - 1;

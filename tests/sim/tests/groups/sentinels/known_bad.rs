@@ -2,10 +2,20 @@
 
 use core_types::{Broken, Millis};
 use sim::family::check_caught;
-use sim::nodes::sentinels::{BEST, MAJORITY, ONE_LEADER, ONE_VOTE, QUORUM};
+use sim::nodes::sentinels::{BEST, HAS_DATA, MAJORITY, ONE_HISTORY, ONE_LEADER, ONE_VOTE, QUORUM};
 use sim::{Tally, Trace};
 
-use super::play::play;
+use super::operations::{self, REPLACED_AGAIN, SURVIVES};
+use super::play::{LOSSLESS, play};
+
+/// A mistake, the first seed that finds it, and the rules that it breaks.
+const REDIS_BUGS: [(&str, u64, &[&str]); 5] = [
+    ("11.7/compares-any-offsets", 11, &[HAS_DATA, ONE_HISTORY]),
+    ("11.8/ignores-lost-data", 0, &[SURVIVES]),
+    ("11.8/copies-empty-master", 0, &[SURVIVES]),
+    ("11.9/promotes-beside-master", 1, &[LOSSLESS]),
+    ("11.9/waits-for-dead-master", 23, &[REPLACED_AGAIN]),
+];
 
 fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play(seed, trace, |host, _| host)
@@ -39,4 +49,20 @@ fn a_sentinel_that_acts_without_a_quorum_is_caught() {
 #[test]
 fn a_run_id_that_is_compared_the_wrong_way_round_is_caught() {
     check_caught(&["5.4/run-id-the-wrong-way-round"], 0..300, &[BEST], any_run);
+}
+
+/// Searches all seeds for each of Redis 7.0's mistakes, and prints the first one that finds it.
+#[test]
+#[ignore = "plays thousands of seeds"]
+fn random_schedules_find_each_bug_of_redis() {
+    for (mistake, _, rules) in REDIS_BUGS {
+        check_caught(&[mistake], 0..20_000, rules, operations::play);
+    }
+}
+
+#[test]
+fn each_bug_of_redis_is_caught_by_its_seed() {
+    for (mistake, seed, rules) in REDIS_BUGS {
+        check_caught(&[mistake], seed..seed + 1, rules, operations::play);
+    }
 }

@@ -14,13 +14,15 @@ use super::setting::Setting;
 const CONF: &str = "node.conf";
 const DISCOVERED: &str = "with nothing broken, all sentinels find each other and all replicas";
 const REPLACED: &str = "with nothing else broken, a master that died is replaced";
-const AGREED: &str = "after all is repaired, all sentinels agree on one master that all others follow";
+const AGREED: &str =
+    "after all is repaired, all sentinels agree on one master that all others follow";
 const STAYS: &str = "once all agree, it stays so";
 const WRITABLE: &str = "after all is repaired, the client can write to the master";
+pub(crate) const LOSSLESS: &str = "a coordinated failover loses no acknowledged write";
 const EQUAL: &str = "after all is repaired, all nodes hold the master's data";
 
 /// How often a condition that is expensive is checked.
-const POLL: Millis = Millis(40);
+pub(crate) const POLL: Millis = Millis(40);
 
 /// Changes a sentinel as it starts. It gets a seed of its own.
 type Defect = fn(NodeHost, u64) -> NodeHost;
@@ -85,11 +87,11 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect) -> Roster
 }
 
 pub(crate) struct Run {
-    setting: Rc<Setting>,
+    pub(crate) setting: Rc<Setting>,
     pub(crate) roster: Roster,
-    audit: Rc<RefCell<Audit>>,
-    rng: Rng,
-    tally: Tally,
+    pub(crate) audit: Rc<RefCell<Audit>>,
+    pub(crate) rng: Rng,
+    pub(crate) tally: Tally,
 }
 
 impl Run {
@@ -163,7 +165,7 @@ impl Run {
     }
 
     /// Safety first, then liveness.
-    fn settle(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+    pub(crate) fn settle(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         world.heal_all()?;
         let roster = self.roster.clone();
         let agreed = |world: &World<'_>| sentinels::settled(world, &roster).is_some();
@@ -194,9 +196,12 @@ impl Run {
         }
         let data = rules::node(world, master).expect("the master is up").keyspace().db(0);
         for (write, _) in world.get::<SentinelClient>(client).expect("the client is up").acknowledged() {
+            let is_lost = data.get(SentinelClient::key(*write).as_bytes()).is_none();
+            if is_lost && self.audit.borrow().promises_all_writes() {
+                return Err(Broken::new(LOSSLESS, format!("write {write} is gone")));
+            }
             self.tally.count("writes acknowledged", 1);
-            self.tally
-                .count("writes lost", u64::from(data.get(SentinelClient::key(*write).as_bytes()).is_none()));
+            self.tally.count("writes lost", u64::from(is_lost));
         }
         Ok(())
     }

@@ -1,0 +1,178 @@
+//! Which replicas hold the group's data.
+//!
+//! An offset counts bytes of one replication stream. A replica that was just moved from another master, or that
+//! followed an old master through a partition, can have the greatest offset and still lack the data. So a
+//! sentinel remembers the replication IDs of its masters, and compares offsets only within one of them.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fmt;
+
+use core_types::{History, Millis, Offset, ReplId};
+
+/// What a node's `INFO` says about its data.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Dataset {
+    /// Its replication IDs. `None` if it has no position in any stream, as after a restart from an AOF.
+    pub history: Option<History>,
+    /// Its offset in that stream.
+    pub offset: Offset,
+    /// The number of keys in all databases.
+    pub keys: u64,
+}
+
+/// The replication IDs that a group's masters have had, oldest first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Lineage {
+    ids: Vec<ReplId>,
+    /// How many keys the master had at its last `INFO`.
+    keys: u64,
+}
+
+impl Lineage {
+    /// A node that is more than this many failovers and restarts behind counts as unknown.
+    const MAX_IDS: usize = 32;
+
+    /// The master itself has reported these data.
+    pub fn master_reported(&mut self, data: &Dataset) {
+        // An old master that is promoted again keeps its ID, which becomes the newest again.
+        self.ids.retain(|id| data.history.is_none_or(|history| history.id != *id));
+        self.replica_synced(data);
+        self.keys = data.keys;
+    }
+
+    /// A replica has these data from the master.
+    pub fn replica_synced(&mut self, data: &Dataset) {
+        let Some(history) = data.history.filter(|history| !self.ids.contains(&history.id)) else { return };
+        let parent = history.earlier.map(|parent| parent.id).filter(|id| !self.ids.contains(id));
+        self.ids.extend(parent.into_iter().chain([history.id]));
+        self.ids.drain(..self.ids.len().saturating_sub(Lineage::MAX_IDS));
+    }
+
+    /// The newest history of the group that these data share: its index, and up to which offset they share it.
+    pub fn locate(&self, data: &Dataset) -> Option<(usize, Offset)> {
+        let index = |id| self.ids.iter().position(|known| *known == id);
+        let history = data.history?;
+        let own = index(history.id).map(|index| (index, data.offset));
+        own.or_else(|| history.earlier.and_then(|parent| Some((index(parent.id)?, parent.offset))))
+    }
+
+    /// The lineage without the histories that came after these data.
+    #[must_use]
+    pub fn up_to(&self, data: &Dataset) -> Lineage {
+        let len = self.locate(data).map_or(self.ids.len(), |(index, _)| index + 1);
+        Lineage { ids: self.ids[..len].to_vec(), keys: data.keys }
+    }
+}
+
+/// What a sentinel knows about the data of one replica.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Replica {
+    /// What it last reported.
+    pub data: Dataset,
+    /// The last offset that it reported as a replica, in whatever history. It is all that Redis looks at.
+    pub slave_repl_offset: Offset,
+    /// It has never held the group's data, or has been seen with other data since.
+    pub foreign: bool,
+    /// When its link was last up. `None` if it never was, or if it does not follow the group's master.
+    pub linked_at: Option<Millis>,
+}
+
+/// Why a replica is not promoted unless an operator forces it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ineligible {
+    /// It has not synchronised with this group.
+    Foreign,
+    /// It was a member, but has come back without the data.
+    Emptied,
+}
+
+impl fmt::Display for Ineligible {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Ineligible::Foreign => "it has not synchronized with this master",
+            Ineligible::Emptied => "it has lost the data of this master",
+        })
+    }
+}
+
+/// The replicas, by index, sorted by the data that they hold.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Shortlist {
+    /// One group for each history, the best first. The offset orders the replicas within their group, and has no
+    /// other meaning.
+    pub groups: Vec<Vec<(usize, Offset)>>,
+    /// The replicas that are in no group.
+    pub ineligible: Vec<(usize, Ineligible)>,
+}
+
+/// Groups the replicas by history. The sentinel promotes a replica of the first group that has a suitable one.
+///
+/// 1. Histories of the lineage come first, the newest first. A replica that has branched off one of them, such as
+///    a restarted master, counts up to the branch point.
+/// 2. Other histories follow, because the sentinel may have missed a change of ID. The one whose link was up last
+///    comes first, and then the one with the most keys.
+///
+/// A `foreign` replica outside the lineage is ineligible, unless the master has reported that it has no keys. Any
+/// other one is ineligible if it has fewer than half of the master's keys, or is empty and has never been linked.
+pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
+    // <exercise 11.7 shortlist>
+    let mut known: BTreeMap<Reverse<usize>, Vec<_>> = BTreeMap::new();
+    let mut unknown: BTreeMap<Option<ReplId>, Vec<_>> = BTreeMap::new();
+    let mut ineligible = Vec::new();
+    let master_is_empty = !lineage.ids.is_empty() && lineage.keys == 0;
+    for (index, Replica { data, foreign, linked_at, .. }) in replicas.iter().enumerate() {
+        if let Some((history, shared)) = lineage.locate(data) {
+            known.entry(Reverse(history)).or_default().push((index, (shared, data.offset)));
+        } else if *foreign && !master_is_empty {
+            ineligible.push((index, Ineligible::Foreign));
+        } else if !foreign
+            && (data.keys < lineage.keys.div_ceil(2) || (data.keys == 0 && linked_at.is_none()))
+        {
+            ineligible.push((index, Ineligible::Emptied));
+        } else {
+            unknown.entry(data.history.map(|history| history.id)).or_default().push((index, data.offset));
+        }
+    }
+    // Between replicas that share equally much, what they have added since then decides.
+    let ranked = known.values().map(|group| {
+        let behind = |progress| group.iter().filter(|(_, other)| other < progress).count() as u64;
+        group.iter().map(|(index, progress)| (*index, Offset(behind(progress)))).collect()
+    });
+    let mut unknown: Vec<Vec<(usize, Offset)>> = unknown.into_values().collect();
+    let evidence = |(index, _): &(usize, Offset)| {
+        let replica = &replicas[*index];
+        (!replica.foreign, replica.linked_at, replica.data.keys)
+    };
+    unknown.sort_by_key(|group| Reverse(group.iter().map(evidence).max()));
+    Shortlist { groups: ranked.chain(unknown).collect(), ineligible }
+    // </exercise>
+}
+
+/// How a replica's data relate to its current master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SyncState {
+    /// It has synchronised with this master, or has a position that this master has not been asked about yet.
+    Plausible,
+    /// It has no position in any stream.
+    NoPosition,
+    /// It has a position from elsewhere, and this master has not accepted it.
+    NotAccepted,
+}
+
+/// The `slave_priority` that a replica reports in `INFO`. Sentinels of Redis look at no replication ID, so this
+/// is the only way to make them prefer the other replicas.
+///
+/// A replica without a position reports offset 1, which ranks it last unless its priority is better than the
+/// default of 100. So it reports at least 100. A replica whose position was not accepted may have any offset, so it
+/// reports the worst priority that Redis can read. Priority 0 always stays 0.
+pub fn advertised_priority(configured: u32, state: SyncState) -> u32 {
+    // <exercise 11.7 advertised_priority>
+    match state {
+        _ if configured == 0 => 0,
+        SyncState::Plausible => configured,
+        SyncState::NoPosition => configured.max(100),
+        SyncState::NotAccepted => i32::MAX.unsigned_abs(),
+    }
+    // </exercise>
+}

@@ -1,0 +1,17 @@
+//! Sentinel: decisions that keep a group's data where Redis 7.0 loses them.
+//!
+//! | file | what is decided there |
+//! |---|---|
+//! | [`lineage`] | which replicas hold the group's data, and whose offsets can be compared |
+//! | [`restart`] | what a restart invalidates, and what to do about a master that comes back without its data |
+//! | [`switchover`] | replacing a healthy master without losing writes, and finishing a failover |
+
+pub mod lineage;
+pub mod restart;
+pub mod switchover;
+
+pub use lineage::{
+    Dataset, Ineligible, Lineage, Replica, Shortlist, SyncState, advertised_priority, shortlist,
+};
+pub use restart::{RESTART_WINDOW, master_lost_data, needs_fresh_info, refuses_snapshot};
+pub use switchover::{Handover, HandoverStep, accepts_handover, ends_early, handover_step, wins_tie};

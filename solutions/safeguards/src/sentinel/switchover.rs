@@ -1,0 +1,96 @@
+//! Replacing a healthy master, and finishing a failover.
+//!
+//! `SENTINEL FAILOVER` promotes a replica while the master still takes writes, and those writes are lost. With
+//! `COORDINATED` the sentinel wins an election, and then sends `FAILOVER` to the master. The master holds writes
+//! back until the replica has caught up, and then the two swap roles.
+
+use core_types::{Endpoint, Epoch, Offset};
+
+/// What the leader of a coordinated failover knows, once it has chosen a replica: the target.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Handover {
+    /// `FAILOVER` has been sent to the master.
+    pub sent: bool,
+    /// After its reply to `FAILOVER`, the master has reported that it is a master and is not failing over.
+    pub master_resumed: bool,
+    /// The master has reported that it follows the target, and that its `FAILOVER` is over.
+    pub master_follows: bool,
+    /// The master is objectively down.
+    pub master_down: bool,
+    /// The target has reported that it is a master.
+    pub target_is_master: bool,
+    /// The target is subjectively down.
+    pub target_down: bool,
+}
+
+/// What the leader does next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HandoverStep {
+    /// Send `FAILOVER` to the master.
+    Send,
+    /// Wait.
+    Wait,
+    /// Announce the target as the new master.
+    Announce,
+    /// Give up, and let the master take writes again.
+    Abort,
+    /// Go on as an ordinary failover, without the master's help.
+    Uncoordinated,
+}
+
+/// Decides the next step of a coordinated failover.
+///
+/// The target's word that it is a master is not enough. Until the old master has seen the target's reply, it may
+/// abort and take writes again, which the target would lack. Once it follows the target, the handover cannot be
+/// undone, so even a target that is down is announced: the next failover can then promote the old master.
+///
+/// If the master is down, the leader does not wait for it: it has been elected, and can finish the failover alone.
+pub fn handover_step(handover: &Handover) -> HandoverStep {
+    // <exercise 11.9 handover_step>
+    match *handover {
+        Handover { sent: true, master_down: true, target_is_master: true, .. } => HandoverStep::Announce,
+        Handover { master_down: true, .. } => HandoverStep::Uncoordinated,
+        Handover { sent: false, .. } => HandoverStep::Send,
+        Handover { master_follows: true, target_is_master, target_down, .. }
+            if target_is_master || target_down =>
+        {
+            HandoverStep::Announce
+        }
+        Handover { master_resumed, target_down, .. } if master_resumed || target_down => HandoverStep::Abort,
+        _ => HandoverStep::Wait,
+    }
+    // </exercise>
+}
+
+/// Tells whether a replica at offset `own` takes over when its master, at offset `offered`, sends `PSYNC … FAILOVER`.
+///
+/// The master has waited for this replica's acknowledgement, but the replica may have restarted from an older
+/// snapshot since. So it refuses if it is behind and has not `synced` with this master since its start. A replica
+/// that has synced is behind only after `FAILOVER … FORCE`, and accepts.
+pub fn accepts_handover(synced: bool, own: Offset, offered: Offset) -> bool {
+    // <exercise 11.9 accepts_handover>
+    synced || own >= offered
+    // </exercise>
+}
+
+/// Tells whether a leader ends its failover without reconfiguring the remaining replicas.
+///
+/// It does if the promoted replica is down. Until the failover ends, the leader watches the old master, so it can
+/// neither start the next failover nor agree that the new master is down.
+pub fn ends_early(reconfiguring: bool, promoted_down: bool) -> bool {
+    // <exercise 11.9 ends_early>
+    reconfiguring && promoted_down
+    // </exercise>
+}
+
+/// Tells whether another sentinel's configuration replaces ours although it is not newer.
+///
+/// `SENTINEL FAILOVER` takes an epoch without an election, so two failovers can have the same one. Then the greater
+/// address wins, or the sentinels would disagree until the next failover. Epoch 0 is what operators have
+/// configured, and is left alone.
+pub fn wins_tie(ours: (&Endpoint, Epoch), theirs: (&Endpoint, Epoch)) -> bool {
+    // <exercise 11.9 wins_tie>
+    let ((our, our_epoch), (their, their_epoch)) = (ours, theirs);
+    our_epoch == their_epoch && our_epoch > Epoch(0) && (&their.host, their.port) > (&our.host, our.port)
+    // </exercise>
+}

@@ -1,0 +1,111 @@
+//! Which nodes really hold the group's data, and whether a leader has chosen one of them.
+
+use std::collections::BTreeMap;
+
+use core_types::{Broken, Millis, ReplId, Role, RunId};
+use node::{Watched, WatchedReplica};
+
+use super::{Audit, HAS_DATA, ONE_HISTORY};
+use crate::nodes::rules;
+use crate::world::{HostId, World};
+
+/// A key that a scenario writes before the faults begin. A node that lacks it has none of the group's data.
+pub const ORIGIN: &str = "origin";
+
+#[derive(Debug, Default)]
+pub(super) struct DataRecord {
+    /// Did a process hold [`ORIGIN`] while it had this replication ID?
+    held: BTreeMap<(RunId, ReplId), bool>,
+    /// When each replication ID was first seen.
+    born: BTreeMap<ReplId, Millis>,
+    /// Each node's process: its run ID, and whether it is a master.
+    processes: BTreeMap<HostId, (RunId, bool)>,
+    /// The scenario has written [`ORIGIN`].
+    has_origin: bool,
+    /// A sentinel has named a master without [`ORIGIN`]. From then on, that node's data may be the group's.
+    master_was_empty: bool,
+    /// A master has crashed or has restarted, or was replaced without a handover.
+    pub(super) may_have_lost_writes: bool,
+}
+
+impl Audit {
+    /// True while masters have been replaced only by coordinated failovers, and none has crashed.
+    pub fn promises_all_writes(&self) -> bool {
+        !self.data.may_have_lost_writes
+    }
+
+    /// The operator has moved a node out of the group, and perhaps its only copy of a write.
+    pub fn give_up_writes(&mut self) {
+        self.data.may_have_lost_writes = true;
+    }
+
+    /// True if a node is up and holds [`ORIGIN`].
+    pub fn has_data(world: &World<'_>, host: HostId) -> bool {
+        rules::node(world, host).is_some_and(|node| node.keyspace().db(0).get(ORIGIN.as_bytes()).is_some())
+    }
+}
+
+impl DataRecord {
+    pub(super) fn look_at(&mut self, world: &World<'_>, host: HostId) {
+        let Some(node) = rules::node(world, host) else { return };
+        let (run_id, is_master) =
+            (RunId::parse(node.run_id().as_bytes()).expect("a run ID"), *node.role() == Role::Master);
+        let holds = Audit::has_data(world, host);
+        self.has_origin |= holds;
+        self.born.entry(node.replication_id()).or_insert(world.now());
+        self.held.insert((run_id, node.replication_id()), holds);
+        let process = self.processes.entry(host).or_insert((run_id, is_master));
+        let (earlier_id, was_master) = std::mem::replace(process, (run_id, is_master));
+        self.may_have_lost_writes |= earlier_id != run_id && (was_master || is_master);
+    }
+
+    pub(super) fn look_at_master(&mut self, world: &World<'_>, watched: &Watched<'_>) {
+        let master = world.host_at(&watched.address().host).filter(|host| world.is_up(*host));
+        self.master_was_empty |= self.has_origin && master.is_some_and(|host| !Audit::has_data(world, host));
+    }
+
+    /// Did a replica hold the data when it sent its last `INFO`, and has it not restarted without them since?
+    /// `None` if the sentinel cannot know of that restart yet.
+    fn holds_data(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<bool> {
+        let host = world.host_at(&replica.at.host)?;
+        let (run_id, _) = *self.processes.get(&host)?;
+        let holds_now = world.is_up(host).then(|| Audit::has_data(world, host));
+        if replica.run_id != Some(run_id) {
+            return holds_now.filter(|_| replica.has_reconnected);
+        }
+        match replica.history {
+            Some(history) => self.held.get(&(run_id, history.id)).copied(),
+            None => holds_now,
+        }
+    }
+
+    /// `able`: the replicas that could have been chosen by the rules of chapter 5.
+    pub(super) fn check_choice(
+        &self,
+        world: &World<'_>,
+        watched: &Watched<'_>,
+        chosen: &WatchedReplica,
+        able: &[&WatchedReplica],
+    ) -> Result<(), Broken> {
+        // A sentinel that has not heard the master since its own start can only guess.
+        let Some(history) = watched.history().filter(|_| !self.master_was_empty) else { return Ok(()) };
+        let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
+        if self.holds_data(world, chosen) == Some(false)
+            && let Some(holder) = holders.clone().next()
+        {
+            return Err(Broken::new(HAS_DATA, format!("{} was chosen, not {}", chosen.at, holder.at)));
+        }
+        let is_current = |replica: &WatchedReplica| replica.history.is_some_and(|its| its.id == history.id);
+        let is_older = chosen.history.is_some_and(|its| self.born.get(&its.id) < self.born.get(&history.id));
+        match holders.find(|other| is_current(other)) {
+            Some(other) if is_older && !watched.has_restarted() => {
+                let detail = format!(
+                    "{} at {} was chosen, not {} at {}",
+                    chosen.at, chosen.offset, other.at, other.offset
+                );
+                Err(Broken::new(ONE_HISTORY, detail))
+            }
+            _ => Ok(()),
+        }
+    }
+}

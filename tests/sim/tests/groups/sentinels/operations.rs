@@ -1,0 +1,255 @@
+//! Sentinels and the group's data: an operator acts during faults, and nodes lose their disks or addresses.
+//!
+//! The audit judges each choice of a replica. Besides, a run is one of four kinds, each with its own promise:
+//!
+//! | kind | promise |
+//! |---|---|
+//! | any faults, `REPLICAOF` and `SENTINEL FAILOVER` | all agree in the end |
+//! | a few faults and coordinated failovers | [`LOSSLESS`](super::play::LOSSLESS) |
+//! | the master returns at once, without its disk | [`SURVIVES`] |
+//! | the master dies, and then its successor | [`REPLACED_AGAIN`] |
+
+use core_types::{Broken, Millis, Rng, Role};
+use node::Watched;
+use sim::nodes::sentinels::{self, Audit, NAME, ORIGIN};
+use sim::nodes::{NodeHost, PORT, rules};
+use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
+
+use super::chaos::{self, BUSY};
+use super::play::{POLL, Run};
+use super::setting::Setting;
+
+pub(crate) const SURVIVES: &str =
+    "the data survive a master that returns without them, unless an election fails";
+pub(crate) const REPLACED_AGAIN: &str = "with a majority of sentinels and a recent replica, a dead master is replaced within 40 failover timeouts";
+
+/// The operator looks at the group this often.
+const STEP: Millis = Millis(50);
+
+/// Plays the run of a seed.
+pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
+    let mut rng = Rng::new(seed);
+    let kind = rng.below(10);
+    let mut setting = Setting::draw(&mut rng);
+    // Disks are lost by faults here.
+    setting.nodes.iter_mut().for_each(|node| node.forgets = false);
+    if kind >= 8 {
+        setting.nodes.iter_mut().for_each(|node| node.priority = node.priority.max(1));
+        setting.down_after = setting.down_after.max(Millis(1000));
+    }
+    let (mut world, mut run) = Run::start(setting, rng, trace, |host, _| host)?;
+    run.write_origin(&mut world)?;
+    match kind {
+        0..=4 => run.operate(&mut world, false)?,
+        5..=7 => run.operate(&mut world, true)?,
+        8 => run.master_returns_empty(&mut world)?,
+        _ => run.two_masters_die(&mut world)?,
+    }
+    if run.repair(&mut world)? {
+        run.settle(&mut world)?;
+    }
+    let audit = run.audit.borrow();
+    let is_lossless = audit.promises_all_writes() && audit.switches() > 0;
+    run.tally.count("runs that must keep every write", u64::from(is_lossless));
+    Ok(Tally::of(&world).and(&run.tally).and(&audit.tally).and(&audit.elections()))
+}
+
+/// Starts the master of another group. Once it has a replica, its offset grows faster than that of our group.
+fn start_other_master(world: &mut World<'_>) -> Result<HostId, Broken> {
+    let file = format!("port {PORT}\nsave \"\"\nrepl-diskless-sync-delay 0");
+    let other =
+        world.add("other", &[PORT], move |boot| NodeHost::configured(boot, "node.conf", &file, false));
+    world.start(other)?;
+    for key in 0..40 {
+        world.order(other, &format!("SET other:{key} 1"))?;
+    }
+    Ok(other)
+}
+
+impl Run {
+    fn views<'w>(&self, world: &'w World<'_>) -> Vec<Watched<'w>> {
+        self.roster.sentinels.iter().filter_map(|id| rules::node(world, *id)?.watched(NAME)).collect()
+    }
+
+    /// The host that the newest configuration names, if it still has that address.
+    fn named_master(&self, world: &World<'_>) -> Option<HostId> {
+        let at = self.views(world).iter().max_by_key(|view| view.config_epoch())?.address();
+        world.host_at(&at.host).filter(|host| world.ip(*host) == at.host)
+    }
+
+    fn any(&mut self, hosts: impl Fn(&sentinels::Roster) -> &[HostId]) -> HostId {
+        *self.rng.pick(hosts(&self.roster)).expect("a group has nodes and sentinels")
+    }
+
+    fn write_origin(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+        let nodes = self.roster.nodes.clone();
+        world.order(nodes[0], &format!("SET {ORIGIN} 1"))?;
+        let copied = |world: &World<'_>| nodes.iter().all(|node| Audit::has_data(world, *node));
+        world.run_to(Millis::from_secs(10), "with nothing broken, a write reaches all replicas", copied)?;
+        let delay = self.rng.below(4);
+        for node in nodes {
+            world.order(node, &format!("CONFIG SET repl-diskless-sync-delay {delay}"))?;
+        }
+        world.run_for(Millis(self.rng.below(1500)))
+    }
+
+    /// Faults at random times, and orders between them. `gently`: fewer faults, and only coordinated failovers.
+    fn operate(&mut self, world: &mut World<'_>, gently: bool) -> Result<(), Broken> {
+        let other = start_other_master(world)?;
+        let begin = world.now();
+        let all: Vec<HostId> = self
+            .roster
+            .nodes
+            .iter()
+            .chain(&self.roster.sentinels)
+            .chain([&self.roster.client])
+            .copied()
+            .collect();
+        let mut plan = FaultPlan::none();
+        if !gently {
+            plan = chaos::random_faults(&mut self.rng, begin + Millis(1500), &self.roster);
+        }
+        for _ in 0..self.rng.below(4) {
+            let at = begin + Millis(self.rng.below(BUSY.0));
+            let span = (at, at + Millis(self.rng.between(20, 1500)));
+            let (node, sentinel) = (self.any(|all| &all.nodes), self.any(|all| &all.sentinels));
+            let (peer, lag) = (self.any(|all| &all.nodes), Millis(self.rng.between(50, 1500)));
+            match self.rng.below(8) {
+                0 => plan.during(span, Fault::Lag(sentinel, node, lag)),
+                1 => plan.during(span, Fault::Lag(node, sentinel, lag)),
+                2 if node != peer => plan.during(span, Fault::Lag(node, peer, lag)),
+                3 => plan.during(span, Fault::ChangeAddress(sentinel)),
+                4 if !gently => plan.during(span, Fault::ChangeAddress(node)),
+                5..=6 if !gently => plan.during(span, Fault::LoseDisk(node)),
+                _ => chaos::add_fault(&mut plan, &mut self.rng, span, &self.roster, &all),
+            }
+        }
+        world.plan(&plan);
+        let mut last_chosen = None;
+        while world.now() < begin + BUSY + Millis(3000) {
+            world.run_for(STEP)?;
+            if !gently && self.rng.chance(10) {
+                world.order(other, &format!("SET other:0 {}", "x".repeat(4000)))?;
+            }
+            if self.rng.chance(3) {
+                self.give_order(world, other, gently)?;
+            }
+            let chosen = self.views(world).iter().find_map(|view| world.host_at(&view.promoted()?.host));
+            if let Some(host) = chosen.filter(|_| chosen != last_chosen && self.rng.chance(30)) {
+                self.crash_soon(world, host);
+            }
+            last_chosen = chosen;
+        }
+        Ok(())
+    }
+
+    fn give_order(&mut self, world: &mut World<'_>, other: HostId, gently: bool) -> Result<(), Broken> {
+        let (node, sentinel) = (self.any(|all| &all.nodes), self.any(|all| &all.sentinels));
+        let master = self.named_master(world);
+        let (host, order) = match self.rng.below(8) {
+            kind if gently || kind == 0 => (sentinel, format!("SENTINEL FAILOVER {NAME} COORDINATED")),
+            1..=2 => (sentinel, format!("SENTINEL FAILOVER {NAME}")),
+            _ if master.is_none_or(|master| master == node) => return Ok(()),
+            3..=5 => {
+                self.audit.borrow_mut().give_up_writes();
+                (node, format!("REPLICAOF {} {PORT}", world.ip(other)))
+            }
+            _ => (node, format!("REPLICAOF {} {PORT}", world.ip(master.unwrap_or(node)))),
+        };
+        if !world.is_paused(host) {
+            world.order(host, &order)?;
+        }
+        Ok(())
+    }
+
+    /// A replica that has just been chosen crashes, perhaps with its disk, and is back soon.
+    fn crash_soon(&mut self, world: &mut World<'_>, host: HostId) {
+        let at = world.now() + Millis(self.rng.below(300));
+        let fault = if self.rng.chance(50) { Fault::Kill(host) } else { Fault::LoseDisk(host) };
+        let mut plan = FaultPlan::none();
+        plan.during((at, at + Millis(self.rng.between(1, 600))), fault);
+        world.plan(&plan);
+    }
+
+    fn master_returns_empty(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+        let master = self.roster.nodes[0];
+        // The master must come back with fewer than half of the keys, although the client goes on writing.
+        let keys: String = (0..400).map(|key| format!(" old:{key} 1")).collect();
+        world.order(master, &format!("MSET{keys}"))?;
+        world.run_for(Millis(500))?;
+        world.inflict(Fault::LoseDisk(master))?;
+        world.run_for(Millis(self.rng.below(self.setting.down_after.0)))?;
+        world.inflict(Fault::Restart(master))?;
+        world.run_for(Millis::from_secs(13))?;
+        let survived = self.named_master(world).is_some_and(|master| Audit::has_data(world, master));
+        let elections = self.audit.borrow().elections();
+        if !survived && elections.get("epochs with an election") == elections.get("epochs with a leader") {
+            return Err(Broken::new(SURVIVES, "the master that the sentinels name is empty"));
+        }
+        self.tally.count("emptied masters replaced", u64::from(survived));
+        self.tally.count("emptied masters kept after split votes", u64::from(!survived));
+        Ok(())
+    }
+
+    /// Only as many sentinels are left as a failover needs, so the first leader must take part in the second.
+    fn two_masters_die(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
+        let needed = self.setting.quorum.max(self.roster.sentinels.len() / 2 + 1);
+        let (mut master, first_death) = (self.roster.nodes[0], world.now());
+        for sentinel in &self.roster.sentinels[needed..] {
+            world.inflict(Fault::Kill(*sentinel))?;
+        }
+        for is_second in [false, true] {
+            world.inflict(Fault::Kill(master))?;
+            // By the rule of chapter 5, a replica may have been without a master for ten times `down-after`.
+            if world.now().since(first_death) > Millis(5 * self.setting.down_after.0) {
+                return Ok(());
+            }
+            let successor = |world: &World<'_>| self.named_master(world).filter(|host| world.is_up(*host));
+            let bound = Millis(40 * self.setting.failover_timeout.0);
+            world.poll_to(POLL, bound, REPLACED_AGAIN, |world| successor(world).is_some())?;
+            master = successor(world).unwrap_or(master);
+            self.tally.count("second masters replaced", u64::from(is_second));
+            world.run_for(Millis(self.rng.between(100, 1500)))?;
+        }
+        Ok(())
+    }
+
+    /// Ends all faults, and does what sentinels leave to the operator: it introduces nodes that have a new address,
+    /// and forces a failover when no replica is eligible. False if that cannot bring a master back.
+    fn repair(&mut self, world: &mut World<'_>) -> Result<bool, Broken> {
+        world.heal_all()?;
+        let nodes = self.roster.nodes.clone();
+        let moved: Vec<HostId> = nodes.iter().copied().filter(|node| world.ip(*node) != node.ip()).collect();
+        let is_master =
+            |world: &World<'_>, host| rules::node(world, host).is_some_and(|it| *it.role() == Role::Master);
+        for second in 1..=90 {
+            world.run_for(Millis(1000))?;
+            if sentinels::settled(world, &self.roster).is_some() && self.all_are_known(world) {
+                return Ok(true);
+            }
+            match self.named_master(world).filter(|host| is_master(world, *host)) {
+                Some(master) if second % 3 == 0 => {
+                    for node in moved.iter().filter(|node| **node != master) {
+                        world.order(*node, &format!("REPLICAOF {} {PORT}", world.ip(master)))?;
+                    }
+                }
+                None if second % 30 == 0 => {
+                    self.tally.count("failovers forced for lack of an eligible replica", 1);
+                    world.order(self.roster.sentinels[0], &format!("SENTINEL FAILOVER {NAME}"))?;
+                }
+                _ => {}
+            }
+        }
+        let is_stranded =
+            !moved.is_empty() && !self.named_master(world).is_some_and(|host| is_master(world, host));
+        self.tally
+            .count("groups that lost their master's address and have no candidate", u64::from(is_stranded));
+        Ok(!is_stranded)
+    }
+
+    fn all_are_known(&self, world: &World<'_>) -> bool {
+        let knows =
+            |view: &Watched<'_>, ip: &str| view.at().host == ip || view.replicas().any(|it| it.at.host == ip);
+        self.views(world).iter().all(|view| self.roster.nodes.iter().all(|node| knows(view, world.ip(*node))))
+    }
+}
