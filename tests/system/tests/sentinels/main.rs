@@ -7,6 +7,7 @@ mod sentinel_client;
 mod sentinel_commands;
 mod sentinel_files;
 mod sentinel_names;
+mod upstream_bugs;
 
 use system::{Kind, Sentinel, Server, watching};
 

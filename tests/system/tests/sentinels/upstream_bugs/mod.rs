@@ -1,0 +1,101 @@
+//! Failover bugs of released servers, replayed with real processes.
+//!
+//! Each scenario returns true if the server has the bug, and panics if it cannot set the situation up. The table in
+//! `book/src/differences.md` is their result. This compares it, and rewrites it with `HA_RECORD=1`:
+//!
+//! ```console
+//! $ HA_NEW_REDIS_SERVER=/path/of/redis-server HA_VALKEY_SERVER=/path/of/valkey-server cargo test -p system --test sentinels -- --ignored table
+//! ```
+
+mod cluster;
+mod sentinel;
+
+use std::panic::catch_unwind;
+use std::time::Duration;
+
+use core_types::Frame;
+use system::topology::together;
+use system::{Kind, Server, ask, has_redis, newer_or_skip, wait};
+
+/// What goes wrong, where upstream discusses it, and the scenario.
+type Bug = (&'static str, &'static str, fn(Kind) -> bool);
+
+#[rustfmt::skip]
+const BUGS: [Bug; 14] = [
+    ("A replica that was just moved from another master wins the election", "Valkey 885", cluster::moved_replica_wins),
+    ("A node of a drained shard wins the election in the shard that took its slots", "Valkey 885, 944", cluster::drained_shard_wins),
+    ("A migrated replica takes over before it has synchronised", "", cluster::migrated_replica_wins),
+    ("A master that returns with a new node ID is never replaced", "Valkey 1191", cluster::new_id_is_never_replaced),
+    ("A late packet undoes a promotion, and the shard has no candidate", "Valkey 1777, 2811; Redis 13055", cluster::late_packet_undoes_promotion),
+    ("A replica that missed its master's last epoch is never elected", "Valkey 2178", cluster::old_epoch_is_never_elected),
+    ("The loser of a shared election epoch waits four node timeouts", "Valkey 1009, 1018", cluster::loser_of_epoch_waits),
+    ("The third manual failover in a row gets no votes", "Valkey 1305, 1356", cluster::third_switchover_fails),
+    ("A failover forgets an open slot migration, and a key ends up on two masters", "Valkey 445", cluster::migration_is_forgotten),
+    ("Sentinel promotes a replica that was just moved from another master", "", |kind| sentinel::promotes_moved_replica(kind, kind)),
+    ("Sentinel promotes a replica that has restarted empty", "", |kind| sentinel::promotes_empty_replica(kind, kind)),
+    ("Sentinel keeps a master that has restarted empty, and the replicas copy it", "Redis 1297", |kind| sentinel::keeps_emptied_master(kind, kind)),
+    ("Sentinel never ends a failover whose new master has died", "", sentinel::waits_for_dead_master),
+    ("Sentinel cannot replace a healthy master without losing writes", "Valkey 1292", |kind| sentinel::switchover_loses_writes(kind, kind)),
+];
+
+/// Does this come true within so many seconds?
+fn within(seconds: u64, mut holds: impl FnMut() -> bool) -> bool {
+    wait::find_within(Duration::from_secs(seconds), || holds().then_some(())).is_some()
+}
+
+/// Sentinels disconnect clients, so a question may go unanswered.
+fn reports(server: &Server, line: &str) -> bool {
+    let info = ask(server.port(), "INFO replication");
+    info.is_some_and(|info| system::reply::text_of(&info).lines().any(|own| own == line))
+}
+
+fn is_master(server: &Server) -> bool {
+    reports(server, "role:master")
+}
+
+/// Waits until one of these is a master, and tells whether it lacks this key.
+fn winner_lacks(candidates: &[&Server], key: &str) -> bool {
+    let winner = wait::find("a promotion", || candidates.iter().find(|server| is_master(server)));
+    let answer =
+        || ask(winner.port(), &format!("GET {key}")).filter(|reply| !matches!(reply, Frame::Error(_)));
+    wait::find("the new master to serve", answer).as_bytes().is_none()
+}
+
+/// Moves a master's offset far beyond that of any other.
+fn inflate_offset(master: &Server, key: &str) {
+    master.client().set(key, &[b'x'; 20_000]);
+}
+
+/// From now on, a full synchronisation with this master outlasts the scenario.
+fn delay_snapshots(master: &Server) {
+    master.ok("CONFIG SET repl-diskless-sync-delay 100");
+}
+
+fn row(kinds: &[Kind], (title, upstream, scenario): &Bug) -> String {
+    // Some situations depend on timing, and are not reached at each attempt.
+    let verdict = |kind: &Kind| (0..8).find_map(|_| catch_unwind(|| scenario(*kind)).ok()).expect(title);
+    let cells = together(kinds.to_vec(), |kind| if verdict(kind) { "**yes**" } else { "no" });
+    let row = format!("| {title} | {} | {upstream} |", cells.join(" | "));
+    println!("{row}");
+    row
+}
+
+#[test]
+#[ignore = "runs about 250 servers, for minutes"]
+fn the_table_of_bugs_is_true_of_ours_and_of_newer_servers() {
+    let kinds = [vec![Kind::Ours, Kind::Redis], newer_or_skip()].concat();
+    if !has_redis() || kinds.len() < 4 {
+        return;
+    }
+    let lanes = together(BUGS.chunks(5), |lane| lane.iter().map(|bug| row(&kinds, bug)).collect::<Vec<_>>());
+    let rows = lanes.concat().join("\n");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../book/src/differences.md");
+    let page = std::fs::read_to_string(path).expect("the page of differences");
+    let (head, rest) = page.split_once("|---|:-:|:-:|:-:|:-:|---|\n").expect("the table's head");
+    let (recorded, tail) = rest.split_once("\n\n").expect("the table's end");
+    if std::env::var_os("HA_RECORD").is_some() {
+        return std::fs::write(path, format!("{head}|---|:-:|:-:|:-:|:-:|---|\n{rows}\n\n{tail}"))
+            .expect(path);
+    }
+    assert!(recorded == rows, "the page has:\n{recorded}\nbut the servers do this:\n{rows}");
+}

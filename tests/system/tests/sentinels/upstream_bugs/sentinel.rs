@@ -1,0 +1,183 @@
+//! Scenarios with one sentinel, over nodes of the same or another kind.
+
+use core_types::Frame;
+use system::reply::{bulk, error, ok};
+use system::topology::{each_newer, together};
+use system::{Kind, Sentinel, Server, WATCHED, ask, both, wait, watching, with_redis};
+
+use super::{delay_snapshots, inflate_offset, is_master, reports, winner_lacks, within};
+use crate::Group;
+
+/// A master with the key `order`, and a replica that has it.
+fn pair(kind: Kind) -> (Server, Server) {
+    let master = Server::start(kind, &[]);
+    let replica = Server::start_replica(kind, &master, &[]);
+    master.ok("SET order paid");
+    replica.wait_for_offset_of(&master);
+    (master, replica)
+}
+
+/// Starts a sentinel, and waits until it has the `INFO` of so many replicas.
+fn watch(kind: Kind, master: &Server, replicas: usize) -> Sentinel {
+    let sentinel = Sentinel::with_lines(kind, &watching(master.port(), 1));
+    wait::until("all replicas to be known", || {
+        sentinel.fields_of("REPLICAS", "master-port") == vec![master.port_text(); replicas]
+    });
+    sentinel
+}
+
+/// Points a replica of another master at this one. It has a greater offset, and will not get a snapshot in time.
+fn move_in_replica(master: &Server) -> Server {
+    let other = Server::start(master.kind(), &[]);
+    let moved = Server::start_replica(master.kind(), &other, &[]);
+    inflate_offset(&other, "filler");
+    moved.wait_for_offset_of(&other);
+    delay_snapshots(master);
+    let attached = master.client().number("connected_slaves");
+    moved.ok(&format!("REPLICAOF 127.0.0.1 {}", master.port()));
+    master.wait_for_info("connected_slaves", &(attached + 1).to_string());
+    moved
+}
+
+pub(super) fn promotes_moved_replica(sentinel: Kind, nodes: Kind) -> bool {
+    let (mut master, replica) = pair(nodes);
+    let moved = move_in_replica(&master);
+    let _sentinel = watch(sentinel, &master, 2);
+    master.kill();
+    winner_lacks(&[&moved, &replica], "order")
+}
+
+pub(super) fn promotes_empty_replica(sentinel: Kind, nodes: Kind) -> bool {
+    let (mut master, replica) = pair(nodes);
+    let mut preferred = Server::start_replica(nodes, &master, &["--replica-priority", "10"]);
+    let _sentinel = watch(sentinel, &master, 2);
+    master.kill();
+    // Its synchronisation has left an RDB file behind.
+    preferred.restart_at(preferred.port(), &["--dbfilename", "missing.rdb"]);
+    winner_lacks(&[&preferred, &replica], "order")
+}
+
+pub(super) fn keeps_emptied_master(sentinel: Kind, nodes: Kind) -> bool {
+    let (mut master, replica) = pair(nodes);
+    let sentinel = watch(sentinel, &master, 1);
+    sentinel.ok(&format!("SENTINEL SET {WATCHED} down-after-milliseconds 30000"));
+    // A replica of ours must not depend on the default delay of a snapshot. Others do.
+    master.restart_at(
+        master.port(),
+        &["--repl-diskless-sync-delay", if nodes == Kind::Ours { "0" } else { "5" }],
+    );
+    let is_empty = || ask(replica.port(), "DBSIZE") == Some(Frame::Integer(0));
+    wait::until("a promotion or a copy", || is_master(&replica) || is_empty());
+    is_empty()
+}
+
+pub(super) fn waits_for_dead_master(kind: Kind) -> bool {
+    let (mut master, last) = pair(kind);
+    let mut preferred = Server::start_replica(kind, &master, &["--replica-priority", "10"]);
+    let sentinel = watch(kind, &master, 2);
+    // It cannot log in at the new master, so the failover does not end before that dies.
+    last.ok("CONFIG SET masterauth wrong");
+    master.kill();
+    sentinel.wait_until_it_names(preferred.port());
+    preferred.kill();
+    !within(25, || is_master(&last))
+}
+
+/// Increments a counter at the master until it refuses, and returns the last value that it acknowledged.
+fn count_until_demoted(master: &Server) -> i64 {
+    let mut acknowledged = 0;
+    wait::until("the old master to refuse writes", || {
+        match ask(master.port(), "INCR count") {
+            Some(Frame::Integer(count)) => acknowledged = count,
+            Some(Frame::Error(_)) => return true,
+            _ => {}
+        }
+        false
+    });
+    acknowledged
+}
+
+pub(super) fn switchover_loses_writes(sentinel: Kind, nodes: Kind) -> bool {
+    let (master, replica) = pair(nodes);
+    let sentinel = watch(sentinel, &master, 1);
+    master.run("INCR count");
+    if sentinel.run(&format!("SENTINEL FAILOVER {WATCHED} COORDINATED")) != ok() {
+        sentinel.ok(&format!("SENTINEL FAILOVER {WATCHED}"));
+    }
+    let acknowledged = count_until_demoted(&master).max(1);
+    sentinel.wait_until_it_names(replica.port());
+    wait::find("the counter", || ask(replica.port(), "GET count")) != bulk(&acknowledged.to_string())
+}
+
+/// Our sentinel over each kind of node, and Redis's over ours.
+fn mixed() -> Vec<(Kind, Kind)> {
+    let mut pairs: Vec<_> =
+        both().into_iter().flat_map(|kind| [(Kind::Ours, kind), (kind, Kind::Ours)]).collect();
+    pairs.dedup();
+    pairs
+}
+
+#[test]
+fn a_replica_without_the_data_is_not_preferred_if_the_sentinel_or_the_nodes_are_ours() {
+    together(mixed(), |(sentinel, nodes)| {
+        assert!(!promotes_moved_replica(*sentinel, *nodes), "the moved replica was promoted");
+        assert!(!promotes_empty_replica(*sentinel, *nodes), "the empty replica was promoted");
+    });
+}
+
+#[test]
+fn a_master_that_restarts_empty_is_replaced() {
+    assert!(!keeps_emptied_master(Kind::Ours, Kind::Ours));
+}
+
+#[test]
+#[ignore = "races with a snapshot that Redis sends after five seconds"]
+fn a_redis_master_that_restarts_empty_is_replaced() {
+    with_redis(|| assert!(!keeps_emptied_master(Kind::Ours, Kind::Redis)));
+}
+
+#[test]
+fn an_ineligible_replica_is_named_in_the_log_and_can_be_forced() {
+    let mut master = Server::start(Kind::Ours, &[]);
+    master.ok("SET order paid");
+    let moved = move_in_replica(&master);
+    let sentinel = watch(Kind::Ours, &master, 1);
+    let force = format!("SENTINEL FAILOVER {WATCHED}");
+    assert_eq!(sentinel.run(&force), error("NOGOODSLAVE No suitable replica to promote"));
+    master.kill();
+    wait::until("the failover to be given up", || sentinel.log().contains("-failover-abort-no-good-slave"));
+    let reason = format!("127.0.0.1:{} is not eligible for promotion: it has not synchronized", moved.port());
+    assert!(sentinel.log().contains(&reason) && reports(&moved, "role:slave"));
+    wait::until("the order to be taken", || sentinel.run(&force) == ok());
+    sentinel.wait_until_it_names(moved.port());
+}
+
+fn hands_over(sentinels: [Kind; 3], nodes: Kind) {
+    let Group { master, preferred, other, sentinels } = Group::start(sentinels, [nodes; 3], &[], "");
+    let order = |option: &str| sentinels[0].run(&format!("SENTINEL FAILOVER {WATCHED} {option}"));
+    assert!(matches!(order("GENTLY"), Frame::Error(text) if text.starts_with("ERR")));
+    master.run("INCR count");
+    assert_eq!(order("COORDINATED"), ok());
+    let acknowledged = count_until_demoted(&master).max(1);
+    sentinels.iter().for_each(|sentinel| sentinel.wait_until_it_names(preferred.port()));
+    [master, other].iter().for_each(|replica| replica.wait_until_it_follows(&preferred));
+    assert_eq!(
+        wait::find("a write", || ask(preferred.port(), "INCR count")),
+        Frame::Integer(acknowledged + 1)
+    );
+}
+
+#[test]
+fn a_coordinated_failover_loses_no_write() {
+    together(both(), |kind| hands_over([Kind::Ours, *kind, *kind], *kind));
+}
+
+#[test]
+fn a_coordinated_failover_works_beside_newer_servers() {
+    each_newer(|newer| {
+        hands_over([Kind::Ours, newer, newer], newer);
+        if newer == Kind::Valkey {
+            hands_over([newer, Kind::Ours, Kind::Ours], Kind::Ours);
+        }
+    });
+}
