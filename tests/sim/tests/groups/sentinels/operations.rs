@@ -176,7 +176,9 @@ impl Run {
         // The master must come back with fewer than half of the keys, although the client goes on writing.
         let keys: String = (0..400).map(|key| format!(" old:{key} 1")).collect();
         world.order(master, &format!("MSET{keys}"))?;
-        world.run_for(Millis(500))?;
+        // A sentinel can notice the loss only if it has heard of the master's history. That has changed when the
+        // first replica attached.
+        world.run_for(self.setting.periods.info + Millis(500))?;
         world.inflict(Fault::LoseDisk(master))?;
         world.run_for(Millis(self.rng.below(self.setting.down_after.0)))?;
         world.inflict(Fault::Restart(master))?;
