@@ -35,10 +35,10 @@ fn mistakes_that_come_late_or_cost_too_much() {
 #[test]
 fn targeted_storms_catch_what_random_ones_miss() {
     loses_when_targeted::<Hundred>(
-        "only the latest four deaths are passed on",
-        launch::<Wrong<LATEST_FOUR>>,
-        Live,
-        "does not say that",
+        "a message holds at most four deaths",
+        launch::<Wrong<FOUR_AT_MOST>>,
+        Safe,
+        "No death is forgotten",
     );
 }
 

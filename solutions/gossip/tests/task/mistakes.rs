@@ -11,7 +11,7 @@ pub const SILENT_RETURN: u8 = 3;
 pub const RARELY: u8 = 4;
 pub const TELLS_ALL: u8 = 5;
 pub const RESTLESS: u8 = 6;
-pub const LATEST_FOUR: u8 = 7;
+pub const FOUR_AT_MOST: u8 = 7;
 
 pub struct Process<const MISTAKE: u8> {
     dead: Vec<Id>,
@@ -62,8 +62,12 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
     });
 
     fn news(&self) -> News {
-        let skipped = if MISTAKE == LATEST_FOUR { self.dead.len().saturating_sub(4) } else { 0 };
-        News(self.dead[skipped..].to_vec())
+        let mut dead = self.dead.clone();
+        if MISTAKE == FOUR_AT_MOST {
+            dead.sort_unstable();
+            dead.truncate(4);
+        }
+        News(dead)
     }
 
     fn hear(&mut self, nodes: &[Id], io: &mut Io<Self>) {
