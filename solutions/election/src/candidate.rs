@@ -38,9 +38,9 @@ pub struct View {
     pub has_cause: bool,
     /// A majority has agreed that this master has failed.
     pub master_failed: bool,
-    /// `cluster-replica-no-failover`: it stands only if an operator asks for it.
+    /// `cluster-replica-no-failover`: it does not stand, unless `by_hand` is `Ready`.
     pub abstains: bool,
-    /// Its data is too old for it to stand, unless an operator asks for it.
+    /// Its data is too old for it to stand, unless `by_hand` is `Ready`.
     pub too_old: bool,
     /// How far a manual failover is.
     pub by_hand: ByHand,
@@ -204,7 +204,8 @@ impl Candidate {
     /// has asked, and returns whether it does. Only [`step`](Candidate::step) looks at the time.
     ///
     /// `has_voice`: the voter is a master with slots. `epoch` is the voter's current epoch, which may have
-    /// grown since it voted. A vote may arrive at any moment, and more than once.
+    /// grown since it voted. A vote may arrive at any moment, and more than once. A repeated vote returns
+    /// `false`.
     pub fn hear_vote(&mut self, voter: NodeId, has_voice: bool, epoch: Epoch) -> bool {
         // <exercise 9.5 hear_vote>
         has_voice && self.asked.is_some_and(|asked| epoch >= asked) && self.votes.insert(voter)
