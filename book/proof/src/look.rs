@@ -5,6 +5,7 @@
 //! opens the pages, and [`chromium`] is the browser.
 
 pub mod chromium;
+pub mod readme;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -72,7 +73,7 @@ pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
             if let Some(folder) = &options.pictures {
                 let name = page.with_extension("").to_string_lossy().replace(['/', '\\'], "-");
                 std::fs::create_dir_all(folder)?;
-                std::fs::write(folder.join(format!("{name}-{}.png", view.name)), browser.picture()?)?;
+                std::fs::write(folder.join(format!("{name}-{}.png", view.name)), browser.picture(None)?)?;
             }
         }
         let named = heard.into_iter().map(|(what, views)| format!("{what} ({})", views.join(", ")));

@@ -43,6 +43,9 @@ enum Task {
         /// Write a picture of each page to this folder
         #[arg(long, value_name = "FOLDER")]
         pictures: Option<PathBuf>,
+        /// Only take the README's picture again
+        #[arg(long, conflicts_with_all = ["page", "pictures"])]
+        readme: bool,
     },
     /// Record the runs behind transcripts and figures, and the numbers behind plots and tables
     Record {
@@ -69,7 +72,9 @@ fn run(task: Task) -> Result<ExitCode> {
             options.parts.retain(|part| (only.is_empty() || only.contains(part)) && !skip.contains(part));
             Ok(check(&Workspace::find()?, options))
         }
-        Task::Look { page, pictures } => look(&Workspace::find()?, &look::Options { page, pictures }),
+        Task::Look { page, pictures, readme } => {
+            look(&Workspace::find()?, &look::Options { page, pictures }, readme)
+        }
         Task::Record { names } => {
             let (workspace, only) = (Workspace::find()?, Only(names));
             let mut done =
@@ -85,13 +90,18 @@ fn run(task: Task) -> Result<ExitCode> {
 }
 
 /// Builds the pages into a folder of their own and looks at them.
-fn look(workspace: &Workspace, options: &look::Options) -> Result<ExitCode> {
+fn look(workspace: &Workspace, options: &look::Options, readme: bool) -> Result<ExitCode> {
     let folder =
         tempfile::Builder::new().prefix("book-look-").tempdir().context("no folder for the pages")?;
     let built = translation::build(workspace, Some(folder.path()));
     if !built.is_good() {
         built.report(workspace).iter().for_each(|line| println!("{line}"));
         return Ok(ExitCode::FAILURE);
+    }
+    if readme {
+        std::fs::write(workspace.root.join(look::readme::PICTURE), look::readme::picture(folder.path())?)?;
+        println!("wrote {}", look::readme::PICTURE);
+        return Ok(ExitCode::SUCCESS);
     }
     let (pages, problems) = look::run(folder.path(), options)?;
     problems.iter().for_each(|problem| println!("{problem}"));

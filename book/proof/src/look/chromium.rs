@@ -208,12 +208,15 @@ impl Chromium {
         complaints
     }
 
-    /// A picture of the whole page, as PNG.
+    /// A picture of the whole page or of one area (a `Viewport` of the DevTools protocol), as PNG.
     ///
     /// # Errors
     /// If there is none.
-    pub fn picture(&mut self) -> Result<Vec<u8>> {
-        let params = json!({ "format": "png", "captureBeyondViewport": true });
+    pub fn picture(&mut self, area: Option<Value>) -> Result<Vec<u8>> {
+        let mut params = json!({ "format": "png", "captureBeyondViewport": true });
+        if let Some(area) = area {
+            params["clip"] = area;
+        }
         let picture = self.call("Page.captureScreenshot", &params)?;
         BASE64_STANDARD.decode(text(&picture, "/data")).context("not a picture")
     }

@@ -140,7 +140,7 @@ fn commands() -> BTreeMap<String, PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/PAGES.md"]
         .into_iter()
-        .chain(["labs/README.md", "solutions/README.md", "tests/README.md"])
+        .chain(["ARCHITECTURE.md", "labs/README.md", "solutions/README.md", "tests/README.md"])
         .map(|page| root.join(page))
         .collect();
     pages.extend(files(&root, "book/src/*.md"));
