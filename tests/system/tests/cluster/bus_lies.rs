@@ -3,7 +3,7 @@
 //! The peer is a member of the cluster (an operator has let it in), and so is a bystander that the lies are about. After
 //! each lie all three tell what they believe. What is not compared here, since ours differs with intent (see the
 //! module `cluster::bus` of the crate `node`): ids and addresses that are none, flags that nobody can have, whoever uses a
-//! node's own name, and members that a newer node has been made to forget.
+//! node's own name, members that a newer node has been made to forget, and a second forced request soon after a vote.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -292,8 +292,8 @@ const FORGERIES: &[Action] = &[
     ("it wants a vote, and its master is well", |s| s.liar.deliver(&s.node, &s.request(30, 0))),
     ("the same with force", |s| s.liar.deliver(&s.node, &s.request(31, message_flag::FORCE_ACK))),
     ("once more in the same epoch", |s| s.liar.deliver(&s.node, &s.request(31, message_flag::FORCE_ACK))),
-    ("and in the next one, too soon", |s| s.liar.deliver(&s.node, &s.request(32, message_flag::FORCE_ACK))),
-    ("in its name on another connection", |s| s.deliver_on_new_link(&s.request(33, message_flag::FORCE_ACK))),
+    ("and in the next one, without force", |s| s.liar.deliver(&s.node, &s.request(32, 0))),
+    ("in its name on another connection", |s| s.deliver_on_new_link(&s.request(33, 0))),
     ("FAIL about the liar, in the bystander's name", |s| {
         s.deliver_on_new_link(&s.bystander.packet(|header, out| encode::fail(out, header, id(LIAR))));
     }),
