@@ -1,9 +1,10 @@
-//! `cargo workbook drill`: runs the learner's code in real nodes under a client's writes, breaks something, and judges
-//! what follows.
+//! `cargo workbook drill`: runs the learner's code in real nodes under a client's writes, breaks something,
+//! and judges what follows.
 //!
-//! A drill has one or two [stages](script), each with its own nodes and a list of incidents. After each incident the
-//! [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes succeed, and every replica has
-//! them. At the end the client reads its writes back, and the [record] decides whether the promises allow what is lost.
+//! A drill has one or two [stages](script), each with its own nodes and a list of incidents. After each
+//! incident the [driver] waits for a *checkpoint*: the nodes are [healthy](health), the [client]'s writes
+//! succeed, and every replica has them. At the end the client reads its writes back, and the [record] decides
+//! whether the promises allow what is lost.
 //!
 //! No verdict depends on how fast the nodes are, except that each wait has a generous limit.
 
@@ -116,7 +117,8 @@ fn prepare(repo: &Repo, stages: &[Stage]) -> Result<Programs, String> {
     Programs::make(repo, &nodes)
 }
 
-/// Starts a process that stops the nodes when this one ends, even by `kill -9` or because its output was closed.
+/// Starts a process that stops the nodes when this one ends, even by `kill -9` or because its output was
+/// closed.
 fn start_janitor(repo: &Repo) -> Result<Child, String> {
     let mut command = Command::new(env::current_exe().unwrap_or_default());
     command.args(["cluster", "down", "--after-input"]).current_dir(&repo.root);
@@ -147,8 +149,9 @@ fn play(repo: &Repo, programs: &Programs, stages: &[Stage], options: &Options) -
     records
 }
 
-/// Runs the tests of the written exercises that take part in a stage, and returns those that fail. It begins with the
-/// highest lab, and stops at the first with a failing exercise that is known to have run in the nodes.
+/// Runs the tests of the written exercises that take part in a stage, and returns those that fail. It begins
+/// with the highest lab, and stops at the first with a failing exercise that is known to have run in the
+/// nodes.
 fn failing_exercises(repo: &Repo, record: &Record, written: &[&str]) -> Result<Vec<Score>, String> {
     let mut failing = Vec::new();
     for lab in repo.labs.iter().rev().filter(|lab| record.shape.runs(lab.id)) {

@@ -1,4 +1,5 @@
-//! The client of a drill: `ha-cli --tally --json`, which writes numbers to lists, and reads them back at the end.
+//! The client of a drill: `ha-cli --tally --json`, which writes numbers to lists, and reads them back at the
+//! end.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};

@@ -22,12 +22,16 @@ use crate::nodes::shape::{Node, Plan};
 use crate::nodes::{cluster, log_path, log_tail, nodes_folder, now, partition, talk, wait_until, watch};
 use crate::repo::Repo;
 
-/// How long the nodes get for one step. After a split vote, sentinels try again in 40 s and a cluster in 20 s, so both get
-/// three elections.
+/// How long the nodes get for one step. After a split vote, sentinels try again in 40 s and a cluster in 20
+/// s, so both get three elections.
 const LIMIT: Duration = Duration::from_secs(70);
 const SENTINEL_LIMIT: Duration = Duration::from_secs(110);
 
-/// A wait also lasts at least so many polls, which makes it longer on a machine that is overloaded or was suspended.
+/// A reshard saves `nodes.conf` hundreds of times, which takes long on a slow disk.
+const RESHARD_LIMIT: Duration = Duration::from_secs(300);
+
+/// A wait also lasts at least so many polls, which makes it longer on a machine that is overloaded or was
+/// suspended.
 const MIN_POLLS: u32 = 100;
 
 /// The client has a list in each run of so many slots, so a reshard moves one.
@@ -39,8 +43,8 @@ const IN_RESHARD: [(u32, u32); 3] = [(8, 6), (8, 7), (8, 8)];
 /// The facts whose changes `drill all` prints.
 const BRIEF_ASPECTS: [&str; 5] = ["it", "role", "health", "state", "synchronisations"];
 
-/// Starts the nodes of a stage, and plays its incidents until one is not overcome. The nodes are left running. If
-/// `is_brief`, only the main changes are printed.
+/// Starts the nodes of a stage, and plays its incidents until one is not overcome. The nodes are left
+/// running. If `is_brief`, only the main changes are printed.
 pub(super) fn play(repo: &Repo, programs: &Programs, stage: &Stage, is_brief: bool) -> Record {
     let nodes = stage.plan.nodes();
     let redis = nodes.iter().find(|node| node.is_redis).zip(stage.redis.as_ref());
@@ -165,7 +169,8 @@ impl Driver<'_> {
         }
     }
 
-    /// The current master of a node's shard. On an overloaded machine there may have been a failover that nobody planned.
+    /// The current master of a node's shard. On an overloaded machine there may have been a failover that
+    /// nobody planned.
     fn master_of(&self, number: usize) -> Node {
         let node = &self.nodes[number];
         health::master_of(&self.members, node.port).unwrap_or(node).clone()
@@ -200,8 +205,9 @@ impl Driver<'_> {
         if self.plan.mine.contains(&8) {
             self.record.ran.extend(IN_RESHARD);
         }
-        let status =
-            self.wait(|_| tool.0.try_wait().ok().flatten().ok_or(Problem::Unfinished("The reshard")))?;
+        let status = self.wait_within(RESHARD_LIMIT, |_| {
+            tool.0.try_wait().ok().flatten().ok_or(Problem::Unfinished("The reshard"))
+        })?;
         if status.success() { Ok(()) } else { Err(Problem::Ended("The reshard".into(), log_tail(&log))) }
     }
 
@@ -243,7 +249,8 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// Adds the writes and credits so far to the current phase. A node's counts end with it, so they are read each time.
+    /// Adds the writes and credits so far to the current phase. A node's counts end with it, so they are read
+    /// each time.
     fn update_record(&mut self) {
         let with_layers = self.nodes.iter().filter(|node| !node.mine.is_empty());
         self.record.ran.extend(with_layers.flat_map(credit::ran));
@@ -257,10 +264,19 @@ impl Driver<'_> {
         self.credits = credits;
     }
 
-    /// Polls until `check` succeeds, and returns its last error at the limit. A process that ends is an error at once.
-    fn wait<T>(&mut self, mut check: impl FnMut(&Self) -> Result<T, Problem>) -> Result<T, Problem> {
+    fn wait<T>(&mut self, check: impl FnMut(&Self) -> Result<T, Problem>) -> Result<T, Problem> {
         let has_sentinels = self.nodes.iter().any(|node| node.watches.is_some());
-        let deadline = now() + if has_sentinels { SENTINEL_LIMIT } else { LIMIT };
+        self.wait_within(if has_sentinels { SENTINEL_LIMIT } else { LIMIT }, check)
+    }
+
+    /// Polls until `check` succeeds, and returns its last error at the limit. A process that ends is an
+    /// error at once.
+    fn wait_within<T>(
+        &mut self,
+        limit: Duration,
+        mut check: impl FnMut(&Self) -> Result<T, Problem>,
+    ) -> Result<T, Problem> {
+        let deadline = now() + limit;
         let mut polls = 0;
         loop {
             let has_client = self.client.as_ref().is_none_or(|client| client.report(&mut self.record));

@@ -141,7 +141,8 @@ fn check_sentinels(nodes: &[Node], members: &[Member]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Every node serves, and all have the same table of the working nodes. A master votes only for a replica that it knows.
+/// Every node serves, and all have the same table of the working nodes. A master votes only for a replica
+/// that it knows.
 fn check_cluster(nodes: &[Node]) -> Result<(), Problem> {
     let mut first = None;
     for node in nodes {
@@ -169,8 +170,8 @@ pub(super) fn check_stopped(node: &Node) -> Result<(), Problem> {
     if view.serves { Err(Problem::StillServing(node.name.clone())) } else { Ok(()) }
 }
 
-/// Every replica has all that its master had a moment ago. The client only appends, so each of the master's lists must be
-/// a prefix of the replica's list, which is read later.
+/// Every replica has all that its master had a moment ago. The client only appends, so each of the master's
+/// lists must be a prefix of the replica's list, which is read later.
 pub(super) fn check_data(members: &[Member]) -> Result<(), Problem> {
     let read = |node: &Node, command: &str| {
         let ask = if node.in_cluster { talk::ask_list_read_only } else { talk::ask_list };

@@ -1,8 +1,8 @@
 //! The facts of one stage, and what follows from them.
 //!
-//! Replication is asynchronous, so a failover may lose acknowledged writes (chapters 5 and 9, "What is lost"). But at a
-//! checkpoint every replica has all earlier writes. So a write may be lost only if the master that acknowledged it was
-//! replaced before the next checkpoint.
+//! Replication is asynchronous, so a failover may lose acknowledged writes (chapters 5 and 9, "What is
+//! lost"). But at a checkpoint every replica has all earlier writes. So a write may be lost only if the
+//! master that acknowledged it was replaced before the next checkpoint.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -95,8 +95,8 @@ impl Record {
         numbers.filter(move |number| writes.contains(number)).filter_map(|number| self.writes.get(*number))
     }
 
-    /// Milliseconds from the start of the first write that failed to the end of the last one. The client retries
-    /// after a redirection or `CLUSTERDOWN`, so a short outage shows only as one slow write.
+    /// Milliseconds from the start of the first write that failed to the end of the last one. The client
+    /// retries after a redirection or `CLUSTERDOWN`, so a short outage shows only as one slow write.
     pub(super) fn outage(&self, writes: Range<usize>) -> u64 {
         let failed = || self.writes[writes.clone()].iter().filter(|write| write.outcome == Outcome::Failed);
         let span =
@@ -126,7 +126,8 @@ impl Record {
 
 #[cfg(test)]
 impl Record {
-    /// Nine writes, 100 ms apart. The master crashes after write 3, write 4 fails, and the replica takes write 5.
+    /// Nine writes, 100 ms apart. The master crashes after write 3, write 4 fails, and the replica takes
+    /// write 5.
     pub(super) fn example(lost: &[usize]) -> Record {
         let write = |number: u64| Write {
             sent_ms: 100 * number,

@@ -87,8 +87,9 @@ pub(super) fn capstone(labs: &[u32], port: u16) -> Vec<Stage> {
         "A master is cut off from all other nodes. It has to stop taking writes, and its replica has to take over.",
     );
     let heal = (Incident::Repair, "The partition heals. The old master has to give up its slots.");
-    // Redis takes places in which it depends on the learner's decisions: it follows the relay, and in the cluster it is the
-    // replica that asks for votes in the partition. Any version from 7.0 on can follow our nodes and be followed by them.
+    // Redis takes places in which it depends on the learner's decisions: it follows the relay, and in the
+    // cluster it is the replica that asks for votes in the partition. Any version from 7.0 on can follow our
+    // nodes and be followed by them.
     vec![
         stage(Shape::SentinelTree, 3, vec![disconnect, SENTINEL_FAILOVER, REJOIN]),
         stage(Shape::Cluster, 5, vec![RESHARD, CLUSTER_FAILOVER, REJOIN, partition, heal]),
