@@ -5,6 +5,7 @@ use core_types::{LogLevel, Millis, Offset};
 use super::instance::Role;
 use super::{Instance, Key, Sentinel};
 use crate::layers::failover::{Candidate, Situation, choose};
+use crate::layers::safeguards::sentinel::lineage::NOT_ACCEPTED_PRIORITY;
 use crate::layers::safeguards::sentinel::{
     RESTART_WINDOW, Replica, Shortlist, master_lost_data, needs_fresh_info, shortlist,
 };
@@ -41,7 +42,9 @@ impl Sentinel {
         let synced = self.linked_at(instance).is_some() && (instance.link_up || is_witness);
         let master_answers = watched.commands.informed && !watched.is_down();
         let has_position = data.history.is_some() && data.offset > Offset(0);
-        let contradicts = instance.link_up || (has_position && master_answers);
+        // A replica of ours says so itself, which helps a sentinel that has started while the master is down.
+        let is_not_accepted = instance.role == Role::Replica && instance.priority == NOT_ACCEPTED_PRIORITY;
+        let contradicts = instance.link_up || is_not_accepted || (has_position && master_answers);
         let foreign = !synced && !is_known && (instance.foreign || contradicts);
         self.instance_mut(key).foreign = foreign;
         if synced {

@@ -160,19 +160,22 @@ pub enum SyncState {
     NotAccepted,
 }
 
+/// The worst priority that Redis can read.
+pub const NOT_ACCEPTED_PRIORITY: u32 = i32::MAX.unsigned_abs();
+
 /// The `slave_priority` that a replica reports in `INFO`. Sentinels of Redis look at no replication ID, so this
 /// is the only way to make them prefer the other replicas.
 ///
 /// A replica without a position reports offset 1, which ranks it last unless its priority is better than the
 /// default of 100. So it reports at least 100. A replica whose position was not accepted may have any offset, so it
-/// reports the worst priority that Redis can read. Priority 0 always stays 0.
+/// reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always stays 0.
 pub fn advertised_priority(configured: u32, state: SyncState) -> u32 {
     // <exercise 11.7 advertised_priority>
     match state {
         _ if configured == 0 => 0,
         SyncState::Plausible => configured,
         SyncState::NoPosition => configured.max(100),
-        SyncState::NotAccepted => i32::MAX.unsigned_abs(),
+        SyncState::NotAccepted => NOT_ACCEPTED_PRIORITY,
     }
     // </exercise>
 }

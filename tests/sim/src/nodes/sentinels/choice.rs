@@ -41,7 +41,8 @@ impl Audit {
         };
         let able: Vec<&WatchedReplica> = replicas.iter().filter(is_able).collect();
         self.data.check_choice(world, watched, replica, &able)?;
-        let id = |replica: &WatchedReplica| replica.history.map(|history| history.id);
+        // A sentinel that has not heard the master cannot tell its history from another.
+        let id = |replica: &WatchedReplica| watched.history().and(replica.history).map(|its| its.id);
         let comparable = able.into_iter().filter(|other| id(other).is_some() && id(other) == id(replica));
         match comparable.min_by_key(|other| rank(other)) {
             Some(best) if rank(best) < rank(replica) => {

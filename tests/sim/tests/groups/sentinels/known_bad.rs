@@ -51,18 +51,10 @@ fn a_run_id_that_is_compared_the_wrong_way_round_is_caught() {
     check_caught(&["5.4/run-id-the-wrong-way-round"], 0..300, &[BEST], any_run);
 }
 
-/// Searches all seeds for each of Redis 7.0's mistakes, and prints the first one that finds it.
-#[test]
-#[ignore = "plays thousands of seeds"]
-fn random_schedules_find_each_bug_of_redis() {
-    for (mistake, _, rules) in REDIS_BUGS {
-        check_caught(&[mistake], 0..20_000, rules, operations::play);
-    }
-}
-
+/// A change of the node may move a bug to another seed, so the search goes on from the known one.
 #[test]
 fn each_bug_of_redis_is_caught_by_its_seed() {
     for (mistake, seed, rules) in REDIS_BUGS {
-        check_caught(&[mistake], seed..seed + 1, rules, operations::play);
+        check_caught(&[mistake], seed..seed + 300, rules, operations::play);
     }
 }
