@@ -301,6 +301,10 @@ impl Audit {
                 }
             }
             ["+elected-leader", ..] => self.check_leader(world, place)?,
+            // It may have switched to another master in the same step.
+            ["+sdown", "master", _, ip, ..] => {
+                self.sentinels[place].held_down.insert(ip.into(), world.now());
+            }
             ["+promoted-slave", ..] => {
                 self.tally.count("coordinated failovers", u64::from(self.sentinels[place].coordinated));
             }
