@@ -113,7 +113,7 @@ fn authorship(records: &[Record], authors: &[(Exercise, Author)]) -> String {
     let has_run = |exercise: &Exercise| records.iter().any(|record| record.has_run(&exercise.id));
     let heading = format!("\n  {}\n\n", "Whose code ran".bold());
     if authors.iter().all(|(_, author)| *author == Author::Reference) {
-        return heading + "    You have written nothing yet. The reference stood in for all of it.\n";
+        return heading + "    You have written nothing yet for this drill. The reference stood in.\n";
     }
     let lab_of = |(exercise, _): &(Exercise, Author)| exercises::number(&exercise.id).0;
     let line = |lab: &[(Exercise, Author)]| {
