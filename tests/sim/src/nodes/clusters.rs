@@ -21,6 +21,14 @@
 //! - [`EPOCHS_GROW`] in a process, on each of its connections, and on its disk. Across a crash an epoch that was only
 //!   *heard of* may be forgotten, in Redis as here; one that was used may not (see above).
 //!
+//! [`Lineage`] knows which shard's history each node holds. It needs no audit, and also copes with nodes that lose their disk.
+//!
+//! - [`HAS_HISTORY`], unless an operator forces the failover. A paused or partitioned node counts as running: it would
+//!   copy the empty master when it comes back. With `cluster-replica-validity-factor 0` only reachable replicas count.
+//! - [`OWN_MASTER`], and not from a new node that has taken the master's address.
+//! - [`OWN_OFFSET`]: siblings compare the offsets that they announce, so each must count bytes of the same history.
+//! - [`SWITCHOVER`]: at its promotion the replica has every key of its old master, unless that has failed or restarted.
+//!
 //! # What is not
 //!
 //! A write that was acknowledged may be lost, and where is said here: a master that dies, or that is cut off and replaced,
@@ -39,6 +47,7 @@ mod client;
 mod convergence;
 mod elections;
 mod layout;
+mod lineage;
 mod losses;
 mod mover;
 mod node_record;
@@ -50,6 +59,7 @@ pub use audit::{Audit, Roster, Stage};
 pub use client::{Ack, ClusterClient};
 pub use convergence::{Shard, settled, unequal};
 pub use layout::{Layout, Member};
+pub use lineage::{Lineage, ShardId};
 pub use losses::{LOST, LOST_IN_RESTART};
 pub use mover::Mover;
 pub(super) use wiretap::Wiretap;
@@ -90,6 +100,15 @@ pub const EPOCHS_GROW: &str = "a node's epochs never go back";
 pub const SUCCESSOR: &str = "a promoted replica holds every acknowledged write that it had received";
 /// See the [module](self).
 pub const EXPLAINED: &str = "an acknowledged write is lost only in a failover, a restart or a slot migration";
+/// See the [module](self).
+pub const HAS_HISTORY: &str =
+    "a node with none of a shard's history never takes over while a running node has it";
+/// See the [module](self).
+pub const OWN_MASTER: &str = "a replica copies data only from the node whose replica it is";
+/// See the [module](self).
+pub const OWN_OFFSET: &str = "a replica announces no offset from another shard's history";
+/// See the [module](self).
+pub const SWITCHOVER: &str = "an unforced CLUSTER FAILOVER loses no write";
 
 /// What a node is about, in a few words, for the trace.
 pub(super) fn describe(node: &Node) -> Option<String> {

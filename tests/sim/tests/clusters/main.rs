@@ -23,6 +23,7 @@ mod operator;
 mod play;
 mod scenarios;
 mod setting;
+mod swarm;
 
 use sim::family;
 use sim::nodes::clusters::LOST;

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use core_types::{Broken, Endpoint, Millis, NodeId, Slot, SlotSet};
 use node::layers::election::manual;
 use node::layers::redirection::transfer::Transfer;
-use sim::nodes::clusters::{ClusterClient, Mover};
+use sim::nodes::clusters::{ClusterClient, Lineage, Mover};
 use sim::nodes::{PORT, rules};
 use sim::{HostId, World};
 
@@ -69,7 +69,7 @@ impl Run {
     fn order_failover(&mut self, world: &mut World<'_>, host: HostId, command: &str) -> Result<(), Broken> {
         self.tally.count("manual failovers", 1);
         self.operator.orders.insert(host, world.clock(host) + manual::TIMEOUT);
-        world.order(host, command).map(drop)
+        Lineage::order_failover(&self.lineage, world, host, command)
     }
 
     /// A slot with some keys, from one master to another, as far as `host` knows who they are.

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use core_types::{Broken, Endpoint, LogLevel, Millis, Rng};
 use node::{ClusterView, MemberView};
-use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, LOST, Roster, Shard};
+use sim::nodes::clusters::{self, Audit, COLLISIONS_END, ClusterClient, LOST, Lineage, Roster, Shard};
 use sim::nodes::{NODES_FILE, NodeHost, PORT, rules};
 use sim::{Boot, HostId, Tally, Trace, World};
 
@@ -130,6 +130,7 @@ pub(crate) struct Run {
     pub(crate) setting: Rc<Setting>,
     pub(crate) roster: Roster,
     pub(crate) audit: Rc<RefCell<Audit>>,
+    pub(crate) lineage: Rc<RefCell<Lineage>>,
     pub(crate) rng: Rng,
     /// Nodes that are in the cluster, or will be.
     pub(crate) joined: Vec<HostId>,
@@ -151,9 +152,11 @@ impl Run {
         let roster = stage(&mut world, &setting, defect, liar);
         // An operator who forms a cluster by hand gives all masters the same epoch, and a liar takes any.
         let audit = Audit::watch(&mut world, roster.clone(), !setting.from_files || liar.is_some());
+        // A liar's packets say nothing about who holds which history.
+        let lineage = Lineage::watch(&mut world, if liar.is_some() { &[] } else { &roster.nodes });
         let joined = roster.nodes[..setting.members()].to_vec();
         let operator = Operator::new(&mut world, &roster.nodes);
-        (world, Run { setting, roster, audit, rng, joined, operator, tally: Tally::default() })
+        (world, Run { setting, roster, audit, lineage, rng, joined, operator, tally: Tally::default() })
     }
 
     /// Until all nodes agree.

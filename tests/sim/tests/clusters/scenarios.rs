@@ -98,6 +98,9 @@ fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> 
         world.inflict(Fault::Restart(first))?;
         world.run_for(Millis(100))?;
         world.inflict(Fault::Restart(second))?;
+        // The master is still flagged FAIL, so the replica could win a second election.
+        world.run_for(Millis(200))?;
+        world.order(successor, "CONFIG SET cluster-replica-no-failover yes")?;
         let tally = run.settle(&mut world)?;
         assert_eq!(slot_epoch(&world, master), before, "it has never been replaced");
         assert!(tally.get(LOST) > 0 && tally.get(LOST) == tally.get(LOST_IN_RESTART), "{tally}");

@@ -33,6 +33,8 @@ pub struct Ack {
 /// The client. See the module's documentation.
 pub struct ClusterClient {
     name: String,
+    /// The hash tags that its keys take in turn. Without any, they are spread over all slots.
+    tags: Vec<String>,
     seeds: Vec<Endpoint>,
     cache: Cache,
     rng: Rng,
@@ -94,6 +96,7 @@ impl ClusterClient {
     pub fn new(name: &str, seeds: Vec<Endpoint>, pace: (Millis, Millis), boot: &Boot) -> ClusterClient {
         ClusterClient {
             name: name.into(),
+            tags: Vec::new(),
             cache: Cache::new(seeds.clone()),
             seeds,
             rng: Rng::new(boot.seed),
@@ -113,6 +116,13 @@ impl ClusterClient {
     pub fn by_hand(name: &str, seeds: Vec<Endpoint>, boot: &Boot) -> ClusterClient {
         let client = ClusterClient::new(name, seeds, (Millis::ZERO, Millis::ZERO), boot);
         ClusterClient { orders: Some(Orders::default()), next: None, ..client }
+    }
+
+    /// Puts all keys into the slots of these hash tags, and writes old keys again instead of reading them.
+    #[must_use]
+    pub fn with_hot_slots(mut self, tags: Vec<String>) -> ClusterClient {
+        self.tags = tags;
+        self
     }
 
     /// Says it as soon as everything before it has been said. Only for a client that was made `by_hand`.
@@ -140,7 +150,8 @@ impl ClusterClient {
 
     /// The key of a write; its value is the number.
     pub fn key(&self, write: u64) -> String {
-        format!("{}:{write}", self.name)
+        let tag = (write as usize).checked_rem(self.tags.len()).map_or("", |index| &self.tags[index]);
+        format!("{tag}{}:{write}", self.name)
     }
 
     /// Writes that were acknowledged, in order.
@@ -174,7 +185,8 @@ impl ClusterClient {
             Purpose::Order(order)
         } else if self.rng.chance(25) && self.writes > 0 {
             match self.rng.pick(&self.acknowledged) {
-                Some(ack) => Purpose::Read(ack.write),
+                Some(ack) if self.tags.is_empty() => Purpose::Read(ack.write),
+                Some(ack) => Purpose::Write(ack.write),
                 None => Purpose::Table,
             }
         } else {

@@ -6,7 +6,8 @@
 //! its own from now on; the others are lost there, and why is decided there:
 //!
 //! - *unreceived*: it was a replica and has taken over. Then the write must come after what it had
-//!   received ([`SUCCESSOR`]): both positions are known, and compared where they are of one history.
+//!   received ([`SUCCESSOR`]): both positions are traced back through earlier promotions, and compared under a replication
+//!   ID that they share. Whether a successor that shares none may take over at all is for [`Lineage`](super::Lineage) to say.
 //! - *overruled*: a master acknowledged the write without knowing that another master already served the slot.
 //!   Or an operator has given the slot to another master, or has said whose epoch is greater.
 //! - *restarted*: it began anew, and had been alive when the write was sent.
@@ -45,6 +46,8 @@ pub(super) struct Custody {
     seen: BTreeMap<HostId, Seen>,
     /// When a process last ended that had another one after it, or a master last became a replica.
     ends: BTreeMap<HostId, Millis>,
+    /// Histories that continue another one, and where they branched off.
+    origins: BTreeMap<ReplId, Position>,
     /// Slots on the move, now or earlier, and who had a part in it.
     travels: BTreeMap<Slot, BTreeSet<HostId>>,
 }
@@ -266,7 +269,8 @@ impl Custody {
         let Some(node) = rules::node(world, host).filter(|_| !begun.is_empty()) else { return Ok(()) };
         let history = node.history();
         let position = Position { id: history.id, offset: node.replication_offset() };
-        let travels = &self.travels;
+        self.origins.extend(history.earlier.map(|earlier| (history.id, earlier)));
+        let (travels, origins) = (&self.travels, &self.origins);
         for (client, writes) in clients.iter().zip(&mut self.writes) {
             let Some(client) = world.get::<ClusterClient>(*client) else { continue };
             let writes = writes.iter_mut();
@@ -285,7 +289,8 @@ impl Custody {
                     How::Successor => {
                         // Its own history, and its master's up to where it took over.
                         let received = history.earlier.filter(|_| !own);
-                        let both = received.zip(fate.position).filter(|(one, other)| one.id == other.id);
+                        let both =
+                            received.zip(fate.position).and_then(|(at, write)| align(origins, at, write));
                         if let Some((received, position)) = both
                             && position.offset <= received.offset
                         {
@@ -375,7 +380,44 @@ impl Custody {
     }
 }
 
+/// Expresses what a replica has `received` and the position of a `write` under one replication ID, if there is one.
+fn align(
+    origins: &BTreeMap<ReplId, Position>,
+    received: Position,
+    write: Position,
+) -> Option<(Position, Position)> {
+    // A position implies its history's origin, as far as the position itself reaches.
+    let ancestors = |start: Position| {
+        let parent = |at: &Position| {
+            origins.get(&at.id).map(|origin| Position { id: origin.id, offset: origin.offset.min(at.offset) })
+        };
+        std::iter::successors(Some(start), parent).take(origins.len() + 1)
+    };
+    // A write is part of an earlier history only if it came before the branch.
+    let mut names = ancestors(write).take_while(|at| at.offset == write.offset);
+    names.find_map(|write| Some((ancestors(received).find(|at| at.id == write.id)?, write)))
+}
+
 /// Does this node hold the key?
 fn has(world: &World<'_>, host: HostId, key: &str) -> bool {
     rules::node(world, host).is_some_and(|node| node.keyspace().db(0).get(key.as_bytes()).is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use core_types::{Offset, Rng};
+
+    use super::*;
+
+    #[test]
+    fn positions_are_compared_across_promotions() {
+        let mut rng = Rng::new(1);
+        let [first, second, unrelated] = [(); 3].map(|()| ReplId::random(&mut rng));
+        let at = |id, offset| Position { id, offset: Offset(offset) };
+        let origins = BTreeMap::from([(second, at(first, 100))]);
+        assert_eq!(align(&origins, at(first, 120), at(second, 100)), Some((at(first, 120), at(first, 100))));
+        assert_eq!(align(&origins, at(second, 300), at(first, 110)), Some((at(first, 100), at(first, 110))));
+        assert_eq!(align(&origins, at(first, 120), at(second, 110)), None, "written after the branch");
+        assert_eq!(align(&origins, at(unrelated, 500), at(first, 1)), None);
+    }
 }

@@ -3,8 +3,9 @@
 //! The order of things is chapter 8's [`Transfer`]; here are a connection and some patience. A move that does not come to
 //! its end is given up, and leaves its marks; whoever finds them begins the same move again.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
+use bytes::Bytes;
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, NodeId};
 use node::layers::redirection::transfer::{Order, Progress, Stage, Told, Transfer};
 
@@ -25,6 +26,8 @@ pub struct Mover {
     /// It waits for a sign before each order.
     by_hand: bool,
     given_up: u64,
+    /// Keys whose last `MIGRATE` has not succeeded.
+    unconfirmed: BTreeSet<Bytes>,
 }
 
 /// A slot on its way.
@@ -78,6 +81,11 @@ impl Mover {
         self.given_up
     }
 
+    /// Is a `MIGRATE` of this key in flight, or has the last one failed? Then both nodes may have the key.
+    pub fn is_unconfirmed(&self, key: &[u8]) -> bool {
+        self.unconfirmed.contains(key)
+    }
+
     fn go_on(&mut self, io: &mut Io<'_, '_>) {
         let Some(job) = self.jobs.front() else {
             self.next = None;
@@ -85,6 +93,9 @@ impl Mover {
         };
         let Some(order) = job.transfer.order() else { return self.judge(io, Progress::Done) };
         let (at, command) = self.command(job, &order);
+        if let Order::Send { keys, .. } = order {
+            self.unconfirmed.extend(keys);
+        }
         self.next = Some(io.now() + TIMEOUT);
         if self.line.is_none() || self.peer != at {
             hang_up(self.line.take(), io);
@@ -133,6 +144,9 @@ impl Mover {
         }
         self.waiting = false;
         let Some(job) = self.jobs.front_mut() else { return };
+        if let (Stage::Send { keys, .. }, Told::Ok) = (&job.transfer.stage, &reply) {
+            self.unconfirmed.retain(|key| !keys.contains(key));
+        }
         let progress = job.transfer.answered(reply);
         self.judge(io, progress);
     }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use bus::{Arrival, Body, Decoder, Kind, Packet, message_flag, node_flag};
 use bytes::Bytes;
-use core_types::{Epoch, Millis, NodeId};
+use core_types::{Epoch, Millis, NodeId, Offset};
 use node::{ConnId, Node};
 
 use crate::world::Conn;
@@ -26,6 +26,10 @@ pub(super) struct SentPacket {
     pub(super) config_epoch: Epoch,
     /// It calls itself a master.
     pub(super) master: bool,
+    /// Its master, if it is a replica.
+    pub(super) replica_of: Option<NodeId>,
+    /// Its replication offset.
+    pub(super) offset: Offset,
     /// How many slots it, or its master, serves.
     pub(super) slots: u32,
 }
@@ -158,6 +162,8 @@ impl Wiretap {
             current_epoch: header.current_epoch,
             config_epoch: header.config_epoch,
             master: header.flags & node_flag::MASTER != 0,
+            replica_of: header.master,
+            offset: header.offset,
             slots: header.slots.iter().map(|byte| byte.count_ones()).sum(),
         });
     }
@@ -166,7 +172,7 @@ impl Wiretap {
 #[cfg(test)]
 mod tests {
     use bytes::BytesMut;
-    use core_types::{Offset, Rng};
+    use core_types::Rng;
 
     use super::*;
 

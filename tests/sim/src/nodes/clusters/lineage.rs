@@ -1,0 +1,328 @@
+//! Which shard's history each node holds, and the rules for taking over a shard.
+//!
+//! A shard is named after its first master. Every replication ID under which a master of the shard writes belongs to
+//! the shard's history. A node holds that history if its own replication ID is one of them, whatever it believes.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use core_types::{Broken, Epoch, Millis, NodeId, Offset, Position, ReplId, Role, SlotSet};
+use node::layers::election::manual;
+use node::layers::one_replica::LinkState;
+use node::layers::sharding::key_slot;
+use node::{ClusterView, Node};
+
+use super::wiretap::{Message, Wiretap};
+use super::{HAS_HISTORY, OWN_MASTER, OWN_OFFSET, SWITCHOVER};
+use crate::Tally;
+use crate::nodes::{NodeHost, rules};
+use crate::world::{HostId, World};
+
+/// A shard, named after its first master.
+pub type ShardId = NodeId;
+
+/// The histories of all shards. Shared with the world, which checks it after every step.
+#[derive(Debug, Default)]
+pub struct Lineage {
+    members: BTreeMap<HostId, Member>,
+    /// The host of each node ID, and the shard of which that node was last the master.
+    masters: BTreeMap<NodeId, (HostId, ShardId)>,
+    /// The shard of each replication ID, and how far it has been written.
+    histories: BTreeMap<ReplId, (ShardId, Offset)>,
+    /// The replication ID that each shard began last.
+    newest: BTreeMap<ShardId, ReplId>,
+    /// How far each promoted replica had come.
+    promotions: Vec<(ShardId, Position)>,
+    /// Shards whose master has restarted, or was replaced by a replica of an earlier master.
+    rolled_back: BTreeSet<ShardId>,
+    /// What has happened so far.
+    pub tally: Tally,
+}
+
+/// What was last seen of a node.
+#[derive(Debug, Default)]
+struct Member {
+    starts: u32,
+    packets_seen: usize,
+    /// Its master, if it is a replica.
+    master: Option<NodeId>,
+    /// The shard in which it is the master or a replica.
+    shard: Option<ShardId>,
+    /// Where its data stands.
+    position: Option<Position>,
+    /// All shards whose history it has ever held.
+    has_held: BTreeSet<ShardId>,
+    /// Since its link was last up, it has been a replica in a shard whose history it did not hold.
+    has_moved: bool,
+    /// Its link has not been up since it started.
+    has_restarted: bool,
+    is_online: bool,
+    /// The epoch in which this process last asked for votes.
+    asked: Option<Epoch>,
+    manual: Option<ManualFailover>,
+}
+
+/// A `CLUSTER FAILOVER` that a replica has accepted.
+#[derive(Clone, Copy, Debug)]
+enum ManualFailover {
+    /// With `FORCE` or `TAKEOVER`. It can take effect until this time, by the replica's clock.
+    Forced { until: Millis },
+    /// Without them. The master had been started so often.
+    Unforced { master: HostId, starts: u32 },
+}
+
+impl Lineage {
+    /// Watches these nodes, which must have a wiretap.
+    pub fn watch(world: &mut World<'_>, nodes: &[HostId]) -> Rc<RefCell<Lineage>> {
+        let members = nodes.iter().map(|host| (*host, Member::default())).collect();
+        world.always_with(Lineage { members, ..Lineage::default() }, Lineage::check)
+    }
+
+    /// Gives a node a `CLUSTER FAILOVER` command, and notes which rules then apply to its promotion.
+    ///
+    /// # Errors
+    /// If an invariant doesn't hold afterwards.
+    pub fn order_failover(
+        lineage: &RefCell<Lineage>,
+        world: &mut World<'_>,
+        host: HostId,
+        command: &str,
+    ) -> Result<(), Broken> {
+        if let Lineage { members, masters, .. } = &mut *lineage.borrow_mut()
+            && let Some(member) = members.get_mut(&host)
+        {
+            let master = member.master.and_then(|id| masters.get(&id)).map(|(master, _)| *master);
+            // The node may refuse this command, and then it continues with a forced failover that it has begun.
+            let is_forced = member.is_forced(world.clock(host)) || command != "CLUSTER FAILOVER";
+            member.manual = match is_forced {
+                true => Some(ManualFailover::Forced { until: world.clock(host) + manual::TIMEOUT + TICK }),
+                false => {
+                    master.map(|master| ManualFailover::Unforced { master, starts: world.starts(master) })
+                }
+            };
+        }
+        world.order(host, command).map(drop)
+    }
+
+    /// The shard in which a node is, or last was, the master or a replica.
+    pub fn shard(&self, host: HostId) -> Option<ShardId> {
+        self.members.get(&host)?.shard
+    }
+
+    /// The host of a node that has been a master.
+    pub fn host_of(&self, master: NodeId) -> Option<HostId> {
+        self.masters.get(&master).map(|(host, _)| *host)
+    }
+
+    /// The epoch in which the process on this host last asked for votes.
+    pub fn last_election(&self, host: HostId) -> Option<Epoch> {
+        self.members.get(&host)?.asked
+    }
+
+    /// Is this a running replica that holds its shard's history and is allowed to stand for election?
+    ///
+    /// The age of a restarted replica's data is unknown, so it counts only if `cluster-replica-validity-factor` is 0.
+    pub fn is_healthy_replica(&self, world: &World<'_>, host: HostId) -> bool {
+        let (Some(member), Some(node)) = (self.members.get(&host), rules::node(world, host)) else {
+            return false;
+        };
+        let is_recent = !member.has_restarted || node.config().cluster_replica_validity_factor == 0;
+        member.master.is_some()
+            && member.starts == world.starts(host)
+            && self.held(node) == member.shard
+            && !node.keyspace().db(0).is_empty()
+            && !member.has_moved
+            && is_recent
+    }
+
+    /// Has this shard lost any part of its replication stream, in a failover or a restart?
+    pub fn has_lost_writes(&self, shard: ShardId) -> bool {
+        let is_behind = |at: &Position| self.histories.get(&at.id).is_none_or(|(_, end)| at.offset < *end);
+        self.rolled_back.contains(&shard)
+            || self.promotions.iter().any(|(of, at)| *of == shard && is_behind(at))
+    }
+
+    /// The shard whose history a node holds.
+    fn held(&self, node: &Node) -> Option<ShardId> {
+        self.histories.get(&node.replication_id()).map(|(shard, _)| *shard)
+    }
+
+    fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
+        let id = world.last_stepped();
+        let Some(host) = world.get::<NodeHost>(id).filter(|host| !host.node().is_loading()) else {
+            return Ok(());
+        };
+        let Some(view) = host.node().cluster_view() else { return Ok(()) };
+        let Some(mut member) = self.members.get_mut(&id).map(std::mem::take) else { return Ok(()) };
+        let checked = self.update(world, &mut member, host.node(), &view).and_then(|()| {
+            host.wiretap.as_ref().map_or(Ok(()), |wiretap| self.check_packets(world, &mut member, wiretap))
+        });
+        self.members.insert(id, member);
+        checked
+    }
+
+    /// Brings the record of the node that was stepped last up to date.
+    fn update(
+        &mut self,
+        world: &World<'_>,
+        member: &mut Member,
+        node: &Node,
+        view: &ClusterView<'_>,
+    ) -> Result<(), Broken> {
+        let (host, master) = (world.last_stepped(), view.myself().master());
+        if member.starts != world.starts(host) {
+            if member.starts > 0 && view.myself().votes() {
+                self.rolled_back.extend(member.shard);
+            }
+            let (starts, has_held) = (world.starts(host), std::mem::take(&mut member.has_held));
+            // A process that has lost a promotion with its machine is a replica again, in the same shard.
+            let (shard, has_moved) = (member.shard.filter(|_| member.master == master), member.has_moved);
+            *member = Member { starts, has_held, shard, has_moved, has_restarted: true, ..Member::default() };
+            member.master = master;
+        }
+        let position = Position { id: node.replication_id(), offset: node.replication_offset() };
+        let is_online = node.link_state() == Some(LinkState::Online);
+        if let Some(master) = master {
+            if member.master != Some(master) || member.shard.is_none() {
+                member.shard = Some(self.masters.get(&master).map_or(master, |(_, shard)| *shard));
+            }
+            let held = self.held(node);
+            if is_online && !member.is_online {
+                check_source(world, node, master)?;
+            }
+            if is_online {
+                (member.shard, member.has_moved, member.has_restarted) =
+                    (held.or(member.shard), false, false);
+            }
+            member.has_moved |= held != member.shard;
+            member.has_held.extend(held);
+            // From here on an election may be the answer to the failure, and not to the operator's command.
+            let has_failed = || view.member(master).is_none_or(|master| master.has_failed());
+            let is_stale = member.master != Some(master);
+            member.manual.take_if(|manual| {
+                matches!(manual, ManualFailover::Unforced { .. }) && (is_stale || has_failed())
+            });
+        } else {
+            if let (Some(_), Some(shard)) = (member.master, member.shard) {
+                self.check_promotion(world, member, shard, node, view)?;
+                self.masters.insert(view.me(), (host, shard));
+            }
+            let (_, shard) = *self.masters.entry(view.me()).or_insert((host, view.me()));
+            if self.histories.insert(position.id, (shard, position.offset)).is_none() {
+                self.newest.insert(shard, position.id);
+            }
+            member.shard = Some(shard);
+            member.has_held.insert(shard);
+        }
+        (member.master, member.position, member.is_online) = (master, Some(position), is_online);
+        Ok(())
+    }
+
+    /// A replica has just become a master.
+    fn check_promotion(
+        &mut self,
+        world: &World<'_>,
+        member: &mut Member,
+        shard: ShardId,
+        node: &Node,
+        view: &ClusterView<'_>,
+    ) -> Result<(), Broken> {
+        let (host, slots) = (world.last_stepped(), view.myself().slots());
+        let is_forced = member.is_forced(world.clock(host));
+        self.tally.count("promotions", 1);
+        // The event that promoted it may also have brought more of the stream.
+        let received = node.history().earlier.or(member.position);
+        match received.filter(|at| self.newest.get(&shard) == Some(&at.id)) {
+            Some(at) => self.promotions.push((shard, at)),
+            None => _ = self.rolled_back.insert(shard),
+        }
+        if let Some(ManualFailover::Unforced { master, starts }) = member.manual.take()
+            && let Some(old) = rules::node(world, master).filter(|_| world.starts(master) == starts)
+        {
+            self.tally.count("promotions by an unforced CLUSTER FAILOVER", 1);
+            if let Some(key) = keys(old, slots).find(|key| node.keyspace().db(0).get(key).is_none()) {
+                let key = core_types::show_bytes(key);
+                return Err(Broken::new(
+                    SWITCHOVER,
+                    format!("it lacks {key}, which {} has", world.name(master)),
+                ));
+            }
+        }
+        let held = member.position.and_then(|at| self.histories.get(&at.id)).map(|(shard, _)| *shard);
+        // A node that has loaded an append-only file has keys, but no replication ID that tells where they are from.
+        if is_forced || held == Some(shard) || keys(node, slots).next().is_some() {
+            return Ok(());
+        }
+        // With a validity factor of 0 the operator prefers an empty master to none, so only siblings count that it hears.
+        let is_heard = |other: &Node| {
+            let sibling = other.cluster_view().and_then(|other| view.member(other.me()));
+            sibling.is_some_and(|sibling| {
+                let is_up = !sibling.has_failed() && !sibling.may_have_failed();
+                is_up && sibling.master() == member.master && sibling.offset() > Offset(0)
+            })
+        };
+        let has_data = |other: &Node| {
+            let counts = node.config().cluster_replica_validity_factor > 0 || is_heard(other);
+            counts && self.held(other) == Some(shard) && keys(other, slots).next().is_some()
+        };
+        match self.members.keys().find(|other| rules::node(world, **other).is_some_and(has_data)) {
+            Some(other) => {
+                let detail = format!("it takes over without any data, and {} has some", world.name(*other));
+                Err(Broken::new(HAS_HISTORY, detail))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Reads the packets that the node has sent since it was last checked.
+    fn check_packets(&self, world: &World<'_>, member: &mut Member, wiretap: &Wiretap) -> Result<(), Broken> {
+        let from = std::mem::replace(&mut member.packets_seen, wiretap.sent.len());
+        for packet in &wiretap.sent[from..] {
+            if matches!(packet.what, Message::Ask { .. }) {
+                member.asked = Some(packet.current_epoch);
+            }
+            let Some(master) = packet.replica_of.and_then(|id| self.host_of(id)) else { continue };
+            let theirs = &self.members[&master].has_held;
+            if packet.offset > Offset(0)
+                && master != world.last_stepped()
+                && member.has_held.is_disjoint(theirs)
+            {
+                let (offset, master) = (packet.offset, world.name(master));
+                let detail = format!(
+                    "it announces offset {offset} as a replica of {master}, and has never synchronised"
+                );
+                return Err(Broken::new(OWN_OFFSET, detail));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A node notices a timeout at its next tick.
+const TICK: Millis = Millis(100);
+
+impl Member {
+    fn is_forced(&self, clock: Millis) -> bool {
+        matches!(self.manual, Some(ManualFailover::Forced { until }) if clock <= until)
+    }
+}
+
+/// A replica has just synchronised. Was that with its `master`?
+fn check_source(world: &World<'_>, replica: &Node, master: NodeId) -> Result<(), Broken> {
+    let Role::Replica { of } = replica.role() else { return Ok(()) };
+    let source = world.host_at(&of.host).and_then(|host| rules::node(world, host));
+    let source = source.filter(|source| source.replication_id() == replica.replication_id());
+    match source.and_then(Node::cluster_view).map(|view| view.me()).filter(|source| *source != master) {
+        Some(source) => Err(Broken::new(
+            OWN_MASTER,
+            format!("it follows {}, and has copied {}", master.short(), source.short()),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// A node's keys in these slots.
+fn keys<'n>(node: &'n Node, slots: &'n SlotSet) -> impl Iterator<Item = &'n [u8]> {
+    node.keyspace().db(0).iter().map(|(key, _)| key).filter(|key| slots.contains(key_slot(key)))
+}

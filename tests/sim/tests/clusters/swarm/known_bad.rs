@@ -1,0 +1,77 @@
+//! Each of these bugs of Redis 7.0, switched on alone, is found by a random schedule: `cargo test -p sim --features switch`.
+//!
+//! The seed is the one that found it. What a seed plays shifts when a node sends one packet more, so the search goes on
+//! from there if it must. It skips seeds that do not enable the actions without which the bug cannot show.
+
+use core_types::Rng;
+use sim::family::check_caught;
+use sim::nodes::clusters::{HAS_HISTORY, OWN_MASTER, OWN_OFFSET};
+use sim::{Tally, Trace};
+
+use super::actions::Action::{self, *};
+use super::liveness::{ASKS_AGAIN, CONVERGES, GETS_MASTER, OBEYED};
+use super::migrations::{ONE_COPY, REDIRECTED};
+use super::setup::Setup;
+
+fn check(mistake: &str, seed: u64, needs: &[Action], rules: &[&str]) {
+    check_caught(&[mistake], seed..seed + 100_000, rules, |seed, trace: Option<&mut Trace>| {
+        let enabled = Setup::draw_actions(&mut Rng::new(seed));
+        let can_show = needs.iter().all(|action| enabled.contains(action));
+        if can_show { super::play(seed, trace) } else { Ok(Tally::default()) }
+    });
+}
+
+#[test]
+fn an_offset_from_another_shard_is_caught() {
+    check("11.1/any-offset-counts", 5, &[Replicate], &[OWN_OFFSET]);
+}
+
+#[test]
+fn a_candidate_without_data_is_caught() {
+    check("11.1/stands-without-data", 17650, &[Replicate, Pause], &[HAS_HISTORY]);
+}
+
+#[test]
+fn a_replica_that_keeps_the_old_address_is_caught() {
+    check("11.3/keeps-old-master-address", 13, &[ChangeAddress], &[CONVERGES]);
+}
+
+#[test]
+fn a_master_that_is_never_replaced_after_losing_its_disk_is_caught() {
+    check("11.3/never-suspects-lost-address", 2, &[LoseDisk], &[GETS_MASTER]);
+}
+
+#[test]
+fn a_copy_from_a_stranger_is_caught() {
+    check("11.3/syncs-from-any-node", 2, &[LoseDisk], &[OWN_MASTER]);
+}
+
+#[test]
+fn a_replica_of_a_replica_is_caught() {
+    check("11.4/stays-sub-replica", 10937, &[Replicate, ForceFailover], &[CONVERGES, GETS_MASTER]);
+}
+
+#[test]
+fn a_replica_that_is_refused_for_its_old_epoch_is_caught() {
+    check("11.5/refuses-without-update", 414594, &[BumpEpoch, Kill], &[GETS_MASTER]);
+}
+
+#[test]
+fn a_manual_failover_that_gets_no_votes_is_caught() {
+    check("11.5/vote-always-delays-next", 139, &[Failover], &[OBEYED]);
+}
+
+#[test]
+fn a_candidate_that_waits_out_a_lost_election_is_caught() {
+    check("11.5/waits-out-lost-election", 230299, &[KillMasters], &[ASKS_AGAIN]);
+}
+
+#[test]
+fn a_forgotten_migration_is_caught() {
+    check("11.6/forgets-open-migration", 848, &[MoveSlot, Failover], &[ONE_COPY, REDIRECTED]);
+}
+
+#[test]
+fn a_migration_to_a_replaced_master_is_caught() {
+    check("11.6/migrates-with-replaced-peer", 407, &[MoveSlot, Failover], &[REDIRECTED]);
+}
