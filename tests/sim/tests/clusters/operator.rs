@@ -177,11 +177,7 @@ impl Run {
 
     /// All agree, and yet there is a replica of a replica: tells it whom to follow. How many there were.
     ///
-    /// A node looks for that only when somebody claims a slot that it takes for another's (`clusterUpdateSlotsConfigWith` is
-    /// called for nothing else), here as in Redis 7.0. It can come too early. A packet that was held back says that the
-    /// successor is still a replica of the old master, which is not there and has not been told; the node follows the old
-    /// master, and when that becomes the successor's replica nobody claims anything any more. `redis-server` 7.0.15 leaves such a
-    /// chain as it is, too: see `meeting.rs`.
+    /// With the mistake `11.4/stays-sub-replica`, as in Redis 7.0, such a chain stays until some master's slots change.
     pub(crate) fn cut_chains(&mut self, world: &mut World<'_>) -> Result<u64, Broken> {
         let chained = self.replicas_of_replicas(world);
         for (replica, master) in &chained {

@@ -22,3 +22,11 @@ fn trees_are_one_data_set_again_once_faults_are_over() {
     report.require("full synchronisations", 100);
     report.require("partial resynchronisations", 10);
 }
+
+#[test]
+fn trees_recover_from_lost_disks_and_new_addresses() {
+    let share = (40, "SIM_TREE_SEEDS");
+    let report = family::check_share("topologies with lost hosts", 20, share, play::play_with_lost_hosts);
+    report.require("data sets compared", 200);
+    report.require("full synchronisations", 40);
+}

@@ -3,7 +3,7 @@
 use core_types::{Broken, Endpoint, Millis, Rng};
 use sim::nodes::load::Mixture;
 use sim::nodes::{Client, Ledger, NodeHost, PORT, WaitClient, rules};
-use sim::{FaultPlan, HostId, Tally, Trace, World};
+use sim::{Fault, FaultPlan, HostId, Tally, Trace, World};
 
 use super::setting::Setting;
 
@@ -12,12 +12,37 @@ type Defect = fn(NodeHost) -> NodeHost;
 
 /// Plays the run of a seed.
 pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Result<Tally, Broken> {
+    play_with(seed, trace, defect, |_, _, _| FaultPlan::none())
+}
+
+/// Plays the run of a seed with more faults: hosts lose their disks and change their addresses, and connections lag.
+pub(crate) fn play_with_lost_hosts(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
+    let draw = |rng: &mut Rng, nodes: &[HostId], busy: Millis| {
+        let mut plan = FaultPlan::none();
+        for _ in 0..rng.between(2, 6) {
+            let [one, other] = [(); 2].map(|()| nodes[rng.below(nodes.len() as u64) as usize]);
+            let (begin, time) = (Millis(rng.below(busy.0)), Millis(rng.between(1, 3000)));
+            let faults = [Fault::LoseDisk(one), Fault::ChangeAddress(one), Fault::Lag(one, other, time)];
+            plan.during((begin, begin + time), faults[rng.below(3) as usize]);
+        }
+        plan
+    };
+    play_with(seed, trace, |node| node, draw)
+}
+
+fn play_with(
+    seed: u64,
+    trace: Option<&mut Trace>,
+    defect: Defect,
+    more_faults: fn(&mut Rng, &[HostId], Millis) -> FaultPlan,
+) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let setting = Setting::draw(&mut rng);
     let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
     let mut run = Run::stage(&mut world, &setting, defect);
     let ledger = Ledger::watch(&mut world, &run.nodes, Some(run.wait_client));
     world.plan(&FaultPlan::random(&mut rng, &run.nodes, &setting.faults));
+    world.plan(&more_faults(&mut rng, &run.nodes, setting.busy));
     world.start_all()?;
     while world.now() < setting.busy {
         let pause = Millis(rng.between(setting.orders.0.0, setting.orders.1.0));
