@@ -234,3 +234,13 @@ fn renamed_commands_reach_a_replica_under_either_name() {
     assert_eq!(net.run(7001, "DBSIZE"), ":0\r\n");
     assert!(net.run(7001, "DEL typed").starts_with("-ERR unknown command"));
 }
+
+#[test]
+fn a_replica_that_has_restarted_behind_its_master_refuses_a_handover() {
+    let mut replica = crate::harness::Process::with("replicaof 127.0.0.1 7001");
+    let info = replica.run("INFO replication");
+    let id = &info.split_once("master_replid:").expect("a replication ID").1[..40];
+    let reply = replica.run(&format!("PSYNC {id} 500 FAILOVER"));
+    assert!(reply.starts_with("-ERR PSYNC FAILOVER refused"), "{reply}");
+    assert!(replica.run("ROLE").contains("slave"));
+}

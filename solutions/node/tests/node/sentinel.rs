@@ -107,6 +107,18 @@ fn a_sentinel_that_is_given_the_file_of_a_node_leaves_it_as_it_is() {
 }
 
 #[test]
+fn of_two_failovers_in_one_epoch_the_greater_address_wins() {
+    for (announced, expected) in [(6999, 7000), (7001, 7001)] {
+        let mut process = sentinel(&format!("{MONITOR}sentinel config-epoch watched 1\n"));
+        process.run(&format!(
+            "PUBLISH __sentinel__:hello 127.0.0.1,26380,{FIRST},1,watched,127.0.0.1,{announced},1"
+        ));
+        let address = process.run("SENTINEL GET-MASTER-ADDR-BY-NAME watched");
+        assert!(address.ends_with(&format!("{expected}\r\n")), "{address}");
+    }
+}
+
+#[test]
 fn a_vote_is_told_when_it_is_on_the_disk_and_not_before() {
     let mut process = sentinel(MONITOR);
     let (one, other) = (process.client(), process.client());

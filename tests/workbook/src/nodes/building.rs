@@ -70,10 +70,13 @@ pub(super) fn follow(
     let complain = |error: io::Error| format!("cannot run cargo: {error}");
     let mut child = command.spawn().map_err(complain)?;
     let errors = child.stderr.take().ok_or("cargo has no standard error")?;
-    let progress = ProgressLine::of(verbs, what);
-    let reader = thread::spawn(move || progress.follow(errors));
-    let output = child.wait_with_output().map_err(complain)?;
-    let stderr = reader.join().unwrap_or_default();
+    let mut progress = ProgressLine::of(verbs, what);
+    let (output, stderr) = thread::scope(|scope| {
+        let reader = scope.spawn(|| progress.follow(errors));
+        (child.wait_with_output(), reader.join().unwrap_or_default())
+    });
+    let output = output.map_err(complain)?;
+    progress.end(output.status.success());
     eprint!("{stderr}");
     if !output.status.success() {
         let mut complaint = format!("{what} could not be {}", verbs[1].to_lowercase());
@@ -134,7 +137,7 @@ impl ProgressLine {
     }
 
     /// Reads until cargo ends. Returns what it said that is not about its progress.
-    fn follow(mut self, errors: ChildStderr) -> String {
+    fn follow(&mut self, errors: ChildStderr) -> String {
         let mut words = String::new();
         for line in pieces(errors) {
             match classify(&line) {
@@ -144,7 +147,6 @@ impl ProgressLine {
                 CargoLine::Message => words += &format!("{line}\n"),
             }
         }
-        self.end();
         words
     }
 
@@ -169,11 +171,11 @@ impl ProgressLine {
         }
     }
 
-    fn end(&self) {
+    fn end(&self, succeeded: bool) {
         if self.drawn {
             print!("\r\x1b[K");
         }
-        if self.works {
+        if self.works && succeeded {
             say!("  {} {} in {}.", self.verbs[1], self.what, shown(now() - self.began));
         }
     }

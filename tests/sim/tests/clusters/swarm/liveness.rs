@@ -176,8 +176,11 @@ impl Run {
             let Some(view) = view else { return Some(format!("{} is loading", world.name(*host))) };
             views.push((*host, view));
         }
-        // A node that has lost its disk is no member until it has met one.
+        // A node that has lost its disk is no member until it has met one, and that one remembers it. If that member crashes
+        // before it has saved or announced the newcomer, the operator has to repeat `CLUSTER MEET`.
         views.retain(|(_, view)| view.members().filter(MemberView::is_known).count() > 1);
+        let is_remembered = |id| views.iter().any(|(_, view)| view.me() != id && view.member(id).is_some());
+        let views: Vec<_> = views.iter().filter(|(_, view)| is_remembered(view.me())).collect();
         for (host, view) in &views {
             let name = world.name(*host);
             for (other, theirs) in &views {
