@@ -84,9 +84,13 @@ impl Sentinel {
             let is_current = replica.commands.informed && replica.contact.info_at >= master.restarted_at;
             is_current && !replica.is_down() && replica.priority > 0
         });
+        // A master changes its ID when its first replica attaches. So a replica that has copied the restarted master can
+        // have a newer ID, and more keys, than the master had in its last `INFO`.
+        let (newest, _) = master.lineage.locate(&watched.data)?;
         usable
             .filter(|replica| !watched.loading && master_lost_data(&watched.data, &replica.data))
             .filter_map(|replica| Some((master.lineage.locate(&replica.data)?, replica)))
+            .filter(|((history, _), _)| *history <= newest)
             .max_by_key(|(position, _)| *position)
             .map(|(_, replica)| replica)
     }

@@ -34,7 +34,11 @@ impl Transcript {
     /// Writes down what a server says of replication.
     fn note(&mut self, situation: &str, server: &Server) {
         let mut client = server.client();
-        let info = client.text("INFO replication");
+        let mut info = client.text("INFO replication");
+        if server.kind() == Kind::Ours && info.contains("master_link_status:down") {
+            // An intended difference: until its first synchronisation, ours tells sentinels to rank it last.
+            info = info.replace("slave_priority:2147483647", "slave_priority:100");
+        }
         for line in info.lines().filter(|line| line.contains(':')) {
             let line = self.compared(line);
             self.seen.push(format!("{situation}: {line}"));
