@@ -20,7 +20,7 @@ const PLAY: &str = r#"(async () => {
     do await scene.player.next(); while (!step.checkVisibility() && scene.player.at < scene.player.length);
     const { x, y, width } = scene.getBoundingClientRect();
     const { bottom } = scene.querySelector(".play-tally").getBoundingClientRect();
-    return { x: x + scrollX - 12, y: y + scrollY - 8, width: width + 24, height: bottom - y + 12, scale: 1 };
+    return { x: x + scrollX - 12, y: y + scrollY - 8, width: width + 24, height: bottom - y + 8, scale: 1 };
 })()"#;
 
 /// Returns the picture as PNG. `root` is the folder of the built pages.
