@@ -7,7 +7,7 @@ use super::{Instance, Key, Sentinel};
 use crate::layers::failover::{Candidate, Situation, choose};
 use crate::layers::safeguards::sentinel::lineage::NOT_ACCEPTED_PRIORITY;
 use crate::layers::safeguards::sentinel::{
-    RESTART_WINDOW, Replica, Shortlist, master_lost_data, needs_fresh_info, shortlist,
+    RESTART_WINDOW, Replica, Shortlist, master_lost_data, needs_fresh_info, outage_began, shortlist,
 };
 use crate::layers::watching::Kind;
 
@@ -114,14 +114,18 @@ impl Sentinel {
         shortlist(before_restart.as_ref().unwrap_or(lineage), &replicas)
     }
 
+    /// When the master's outage began, if it is down.
+    pub(crate) fn outage_began(&self, name: &str) -> Option<Millis> {
+        let master = self.instance(self.masters[name].key);
+        outage_began(master.down_since, (master.role == Role::Replica).then_some(master.role_since))
+    }
+
     /// The replica that would be promoted now. If the master is down, an operator who has `forced` the failover
     /// gets an ineligible replica rather than none.
     pub(crate) fn choose_replica(&self, name: &str, forced: bool) -> Option<Key> {
         let master = &self.masters[name];
-        let situation = Situation {
-            master_down_since: self.instance(master.key).down_since,
-            down_after: master.settings.down_after,
-        };
+        let situation =
+            Situation { master_down_since: self.outage_began(name), down_after: master.settings.down_after };
         let Shortlist { mut groups, ineligible } = self.shortlist(name);
         if forced && situation.master_down_since.is_some() {
             groups.push(ineligible.iter().map(|(index, _)| (*index, Offset(0))).collect());

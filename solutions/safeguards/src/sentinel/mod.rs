@@ -13,5 +13,5 @@ pub mod switchover;
 pub use lineage::{
     Dataset, Ineligible, Lineage, Replica, Shortlist, SyncState, advertised_priority, shortlist,
 };
-pub use restart::{RESTART_WINDOW, master_lost_data, needs_fresh_info, refuses_snapshot};
+pub use restart::{RESTART_WINDOW, master_lost_data, needs_fresh_info, outage_began, refuses_snapshot};
 pub use switchover::{Handover, HandoverStep, accepts_handover, ends_early, handover_step, wins_tie};

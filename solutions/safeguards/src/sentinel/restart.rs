@@ -25,6 +25,16 @@ pub fn needs_fresh_info(same_connection: bool, info_at: Option<Millis>, event: O
     // </exercise>
 }
 
+/// When the outage of a master began, if it is down. Replicas that lost their link much earlier are too old to be promoted.
+///
+/// A master that has restarted as a replica, at `replica_since`, is flagged down only two `INFO` periods later. Counted
+/// from then, all its replicas can look too old, and the group stays without a master.
+pub fn outage_began(down_since: Option<Millis>, replica_since: Option<Millis>) -> Option<Millis> {
+    // <exercise 11.8 outage_began>
+    down_since.map(|down| replica_since.map_or(down, |since| since.min(down)))
+    // </exercise>
+}
+
 /// Tells whether a master that has just restarted has lost data that this replica of its group still holds.
 ///
 /// A master that has loaded an RDB file reports where that file ends, and has lost data if the replica is beyond

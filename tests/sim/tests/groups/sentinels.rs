@@ -42,7 +42,7 @@ fn sentinels_agree_on_one_master_once_faults_are_over() {
 
 #[test]
 fn sentinels_keep_the_data_through_operations_and_lost_disks() {
-    let report = family::check("sentinel operations", SEEDS, operations::play);
+    let report = family::check_share("sentinel operations", SEEDS, (4, "SIM_LONG_SEEDS"), operations::play);
     report.require("coordinated failovers", 3);
     report.require("runs that must keep every write", 3);
     report.require("emptied masters replaced", 2);

@@ -25,7 +25,7 @@ fn trees_are_one_data_set_again_once_faults_are_over() {
 
 #[test]
 fn trees_recover_from_lost_disks_and_new_addresses() {
-    let share = (40, "SIM_TREE_SEEDS");
+    let share = (40, "SIM_LONG_SEEDS");
     let report = family::check_share("topologies with lost hosts", 20, share, play::play_with_lost_hosts);
     report.require("data sets compared", 200);
     report.require("full synchronisations", 40);

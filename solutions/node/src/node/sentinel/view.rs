@@ -96,6 +96,11 @@ impl Watched<'_> {
         self.instance().down_since
     }
 
+    /// When its outage began. That is earlier than [`down_since`](Self::down_since) if it has restarted as a replica.
+    pub fn outage_began(&self) -> Option<Millis> {
+        self.sentinel.outage_began(self.name)
+    }
+
     /// Objectively down.
     pub fn is_objectively_down(&self) -> bool {
         self.master.odown_since.is_some()

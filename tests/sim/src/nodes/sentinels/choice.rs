@@ -43,7 +43,13 @@ impl Audit {
         self.data.check_choice(world, watched, replica, &able)?;
         // A sentinel that has not heard the master cannot tell its history from another.
         let id = |replica: &WatchedReplica| watched.history().and(replica.history).map(|its| its.id);
-        let comparable = able.into_iter().filter(|other| id(other).is_some() && id(other) == id(replica));
+        // A former master may pass on a history of its own, and a replica that has only that one is not eligible.
+        let is_eligible = |other: &WatchedReplica| {
+            other.says_master || !replica.says_master || id(other) == watched.history().map(|its| its.id)
+        };
+        let comparable = able
+            .into_iter()
+            .filter(|other| id(other).is_some() && id(other) == id(replica) && is_eligible(other));
         match comparable.min_by_key(|other| rank(other)) {
             Some(best) if rank(best) < rank(replica) => {
                 let detail =
@@ -62,7 +68,7 @@ impl Audit {
             None => Millis(periods.info.0 * 3),
         };
         let apart = Millis(self.roster.down_after.0 * 10)
-            + watched.down_since().map_or(Millis::ZERO, |since| now.since(since));
+            + watched.outage_began().map_or(Millis::ZERO, |since| now.since(since));
         let age = replica.info_at.map(|at| now.since(at));
         if replica.down || !replica.connected {
             Some("it is down or cannot be reached".into())
@@ -92,7 +98,7 @@ impl Audit {
             return Some("its priority is 0, in truth".into());
         }
         let apart = world.now().since(self.nodes[place].apart_since?);
-        let down = watched.down_since().map_or(Millis::ZERO, |since| world.clock(sentinel).since(since));
+        let down = watched.outage_began().map_or(Millis::ZERO, |since| world.clock(sentinel).since(since));
         let old = Millis(self.roster.periods.ping.0 * 5).max(Millis(self.roster.periods.info.0 * 3));
         let limit = down + Millis(self.roster.down_after.0 * 10) + old + SLACK;
         let clocks_tell =

@@ -6,13 +6,14 @@ use sim::nodes::sentinels::{BEST, HAS_DATA, MAJORITY, ONE_HISTORY, ONE_LEADER, O
 use sim::{Tally, Trace};
 
 use super::operations::{self, REPLACED_AGAIN, SURVIVES};
-use super::play::{LOSSLESS, play};
+use super::play::{AGREED, LOSSLESS, play};
 
 /// A mistake, the first seed that finds it, and the rules that it breaks.
-const REDIS_BUGS: [(&str, u64, &[&str]); 5] = [
+const REDIS_BUGS: [(&str, u64, &[&str]); 6] = [
     ("11.7/compares-any-offsets", 11, &[HAS_DATA, ONE_HISTORY]),
     ("11.8/ignores-lost-data", 0, &[SURVIVES]),
     ("11.8/copies-empty-master", 0, &[SURVIVES]),
+    ("11.8/outage-begins-late", 1312, &[AGREED]),
     ("11.9/promotes-beside-master", 1, &[LOSSLESS]),
     ("11.9/waits-for-dead-master", 23, &[REPLACED_AGAIN]),
 ];

@@ -14,7 +14,8 @@ use super::setting::Setting;
 const CONF: &str = "node.conf";
 const DISCOVERED: &str = "with nothing broken, all sentinels find each other and all replicas";
 const REPLACED: &str = "with nothing else broken, a master that died is replaced";
-const AGREED: &str = "after all is repaired, all sentinels agree on one master that all others follow";
+pub(crate) const AGREED: &str =
+    "after all is repaired, all sentinels agree on one master that all others follow";
 const STAYS: &str = "once all agree, it stays so";
 const WRITABLE: &str = "after all is repaired, the client can write to the master";
 pub(crate) const LOSSLESS: &str = "a coordinated failover loses no acknowledged write";
