@@ -116,11 +116,11 @@ fn ten_are_mixed_and_hard_ones_come_back(reader: &mut Reader) {
         "select('[data-mixed]'); var chaptersOf = round => round.map(one => one.exercise[0]).sort().join('')",
     );
     reader.holds(
-        "var missed = play(false); new Set(missed).size === 10 && /^[124]{5}5{5}$/.test(chaptersOf(missed))",
+        "var missed = play(false); new Set(missed).size === 10 && /^[1234]{5}5{5}$/.test(chaptersOf(missed))",
     );
     reader.holds("play(true).every(question => !missed.includes(question))");
     reader.holds("anHourPasses(); play(true).every(question => missed.includes(question))");
-    reader.value("[1, 2, 3, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
+    reader.value("[1, 2, 4].forEach(chapter => quiz.querySelectorAll('input')[chapter].click())");
     assert_eq!(reader.value("chaptersOf(play(true))"), "3333355555");
 }
 
