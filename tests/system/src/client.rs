@@ -90,7 +90,7 @@ impl Client {
 
     /// Sets a key to any bytes; the reply.
     pub fn set(&mut self, key: &str, value: &[u8]) -> Frame {
-        self.call(&[b"SET", key.as_bytes(), value])
+        self.call(&[b"SET".as_slice(), key.as_bytes(), value])
     }
 
     /// Sends a command and waits for its reply, or for the connection's end.

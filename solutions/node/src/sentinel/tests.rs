@@ -139,7 +139,9 @@ impl Bench {
     fn kill(&mut self) {
         self.alive = false;
         let is_lost = |_: &LinkId, port: &mut u16| *port == MASTER;
-        for link in self.links.extract_if(.., is_lost).map(|(link, _)| link) {
+        let lost = self.links.iter_mut().filter_map(|(link, state)| is_lost(link, state).then_some(*link));
+        for link in lost.collect::<Vec<_>>() {
+            self.links.remove(&link);
             self.sentinel.link_lost(self.now, link, "Server closed the connection");
         }
         self.serve();

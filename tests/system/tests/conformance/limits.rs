@@ -46,7 +46,7 @@ fn a_subscriber_over_the_hard_limit_is_closed_and_the_others_are_not() {
         loud.run("SUBSCRIBE loud");
         quiet.run("SUBSCRIBE quiet");
         let message = vec![b'x'; 2 * MIB];
-        let receivers = server.client().call(&[b"PUBLISH", b"loud".as_slice(), &message]);
+        let receivers = server.client().call(&[b"PUBLISH".as_slice(), b"loud", &message]);
         assert_eq!(receivers, Frame::Integer(1), "{kind:?}");
         server.wait_for_log(CLOSED);
         assert!(loud.read_to_end().len() < message.len(), "{kind:?}");

@@ -201,9 +201,10 @@ fn keys_live_where_twemproxy_puts_them() {
         wait::until("nutcracker listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
         let mut client = system::Client::connect(port).expect("nutcracker listens");
         for key in &keys {
-            assert_eq!(client.call(&[b"SET", &key[..], b"x"]), ok());
-            let has =
-                clients.iter_mut().position(|client| client.call(&[b"DEL", &key[..]]) == Frame::Integer(1));
+            assert_eq!(client.call(&[b"SET".as_slice(), &key[..], b"x"]), ok());
+            let has = clients
+                .iter_mut()
+                .position(|client| client.call(&[b"DEL".as_slice(), &key[..]]) == Frame::Integer(1));
             assert_eq!(pool.server_of(key), has, "{key:?} in {pool:?}");
         }
     }

@@ -13,7 +13,7 @@ use crate::reply::ReplyExt;
 pub(crate) fn ping(conn: &mut Conn, args: Args<'_>) {
     // To a subscriber on RESP2 everything looks like a message, so that it knows what it reads.
     if conn.protocol == Protocol::Resp2 && !conn.subscriptions.is_empty() && args.len() <= 2 {
-        return conn.encoder().list(&[b"pong", args.get(1).unwrap_or_default()]);
+        return conn.encoder().list(&[b"pong".as_slice(), args.get(1).unwrap_or_default()]);
     }
     match args.len() {
         1 => conn.encoder().simple("PONG"),

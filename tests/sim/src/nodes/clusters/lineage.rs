@@ -89,9 +89,9 @@ impl Lineage {
         host: HostId,
         command: &str,
     ) -> Result<(), Broken> {
-        if let Lineage { members, masters, .. } = &mut *lineage.borrow_mut()
-            && let Some(member) = members.get_mut(&host)
-        {
+        let mut guard = lineage.borrow_mut();
+        let Lineage { members, masters, .. } = &mut *guard;
+        if let Some(member) = members.get_mut(&host) {
             let master = member.master.and_then(|id| masters.get(&id)).map(|(master, _)| *master);
             // The node may refuse this command, and then it continues with a forced failover that it has begun.
             let is_forced = member.is_forced(world.clock(host)) || command != "CLUSTER FAILOVER";
@@ -102,6 +102,7 @@ impl Lineage {
                 }
             };
         }
+        drop(guard);
         world.order(host, command).map(drop)
     }
 
