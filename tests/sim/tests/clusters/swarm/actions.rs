@@ -111,7 +111,7 @@ impl Run {
                 let slow = peers.into_iter().filter(|_| self.rng.chance(75));
                 let faults = slow.map(|other| Fault::Lag(host, other, lag)).collect();
                 self.inflict(world, faults);
-                self.calm_from = self.calm_from + lag;
+                self.calm_from += lag;
             }
             // A paused process reads no commands.
             _ if world.is_paused(host) => {}
