@@ -1,4 +1,4 @@
-// `<ha-quiz>` asks questions, and `<ha-understood>` counts them on the overview. `book/chapters/src/quiz.rs` places both.
+// `<ha-quiz>` asks questions, and `<ha-understood>` counts them on the overview. `book/tools/preprocessor/src/quiz.rs` places both.
 // An answer and its reasons enter the page only after the reader's choice.
 
 if (!customElements.get("ha-quiz")) {

@@ -1,4 +1,4 @@
-// When a question counts as understood, and which questions a quiz asks. `tests/lessons/src/review.rs` has the same rules for
+// When a question counts as understood, and which questions a quiz asks. `labs/course/lessons/src/review.rs` has the same rules for
 // the terminal, and explains them.
 //
 // The quiz consists of classic scripts that share `haQuiz`, because browsers load no modules from a disk. The page to print

@@ -1,7 +1,7 @@
 //! Replication as a state machine: events go in, [`Output`]s come out.
 //!
 //! It has no data set, no connection and no file, and asks its host for what it needs of them. The host is the
-//! [`Node`](crate::Node), or the few lines in `tests/sim/tests/groups/bare_replication` whose only data is a checksum. The *decisions*
+//! [`Node`](crate::Node), or the few lines in `solutions/sim/tests/groups/bare_replication` whose only data is a checksum. The *decisions*
 //! are in the layers of chapters 1 to 3 ([`one_replica`](crate::layers::one_replica), [`offsets`](crate::layers::offsets),
 //! [`trees`](crate::layers::trees)); this is the state that they are applied to.
 //!

@@ -48,7 +48,7 @@
 //!   then. Redis looks it up when it reads it, too, and stands still meanwhile.
 //! - A sentinel that has promoted a replica, and hears of a newer configuration with the *old* master before its failover
 //!   has ended, gives its failover up and goes back. Redis goes on, and names its own master with the other's epoch: from then on
-//!   two sentinels disagree until the next failover. The simulator has found it (`tests/sim`, family `sentinels`).
+//!   two sentinels disagree until the next failover. The simulator has found it (`solutions/sim`, family `sentinels`).
 //! - Directives about data are checked and have no effect. Redis obeys some: with `replicaof` in its file, its sentinel copies
 //!   the data of that master, and replaces the `dump.rdb` of its folder.
 //! - A sentinel that watches nobody leaves its file as it is. Redis writes its id into it at once. If that is the file of a node

@@ -1,4 +1,4 @@
-//! What `tests/sim` expects of two halves of a cluster, asked of Redis and of ours.
+//! What `solutions/sim` expects of two halves of a cluster, asked of Redis and of ours.
 
 use system::cluster::as_seen_by;
 use system::{Cluster, Server, both, wait};

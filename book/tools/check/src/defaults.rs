@@ -1,0 +1,50 @@
+//! What each directive is if no line sets it, asked of the node itself: `book/src/defaults.toml`.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use chapters::defaults::FILE;
+use chapters::problem::Problem;
+use chapters::workspace::Workspace;
+use core_types::ArgsBuf;
+use node::config::Config;
+
+/// All directives with their defaults, as `CONFIG GET` tells them.
+pub fn all() -> String {
+    let every = ArgsBuf::from_parts([b"*".as_slice()]);
+    let all: BTreeMap<String, String> = Config::default().get_matching(every.as_args()).into_iter().collect();
+    let text = toml::to_string(&all).expect("names and values are text");
+    format!("# The node's defaults, written by `cargo book record`.\n{text}")
+}
+
+/// Writes the file if it differs, and says so.
+pub fn record(workspace: &Workspace) -> io::Result<Option<String>> {
+    let (file, text) = (workspace.src().join(FILE), all());
+    if std::fs::read_to_string(&file).ok().as_ref() == Some(&text) {
+        return Ok(None);
+    }
+    std::fs::write(&file, text)?;
+    Ok(Some(format!("recorded {FILE}")))
+}
+
+/// A book that has such a file has today's.
+pub(crate) fn check(workspace: &Workspace) -> Option<Problem> {
+    let file = workspace.src().join(FILE);
+    let old = std::fs::read_to_string(&file).ok()?;
+    (old != all()).then(|| Problem::new(file, 0, "the node's defaults have changed: run `cargo book record`"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_directive_is_in_the_list() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../src/parameters.md");
+        let page = std::fs::read_to_string(page).expect("the page is there");
+        let all: BTreeMap<String, String> = toml::from_str(&all()).expect("it was written as TOML");
+        assert_eq!(all["repl-backlog-size"], "1048576");
+        let missing: Vec<&String> = all.keys().filter(|name| !page.contains(&format!("`{name}`"))).collect();
+        assert!(missing.is_empty(), "book/src/parameters.md does not list {missing:?}");
+    }
+}

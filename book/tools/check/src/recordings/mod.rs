@@ -1,0 +1,63 @@
+//! The runs behind the book's transcripts and figures, and the numbers behind its plots and tables.
+//!
+//! A chapter's runs are scripts in `book/tools/check/runs`. What is counted, or calls a chapter's code directly, comes
+//! from the chapter's module, whose `all` lists its recordings by name. `cargo book record` writes them to
+//! `book/src/traces/NAME.json`; a chapter shows one with `{{#transcript NAME}}`, `{{#figure NAME "caption"}}`,
+//! `{{#plot NAME "caption"}}` or `{{#table NAME}}`. `cargo book check` records again and fails if a page would
+//! change.
+//!
+//! A run takes its time and its seed from the simulator, so that it is the same on every machine.
+
+mod ch00;
+mod ch02;
+mod ch03;
+mod ch04;
+mod ch05;
+mod ch06;
+mod ch07;
+mod ch08;
+mod ch09;
+mod ch10;
+mod played;
+mod script;
+
+use anyhow::Result;
+use sim::nodes::stories;
+
+use chapters::data::Recording;
+
+use crate::only::Only;
+use script::Scripts;
+
+type Recorded = Vec<(&'static str, Recording)>;
+
+type Record = fn(&Scripts) -> Result<Recorded>;
+
+/// What each chapter records besides its scripts. The names of its recordings begin with the chapter's.
+const CHAPTERS: [(&str, Record); 11] = [
+    ("ch00", |_| Ok(ch00::all().into_iter().map(|(name, trace)| (name, trace.into())).collect())),
+    ("ch01", |_| Ok(vec![("ch01-full-sync", stories::full_synchronisation().into())])),
+    ("ch02", |_| Ok(ch02::all())),
+    ("ch03", |_| Ok(ch03::all())),
+    ("ch04", ch04::all),
+    ("ch05", ch05::all),
+    ("ch06", |_| Ok(ch06::all())),
+    ("ch07", ch07::all),
+    ("ch08", |_| Ok(ch08::all())),
+    ("ch09", ch09::all),
+    ("ch10", ch10::all),
+];
+
+/// The recordings that are meant, with their names. They show what Redis does, so their nodes have no safeguards.
+pub fn all(only: &Only) -> Recorded {
+    let _as_redis = switch::as_redis().enter();
+    let mut all = Vec::new();
+    for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_take_of(chapter)) {
+        let recorded =
+            Scripts::of(chapter).and_then(|scripts| Ok([scripts.record(only)?, record(&scripts)?]));
+        all.extend(recorded.unwrap_or_else(|error| panic!("{chapter}: {error:#}")).into_iter().flatten());
+    }
+    all.retain(|(name, _)| only.takes(name));
+    all.extend(played::all(only));
+    all
+}

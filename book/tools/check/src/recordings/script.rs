@@ -1,0 +1,179 @@
+//! Runs that are written as data: a scene, steps with the engine's acts, and what the page shows of the run.
+//!
+//! The scripts are in `book/tools/check/runs`, and `book/PAGES.md` describes their fields. They do not run in the page's engine: its
+//! network is irregular on purpose, whereas in a figure every message takes one millisecond.
+
+mod logbook;
+mod run;
+mod setup;
+mod view;
+
+use std::path::Path;
+
+use anyhow::{Context, Result, bail};
+use forks::Values;
+use serde::Deserialize;
+use sim::Trace;
+use toml::{Table, Value};
+
+use chapters::data::Recording;
+
+use super::Recorded;
+use crate::only::Only;
+use logbook::Logbook;
+pub(super) use run::Run;
+use run::Step;
+use setup::Setup;
+use view::View;
+pub(super) use view::retain;
+
+/// The file of one chapter.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Scripts {
+    /// Fields that all scripts of the file have.
+    common: Table,
+    /// Scripts that are recorded as they are, by the name of the recording.
+    run: Table,
+    /// Scripts that a function of the chapter's module plays, to measure something.
+    measured: Table,
+}
+
+/// One run. Times are milliseconds.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Script {
+    title: String,
+    scene: Setup,
+    /// The steps that the reader does not see.
+    before: Vec<Step>,
+    /// When the figure begins. The times of `steps` and `until` count from here.
+    begin: u64,
+    steps: Vec<Step>,
+    until: u64,
+    /// What must hold at the end, because the page says so.
+    #[serde(rename = "if")]
+    conditions: Vec<String>,
+    pub(super) view: View,
+    /// With a logbook, the run becomes a table.
+    logbook: Option<Logbook>,
+}
+
+impl Scripts {
+    /// Reads the scripts of a chapter, such as `ch05`. A chapter may have none.
+    pub(super) fn of(chapter: &str) -> Result<Scripts> {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("runs/{chapter}.toml"));
+        if !file.exists() {
+            return Ok(Scripts::default());
+        }
+        toml::from_str(&std::fs::read_to_string(&file)?).with_context(|| file.display().to_string())
+    }
+
+    /// Records the scripts under `run` that are meant.
+    pub(super) fn record(&self, only: &Only) -> Result<Recorded> {
+        let record = |name: &String| {
+            let recording =
+                self.get(name).and_then(|script| script.record()).with_context(|| name.clone())?;
+            // Names are made here once, and a recording lasts as long as the program.
+            Ok((&*name.clone().leak(), recording))
+        };
+        self.run.keys().filter(|name| only.takes(name)).map(record).collect()
+    }
+
+    pub(super) fn get(&self, name: &str) -> Result<Script> {
+        Ok(self.fields(name)?.try_into()?)
+    }
+
+    /// A script's own fields, on top of those of the script that it is `like`, or of the common ones.
+    fn fields(&self, name: &str) -> Result<Table> {
+        let own = self.run.get(name).or(self.measured.get(name)).and_then(Value::as_table);
+        let mut own = own.with_context(|| format!("there is no script `{name}`"))?.clone();
+        let base = match own.remove("like") {
+            Some(other) => self.fields(other.as_str().context("`like` must be the name of a script")?)?,
+            None => self.common.clone(),
+        };
+        Ok(merge(base, own))
+    }
+}
+
+/// A field of `own` replaces that of `base`. But tables are merged, and a view's patterns are put before those of the base.
+fn merge(mut base: Table, own: Table) -> Table {
+    for (name, value) in own {
+        let merged = match (base.remove(&name), value) {
+            (Some(Value::Table(base)), Value::Table(own)) => merge(base, own).into(),
+            (Some(Value::Array(base)), Value::Array(own)) if ["show", "hide", "words"].contains(&&*name) => {
+                [own, base].concat().into()
+            }
+            (_, own) => own,
+        };
+        base.insert(name, merged);
+    }
+    base
+}
+
+impl Script {
+    /// Plays all steps, and hands the run to `go_on`. The trace has everything from `begin` on, with names in place of IDs.
+    pub(super) fn play<T>(&self, go_on: impl FnOnce(&mut Run<'_>) -> Result<T>) -> Result<(Trace, T)> {
+        let mut trace = Trace::new(&self.title);
+        let mut run = self.run(&mut trace)?;
+        let result = go_on(&mut run)?;
+        run.end();
+        Ok((trace, result))
+    }
+
+    /// Plays all steps, and returns what the page shows.
+    pub(super) fn record(&self) -> Result<Recording> {
+        let mut trace = Trace::new(&self.title);
+        let logbook = self.run(&mut trace)?.end();
+        if let Some(logbook) = logbook {
+            return Ok(logbook.table(trace, &self.view)?.into());
+        }
+        self.view.apply(&mut trace)?;
+        Ok(trace.into())
+    }
+
+    fn run<'t>(&self, trace: &'t mut Trace) -> Result<Run<'t>> {
+        let mut run = Run::new(&self.scene, trace)?;
+        run.start_all_but(self.before.iter().chain(&self.steps))?;
+        run.play(&self.before, self.begin).context("`before`")?;
+        run.drill.begin_now();
+        run.logbook.clone_from(&self.logbook);
+        run.play(&self.steps, self.until).context("`steps`")?;
+        match run.unmet(&self.conditions).map_err(anyhow::Error::msg)? {
+            Some(why) => bail!(why),
+            None => Ok(run),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn error_of(fields: &str) -> String {
+        let text = format!("[common]\nscene.hosts = ['m: master', 'c: client of m']\n[run.a]\n{fields}");
+        let scripts: Scripts = toml::from_str(&text).unwrap();
+        let recorded = scripts.get("a").and_then(|script| script.record());
+        format!("{:#}", recorded.err().unwrap_or_else(|| panic!("`{fields}` is recorded")))
+    }
+
+    #[test]
+    fn a_slip_in_a_script_is_named() {
+        for (fields, expected) in [
+            ("untill = 5", "unknown field `untill`"),
+            ("like = 'b'", "no script `b`"),
+            ("scene.config.x = ['port 1']", "no host \"x\""),
+            ("scene.config.m = ['prot 1']", "prot 1"),
+            ("steps = [{ do = 'kil', host = 'm' }]", "`steps`: step 1: there is no action \"kil\""),
+            ("steps = [{ do = 'kill', hots = 'm' }]", "unknown field `hots`"),
+            ("steps = [{ at = 9 }, { at = 5 }]", "step 2: 5 ms have passed already"),
+            ("steps = [{ do = 'ask', host = 'c', command = 'PING' }]", "c has no connection"),
+            ("steps = [{ on = 'm log: never' }]", "`m log: never` does not come"),
+            ("view.last = 'm log: never'", "`m log: never` does not come"),
+            ("if = ['keys.m == 1']", "the values are 0 and 1"),
+        ] {
+            let error = error_of(fields);
+            assert!(error.contains(expected), "{fields}: {error}");
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! Every command that a reader can copy arrives in zsh and fish as it does in bash.
+//!
+//! Nothing is really run: the only programs on the path are stand-ins that write down their name and their words. A shell
+//! that is not installed is skipped, unless `HA_REQUIRE_SHELLS` is set.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::LazyLock;
+
+use chapters::language::English;
+use chapters::{markdown, session};
+use proof::files;
+use regex::Regex;
+
+/// Programs that commands name. `mark` comes after each command.
+const PROGRAMS: &str = "mark cargo workbook mdbook ha-server ha-cli ha-proxy redis-server redis-cli valkey-server git sh bash \
+                        grep cut head xargs kill echo printf rustup apt brew python3 npx tclsh diff";
+
+/// Programs that a shell has itself, or wraps.
+const BUILT_IN: [&str; 4] = ["kill", "echo", "printf", "grep"];
+
+const STAND_IN: &str = r#"#!/bin/sh
+words=${0##*/}
+for word in "$@"; do words="$words [$word]"; done
+printf '%s\n' "$words" >> "$WORDS"
+printf 'reply\n'
+"#;
+
+/// A shell as it is without any settings, that takes commands as if they were typed.
+struct Shell {
+    name: &'static str,
+    flags: &'static [&'static str],
+}
+
+const BASH: Shell = Shell { name: "bash", flags: &["--norc", "--noprofile", "-i"] };
+const OTHERS: [Shell; 2] =
+    [Shell { name: "zsh", flags: &["-f", "-i"] }, Shell { name: "fish", flags: &["--no-config", "-i"] }];
+
+impl Shell {
+    fn path(&self) -> Option<PathBuf> {
+        proof::session::on_path(self.name)
+    }
+
+    /// What is typed for a program in `stand_ins` to take the place of one that the shell has itself.
+    fn replaces(&self, program: &str, stand_ins: &Path) -> String {
+        let path = stand_ins.join(program);
+        match self.name {
+            "fish" => format!("function {program}; {} $argv; end\n", path.display()),
+            _ => format!("{program}() {{ {} \"$@\"; }}\n", path.display()),
+        }
+    }
+
+    /// fish reads all that comes from a file before it begins, so that one mistake would hide all others.
+    fn types(&self, command: &str) -> String {
+        match self.name {
+            "fish" => format!("eval '{}'\n", command.replace('\\', r"\\").replace('\'', r"\'")),
+            _ => format!("{command}\n"),
+        }
+    }
+
+    /// The words that arrive for each of these commands.
+    fn arriving(&self, commands: &[&str]) -> Vec<BTreeSet<String>> {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (stand_ins, words) = (folder.path().join("bin"), folder.path().join("words"));
+        fs::create_dir_all(&stand_ins).expect("a folder for programs");
+        // For commands with a pattern in the place of a file.
+        fs::create_dir_all(folder.path().join("target/cluster")).expect("a folder for logs");
+        fs::write(folder.path().join("target/cluster/master.log"), "").expect("a log");
+        for program in PROGRAMS.split_whitespace() {
+            make_program(&stand_ins.join(program));
+        }
+        let mut script: String = BUILT_IN.iter().map(|name| self.replaces(name, &stand_ins)).collect();
+        for command in commands {
+            script += &self.types(command);
+            script += "wait\nmark\n";
+        }
+        fs::write(folder.path().join("script"), script + "exit\n").expect("a script");
+        let mut shell = Command::new(self.path().expect("an installed shell"));
+        shell.args(self.flags).current_dir(folder.path()).stdout(Stdio::null()).stderr(Stdio::null());
+        shell.stdin(fs::File::open(folder.path().join("script")).expect("the script"));
+        shell.env("PATH", &stand_ins).env("HOME", folder.path()).env("WORDS", &words).env("TERM", "dumb");
+        shell.status().expect("the shell runs");
+        let words = fs::read_to_string(&words).unwrap_or_default();
+        words.split("mark\n").map(|words| words.lines().map(str::to_owned).collect()).collect()
+    }
+}
+
+fn make_program(path: &Path) {
+    fs::write(path, STAND_IN).expect("a stand-in");
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("a stand-in that can be run");
+}
+
+/// Commands in the blocks of a page, as the reader sees them, with the steps that are folded away.
+fn in_blocks(text: &str) -> Vec<String> {
+    static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"<span class="command( more)?">(.*?)</span>"#).expect("a fixed pattern")
+    });
+    let mut html: String = session::blocks(text).iter().map(|block| block.to_html(&English)).collect();
+    html.extend(markdown::blocks(text, "console").map(|block| session::console(&block)));
+    let mut commands: Vec<String> = Vec::new();
+    for found in COMMAND.captures_iter(&html) {
+        let text =
+            found[2].replace("&lt;", "<").replace("&gt;", ">").replace("&quot;", "\"").replace("&amp;", "&");
+        match commands.last_mut() {
+            Some(last) if found.get(1).is_some() => *last = format!("{}{text}", last.trim_end_matches('\\')),
+            _ => commands.push(text),
+        }
+    }
+    commands
+}
+
+/// Commands within a sentence, between backticks.
+fn in_sentences(text: &str) -> Vec<String> {
+    static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(
+            r"`((?:cargo|workbook|mdbook|ha-server|ha-cli|ha-proxy|redis-server|redis-cli|kill) [^`\n]+)`",
+        )
+        .expect("a fixed pattern")
+    });
+    COMMAND.captures_iter(text).map(|found| found[1].to_owned()).collect()
+}
+
+/// Commands that a program prints without backticks: to the end of the line, or up to a remark behind two spaces.
+fn printed(source: &str) -> Vec<String> {
+    static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"[ "](cargo (?:workbook|test|run|book|suite)(?: [^ "`\\]+)*)"#).expect("a fixed pattern")
+    });
+    static FILLED_IN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\{[^}]*\}").expect("a fixed pattern"));
+    let shown = source.lines().filter(|line| !line.trim_start().starts_with("//"));
+    let found = shown
+        .flat_map(|line| COMMAND.captures_iter(line).map(|found| found[1].to_owned()).collect::<Vec<_>>());
+    found.map(|command| FILLED_IN.replace_all(&command, "1").into_owned()).collect()
+}
+
+/// All commands that people are told to type, and where.
+fn commands() -> BTreeMap<String, PathBuf> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/PAGES.md"]
+        .into_iter()
+        .chain(["ARCHITECTURE.md", "labs/README.md", "solutions/README.md", "tests/README.md"])
+        .map(|page| root.join(page))
+        .collect();
+    pages.extend(files(&root, "book/src/*.md"));
+    let folders =
+        ["labs/workbook/src", "tests/score/src", "book/tools/cli/src", "solutions/server/src/cli", "labs/given"];
+    let mut sources = folders.map(|folder| files(&root.join(folder), "**/*.rs")).concat();
+    sources.extend(files(&root, "solutions/**/*.toml"));
+    let mut commands = BTreeMap::new();
+    let mut add = |found: Vec<String>, path: &Path| {
+        commands.extend(found.into_iter().map(|command| (command, path.to_owned())));
+    };
+    for path in &pages {
+        let text = fs::read_to_string(path).expect("a page");
+        add([in_blocks(&text), in_sentences(&text)].concat(), path);
+    }
+    for path in &sources {
+        let text = fs::read_to_string(path).expect("a source");
+        // What a module says of itself is for authors, and not printed.
+        let text: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("//!")).collect();
+        let text = text.join("\n");
+        add([in_sentences(&text), printed(&text)].concat(), path);
+    }
+    commands
+}
+
+/// What each shell does in a way of its own, although the words arrive.
+fn not_portable(command: &str) -> Option<String> {
+    command.contains("jobs -").then(|| "each shell lists its jobs in another form".to_owned())
+}
+
+#[test]
+fn commands_arrive_in_every_shell() {
+    let commands = commands();
+    let typed: Vec<&str> = commands.keys().map(String::as_str).collect();
+    assert!(typed.len() > 300, "only {} commands were found", typed.len());
+    let mut complaints: Vec<String> = Vec::new();
+    let mut complain = |command: &str, what: &str| {
+        complaints.push(format!("{}: `{command}`: {what}", commands[command].display()));
+    };
+    let expected = BASH.arriving(&typed);
+    for (at, command) in typed.iter().enumerate() {
+        let own = ["export", "wait", "cd"].iter().any(|word| command.starts_with(word));
+        if expected.get(at).is_none_or(BTreeSet::is_empty) && !own {
+            complain(command, "nothing arrives in bash. Is its program in PROGRAMS?");
+        }
+        if let Some(why) = not_portable(command) {
+            complain(command, &why);
+        }
+    }
+    for shell in OTHERS {
+        if shell.path().is_none() {
+            let required = std::env::var_os("HA_REQUIRE_SHELLS").is_some();
+            assert!(!required, "{} is required, and not installed", shell.name);
+            eprintln!("SKIPPED commands in {}: not installed", shell.name);
+            continue;
+        }
+        let arriving = shell.arriving(&typed);
+        for (at, command) in typed.iter().enumerate() {
+            if arriving.get(at) != expected.get(at) {
+                complain(
+                    command,
+                    &format!("{} gets {:?}, bash {:?}", shell.name, arriving.get(at), expected.get(at)),
+                );
+            }
+        }
+    }
+    assert!(complaints.is_empty(), "{}", complaints.join("\n"));
+}
+
+#[test]
+fn a_command_for_one_shell_only_is_noticed() {
+    let wrong = ["cargo test  # all", "for lab in 1 2; do cargo test -p lab-$lab; done"];
+    let expected = BASH.arriving(&wrong);
+    for (shell, at) in [(&OTHERS[0], 0), (&OTHERS[1], 1)] {
+        if shell.path().is_some() {
+            assert_ne!(shell.arriving(&wrong)[at], expected[at], "{}: {}", shell.name, wrong[at]);
+        }
+    }
+    let text = "````text\n```session s\n$ no\n```\n````\n\n```console\n$ cargo a \\\n    b\n```\n`kill -9` and `ls`\n";
+    assert_eq!(in_blocks(text), ["cargo a b"]);
+    assert_eq!(in_sentences(text), ["kill -9"]);
+    assert_eq!(printed("x(\"Next: cargo workbook hint {id}   or not\");"), ["cargo workbook hint 1"]);
+}

@@ -1,0 +1,127 @@
+//! The check notices an experiment that does not show what it says, and the page's engine replays what was recorded.
+
+use std::fs;
+use std::path::Path;
+
+use forks::Catalog;
+use lessons::forks::Fork;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const PROMISES: &str = r#"
+scene.hosts = ["a: master", "b: replica of a", "c: replica of b", "client: client of a"]
+
+[[promise]]
+id = "copy"
+name = "copy"
+says = "A write is copied."
+breaks = "It is lost."
+exercise = "0.1"
+
+[promise.experiment]
+change = "Now the link is cut."
+until = 300
+shared = [{ at = 100, do = "write", client = "client", say = "You write." }]
+question = "Is it copied?"
+then = [
+  { only = "without", do = "cut", from = ["a"], to = ["b"] },
+  { id = "ok", on = "client <- {node}: +OK", delay = 100, do = "kill", host = "{node}", say = "You kill {node}." },
+]
+with = { answer = "yes", outcome = "c has {keys.c}", if = ["lost == 0"] }
+without = { answer = "no", outcome = "{lost} lost", if = ["lost == 1"] }
+"#;
+
+fn load(root: &TempDir, promises: &str) -> Catalog {
+    let room = root.path().join("solutions/a");
+    fs::create_dir_all(room.join("exercises")).unwrap();
+    fs::write(room.join("exercises/0.1.toml"), "").unwrap();
+    fs::write(room.join("promises.toml"), promises).unwrap();
+    Catalog::load(root.path(), |_| true).unwrap()
+}
+
+fn recorded(root: &Path, name: &str) -> Fork {
+    serde_json::from_slice(&fs::read(lessons::forks::folder(root).join(format!("{name}.json"))).unwrap())
+        .unwrap()
+}
+
+#[test]
+fn the_check_finds_each_kind_of_slip() {
+    let root = TempDir::new().unwrap();
+    load(&root, PROMISES).record().unwrap();
+    assert_eq!(load(&root, PROMISES).check(), []);
+    let fork = recorded(root.path(), "ch00-copy");
+    assert_eq!([fork.with.outcome, fork.without.writes], ["c has 1", "l"]);
+    let by_luck = format!("lost == 0\", \"time.ok == {}", fork.with.lines[0].at);
+    for (right, wrong, complaint) in [
+        ("lost == 1", "lost == 2", "the values are 1 and 2"),
+        ("lost == 1", "lost >= 0", "hold here, too"),
+        ("lost == 1", "not okay", "no step has the id `okay`"),
+        ("lost == 0", &by_luck, "the seeds ["),
+        ("You write.", "You type.", "differs from the recorded one"),
+        ("at = 100", "at = 900", "step 1 of `shared` does not happen"),
+        ("then = [", "then = [{ on = 'never' },", "happens in neither run"),
+        ("then = [", "then = [{ say = 'Early.' },", "comes after a line of `then`"),
+        ("delay", "dealy", "unknown field `dealy`"),
+        ("to = [\"b\"]", "to = [\"z\"]", "no host \"z\""),
+        ("\"0.1\"", "\"0.2\"", "no exercise 0.2"),
+        ("exercise = \"0.1\"", "mistakes = ['5.1/votes-twice']", "the only difference"),
+        (&PROMISES[PROMISES.find("[promise.experiment]").unwrap()..], "", "has no experiment"),
+    ] {
+        let problems = load(&root, &PROMISES.replace(right, wrong)).check();
+        assert!(matches!(&problems[..], [(_, why)] if why.contains(complaint)), "{wrong}: {problems:?}");
+    }
+}
+
+fn ask(request: &Value) -> Value {
+    serde_json::from_str(&play::run(&request.to_string())).unwrap()
+}
+
+/// The two requests differ only in their wrong answers, so the engine must not answer the second from its memory.
+#[test]
+fn the_engine_replays_both_sides_of_a_fork() {
+    let fork = recorded(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.."), "ch05-a-majority-of-all");
+    for side in [fork.with, fork.without] {
+        let run = ask(&side.request.unwrap());
+        let lost = run["writes"].as_array().unwrap().iter().filter(|write| !write["lost"].is_null());
+        assert_eq!(lost.count(), side.writes.matches('l').count());
+        for line in side.lines.iter().filter(|line| !line.action) {
+            assert!(
+                run["moments"].as_array().unwrap().iter().any(|moment| moment["at"] == line.at),
+                "{line:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_flood_ends_the_run_with_a_sentence() {
+    let flood = ["7.1/pongs-are-answered"];
+    let mistakes = json!({"A": flood, "B": flood, "C": flood});
+    let run = ask(&json!({"version": 1, "scene": "lone-majority", "mistakes": mistakes, "until": 20_000}));
+    assert!(run["error"].as_str().is_some_and(|error| error.contains("flood the network")));
+}
+
+#[test]
+fn the_engine_says_what_is_wrong_with_a_scene() {
+    let one = ["a: master"];
+    for (scene, mistakes, complaint) in [
+        (json!({"hosts": []}), json!({}), "needs a master"),
+        (json!({"hosts": vec!["a: master"; 13]}), json!({}), "at most 12"),
+        (json!({"hosts": ["a: master", "a: master"]}), json!({}), "twice"),
+        (json!({"hosts": ["<b>: master"]}), json!({}), "letters, digits or hyphens"),
+        (json!({"hosts": ["a: king"]}), json!({}), "not a name and a role"),
+        (json!({"hosts": ["a: master", "b: replica of b"]}), json!({}), "earlier in the list"),
+        (json!({"hosts": ["a: master", "s: sentinel"]}), json!({}), "needs a host \"master\""),
+        (json!({"hosts": ["a: master", "b: cluster master"]}), json!({}), "does not fit"),
+        (json!({"hosts": one, "qourum": 1}), json!({}), "no field \"qourum\""),
+        (json!({"hosts": one, "data-bytes": 1_u64 << 40}), json!({}), "at most"),
+        (json!({"hosts": one, "rates": {"a": 0}}), json!({}), "rate of a is 0"),
+        (json!({"hosts": one, "config": {"a": ["colour red"]}}), json!({}), "a does not start"),
+        (json!({"hosts": one, "config": {"a": ["include redis.conf"]}}), json!({}), "a does not start"),
+        (json!({"hosts": one}), json!({"z": []}), "no host \"z\""),
+        (json!({"hosts": one}), json!({"a": ["5.1/gone"]}), "does not have the wrong answer"),
+    ] {
+        let run = ask(&json!({"version": 1, "scene": scene, "mistakes": mistakes, "until": 1}));
+        assert!(run["error"].as_str().is_some_and(|error| error.contains(complaint)), "{scene}: {run}");
+    }
+}

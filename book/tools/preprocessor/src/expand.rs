@@ -1,0 +1,459 @@
+//! From a chapter as it was written to the Markdown that mdBook renders.
+//!
+//! This runs before mdBook's own `links`, on the text of the file: so every error knows its line.
+//! `{{#include …}}` is done here too, for the same reason. A directive with a backslash in front is left to
+//! `links`, which shows it as it is.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use mdbook_preprocessor::book::Book;
+use regex::Regex;
+use serde::de::DeserializeOwned;
+
+use crate::catalog::Catalog;
+use crate::contents::Contents;
+use crate::data::Recording;
+use crate::experiment::Experiment;
+use crate::language::Language;
+use crate::markdown::{self, Fenced, Line, Part};
+use crate::mistakes::{self, Mistakes};
+use crate::problem::Problem;
+use crate::promises::Promises;
+use crate::quiz::Quiz;
+use crate::scene::Scene;
+use crate::syllabus::{self, Syllabus};
+use crate::times::{self, Times};
+use crate::workspace::{normalized, read_toml};
+use crate::{defaults, differences, figure, include, session, table};
+
+/// `{{#name argument}}`, or the same behind a backslash.
+static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?P<escape>\\)?\{\{\s*#(?P<name>\w*)\s*(?P<argument>[^}]*)\}\}").expect("a fixed pattern")
+});
+
+/// What a translator is told about the name of a page.
+pub(crate) const PAGE_NAME: &str = "The name of a page.";
+const CAPTION: &str = "A caption.";
+
+/// What came of a whole book.
+#[derive(Debug, Default)]
+pub struct Expanded {
+    /// What is wrong, in the order of the book.
+    pub problems: Vec<Problem>,
+    /// Every file that a page was made from, outside the folder with the chapters.
+    pub sources: BTreeSet<PathBuf>,
+}
+
+impl Expanded {
+    /// Reads a file among the chapters, and notes what is wrong with it.
+    fn read<T: DeserializeOwned>(&mut self, src: &Path, name: &str) -> Option<T> {
+        read_toml(src, name).map_err(|what| self.problems.push(Problem::new(src.join(name), 0, what))).ok()?
+    }
+}
+
+/// Expands every chapter of `book` in place. `src` is the folder with the chapters.
+pub fn book(book: &mut Book, src: &Path, language: &dyn Language) -> Expanded {
+    let mut all = Expanded::default();
+    let whole = Whole::collect(book, src, language, &mut all);
+    book.for_each_chapter_mut(|chapter| {
+        let Some(path) = &chapter.source_path else { return };
+        let mut page = Page { file: src.join(path), src, language, whole: &whole, done: &mut all };
+        language.at(path, 0);
+        chapter.name = language.text(&chapter.name, PAGE_NAME);
+        chapter.content = page.expand(&language.document(&chapter.content));
+        if let Err(what) = whole.quiz.insert(path, &mut chapter.content, language) {
+            page.problem(0, what);
+        }
+    });
+    all
+}
+
+/// What a page may show of all others.
+struct Whole {
+    mistakes: Mistakes,
+    contents: Contents,
+    catalog: Catalog,
+    times: Option<Times>,
+    defaults: BTreeMap<String, String>,
+    quiz: Quiz,
+}
+
+impl Whole {
+    fn collect(book: &Book, src: &Path, language: &dyn Language, done: &mut Expanded) -> Whole {
+        let catalog = Catalog::read(&root(src));
+        done.sources.extend(catalog.files.iter().cloned());
+        let times = done.read(src, times::FILE);
+        let defaults = done.read(src, defaults::FILE).unwrap_or_default();
+        let contents = Contents::collect(book, src);
+        let mut quiz = Quiz::default();
+        for page in &contents.pages {
+            if let Err(what) = quiz.read(&root(src), page, &contents, &catalog, language) {
+                done.problems.push(Problem::new(src.join(&page.path), 0, what));
+            }
+        }
+        done.sources.extend(quiz.files.iter().cloned());
+        Whole { mistakes: Mistakes::collect(book), contents, catalog, times, defaults, quiz }
+    }
+}
+
+/// The folder of the repository: the chapters are in `book/src` below it.
+pub(crate) fn root(src: &Path) -> PathBuf {
+    normalized(&src.join("../.."))
+}
+
+/// A chapter at work.
+struct Page<'a> {
+    file: PathBuf,
+    src: &'a Path,
+    language: &'a dyn Language,
+    whole: &'a Whole,
+    done: &'a mut Expanded,
+}
+
+impl Page<'_> {
+    fn expand(&mut self, text: &str) -> String {
+        let mut out = String::with_capacity(text.len());
+        for part in markdown::parts(text) {
+            match part {
+                Part::Prose(line) => out += &self.directives(line, false),
+                Part::Fenced(block) => match self.block(&block) {
+                    Ok(text) => out += &text,
+                    Err((line, what)) => self.problem(line, what),
+                },
+            }
+            out.push('\n');
+        }
+        out
+    }
+
+    /// What takes the place of a fenced block. An error names its line.
+    fn block(&mut self, block: &Fenced<'_>) -> Result<String, (usize, String)> {
+        self.language.at(self.path(), block.line);
+        let closing = block.closing.ok_or((block.line, "this block is never closed".into()))?;
+        match block.kind {
+            "console" => Ok(session::console(block)),
+            "session" => Ok(session::Block::parse(block)?.to_html(self.language)),
+            "experiment" => Ok(Experiment::parse(block)?.translated(self.language).to_html(self.path())),
+            "play" => self.scene(block.line, Scene::parse(block)?),
+            _ => {
+                let mut lines = vec![opening(block)?];
+                lines.extend(block.body.iter().map(|line| self.directives(*line, true)));
+                Ok(format!("{}\n{closing}", lines.join("\n")))
+            }
+        }
+    }
+
+    fn problem(&mut self, line: usize, what: impl Into<String>) {
+        self.done.problems.push(Problem::new(&self.file, line, what));
+    }
+
+    /// `line` with its directives carried out.
+    fn directives(&mut self, (number, line): Line<'_>, in_code: bool) -> String {
+        self.language.at(self.path(), number);
+        if !line.contains("{{") {
+            return line.to_string();
+        }
+        let mut out = String::new();
+        let mut done = 0;
+        for found in DIRECTIVE.captures_iter(line) {
+            let whole = found.get(0).expect("group 0 is the match");
+            out.push_str(&line[done..whole.start()]);
+            done = whole.end();
+            if found.name("escape").is_some() {
+                out.push_str(whole.as_str());
+                continue;
+            }
+            let (before, behind) = (&line[..whole.start()], &line[whole.end()..]);
+            // A directive that makes several lines repeats what stands before it: a quote, or a list's indentation.
+            let prefix = before.trim_matches([' ', '>']).is_empty() && behind.trim().is_empty();
+            match self.directive(&found["name"], &found["argument"], prefix && !in_code) {
+                Ok(text) if prefix => out.push_str(&text.replace('\n', &format!("\n{before}"))),
+                Ok(text) => out.push_str(&text),
+                Err(what) => self.problem(number, what),
+            }
+        }
+        out.push_str(&line[done..]);
+        out
+    }
+
+    fn directive(&mut self, name: &str, argument: &str, alone: bool) -> Result<String, String> {
+        let (argument, language) = (argument.trim(), self.language);
+        match name {
+            "include" => {
+                let folder = self.file.parent().unwrap_or(self.src);
+                self.done.sources.insert(normalized(&folder.join(include::parse(argument).0)));
+                include::read(folder, argument)
+            }
+            "transcript" | "figure" | "plot" | "table" | "mistakes" | "syllabus" | "differences"
+            | "times" | "understood" | "promises" | "riddle"
+                if !alone =>
+            {
+                Err(format!("`{{{{#{name}}}}}` stands on a line of its own, outside code blocks"))
+            }
+            "default" => defaults::default(&self.whole.defaults, argument),
+            "mistakes" => {
+                let proofs = read_toml(self.src, mistakes::FILE)?.unwrap_or_default();
+                self.whole.mistakes.to_markdown(&proofs, &self.known())
+            }
+            "understood" => Ok(self.whole.quiz.overview(language)),
+            "syllabus" => {
+                let syllabus: Option<Syllabus> = read_toml(self.src, syllabus::FILE)?;
+                syllabus.ok_or(format!("there is no file {}", syllabus::FILE))?.to_markdown(&self.known())
+            }
+            "differences" => {
+                let root = root(self.src);
+                self.done.sources.insert(root.join(argument));
+                differences::of(&root, argument, language)
+            }
+            "times" => Ok(self.times()?.head(self.contents()?, &self.whole.catalog, argument, language)),
+            "promises" | "riddle" => {
+                let (root, chapter) =
+                    (root(self.src), self.contents()?.number.ok_or("only a chapter has promises")?);
+                self.done
+                    .sources
+                    .extend(lessons::room(&root, chapter).map(|room| room.join("promises.toml")));
+                let promises = Promises::load(&root, chapter, &self.whole.catalog, language)?;
+                let page = Path::new(&self.contents()?.path);
+                Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })
+            }
+            "way" | "extras" => {
+                self.times()?.answer(name, argument, &self.whole.contents, &self.whole.catalog, language)
+            }
+            "transcript" => match self.recording(argument)? {
+                Recording::Run(trace) => Ok(figure::transcript(&trace)),
+                _ => Err(other_kind(argument, "a run")),
+            },
+            "figure" => {
+                let (name, caption) = figure::name_and_caption(name, argument)?;
+                match self.drawing(name)? {
+                    Recording::Run(trace) => {
+                        Ok(figure::figure(name, &trace, &language.text(caption, CAPTION), language))
+                    }
+                    _ => Err(other_kind(name, "a run")),
+                }
+            }
+            "plot" => {
+                let (name, caption) = figure::name_and_caption(name, argument)?;
+                match self.drawing(name)? {
+                    Recording::Plot(plot) => {
+                        figure::plot(name, &plot, &language.text(caption, CAPTION), language)
+                    }
+                    _ => Err(other_kind(name, "a plot")),
+                }
+            }
+            "table" => {
+                let (name, caption) = match argument.contains('"') {
+                    true => figure::name_and_caption(name, argument)
+                        .map(|(name, caption)| (name, Some(language.text(caption, CAPTION))))?,
+                    false => (argument, None),
+                };
+                match self.drawing(name)? {
+                    Recording::Table(table) => Ok(table::table(name, &table, caption.as_deref(), language)),
+                    _ => Err(other_kind(name, "a table")),
+                }
+            }
+            // mdBook's own, and harmless.
+            "title" => Ok(format!("{{{{#title {argument}}}}}")),
+            "rustdoc_include" | "playground" | "playpen" => {
+                Err(format!("use `{{{{#include}}}}` instead of `{{{{#{name}}}}}`"))
+            }
+            _ => Err(format!("there is no directive `{{{{#{name}}}}}`")),
+        }
+    }
+
+    /// A scene, with the recorded figure that stands in for it.
+    fn scene(&self, line: usize, scene: Scene) -> Result<String, (usize, String)> {
+        let scene = scene.translated(self.language);
+        let recorded = match scene.recording() {
+            Some(name) => match self.drawing(&name).map_err(|what| (line, what))? {
+                Recording::Run(trace) => figure::figure(&name, &trace, &scene.caption, self.language),
+                _ => return Err((line, other_kind(&name, "a run"))),
+            },
+            None => {
+                let text =
+                    "This part of the page is interactive. It needs a browser with scripts and WebAssembly.";
+                format!("<p>{}</p>", figure::escape(&self.language.text(text, "")))
+            }
+        };
+        Ok(scene.to_html(self.path(), &recorded))
+    }
+
+    /// What the words of a cell are looked up in.
+    fn known(&self) -> syllabus::Known<'_> {
+        let Whole { contents, catalog, .. } = self.whole;
+        syllabus::Known { contents, catalog, language: self.language }
+    }
+
+    /// The chapter's path below `src`.
+    fn path(&self) -> &Path {
+        self.file.strip_prefix(self.src).unwrap_or(&self.file)
+    }
+
+    /// What the book's contents say of this page.
+    fn contents(&self) -> Result<&crate::contents::Page, &'static str> {
+        let path = self.path().to_string_lossy();
+        self.whole.contents.page(&path.replace('\\', "/")).ok_or("this page is not in the book")
+    }
+
+    fn times(&self) -> Result<&Times, String> {
+        self.whole.times.as_ref().ok_or_else(|| format!("there is no file {}", times::FILE))
+    }
+
+    /// A recording in the language of the page. A transcript is not drawn: it is what a program prints, and stays English.
+    fn drawing(&self, name: &str) -> Result<Recording, String> {
+        self.recording(name).map(|recording| self.language.recording(recording))
+    }
+
+    fn recording(&self, name: &str) -> Result<Recording, String> {
+        let path = self.src.join("traces").join(format!("{name}.json"));
+        let text = std::fs::read_to_string(&path).map_err(|_| {
+            format!("there is no recording `{name}`: write it in book/tools/check/runs, then `cargo book record`")
+        })?;
+        Recording::from_json(&text).map_err(|error| format!("recording `{name}`: {error}"))
+    }
+}
+
+/// The first line of a listing. Rust is marked `ignore`, or else mdBook wraps it in a hidden `main`.
+fn opening(block: &Fenced<'_>) -> Result<String, (usize, String)> {
+    let mut words = block.kind.split(',').chain(block.name.split([',', ' ']));
+    if words.next() != Some("rust") || words.any(|word| word == "ignore") {
+        return Ok(block.opening.into());
+    }
+    if !block.body.iter().any(|(_, line)| markdown::content(line).starts_with("{{#include")) {
+        let what = "nobody compiles this Rust: include it from a crate, or mark it `rust,ignore`";
+        return Err((block.line, what.into()));
+    }
+    Ok(format!("{},ignore", block.opening.trim_end()))
+}
+
+fn other_kind(name: &str, wanted: &str) -> String {
+    format!("the recording `{name}` is not {wanted}")
+}
+
+#[cfg(test)]
+mod tests {
+    use mdbook_preprocessor::book::{BookItem, Chapter};
+
+    use super::*;
+    use crate::data::{Axis, Plot, Shape, Table, Unit};
+    use crate::language::English;
+
+    fn expand(text: &str) -> (String, Vec<String>) {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::create_dir(folder.path().join("traces")).unwrap();
+        let mut trace = trace::Trace::new("a run");
+        trace.message(core_types::Millis(1), "a", "b", "PING <1>");
+        for name in ["ping", "scene-ping"] {
+            std::fs::write(folder.path().join(format!("traces/{name}.json")), trace.to_json()).unwrap();
+        }
+        std::fs::write(
+            folder.path().join("a.rs"),
+            "// ANCHOR: x\nfn a() {}\n\nfn b() {}\n// ANCHOR_END: x\n",
+        )
+        .unwrap();
+        let axis = || Axis::new("n", Unit::Number);
+        let plot = Plot::new("growth", Shape::Lines, axis(), axis()).series("s", [(1.0, 2.0), (2.0, 4.0)]);
+        let table = Table::new("rows", &[("n", Unit::Bytes)]).row([2048_u64.into()]);
+        for (name, recording) in [("growth", Recording::from(plot)), ("rows", table.into())] {
+            std::fs::write(folder.path().join(format!("traces/{name}.json")), recording.to_json()).unwrap();
+        }
+        let chapter = Chapter::new("A", text.to_string(), "a.md", Vec::new());
+        let mut whole = Book::new_with_items(vec![BookItem::Chapter(chapter)]);
+        let expanded = book(&mut whole, folder.path(), &English);
+        let text = whole.chapters().next().unwrap().content.clone();
+        (text, expanded.problems.iter().map(|p| format!("{}: {}", p.line, p.what)).collect())
+    }
+
+    #[test]
+    fn includes_in_code_blocks_and_quotes() {
+        let (text, problems) =
+            expand("```rust\n{{#include a.rs:x}}\n```\n\n> ```rust,ignore\n> {{#include a.rs:x}}\n> ```\n");
+        assert_eq!(problems, Vec::<String>::new());
+        assert_eq!(
+            text,
+            "```rust,ignore\nfn a() {}\n\nfn b() {}\n```\n\n> ```rust,ignore\n> fn a() {}\n> \n> fn b() {}\n> ```\n"
+        );
+    }
+
+    #[test]
+    fn transcripts_and_figures_hold_no_blank_line() {
+        let (text, problems) =
+            expand("{{#transcript ping}}\n\n{{#figure ping \"One `PING` < two\"}}\n\nEnd\n");
+        assert_eq!(problems, Vec::<String>::new());
+        assert!(text.contains("PING &lt;1&gt;"), "{text}");
+        assert!(text.contains("<figcaption>One <code>PING</code> &lt; two</figcaption>"), "{text}");
+        assert_eq!(text.matches("\n\n").count(), 2, "{text}");
+    }
+
+    #[test]
+    fn plots_carry_their_numbers_and_tables_hold_no_blank_line() {
+        let (text, problems) =
+            expand("{{#plot growth \"It `grows`\"}}\n\n{{#table rows}}\n\n{{#table rows \"Rows\"}}\n\nEnd\n");
+        assert_eq!(problems, Vec::<String>::new());
+        assert!(
+            text.contains("<svg class=\"plot\"") && text.contains("<summary>The numbers</summary>"),
+            "{text}"
+        );
+        assert!(text.contains("<figcaption>It <code>grows</code></figcaption>"), "{text}");
+        assert_eq!(text.matches("2 KiB").count(), 2, "{text}");
+        assert_eq!(text.matches("\n\n").count(), 3, "{text}");
+    }
+
+    #[test]
+    fn a_recording_is_shown_as_what_it_is() {
+        let (_, problems) = expand(
+            "{{#figure growth \"x\"}}\n{{#transcript rows}}\n{{#plot ping \"x\"}}\n{{#table growth}}\n{{#plot growth}}\n",
+        );
+        let wanted =
+            ["not a run", "not a run", "not a plot", "not a table", "a plot needs a name and a caption"];
+        assert_eq!(problems.len(), wanted.len(), "{problems:#?}");
+        for (problem, what) in problems.iter().zip(wanted) {
+            assert!(problem.contains(what), "{problem}");
+        }
+    }
+
+    const SCENE: &str = "```play\nscene = \"ping\"\ncaption = \"A `PING`\"\n\n[[steps]]\nlabel = \"<b>\"\nacts = [{ do = \"cut\", from = [\"a\"] }]\n```\n";
+
+    #[test]
+    fn a_scene_holds_its_recorded_figure_and_no_blank_line() {
+        let (text, problems) = expand(&format!("# A\n\n{SCENE}\nEnd\n"));
+        assert_eq!(problems, Vec::<String>::new());
+        assert!(text.contains("<ha-play scene=\"ping\"") && text.contains("PING &lt;1&gt;"), "{text}");
+        assert!(text.contains("src=\"play/load.js\"") && text.contains("&lt;b&gt;"), "{text}");
+        assert_eq!(text.matches("\n\n").count(), 2, "{text}");
+    }
+
+    #[test]
+    fn what_is_wrong_with_a_scene_has_its_line() {
+        for (from, to, line, what) in [
+            ("label", "lable", 6, "unknown field `lable`"),
+            ("\"ping\"", "\"pong\"", 1, "there is no recording `scene-pong`"),
+            ("caption = ", "because = ", 1, "a scene needs a `caption`"),
+            ("ping\"", "ping", 2, "this scene: "),
+        ] {
+            let (_, problems) = expand(&SCENE.replacen(from, to, 1));
+            assert_eq!(problems.len(), 1, "{problems:#?}");
+            assert!(
+                problems[0].starts_with(&format!("{line}: ")) && problems[0].contains(what),
+                "{problems:#?}"
+            );
+        }
+    }
+
+    #[test]
+    fn escaped_directives_stay() {
+        let (text, problems) = expand("Write `\\{{#transcript NAME}}`.\n");
+        assert_eq!((text.as_str(), problems.len()), ("Write `\\{{#transcript NAME}}`.\n", 0));
+    }
+
+    #[test]
+    fn every_mistake_has_its_line() {
+        let (_, problems) = expand(
+            "# A\n{{#include b.rs}}\n{{#include a.rs:y}}\n{{#figure nope \"x\"}}\n{{#transcript nope}}\n{{#wat x}}\nhere {{#transcript ping}} too\n{{#figure ping}}\n{{#playground a.rs}}\n```rust\nlet a;\n```\n```text\n",
+        );
+        let lines: Vec<&str> = problems.iter().map(|p| p.split(':').next().unwrap()).collect();
+        assert_eq!(lines, ["2", "3", "4", "5", "6", "7", "8", "9", "10", "13"], "{problems:#?}");
+    }
+}

@@ -1,0 +1,92 @@
+//! When a question counts as understood, and when it is asked again.
+//!
+//! `book/src/quiz/review.js` has the same rules for the page. A test in `book/tools/check/tests/proof/quiz.rs` compares the two.
+
+use serde::{Deserialize, Serialize};
+
+const HOUR: u64 = 3600;
+
+/// Seconds until a question is due again: after a wrong answer, and after one, two or more right ones in a row.
+pub const INTERVALS: [u64; 4] = [HOUR, 24 * HOUR, 7 * 24 * HOUR, 30 * 24 * HOUR];
+
+/// A quiz has at most so many questions.
+pub const ROUND: usize = 10;
+
+/// How a reader has answered one question so far. The default is a question that was never asked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    /// Right answers in a row that have counted.
+    pub streak: u32,
+    /// Wrong answers in all.
+    pub misses: u32,
+    /// The last answer that counted, in seconds since 1970.
+    pub at: u64,
+}
+
+/// Which questions a quiz asks first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Priority {
+    /// The reader has missed it before, and it is due.
+    Hard,
+    /// It was never asked.
+    New,
+    /// The reader has never missed it, and it is due.
+    Due,
+    /// The reader has seen its answer recently.
+    Recent,
+}
+
+impl Record {
+    /// True if the last answer that counted was right.
+    pub fn is_understood(self) -> bool {
+        self.streak > 0
+    }
+
+    /// The record after one more answer. A right answer counts only if the question is due, because each answer reveals
+    /// the right choice: trying one choice after the other earns nothing.
+    #[must_use]
+    pub fn answered(self, is_right: bool, now: u64) -> Record {
+        match (is_right, self.priority(now)) {
+            (false, _) => Record { streak: 0, misses: self.misses.saturating_add(1), at: now },
+            (true, Priority::Recent) => self,
+            (true, _) => Record { streak: self.streak.saturating_add(1), at: now, ..self },
+        }
+    }
+
+    /// How urgent the question is at the time `now`.
+    pub fn priority(self, now: u64) -> Priority {
+        let interval = INTERVALS[(self.streak as usize).min(INTERVALS.len() - 1)];
+        match (self.streak, self.misses) {
+            (0, 0) => Priority::New,
+            // An answer from a clock that was years ahead must not block the question for years.
+            _ if now.abs_diff(self.at) < interval => Priority::Recent,
+            (_, 0) => Priority::Due,
+            _ => Priority::Hard,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn after_a_wrong_answer_a_right_one_counts_an_hour_later() {
+        assert!(Record::default().answered(true, 0).is_understood());
+        let missed = Record::default().answered(true, 0).answered(false, 10);
+        assert!(!missed.is_understood());
+        assert_eq!(missed.answered(true, 9 + HOUR), missed);
+        assert!(missed.answered(true, 10 + HOUR).is_understood());
+    }
+
+    #[test]
+    fn a_hard_question_comes_back_less_and_less_often() {
+        let mut record = Record::default().answered(false, 0);
+        for hours in [1, 24, 168, 720, 720] {
+            let due = record.at + hours * HOUR;
+            assert_eq!([due - 1, due].map(|now| record.priority(now)), [Priority::Recent, Priority::Hard]);
+            record = record.answered(true, due);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! A copy of a lab's sources in which a switch decides whose answer runs.
+//!
+//! A region with several bodies becomes a `match`. It is written on the lines of the two markers, and each other body
+//! is a file of its own. So no line moves, and the compiler's messages fit the original file.
+//!
+//! ```text
+//! match crate::chosen::body(7) { 1 => include!("choices/5.2/half-is-enough.rs"), _ => {
+//!     the body that was there
+//! } }
+//! ```
+
+use std::fmt::Write;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::region::{self, Region};
+use crate::{files, seals};
+
+/// The environment variable in which a program finds the names of its choices, with commas between them.
+pub const CHOSEN: &str = "HA_MISTAKES";
+
+/// A file of a lab or of its solution.
+pub struct Source {
+    /// From the crate's `src`.
+    pub file: PathBuf,
+    /// Its content.
+    pub text: String,
+    /// The regions of `text`.
+    pub regions: Vec<Region>,
+}
+
+/// The sources of the solution in this folder, with a handout's seals opened. The design task is left empty: only its
+/// storm runs it, and it is slow to compile.
+pub fn reference(solution: &Path) -> Result<Vec<Source>, String> {
+    let folder = solution.join("src");
+    let read = |file: PathBuf| {
+        let path = folder.join(&file);
+        let text = if file == Path::new("task.rs") { String::new() } else { files::read(&path)? };
+        let regions = region::parse(&path, &text)?;
+        let bodies = regions.iter().map(|region| seals::unsealed(&region.body(&text).join("\n")));
+        let mut bodies = bodies.collect::<Result<Vec<_>, _>>()?.into_iter();
+        let text = region::replace(&text, &regions, |_| bodies.next());
+        Ok(Source { regions: region::parse(&path, &text)?, file, text })
+    };
+    files::rust_files(&folder)?.into_iter().map(read).collect()
+}
+
+/// Another body for a region.
+#[derive(Clone, Debug)]
+pub struct Choice {
+    /// What it is chosen by: `5.2/half-is-enough`.
+    pub name: String,
+    /// The [name](Region::name) of its region.
+    pub region: String,
+    /// Rust code.
+    pub body: String,
+}
+
+/// What runs in a region while none of its choices is chosen.
+pub enum Usual {
+    /// The body that is there.
+    Own,
+    /// This statement of one line, and then the body that is there.
+    After(String),
+    /// This body.
+    StandIn(String),
+}
+
+/// Writes the sources of one crate.
+pub struct Generator {
+    folder: PathBuf,
+    /// For each `match` so far, the names of its choices.
+    names: Vec<Vec<String>>,
+    /// The choices that the name `redis-7.0` stands for.
+    as_redis: Vec<String>,
+}
+
+impl Generator {
+    /// Everything is written below `folder`.
+    pub fn new(folder: &Path) -> Generator {
+        Generator { folder: folder.to_path_buf(), names: Vec::new(), as_redis: Vec::new() }
+    }
+
+    /// Marks these choices as what Redis 7.0 does.
+    pub fn mark_as_redis(&mut self, choices: &[Choice]) {
+        self.as_redis.extend(choices.iter().map(|choice| choice.name.clone()));
+    }
+
+    /// Writes a lab as a crate of its own, with the switch in it, to `src`.
+    pub fn write_crate(
+        mut self,
+        sources: &[Source],
+        choices: &[Choice],
+        usual: impl FnMut(&Region) -> Usual,
+    ) -> Result<(), String> {
+        let switch = self.folder.join("chosen.rs");
+        // A learner's crate that needs no switch gets no name that might clash with one of theirs.
+        let module = match choices {
+            [] => String::new(),
+            _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),
+        };
+        self.write_sources("src", sources, choices, usual, &module)?;
+        let code =
+            include_str!("../../../../solutions/switch/src/chosen.rs").replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
+        files::write_if_changed(&switch, &code)
+    }
+
+    /// Writes a lab as one module of a larger crate, and returns the module's declaration.
+    pub fn write_module(
+        &mut self,
+        name: &str,
+        mut sources: Vec<Source>,
+        mut choices: Vec<Choice>,
+    ) -> Result<String, String> {
+        let texts = sources.iter_mut().map(|source| &mut source.text);
+        for text in texts.chain(choices.iter_mut().map(|choice| &mut choice.body)) {
+            *text = text.replace("crate::", &format!("crate::{name}::"));
+        }
+        self.write_sources(name, &sources, &choices, |_| Usual::Own, "")?;
+        let root = self.folder.join(name).join("lib.rs");
+        Ok(format!("#[allow(warnings, clippy::all)]\n#[path = {root:?}]\npub mod {name};\n"))
+    }
+
+    /// The code of `NAMES`, by which the switch turns names into numbers, and of `AS_REDIS`.
+    pub fn table(&self) -> String {
+        let rows: String = self.names.iter().map(|names| format!("    &{names:?},\n")).collect();
+        let (count, as_redis) = (self.names.len(), &self.as_redis);
+        format!("const NAMES: [&[&str]; {count}] = [\n{rows}];\nconst AS_REDIS: &[&str] = &{as_redis:?};\n")
+    }
+
+    fn write_sources(
+        &mut self,
+        folder: &str,
+        sources: &[Source],
+        choices: &[Choice],
+        mut usual: impl FnMut(&Region) -> Usual,
+        end_of_root: &str,
+    ) -> Result<(), String> {
+        let folder = self.folder.join(folder);
+        for source in sources {
+            let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
+            for region in &source.regions {
+                self.rewrite(&mut lines[region.open..=region.close], region, choices, usual(region))?;
+            }
+            let end = if source.file == Path::new("lib.rs") { end_of_root } else { "" };
+            files::write_if_changed(&folder.join(&source.file), &format!("{}\n{end}", lines.join("\n")))?;
+        }
+        for file in files::rust_files(&folder)? {
+            if sources.iter().all(|source| source.file != file) {
+                let _ = fs::remove_file(folder.join(file));
+            }
+        }
+        Ok(())
+    }
+
+    /// Changes the `lines` of a region, which begin and end with its markers.
+    fn rewrite(
+        &mut self,
+        lines: &mut [String],
+        region: &Region,
+        choices: &[Choice],
+        usual: Usual,
+    ) -> Result<(), String> {
+        let [open, body @ .., close] = lines else { return Ok(()) };
+        let (name, indent) = (region.name(), &region.indent);
+        match usual {
+            Usual::Own => {}
+            Usual::After(statement) => *open = format!("{indent}{statement}"),
+            Usual::StandIn(other) => {
+                body.fill(String::new());
+                *open = format!("{indent}{}", self.include("reference", &name.replace(' ', "-"), &other)?);
+            }
+        }
+        let choices: Vec<&Choice> = choices.iter().filter(|choice| choice.region == name).collect();
+        if choices.is_empty() {
+            return Ok(());
+        }
+        let mut arms = String::new();
+        for (number, choice) in (1..).zip(&choices) {
+            let _ = write!(
+                arms,
+                "#[allow(warnings)] {number} => {}, ",
+                self.include("choices", &choice.name, &choice.body)?
+            );
+        }
+        let number = self.names.len();
+        *open = format!("{indent}match crate::chosen::body({number}) {{ {arms}_ => {{ {}", open.trim());
+        *close = format!("{indent}}} }}");
+        self.names.push(choices.iter().map(|choice| choice.name.clone()).collect());
+        Ok(())
+    }
+
+    /// Writes a body to a file, and returns the expression that runs it.
+    fn include(&self, folder: &str, name: &str, body: &str) -> Result<String, String> {
+        let path = self.folder.join(folder).join(format!("{name}.rs"));
+        files::write_if_changed(&path, &format!("{{\n{body}\n}}\n"))?;
+        Ok(format!("include!({path:?})"))
+    }
+}
+
+/// The name of the choice whose body is in this file of a copy.
+pub fn choice_in(file: &Path) -> Option<String> {
+    Some(files::slashes(file).rsplit_once("choices/")?.1.strip_suffix(".rs")?.to_string())
+}

@@ -1,0 +1,94 @@
+//! `cargo workbook score`, `watch` and the overview, on a copy in which little or nothing is written.
+//!
+//! A script stands in for cargo and delivers each lab's report. That an untouched lab really reports "not started" for
+//! every exercise is checked by `cargo workbook author check`.
+#![cfg(unix)]
+
+#[cfg(target_os = "linux")]
+#[path = "score_all/watch.rs"]
+mod watch;
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::Command;
+
+use formats::catalog::Catalog;
+use formats::report::{Design, Report, Score, State};
+use tempfile::TempDir;
+
+/// The real exercises, with empty labs and progress of their own.
+fn untouched_copy() -> TempDir {
+    let (copy, root) = (tempfile::tempdir().unwrap(), Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."));
+    for name in ["Cargo.toml", "solutions"] {
+        symlink(root.join(name), copy.path().join(name)).unwrap();
+    }
+    for lab in fs::read_dir(root.join("labs")).unwrap() {
+        fs::create_dir_all(copy.path().join("labs").join(lab.unwrap().file_name()).join("src")).unwrap();
+    }
+    // With `sh` for cargo, `cargo test --quiet --package lab-N` runs this file.
+    fs::write(copy.path().join("test"), "cp \"$3.json\" \"$SCORE_JSON\"; exit 101").unwrap();
+    (0..=10).for_each(|lab| set_first_exercise(&copy, lab, State::NotStarted));
+    copy
+}
+
+fn set_first_exercise(copy: &TempDir, lab: u32, state: State) {
+    let report =
+        Report::new(lab, vec![Score { id: format!("{lab}.1"), of: 10, state, ..Score::default() }], None);
+    fs::write(copy.path().join(format!("lab-{lab}.json")), report.to_json().to_string()).unwrap();
+}
+
+/// The exit code and the output of `cargo workbook`.
+fn workbook(copy: &TempDir, words: &[&str]) -> (Option<i32>, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_workbook"));
+    let output =
+        command.args(words).current_dir(copy).env("CARGO", "sh").env("NO_COLOR", "1").output().unwrap();
+    (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+#[test]
+fn an_untouched_copy_passes_and_still_begins_with_lab_1() {
+    let copy = untouched_copy();
+    let (_, overview) = workbook(&copy, &[]);
+    assert!(overview.contains("Next  1."), "{overview}");
+    let (code, json) = workbook(&copy, &["score", "--all", "--json"]);
+    assert_eq!(code, Some(0), "{json}");
+    assert_eq!(serde_json::from_str::<Vec<Report>>(&json).unwrap().len(), 11);
+    assert_eq!(workbook(&copy, &[]).1, overview);
+}
+
+#[test]
+fn a_learner_stays_in_their_lab_and_only_a_wrong_answer_fails() {
+    let copy = untouched_copy();
+    assert_eq!(workbook(&copy, &["score", "2"]).0, Some(1), "a lab that is named must pass");
+    set_first_exercise(&copy, 7, State::Failed);
+    assert_eq!(workbook(&copy, &["score", "--all"]).0, Some(1));
+    let (_, overview) = workbook(&copy, &[]);
+    assert!(overview.contains("Next  2.1"), "{overview}");
+}
+
+#[test]
+fn a_finished_core_leads_to_the_next_chapter_but_is_not_full_points() {
+    let copy = untouched_copy();
+    let catalog = Catalog::parse(include_str!("../../../tests/lab-1/catalog.json")).unwrap();
+    let scores = catalog.exercises.into_iter().map(|exercise| {
+        let (state, points) = if exercise.core { (State::Passed, 10) } else { (State::NotStarted, 0) };
+        Score { id: exercise.id, points, of: 10, state, ..Score::default() }
+    });
+    fs::write(copy.path().join("lab-1.json"), Report::new(1, scores.collect(), None).to_json().to_string())
+        .unwrap();
+    assert_eq!(workbook(&copy, &["test", "1"]).0, Some(1), "`test` is `score`, which demands all points");
+    let (_, overview) = workbook(&copy, &[]);
+    assert!(overview.contains("core: 3 of 3") && overview.contains("Next  Chapter 2"), "{overview}");
+}
+
+#[test]
+fn a_design_that_is_scored_alone_decides() {
+    let copy = untouched_copy();
+    for (state, code) in [(State::Failed, 1), (State::Passed, 0)] {
+        let report =
+            Report::new(5, Vec::new(), Some(Design { id: "5.9".into(), state, ..Design::default() }));
+        fs::write(copy.path().join("lab-5.json"), report.to_json().to_string()).unwrap();
+        assert_eq!(workbook(&copy, &["score", "5.9"]).0, Some(code), "{state}");
+    }
+}
