@@ -1,5 +1,4 @@
-# Every check on each push; from the main branch, the book as a web site. Each night, and by hand, new seeds in the simulator,
-# the part `nightly`, and in the browser every scene where a push takes examples.
+# Every check on each push; from the main branch, the book as a web site. Each night, and by hand, the part `nightly` as well.
 # In the repository's settings, the source of the pages must be "GitHub Actions".
 name: checks
 
@@ -14,15 +13,6 @@ permissions:
   contents: read
 
 jobs:
-  seeds:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v7
-      - run: SIM_DAY=today bash .ci/run
-
   # The parts of `.ci/run`, side by side.
   checks:
     strategy:
@@ -37,7 +27,7 @@ jobs:
       image: rust:1.95-bookworm
       # A browser needs more than a container's 64 MB.
       options: --shm-size=1g
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.part == 'nightly' && 300 || 90 }}
     steps:
       - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
@@ -45,8 +35,6 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       # It installs the newest Redis and Valkey, which Debian does not have.
       - uses: mamba-org/setup-micromamba@v3
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: printf '%s\n' HA_BOOK_ALL=1 PLAY_RUNS=3 PLAY_SEEDS=3 >> "$GITHUB_ENV"
       - run: bash .ci/run ${{ matrix.part }}
       # English at the top, Chinese below /zh-CN/.
       - if: matrix.part == 'book'
