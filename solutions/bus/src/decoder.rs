@@ -5,13 +5,13 @@ use crate::packet::{PUBLISH_HEAD, UPDATE_LEN};
 use crate::read;
 use crate::{BadStream, GOSSIP_LEN, HEADER_LEN, Kind, MIN_LEN, PacketError};
 
-/// As much as must be there to know how long a packet of its kind can be: up to the count of gossip.
+/// The bytes needed to validate a packet's length: the header up to the gossip count.
 const PREFIX: usize = 16;
 
-/// The most that the extensions of one heartbeat may take, in bytes. Those of Redis 7.2 take a few hundred.
-const MOST_EXTENSIONS: u64 = 64 * 1024;
+/// The maximum size of a heartbeat's extensions, in bytes. Redis 7.2 sends a few hundred.
+const MAX_EXTENSIONS_LEN: u64 = 64 * 1024;
 
-/// Cuts the bytes of one connection into packets.
+/// Splits the bytes of one connection into packets.
 ///
 /// ```
 /// # use bus::{Arrival, Decoder};
@@ -26,31 +26,31 @@ pub struct Decoder {
     buffer: BytesMut,
     /// Bytes of a dropped packet that are still to come.
     to_skip: u64,
-    most: u64,
+    max_publish: u64,
 }
 
-/// What has arrived.
+/// One result of decoding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Arrival {
     /// A whole packet, for [`Packet::parse`](crate::Packet::parse).
     Packet(Bytes),
-    /// One that cannot be right. Its bytes are passed over as they come. Redis counts it as received all the same.
+    /// An invalid packet. Its bytes are skipped as they arrive. Redis still counts it as received.
     Dropped {
-        /// The number of its kind.
+        /// The packet's type number.
         kind: u16,
-        /// Why.
+        /// Why it is invalid.
         why: PacketError,
     },
 }
 
 impl Decoder {
-    /// `most` is the longest text of a `Publish` that is taken, channel and message together, in bytes. All other
-    /// packets are as long as their kind and their counts make them, and never longer than seven megabytes.
-    pub fn new(most: u64) -> Decoder {
-        Decoder { buffer: BytesMut::new(), to_skip: 0, most }
+    /// `max_publish` limits the channel and message of a `Publish` together, in bytes. The size of any other
+    /// packet follows from its kind and its counts, and is at most seven megabytes.
+    pub fn new(max_publish: u64) -> Decoder {
+        Decoder { buffer: BytesMut::new(), to_skip: 0, max_publish }
     }
 
-    /// Takes the next bytes. What belongs to a packet that was dropped is not kept.
+    /// Appends received bytes. Those of a dropped packet are discarded.
     pub fn feed(&mut self, mut data: &[u8]) {
         let skipped = self.to_skip.min(data.len() as u64);
         self.to_skip -= skipped;
@@ -58,14 +58,14 @@ impl Decoder {
         self.buffer.extend_from_slice(data);
     }
 
-    /// The next packet, if all of it is there. Whoever feeds calls this until it has no more.
+    /// Returns the next complete packet. After each `feed`, call this until it returns `None`.
     ///
     /// # Errors
-    /// If these bytes are no bus. The connection is to be closed.
+    /// If the bytes are not the bus protocol. The caller must close the connection.
     #[expect(clippy::should_implement_trait, reason = "an iterator would end at `None`, and this goes on")]
     pub fn next(&mut self) -> Result<Option<Arrival>, BadStream> {
-        let there = self.buffer.len().min(SIGNATURE.len());
-        if self.buffer[..there] != SIGNATURE[..there] {
+        let available = self.buffer.len().min(SIGNATURE.len());
+        if self.buffer[..available] != SIGNATURE[..available] {
             return Err(BadStream::Signature);
         }
         if self.buffer.len() >= at::VERSION {
@@ -88,18 +88,18 @@ impl Decoder {
         }
         let packet = self.buffer.split_to(length as usize).freeze();
         if self.buffer.is_empty() {
-            // The packet keeps the memory as long as it is needed, and nobody else does.
+            // Let go of the allocation, so that it is freed with the packet.
             self.buffer = BytesMut::new();
         }
         Ok(Some(Arrival::Packet(packet)))
     }
 
-    /// How many bytes it holds.
+    /// The number of buffered bytes.
     pub fn held(&self) -> usize {
         self.buffer.len()
     }
 
-    /// How much memory it takes for them.
+    /// The capacity of the buffer, in bytes.
     pub fn allocated(&self) -> usize {
         self.buffer.capacity()
     }
@@ -110,7 +110,7 @@ impl Decoder {
         self.to_skip = length - here;
     }
 
-    /// Can a packet that begins like this be as long as it says?
+    /// Checks the version, the kind, and whether the claimed length is possible for that kind.
     fn check_prefix(&self) -> Result<(), PacketError> {
         let version = read::u16_at(&self.buffer, at::VERSION);
         if version != VERSION {
@@ -120,24 +120,24 @@ impl Decoder {
         let kind = Kind::from_number(number).ok_or(PacketError::Kind(number))?;
         let header = HEADER_LEN as u64;
         let claimed = u64::from(read::u32_at(&self.buffer, at::LENGTH));
-        let (least, most) = match kind {
+        let (min, max) = match kind {
             Kind::Ping | Kind::Pong | Kind::Meet => {
                 let count = usize::from(read::u16_at(&self.buffer, at::COUNT));
-                let least = header + (count * GOSSIP_LEN) as u64;
-                (least, least + MOST_EXTENSIONS)
+                let min = header + (count * GOSSIP_LEN) as u64;
+                (min, min + MAX_EXTENSIONS_LEN)
             }
             Kind::Fail => (header + 40, header + 40),
             Kind::Publish | Kind::PublishShard => {
-                let least = header + PUBLISH_HEAD as u64;
-                (least, least + self.most)
+                let min = header + PUBLISH_HEAD as u64;
+                (min, min + self.max_publish)
             }
             Kind::AuthRequest | Kind::AuthAck | Kind::FailoverStart => (header, header),
             Kind::Update => (header + UPDATE_LEN as u64, header + UPDATE_LEN as u64),
             Kind::Module => return Err(PacketError::Kind(number)),
         };
         match claimed {
-            _ if claimed < least => Err(PacketError::Length { claimed, expected: least }),
-            _ if claimed > most => Err(PacketError::Length { claimed, expected: most }),
+            _ if claimed < min => Err(PacketError::Length { claimed, expected: min }),
+            _ if claimed > max => Err(PacketError::Length { claimed, expected: max }),
             _ => Ok(()),
         }
     }

@@ -1,4 +1,4 @@
-//! Packets to bytes. Everything is appended to the caller's buffer, in one go and in place.
+//! Encodes packets. Each function appends directly to the caller's buffer.
 
 use bytes::{BufMut, BytesMut};
 use core_types::{Epoch, NodeId};
@@ -7,10 +7,10 @@ use crate::header::at;
 use crate::packet::{PUBLISH_HEAD, UPDATE_LEN};
 use crate::{Bitmap, Extension, GOSSIP_LEN, Gossip, HEADER_LEN, Header, Kind, message_flag};
 
-/// A `Ping`, `Pong` or `Meet` with what it tells of others.
+/// Encodes a `Ping`, `Pong` or `Meet` with its gossip and extensions.
 ///
 /// # Panics
-/// If `kind` is no heartbeat: then the caller has taken the wrong function.
+/// If `kind` is not a heartbeat.
 pub fn beat<'g>(
     out: &mut BytesMut,
     kind: Kind,
@@ -51,7 +51,7 @@ pub fn fail(out: &mut BytesMut, header: &Header<'_>, about: NodeId) {
     body.copy_from_slice(about.as_str().as_bytes());
 }
 
-/// `Update`: the receiver does not know yet whose these slots are.
+/// `Update`: tells the receiver that `node` owns these slots in `config_epoch`.
 pub fn update(out: &mut BytesMut, header: &Header<'_>, config_epoch: Epoch, node: NodeId, slots: &Bitmap) {
     let body = start(out, Kind::Update, header, UPDATE_LEN);
     body[..8].copy_from_slice(&config_epoch.0.to_be_bytes());
@@ -59,11 +59,10 @@ pub fn update(out: &mut BytesMut, header: &Header<'_>, config_epoch: Epoch, node
     body[8 + NodeId::LEN..].copy_from_slice(slots);
 }
 
-/// `Publish` or `PublishShard`. False, and nothing is written, if channel and message together are longer than a
-/// packet can be.
+/// `Publish` or `PublishShard`. Returns false and writes nothing if the message is too long for a packet.
 ///
 /// # Panics
-/// If `kind` is another.
+/// If `kind` is neither of the two.
 pub fn publish(out: &mut BytesMut, kind: Kind, header: &Header<'_>, channel: &[u8], message: &[u8]) -> bool {
     assert!(matches!(kind, Kind::Publish | Kind::PublishShard), "only these carry a message");
     let length = PUBLISH_HEAD + channel.len() + message.len();
@@ -81,7 +80,7 @@ pub fn publish(out: &mut BytesMut, kind: Kind, header: &Header<'_>, channel: &[u
 /// `AuthRequest`, `AuthAck` or `FailoverStart`, which have no body.
 ///
 /// # Panics
-/// If `kind` is another.
+/// If `kind` is none of the three.
 pub fn plain(out: &mut BytesMut, kind: Kind, header: &Header<'_>) {
     assert!(
         matches!(kind, Kind::AuthRequest | Kind::AuthAck | Kind::FailoverStart),

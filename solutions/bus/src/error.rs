@@ -1,27 +1,27 @@
 use std::error::Error;
 use std::fmt;
 
-/// Why a packet is dropped. The connection goes on: where the next packet begins is known.
+/// Why a packet is dropped. The connection stays open, since the start of the next packet is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PacketError {
-    /// It does not begin with `RCmb`.
+    /// The packet does not begin with `RCmb`.
     Signature,
     /// Not version 1 of the protocol.
     Version(u16),
-    /// A kind of packet that we do not know, or that is for modules.
+    /// An unknown packet type, or a module packet.
     Kind(u16),
-    /// It is longer or shorter than what it says it holds.
+    /// The packet's length does not match its contents.
     Length {
-        /// What it says of its own length, in bytes.
+        /// The length in the header, in bytes.
         claimed: u64,
-        /// What its kind and its counts make.
+        /// The length that follows from the kind and the counts.
         expected: u64,
     },
-    /// An extension's length is no multiple of eight, or leaves no room for its own head.
+    /// An extension's length is not a multiple of eight, or is less than its own header.
     ExtensionLength(u32),
-    /// An extension goes on behind the end of the packet.
+    /// An extension extends past the end of the packet.
     ExtensionCut,
-    /// Where a node's id should be, there is none.
+    /// A node ID is malformed.
     Id,
 }
 
@@ -43,10 +43,10 @@ impl fmt::Display for PacketError {
 
 impl Error for PacketError {}
 
-/// Why a connection cannot go on: where its next packet begins is not known.
+/// Why a connection must be closed: the start of the next packet is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BadStream {
-    /// What should be a packet does not begin with `RCmb`.
+    /// The next bytes do not begin with `RCmb`.
     Signature,
     /// A packet claims to be shorter than its own header.
     Length(u32),

@@ -3,7 +3,7 @@ use core_types::NodeId;
 use crate::PacketError;
 use crate::read;
 
-/// Length, kind and two spare bytes.
+/// The size of an extension's header: length, type and two unused bytes.
 const HEAD: usize = 8;
 
 mod number {
@@ -13,23 +13,23 @@ mod number {
     pub(super) const SHARD_ID: u16 = 3;
 }
 
-/// Something that a heartbeat adds behind its gossip. Redis 7.0 knows the host name, 7.2 the others.
+/// An optional field after a heartbeat's gossip. Redis 7.0 has the host name; 7.2 adds the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extension<'a> {
-    /// The name by which clients shall find the sender.
+    /// The host name that clients should use for the sender.
     Hostname(&'a str),
-    /// A name for people to read.
+    /// A human-readable node name.
     HumanName(&'a str),
-    /// The sender has forgotten this node, and will not have it back for so many seconds.
+    /// The sender has forgotten this node, and bans it for this many more seconds.
     ForgottenNode(NodeId, u64),
-    /// The master and the replicas that serve the same slots share this id.
+    /// The ID that a master shares with its replicas.
     ShardId(NodeId),
-    /// One that we do not know, or whose data make no sense: to be passed over.
+    /// An unknown or malformed extension, which is ignored.
     Other(u16),
 }
 
 impl<'a> Extension<'a> {
-    /// How many bytes it takes, its head and padding included. One that we do not know takes none: it is not sent.
+    /// The encoded size, including header and padding. It is 0 for an unknown extension, which is not sent.
     pub(crate) fn length(&self) -> usize {
         let data = match self {
             Extension::Hostname(name) | Extension::HumanName(name) => name.len() + 1,
@@ -40,7 +40,7 @@ impl<'a> Extension<'a> {
         HEAD + data.next_multiple_of(8)
     }
 
-    /// Writes it into its zeroed bytes.
+    /// Writes the extension into zeroed bytes.
     pub(crate) fn write(&self, bytes: &mut [u8]) {
         let number = match self {
             Extension::Hostname(_) => number::HOSTNAME,
@@ -80,20 +80,20 @@ impl<'a> Extension<'a> {
     }
 }
 
-/// Up to the first zero, which must be there.
+/// Reads a zero-terminated string. Returns `None` if the terminator is missing.
 fn text(data: &[u8]) -> Option<&str> {
     let end = data.iter().position(|&byte| byte == 0)?;
     std::str::from_utf8(&data[..end]).ok()
 }
 
-/// The extensions of one packet, where they lie. Their lengths are known to be right.
+/// The extensions of one packet, borrowed from its bytes. Their lengths have been validated.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Extensions<'a> {
     bytes: &'a [u8],
 }
 
 impl<'a> Extensions<'a> {
-    /// Takes `count` extensions from the front, and says how many bytes they are.
+    /// Parses `count` extensions, and returns them with their total size.
     pub(crate) fn parse(bytes: &'a [u8], count: u16) -> Result<(Extensions<'a>, usize), PacketError> {
         let mut used = 0;
         for _ in 0..count {
@@ -113,15 +113,15 @@ impl<'a> Extensions<'a> {
         Ok((Extensions { bytes: &bytes[..used] }, used))
     }
 
-    /// One after the other.
+    /// Iterates over the extensions.
     pub fn iter(&self) -> impl Iterator<Item = Extension<'a>> + use<'a> {
         let mut rest = self.bytes;
         std::iter::from_fn(move || {
             if rest.is_empty() {
                 return None;
             }
-            let (one, behind) = rest.split_at(read::u32_at(rest, 0) as usize);
-            rest = behind;
+            let (one, tail) = rest.split_at(read::u32_at(rest, 0) as usize);
+            rest = tail;
             Some(Extension::read(read::u16_at(one, 4), &one[HEAD..]))
         })
     }

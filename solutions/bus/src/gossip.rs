@@ -3,27 +3,27 @@ use core_types::NodeId;
 use crate::PacketError;
 use crate::read::{self, IP_LEN};
 
-/// How long one entry of gossip is, in bytes.
+/// The size of a gossip entry, in bytes.
 pub const GOSSIP_LEN: usize = 104;
 
 /// What the sender knows of one other node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gossip<'a> {
-    /// Which node.
+    /// The node's ID.
     pub id: NodeId,
-    /// When the sender pinged it and has no answer yet, in seconds since 1970; 0 if it has.
+    /// When the sender's pending ping to the node was sent, in Unix seconds; 0 if there is none.
     pub ping_sent: u32,
-    /// When it answered the sender last, in seconds since 1970.
+    /// When the sender last got a pong from the node, in Unix seconds.
     pub pong_received: u32,
-    /// Its address.
+    /// The node's IP address.
     pub ip: &'a str,
-    /// Where it listens for clients.
+    /// The client port.
     pub port: u16,
-    /// Where it listens for other nodes.
+    /// The bus port.
     pub bus_port: u16,
-    /// Its [`node_flag`](crate::node_flag)s, as the sender sees it.
+    /// The [`node_flag`](crate::node_flag)s that the sender has for the node.
     pub flags: u16,
-    /// Where it listens for clients without encryption, if `port` is one with.
+    /// The plaintext client port, if `port` uses TLS.
     pub plain_port: u16,
 }
 
@@ -55,7 +55,7 @@ impl<'a> Gossip<'a> {
     }
 }
 
-/// The entries of one packet, where they lie. All of them are known to make sense.
+/// The validated gossip entries of one packet, borrowed from its bytes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct GossipList<'a> {
     bytes: &'a [u8],
@@ -69,17 +69,17 @@ impl<'a> GossipList<'a> {
         Ok(GossipList { bytes })
     }
 
-    /// How many there are.
+    /// The number of entries.
     pub const fn len(&self) -> usize {
         self.bytes.len() / GOSSIP_LEN
     }
 
-    /// There are none.
+    /// Whether there are no entries.
     pub const fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }
 
-    /// One after the other.
+    /// Iterates over the entries.
     pub fn iter(&self) -> impl Iterator<Item = Gossip<'a>> + use<'a> {
         self.bytes
             .chunks_exact(GOSSIP_LEN)

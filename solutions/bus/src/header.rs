@@ -3,34 +3,34 @@ use core_types::{Epoch, NodeId, Offset};
 use crate::read::{self, IP_LEN};
 use crate::{Kind, PacketError};
 
-/// How long a header is, in bytes.
+/// The size of a header, in bytes.
 pub const HEADER_LEN: usize = 2256;
 
-/// No packet is shorter (`CLUSTERMSG_MIN_LEN` in Redis's `cluster.h`).
+/// The minimum size of a packet (`CLUSTERMSG_MIN_LEN` in Redis's `cluster.h`).
 pub const MIN_LEN: usize = HEADER_LEN;
 
-/// A set of slots as it travels: 16384 bits.
+/// A set of slots in wire format: 16384 bits.
 pub type Bitmap = [u8; 2048];
 
 /// Bits of a node's flags.
 pub mod node_flag {
-    /// It is a master.
+    /// The node is a master.
     pub const MASTER: u16 = 1;
-    /// It is a replica.
+    /// The node is a replica.
     pub const REPLICA: u16 = 2;
-    /// The teller does not reach it.
+    /// `PFAIL`: the sender cannot reach the node.
     pub const MAYBE_FAIL: u16 = 4;
-    /// It is agreed to be down.
+    /// `FAIL`: a majority agrees that the node is down.
     pub const FAIL: u16 = 8;
-    /// It is the teller itself.
+    /// The node is the sender itself.
     pub const MYSELF: u16 = 16;
-    /// The teller has not shaken hands with it yet.
+    /// The sender's handshake with the node is not complete.
     pub const HANDSHAKE: u16 = 32;
-    /// The teller does not know where it is.
+    /// The sender does not know the node's address.
     pub const NO_ADDRESS: u16 = 64;
-    /// The teller is to send it a MEET.
+    /// The sender still has to send the node a MEET.
     pub const MEET: u16 = 128;
-    /// A master that replicas of others may come to.
+    /// A master that is a target for replica migration.
     pub const MIGRATE_TO: u16 = 256;
     /// A replica that does not stand for election.
     pub const NO_FAILOVER: u16 = 512;
@@ -38,47 +38,47 @@ pub mod node_flag {
 
 /// Bits of a packet's own flags.
 pub mod message_flag {
-    /// The sender, a master, holds its clients back until a replica has taken over.
+    /// The sender is a master that has paused writes for a manual failover.
     pub const PAUSED: u8 = 1;
     /// Vote even if the master is up: an operator asked for the failover.
     pub const FORCE_ACK: u8 = 2;
-    /// There are extensions, or the sender would understand some.
+    /// The packet has extensions, or the sender supports them.
     pub const EXTENSIONS: u8 = 4;
 }
 
-/// What every packet begins with.
+/// The header of every packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header<'a> {
-    /// Who speaks.
+    /// The sender's ID.
     pub sender: NodeId,
-    /// The greatest epoch that the sender has heard of.
+    /// The greatest epoch that the sender has seen.
     pub current_epoch: Epoch,
     /// The epoch of the sender's slots; a replica's is its master's.
     pub config_epoch: Epoch,
-    /// Where the sender is in the replication stream.
+    /// The sender's replication offset.
     pub offset: Offset,
-    /// The slots that the sender serves; a replica tells its master's.
+    /// The sender's slots; a replica sends its master's.
     pub slots: &'a Bitmap,
-    /// Whose replica the sender is.
+    /// The sender's master, if it is a replica.
     pub master: Option<NodeId>,
-    /// The sender's address, if it announces one; otherwise it is where the packet comes from.
+    /// The sender's announced IP address. If empty, the receiver uses the packet's source address.
     pub ip: &'a str,
-    /// Where the sender listens for clients.
+    /// The sender's client port.
     pub port: u16,
-    /// Where it listens for clients without encryption, if `port` is one with.
+    /// The plaintext client port, if `port` uses TLS.
     pub plain_port: u16,
-    /// Where it listens for other nodes.
+    /// The sender's bus port.
     pub bus_port: u16,
     /// The sender's [`node_flag`]s.
     pub flags: u16,
-    /// The sender does not serve: the cluster is down as far as it can see.
+    /// Whether the sender's cluster state is `fail`.
     pub down: bool,
-    /// The packet's [`message_flag`]s. That of extensions is set by whoever encodes some.
+    /// The packet's [`message_flag`]s. The encoder sets `EXTENSIONS` when it writes any.
     pub message_flags: u8,
 }
 
 pub(crate) mod at {
-    //! Where the fields are.
+    //! The byte offsets of the fields.
     pub(crate) const LENGTH: usize = 4;
     pub(crate) const VERSION: usize = 8;
     pub(crate) const PORT: usize = 10;

@@ -1,17 +1,17 @@
 use std::fmt;
 
-/// How many kinds of packets Redis 7.0 knows, those of modules included (`CLUSTERMSG_TYPE_COUNT` in `cluster.h`).
+/// The number of packet types in Redis 7.0, including modules (`CLUSTERMSG_TYPE_COUNT` in `cluster.h`).
 pub const KINDS: usize = 11;
 
-/// What a packet is for. The numbers are those on the wire.
+/// The type of a packet, with its number on the wire.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[repr(u16)]
 pub enum Kind {
-    /// Are you there? Answered by a `Pong`.
+    /// A heartbeat that is answered by a `Pong`.
     Ping = 0,
-    /// The answer, and what a node says unasked when its own state has changed.
+    /// The reply to a `Ping` or `Meet`. It is also broadcast when the sender's state changes.
     Pong = 1,
-    /// A `Ping` that asks to be taken into the receiver's list of nodes.
+    /// A `Ping` that asks the receiver to add the sender to its cluster.
     Meet = 2,
     /// The majority agrees that a node is down.
     Fail = 3,
@@ -19,20 +19,20 @@ pub enum Kind {
     Publish = 4,
     /// A replica asks for a vote.
     AuthRequest = 5,
-    /// It has the vote.
+    /// A master grants its vote.
     AuthAck = 6,
-    /// You are behind: these slots are another's by now.
+    /// Corrects the receiver's outdated slot configuration.
     Update = 7,
-    /// A replica asks its master to stand still, so that it can take over.
+    /// A replica asks its master to pause writes for a manual failover.
     FailoverStart = 8,
-    /// Between modules, which there are none of here.
+    /// A message between modules, which are not supported here.
     Module = 9,
-    /// A message for the subscribers of a channel that belongs to a slot.
+    /// A message for the subscribers of a shard channel.
     PublishShard = 10,
 }
 
 impl Kind {
-    /// All of them, by number.
+    /// All kinds, ordered by number.
     pub const ALL: [Kind; KINDS] = [
         Kind::Ping,
         Kind::Pong,
@@ -47,22 +47,22 @@ impl Kind {
         Kind::PublishShard,
     ];
 
-    /// The kind of this number.
+    /// The kind with this number.
     pub fn from_number(number: u16) -> Option<Kind> {
         Kind::ALL.get(usize::from(number)).copied()
     }
 
-    /// Its number on the wire.
+    /// The number on the wire.
     pub const fn number(self) -> u16 {
         self as u16
     }
 
-    /// The same, to index a table of counters.
+    /// The number as an index into a table of counters.
     pub const fn index(self) -> usize {
         self as usize
     }
 
-    /// What `CLUSTER INFO` and the log call it.
+    /// The name in `CLUSTER INFO` and in the log.
     pub const fn name(self) -> &'static str {
         match self {
             Kind::Ping => "ping",
@@ -79,7 +79,7 @@ impl Kind {
         }
     }
 
-    /// A heartbeat: it carries gossip.
+    /// Whether this is a heartbeat, which carries gossip.
     pub const fn is_beat(self) -> bool {
         matches!(self, Kind::Ping | Kind::Pong | Kind::Meet)
     }

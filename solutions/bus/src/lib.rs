@@ -1,26 +1,25 @@
-//! The packets that the nodes of a cluster send one another: what they hold, and how it lies on the wire.
+//! The wire format of the cluster bus: the packets that the nodes of a cluster exchange.
 //!
-//! Every packet begins with the same header: who the sender is, which slots it (or its master) serves, and how new
-//! its view is. Behind it comes what the [`Kind`] of packet adds: news of other nodes, one node's name, a message.
-//! All numbers are big-endian.
+//! Every packet begins with the same header: the sender's ID, its slots (or its master's), and its epochs.
+//! The body depends on the [`Kind`]: gossip, a node ID, or a message. All numbers are big-endian.
 //!
-//! - [`Decoder`] cuts a connection's bytes into packets. It never holds more than a packet may be long, and passes
-//!   over what cannot be one without keeping it.
-//! - [`Packet::parse`] reads one packet where it lies, and copies nothing but numbers.
+//! - [`Decoder`] splits a connection's bytes into packets. It buffers at most the size of a valid packet, and
+//!   skips invalid ones without storing them.
+//! - [`Packet::parse`] parses one packet in place, and copies only numbers.
 //! - [`encode`] appends packets to a buffer.
 //!
-//! What a packet *means* is the node's business. So is the order of the bits in a bitmap of slots: it passes through
-//! here as 2048 bytes.
+//! The node interprets the packets. It also defines the bit order of a slot bitmap, which this crate treats
+//! as 2048 opaque bytes.
 //!
 //! # Differences from Redis
 //!
-//! - An id must be 40 lowercase hexadecimal digits, or the packet is dropped. Redis takes any 40 bytes from the bus, and
-//!   then cannot read its own `nodes.conf` any more.
-//! - An address with other bytes than addresses and names have counts as none. Redis takes any text, and then cannot read
-//!   its own `nodes.conf` either.
-//! - A claimed length that the packet's kind cannot have is noticed at the header, and the packet is passed over as it
-//!   arrives. Redis buffers all of it first, up to four gigabytes.
-//! - Packets of modules, and of kinds that came after Redis 7.0, are passed over.
+//! - A packet is dropped unless its IDs are 40 lowercase hexadecimal digits. Redis accepts any 40 bytes from
+//!   the bus, and then cannot read its own `nodes.conf`.
+//! - An address with invalid characters is treated as empty. Redis accepts any text, and then cannot read its
+//!   own `nodes.conf` either.
+//! - An impossible length is detected in the header, and the packet is skipped as it arrives. Redis buffers
+//!   all of it first, up to four gigabytes.
+//! - Module packets, and packet types added after Redis 7.0, are skipped.
 
 mod decoder;
 pub mod encode;

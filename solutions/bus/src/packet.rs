@@ -6,68 +6,68 @@ use crate::{
     Bitmap, Extensions, GOSSIP_LEN, GossipList, HEADER_LEN, Header, Kind, PacketError, message_flag,
 };
 
-/// One packet, read where it lies.
+/// One parsed packet, borrowed from its bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Packet<'a> {
-    /// What it is for.
+    /// The packet's type.
     pub kind: Kind,
-    /// Who speaks, and how the sender sees itself.
+    /// The sender's ID and state.
     pub header: Header<'a>,
-    /// What the kind adds.
+    /// The part that depends on the type.
     pub body: Body<'a>,
 }
 
-/// What is behind the header.
+/// The part of a packet after the header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Body<'a> {
     /// `Ping`, `Pong` and `Meet`.
     Beat(Beat<'a>),
-    /// `Fail`: who is down.
+    /// `Fail`: the node that has failed.
     Fail(NodeId),
     /// `Publish` and `PublishShard`.
     Publish {
-        /// Where.
+        /// The channel name.
         channel: &'a [u8],
-        /// What.
+        /// The payload.
         message: &'a [u8],
     },
-    /// `Update`: what the receiver does not know yet.
+    /// `Update`: a newer slot configuration than the receiver has.
     Update {
-        /// Since when it holds.
+        /// The owner's configuration epoch.
         config_epoch: Epoch,
-        /// Whose slots they are.
+        /// The owner of the slots.
         node: NodeId,
-        /// All of its slots.
+        /// All slots of the owner.
         slots: &'a Bitmap,
     },
-    /// `AuthRequest`, `AuthAck` and `FailoverStart`: the header says it all.
+    /// `AuthRequest`, `AuthAck` and `FailoverStart` have no body.
     Nothing,
 }
 
-/// What a heartbeat tells of others.
+/// The body of a heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Beat<'a> {
-    /// News of other nodes.
+    /// Gossip about other nodes.
     pub gossip: GossipList<'a>,
-    /// More about the sender.
+    /// Optional fields, such as the sender's host name.
     pub extensions: Extensions<'a>,
 }
 
 /// Length of the body of an `Update`.
 pub(crate) const UPDATE_LEN: usize = 8 + NodeId::LEN + 2048;
-/// Length of what is before the texts of a `Publish`.
+/// Length of the two size fields at the start of a `Publish` body.
 pub(crate) const PUBLISH_HEAD: usize = 8;
 
-/// The number of the kind of a packet, whatever else may be wrong with it.
+/// Reads a packet's type number, even if the packet is invalid.
 pub fn number_of_kind(packet: &[u8]) -> u16 {
     packet.get(at::KIND..at::KIND + 2).map_or(u16::MAX, |bytes| read::u16_at(bytes, 0))
 }
 
 impl<'a> Packet<'a> {
-    /// Reads one whole packet: no byte is missing and none too many.
+    /// Parses exactly one complete packet.
     ///
     /// # Errors
-    /// Whatever makes Redis drop a packet without closing the connection, and ids that are none.
+    /// If Redis would drop the packet without closing the connection, or if an ID is malformed.
     pub fn parse(bytes: &'a [u8]) -> Result<Packet<'a>, PacketError> {
         let length = bytes.len();
         if length < HEADER_LEN {

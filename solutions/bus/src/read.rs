@@ -1,4 +1,4 @@
-//! Numbers and texts at fixed places. Callers have checked that there are enough bytes.
+//! Reads numbers and strings at fixed offsets. Callers have checked the length.
 
 use core_types::NodeId;
 
@@ -31,8 +31,8 @@ pub(crate) fn id_at(bytes: &[u8], at: usize) -> Result<NodeId, PacketError> {
 /// `NET_IP_STR_LEN` in Redis's `server.h`: the longest IPv6 text and its final zero.
 pub(crate) const IP_LEN: usize = 46;
 
-/// An address as text: up to the first zero. What cannot be one is as good as none: it will stand in a line of words, in
-/// `nodes.conf` and before clients, where a blank, a comma or an `@` would end it.
+/// Reads a zero-terminated address. An invalid one is returned as empty, because a space, a comma or an `@`
+/// would corrupt `nodes.conf` and `CLUSTER NODES`.
 pub(crate) fn ip_at(bytes: &[u8], at: usize) -> &str {
     let field = &bytes[at..at + IP_LEN - 1];
     let end = field.iter().position(|&byte| byte == 0).unwrap_or(field.len());
@@ -43,7 +43,7 @@ pub(crate) fn ip_at(bytes: &[u8], at: usize) -> &str {
     }
 }
 
-/// Writes an address into its zeroed field. One that is too long is cut: the last byte is always zero.
+/// Writes an address into its zeroed field. A long one is truncated, so the last byte is always zero.
 pub(crate) fn put_ip(field: &mut [u8], ip: &str) {
     let length = ip.len().min(IP_LEN - 1);
     field[..length].copy_from_slice(&ip.as_bytes()[..length]);

@@ -1,7 +1,7 @@
 //! Whether a replica has its shard's data.
 //!
-//! An offset counts the bytes of one replication stream. A replica that was just pointed at another shard still has
-//! the data and the offset of its old one, and that offset says nothing about the new shard.
+//! An offset counts the bytes of one replication stream. A replica that was just pointed at another shard
+//! still has the data and the offset of its old one, and that offset says nothing about the new shard.
 
 use core_types::{Millis, NodeId, Offset};
 
@@ -9,8 +9,8 @@ use core_types::{Millis, NodeId, Offset};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShardId(pub u64);
 
-/// Does a replica's offset count in the shard of its `master`? `data` is the shard that its data came from, if any.
-/// A replica whose offset does not count announces offset 0.
+/// Does a replica's offset count in the shard of its `master`? `data` is the shard that its data came from,
+/// if any. A replica whose offset does not count announces offset 0.
 pub fn has_shard_data(data: Option<ShardId>, master: ShardId) -> bool {
     // <exercise 11.1 has_shard_data>
     data == Some(master)
@@ -20,24 +20,24 @@ pub fn has_shard_data(data: Option<ShardId>, master: ShardId) -> bool {
 /// What a replica knows about the copies of its shard's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Copies {
-    /// The replica has one: see [`has_shard_data`].
+    /// This replica has a copy: see [`has_shard_data`].
     pub mine: bool,
-    /// A reachable node of the shard has one.
+    /// A reachable node of the shard has a copy.
     pub reachable: bool,
     /// `cluster-replica-validity-factor` is 0: the operator prefers an empty shard to an unavailable one.
     pub accepts_any: bool,
 }
 
-/// May this replica stand for election without an operator's command? If it wins without the data, every other node
-/// of the shard replaces its own copy with the winner's.
+/// May this replica stand for election without an operator's command? If it wins without the data, every
+/// other node of the shard replaces its own copy with the winner's.
 pub fn may_stand(copies: Copies) -> bool {
     // <exercise 11.1 may_stand>
     copies.mine || (copies.accepts_any && !copies.reachable)
     // </exercise>
 }
 
-/// The offset that a replica compares with its paused master's in a manual failover, if any. Two offsets can be equal
-/// by chance: both are 0 before a master's first replica has synchronised.
+/// The offset that a replica compares with its paused master's in a manual failover, if any. Two offsets can
+/// be equal by chance: both are 0 before a master's first replica has synchronised.
 pub fn switchover_offset(applied: Offset, link_is_up: bool) -> Option<Offset> {
     // <exercise 11.1 switchover_offset>
     link_is_up.then_some(applied)
@@ -53,11 +53,11 @@ pub struct Turn {
     pub random: Millis,
 }
 
-/// Orders replicas with equal offsets by ID, so that they do not split the votes. `turn` goes by offsets alone, and
-/// `siblings` are the other replicas that can stand.
+/// Orders replicas with equal offsets by ID, so that they do not split the votes. `turn` goes by offsets
+/// alone, and `siblings` are the other replicas that can stand.
 ///
-/// The random delay shrinks with the number of replicas. So the first one asks no later, on average, than the fastest
-/// of them would without an order.
+/// The random delay shrinks with the number of replicas. So the first one asks no later, on average, than the
+/// fastest of them would without an order.
 pub fn break_tie(turn: Turn, me: (NodeId, Offset), siblings: &[(NodeId, Offset)]) -> Turn {
     // <exercise 11.2>
     let before_me = siblings.iter().filter(|(id, offset)| *offset == me.1 && *id < me.0).count();

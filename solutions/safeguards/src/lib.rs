@@ -1,20 +1,20 @@
 //! Safeguards: the decisions in which the node is safer than Redis 7.0.
 //!
-//! The chapters teach Redis's rules. In some situations those rules lose data, or leave a shard without a master. Each
-//! function here decides one such situation, and none needs a change of the protocol. The node asks them before or
-//! after it applies a chapter's rule.
+//! The chapters teach Redis's rules. In some situations those rules lose data, or leave a shard without a
+//! master. Each function here decides one such situation, and none needs a change of the protocol. The node
+//! asks them before or after it applies a chapter's rule.
 //!
 //! | file | what is decided there | regions |
 //! |---|---|---|
-//! | [`history`] | whether a replica has its shard's data, and its place among equals | 11.1, 11.2 |
+//! | [`history`] | whether a replica has its shard's data, and its rank in a tie | 11.1, 11.2 |
 //! | [`identity`] | what follows when a node's ID or address changes | 11.3 |
 //! | [`roles`] | which announcements of a role to believe | 11.4 |
 //! | [`elections`] | how a stalled election continues | 11.5 |
 //! | [`migration`] | how an open slot migration survives a failover | 11.6 |
 //! | [`sentinel`] | which replica a sentinel promotes, and how | 11.7 to 11.9 |
 //!
-//! For each region, `redis-7.0/` declares what Redis 7.0 does there as a known mistake. With the switch, a mistake is
-//! chosen by its name, and the name `redis-7.0` chooses all of them.
+//! For each region, `redis-7.0/` declares what Redis 7.0 does there as a known mistake. With the switch, a
+//! mistake is chosen by its name, and the name `redis-7.0` chooses all of them.
 
 pub mod elections;
 pub mod history;

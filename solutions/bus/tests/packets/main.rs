@@ -1,4 +1,4 @@
-//! What is encoded is decoded again, in whatever pieces it arrives; what is no packet is told from one.
+//! Round trips of packets, however their bytes are split, and the rejection of invalid input.
 
 mod newer;
 mod redis;
@@ -61,7 +61,7 @@ fn arrivals(decoder: &mut Decoder) -> Vec<Arrival> {
 
 proptest! {
     #[test]
-    fn a_heartbeat_comes_back_as_it_was(
+    fn a_heartbeat_round_trips(
         seed: u64,
         which in 0u16..3,
         count in 0usize..40,
@@ -93,7 +93,7 @@ proptest! {
     }
 
     #[test]
-    fn the_others_come_back_as_they_were(
+    fn packets_other_than_heartbeats_round_trip(
         seed: u64,
         channel in proptest::collection::vec(any::<u8>(), 0..300),
         message in proptest::collection::vec(any::<u8>(), 0..3000),
@@ -135,7 +135,7 @@ proptest! {
     }
 
     #[test]
-    fn pieces_make_no_difference(seed: u64, cuts in proptest::collection::vec(1usize..4000, 0..20)) {
+    fn decoding_does_not_depend_on_how_the_bytes_are_split(seed: u64, cuts in proptest::collection::vec(1usize..4000, 0..20)) {
         let slots = bitmap(seed);
         let mut stream = stream_with_bad_packets(&header(seed, &slots, "::1"));
         let mut whole = Decoder::new(64);
@@ -156,7 +156,7 @@ proptest! {
     #[test]
     fn arbitrary_bytes_never_panic(data in proptest::collection::vec(any::<u8>(), 0..6000), seed: u64) {
         let _ = Packet::parse(&data);
-        // The same behind a good header, with some of the header's bytes changed.
+        // Also append the data to a valid heartbeat, and corrupt some header bytes.
         let slots = bitmap(seed);
         let mut packet = BytesMut::new();
         encode::beat(&mut packet, Kind::Ping, &header(seed, &slots, "10.0.0.1"), [gossip(seed, "x")], &[]);
@@ -169,7 +169,7 @@ proptest! {
         let length = packet.len() as u32;
         packet[4..8].copy_from_slice(&length.to_be_bytes());
         if let Ok(packet) = Packet::parse(&packet) {
-            // Whatever is in there can be looked at.
+            // Formatting reads every field, and must not panic.
             let _ = format!("{packet:?}");
         }
         let mut decoder = Decoder::new(1000);
@@ -182,7 +182,7 @@ proptest! {
     }
 }
 
-/// Good packets and bad ones in turn.
+/// A stream of valid and invalid packets.
 fn stream_with_bad_packets(header: &Header<'_>) -> BytesMut {
     let mut out = BytesMut::new();
     encode::beat(&mut out, Kind::Ping, header, [gossip(1, "1.2.3.4")], &[]);
@@ -196,7 +196,7 @@ fn stream_with_bad_packets(header: &Header<'_>) -> BytesMut {
     out[unknown + 12..unknown + 14].copy_from_slice(&77u16.to_be_bytes());
     let short = out.len();
     encode::plain(&mut out, Kind::AuthAck, header);
-    // A heartbeat with an entry of gossip that is not there.
+    // A heartbeat that claims a gossip entry but has none.
     out[short + 13] = 0;
     out[short + 15] = 1;
     encode::fail(&mut out, header, id(4));
@@ -204,7 +204,7 @@ fn stream_with_bad_packets(header: &Header<'_>) -> BytesMut {
 }
 
 #[test]
-fn bad_packets_are_dropped_and_named() {
+fn bad_packets_are_dropped_with_a_reason() {
     let slots = [0; 2048];
     let mut decoder = Decoder::new(64);
     decoder.feed(&stream_with_bad_packets(&header(5, &slots, "")));
@@ -215,21 +215,21 @@ fn bad_packets_are_dropped_and_named() {
             Arrival::Dropped { kind, why } => Err((kind, why)),
         })
         .collect();
-    let (most, least) = (HEADER_LEN as u64 + 8 + 64, HEADER_LEN as u64 + 104);
+    let (max, min) = (HEADER_LEN as u64 + 8 + 64, HEADER_LEN as u64 + 104);
     let expected = [
         Ok(Kind::Ping),
         Err((3, PacketError::Version(2))),
-        Err((4, PacketError::Length { claimed: HEADER_LEN as u64 + 548, expected: most })),
+        Err((4, PacketError::Length { claimed: HEADER_LEN as u64 + 548, expected: max })),
         Ok(Kind::AuthAck),
         Err((77, PacketError::Kind(77))),
-        Err((0, PacketError::Length { claimed: HEADER_LEN as u64, expected: least })),
+        Err((0, PacketError::Length { claimed: HEADER_LEN as u64, expected: min })),
         Ok(Kind::Fail),
     ];
     assert_eq!(seen, expected);
 }
 
 #[test]
-fn a_huge_claim_costs_no_memory() {
+fn a_huge_claimed_length_allocates_no_memory() {
     let slots = [0; 2048];
     let mut packet = BytesMut::new();
     encode::beat(&mut packet, Kind::Ping, &header(1, &slots, ""), [], &[]);
@@ -245,7 +245,7 @@ fn a_huge_claim_costs_no_memory() {
 }
 
 #[test]
-fn what_is_no_bus_is_noticed_at_the_first_byte() {
+fn a_bad_signature_or_length_is_detected_at_once() {
     for (bytes, bad) in [
         (&b"PING\r\n"[..], true),
         (b"R", false),
@@ -261,7 +261,7 @@ fn what_is_no_bus_is_noticed_at_the_first_byte() {
 }
 
 #[test]
-fn extensions_that_make_no_sense_drop_the_packet_and_unknown_ones_are_passed_over() {
+fn a_malformed_extension_drops_the_packet_and_an_unknown_one_is_skipped() {
     let slots = [0; 2048];
     let header = header(9, &slots, "");
     let with = |change: &dyn Fn(&mut BytesMut)| {

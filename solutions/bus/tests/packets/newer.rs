@@ -1,14 +1,14 @@
-//! What nodes send that are newer than Redis 7.0: read as far as it is understood, and the rest passed over.
+//! Packets from versions after Redis 7.0: known parts are read, and the rest is skipped.
 //!
-//! The packets are put together here byte by byte, by the layout that Redis 7.2 and Valkey use, so that no mistake of
-//! the encoder is repeated. Their front is a captured one.
+//! The packets are built byte by byte in the layout of Redis 7.2 and Valkey, so the tests do not depend on
+//! our encoder. The header is from a captured packet.
 
 use bus::{Arrival, Body, Decoder, Extension, HEADER_LEN, Kind, Packet, PacketError};
 
 const NAME: &str = "0123456789abcdef0123456789abcdef01234567";
 
 /// A heartbeat of a real node without gossip and extensions.
-fn front() -> Vec<u8> {
+fn bare_header() -> Vec<u8> {
     let mut packet = crate::redis::captured("ping");
     packet.truncate(HEADER_LEN);
     packet[14..16].fill(0);
@@ -26,9 +26,9 @@ fn extension(kind: u16, data: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// The front with these behind it.
+/// The captured header, followed by these extensions.
 fn heartbeat(extensions: &[Vec<u8>]) -> Vec<u8> {
-    let mut packet = front();
+    let mut packet = bare_header();
     packet[2214..2216].copy_from_slice(&(extensions.len() as u16).to_be_bytes());
     packet[2253] |= 4;
     extensions.iter().for_each(|bytes| packet.extend(bytes));
@@ -37,7 +37,7 @@ fn heartbeat(extensions: &[Vec<u8>]) -> Vec<u8> {
     packet
 }
 
-fn extensions_of(packet: &[u8]) -> Vec<Extension<'_>> {
+pub(crate) fn extensions(packet: &[u8]) -> Vec<Extension<'_>> {
     match Packet::parse(packet).expect("a good packet").body {
         Body::Beat(beat) => beat.extensions.iter().collect(),
         other => panic!("no heartbeat: {other:?}"),
@@ -49,7 +49,7 @@ fn forgotten(seconds: u64) -> Vec<u8> {
 }
 
 #[test]
-fn what_redis_7_2_adds_is_read() {
+fn the_extensions_redis_7_2_are_read() {
     let packet = heartbeat(&[
         extension(0, b"one.example.org\0"),
         extension(1, b"a name for people\0"),
@@ -63,24 +63,21 @@ fn what_redis_7_2_adds_is_read() {
         Extension::ForgottenNode(id, 60),
         Extension::ShardId(id),
     ];
-    assert_eq!(extensions_of(&packet), expected);
+    assert_eq!(extensions(&packet), expected);
 }
 
 #[test]
-fn what_nobody_knows_yet_is_passed_over_and_what_follows_is_read() {
+fn an_unknown_extension_is_skipped_and_the_next_is_read() {
     for kind in [4, 77, u16::MAX] {
         for data in [&[][..], &[0xff; 3], &[0; 4000]] {
             let packet = heartbeat(&[extension(kind, data), extension(0, b"one.example.org\0")]);
-            assert_eq!(
-                extensions_of(&packet),
-                [Extension::Other(kind), Extension::Hostname("one.example.org")]
-            );
+            assert_eq!(extensions(&packet), [Extension::Other(kind), Extension::Hostname("one.example.org")]);
         }
     }
 }
 
 #[test]
-fn known_ones_with_other_data_are_passed_over_too() {
+fn a_known_extension_with_malformed_data_is_skipped() {
     let bad = [
         extension(0, b""),
         extension(0, b"without its end."),
@@ -93,17 +90,17 @@ fn known_ones_with_other_data_are_passed_over_too() {
     ];
     for one in &bad {
         let packet = heartbeat(&[one.clone(), extension(3, NAME.as_bytes())]);
-        let [first, second] = extensions_of(&packet)[..] else { panic!("two of them") };
+        let [first, second] = extensions(&packet)[..] else { panic!("two of them") };
         assert!(matches!(first, Extension::Other(_)), "{first:?}");
         assert_eq!(second, Extension::ShardId(NAME.parse().expect("an id")));
     }
-    // Longer than today's is longer tomorrow.
+    // A future version may make an extension longer.
     let longer = heartbeat(&[extension(3, &[NAME.as_bytes(), &[7; 24]].concat())]);
-    assert_eq!(extensions_of(&longer), [Extension::ShardId(NAME.parse().expect("an id"))]);
+    assert_eq!(extensions(&longer), [Extension::ShardId(NAME.parse().expect("an id"))]);
 }
 
 #[test]
-fn cut_short_anywhere_it_is_no_packet_and_the_next_one_is_read() {
+fn a_truncated_packet_is_rejected_and_the_next_is_read() {
     let whole = heartbeat(&[extension(2, &forgotten(1)), extension(3, NAME.as_bytes())]);
     for length in HEADER_LEN..whole.len() {
         let mut cut = whole[..length].to_vec();
@@ -117,11 +114,10 @@ fn cut_short_anywhere_it_is_no_packet_and_the_next_one_is_read() {
     }
 }
 
-/// Valkey marks light headers by the highest bit of the kind, and sends them only to those who say that they know them,
-/// which we do not; real ones are in `valkey.rs`. On a packet that is long enough for a header that bit makes a kind
-/// that does not exist.
+/// Valkey marks a light header with the highest bit of the type, and sends it only to nodes that support it;
+/// real ones are in `valkey.rs`. On a full-size packet, that bit gives an unknown type.
 #[test]
-fn the_mark_of_a_light_header_makes_a_kind_that_does_not_exist() {
+fn the_light_header_bit_gives_an_unknown_packet_type() {
     let mut short = heartbeat(&[]);
     short[12] |= 0x80;
     let mut decoder = Decoder::new(1000);

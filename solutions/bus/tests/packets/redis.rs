@@ -1,8 +1,8 @@
-//! Packets that redis-server 7.0.15 has sent: read, and written again byte for byte.
+//! Packets captured from redis-server 7.0.15: parsed, and encoded again byte for byte.
 //!
-//! They come from a run of three of them and a listener that played a fourth member of the cluster: it answered their
-//! pings, claimed slots with an old epoch, reported a stopped node as down, asked for a vote, and was made the master
-//! of one of them. Addresses, ids and times are those of that run.
+//! They come from three servers and a listener that acted as a fourth member. It answered pings, claimed
+//! slots with an old epoch, reported a stopped node as down, asked for a vote, and became the master of one
+//! server. Addresses, IDs and times are those of that run.
 
 use bus::{Body, Decoder, Extension, Kind, Packet, encode, message_flag, node_flag};
 use bytes::BytesMut;
@@ -12,8 +12,8 @@ pub(crate) fn captured(name: &str) -> Vec<u8> {
     std::fs::read(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Writes a packet anew from what was read of it.
-pub(crate) fn again(packet: &Packet<'_>) -> BytesMut {
+/// Encodes a parsed packet again.
+pub(crate) fn reencode(packet: &Packet<'_>) -> BytesMut {
     let mut out = BytesMut::new();
     let header = &packet.header;
     match packet.body {
@@ -56,12 +56,12 @@ fn every_captured_packet_is_written_again_byte_for_byte() {
         assert_eq!(decoder.next(), Ok(Some(bus::Arrival::Packet(bytes.clone().into()))), "{name}");
         let packet = Packet::parse(&bytes).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(packet.kind, kind, "{name}");
-        assert!(again(&packet) == bytes, "{name} comes out differently");
+        assert!(reencode(&packet) == bytes, "{name} comes out differently");
     }
 }
 
 #[test]
-fn what_they_say_is_what_was_done() {
+fn parsed_fields_match_the_captured_scenario() {
     let bytes = captured("ping");
     let ping = Packet::parse(&bytes).unwrap();
     // Slots 0 to 100 and the last one, in epoch 5, at a server on port 17591.

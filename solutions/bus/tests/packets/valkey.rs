@@ -1,19 +1,19 @@
-//! Packets that valkey-server 9.1.2 has sent: read as far as a node of Redis 7.0's level needs them.
+//! Packets captured from valkey-server 9.1.2, parsed as far as a Redis 7.0 node needs.
 //!
-//! They come from runs of three masters and a replica, and a listener that played one more member: it answered their
-//! pings, said that it understands extensions and light headers (and later that it does not), followed one of them,
-//! claimed slots with an old epoch, asked for a vote, and was made the master of one of them. Addresses, ids and times are
-//! those of the runs. Each file says what it is.
+//! They come from three masters, a replica, and a listener that acted as one more member. It answered pings,
+//! announced support for extensions and light headers (and later withdrew it), replicated one master, claimed
+//! slots with an old epoch, asked for a vote, and became the master of one server. Addresses, IDs and times
+//! are those of the runs. Each file describes its packet.
 //!
-//! What is put together by hand, and goes further than what a real node sends, is in `newer.rs`.
+//! Synthetic packets that go beyond what a real node sends are in `newer.rs`.
 
 use bus::{Arrival, BadStream, Body, Decoder, Extension, Kind, Packet, message_flag, node_flag};
 use core_types::NodeId;
 
-use crate::redis::again;
+use crate::newer::extensions;
+use crate::redis::reencode;
 
-/// A file's lines: notes behind `#`, the packet's length, and those of its bytes that are not zero, each row with its
-/// place in front.
+/// Reads a hex dump: `#` comments, the packet's length, and the non-zero rows, each with its offset.
 fn captured(name: &str) -> Vec<u8> {
     let path = format!("{}/tests/captured/valkey-9.1.2/{name}.hex", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"));
@@ -60,7 +60,7 @@ fn every_packet_with_a_whole_header_is_read() {
         assert_eq!(decoder.next(), Ok(Some(Arrival::Packet(bytes.clone().into()))), "{name}");
         let packet = Packet::parse(&bytes).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(packet.kind, kind, "{name}");
-        // Bits of its flags that came after 7.0 are beside those that we know, and mean nothing to us.
+        // Flag bits added after 7.0 do not overlap the known ones, and are ignored.
         let header = packet.header;
         let role = header.flags & (node_flag::MASTER | node_flag::REPLICA | node_flag::MYSELF);
         let expected = if header.master.is_some() { node_flag::REPLICA } else { node_flag::MASTER };
@@ -69,24 +69,16 @@ fn every_packet_with_a_whole_header_is_read() {
     }
 }
 
-/// All that is in such a packet is in what was read of it; but for extensions that came after 7.2, which we never send.
+/// Parsing loses nothing except the extensions added after 7.2, which we never send.
 #[test]
-fn what_was_read_is_written_again_byte_for_byte() {
+fn parsed_packets_are_encoded_again_byte_for_byte() {
     for (name, _) in ALL {
         let bytes = captured(name);
         let packet = Packet::parse(&bytes).expect("a good packet");
         let is_newer = |extension| matches!(extension, Extension::Other(_));
         if !matches!(packet.body, Body::Beat(beat) if beat.extensions.iter().any(is_newer)) {
-            assert!(again(&packet) == bytes, "{name} comes out differently");
+            assert!(reencode(&packet) == bytes, "{name} comes out differently");
         }
-    }
-}
-
-/// What a heartbeat adds about its sender.
-fn extensions(packet: &[u8]) -> Vec<Extension<'_>> {
-    match Packet::parse(packet).expect("a good packet").body {
-        Body::Beat(beat) => beat.extensions.iter().collect(),
-        other => panic!("no heartbeat: {other:?}"),
     }
 }
 
@@ -95,9 +87,9 @@ fn id(text: &str) -> NodeId {
 }
 
 #[test]
-fn known_extensions_are_read_and_newer_ones_passed_over() {
+fn known_extensions_are_read_and_newer_ones_are_skipped() {
     let shard = Extension::ShardId(id("d9a74bddb76d873981628975c5a21135cd673f69"));
-    // A client's address by IPv4 and IPv6, and the zone in which the node is.
+    // The client IPv4 and IPv6 addresses, and the node's availability zone.
     let newer = [Extension::Other(4), Extension::Other(5), Extension::Other(8)];
     let names = [Extension::Hostname("one.example.org"), Extension::HumanName("first-of-three")];
     for name in ["ping", "pong"] {
@@ -108,14 +100,14 @@ fn known_extensions_are_read_and_newer_ones_passed_over() {
     let gone = Extension::ForgottenNode(id("08ffd23cae6976d3f57f0e89854b42e2e8e43ed6"), 59);
     let announced = captured("ping_with_a_forgotten_node");
     assert_eq!(extensions(&announced), [&names[..], &newer, &[gone, shard]].concat());
-    // Whoever is told of it passes it on.
+    // A node that receives the extension relays it.
     let passed_on = captured("heartbeat_passing_on_a_forgotten_node");
     assert_eq!(extensions(&passed_on)[0], gone);
     let [first, second] =
         [announced, passed_on].map(|packet| Packet::parse(&packet).expect("good").header.sender);
     assert_ne!(first, second);
 
-    // To a node that it does not know it sends none, and says that it would understand some.
+    // An unknown node gets no extensions, only the flag that announces support for them.
     let meet = captured("meet");
     assert_eq!(extensions(&meet), []);
     let flags = Packet::parse(&meet).expect("good").header.message_flags;
@@ -123,7 +115,7 @@ fn known_extensions_are_read_and_newer_ones_passed_over() {
 }
 
 #[test]
-fn what_they_say_is_what_was_done() {
+fn parsed_fields_match_the_captured_scenario() {
     let (low, high) = (captured("publish"), captured("publishshard"));
     let expected = Body::Publish { channel: b"news", message: b"hello, world" };
     assert_eq!(Packet::parse(&low).expect("good").body, expected);
@@ -140,14 +132,13 @@ fn what_they_say_is_what_was_done() {
     let Body::Update { config_epoch, node, slots } = Packet::parse(&update).expect("good").body else {
         panic!("an update")
     };
-    // Of those three masters it was the replica that had taken over.
+    // The owner is the replica that won the election above.
     assert_eq!((config_epoch.0, node), (11, request.sender));
     assert_eq!(slots, request.slots);
 }
 
-/// A light header is sixteen bytes and does not name the sender: the connection stands for it. Valkey sends it only to those
-/// who say that they know it, which we do not. To us it is what it is to Redis 7.0: a packet with no room for its header,
-/// behind which nobody can tell what comes.
+/// A light header has sixteen bytes and no sender ID. Valkey sends it only to nodes that announce support,
+/// which we do not. Like Redis 7.0, we treat it as too short for a header, which ends the stream.
 #[test]
 fn a_light_header_ends_the_connection_as_it_does_in_redis_7_0() {
     for (name, length) in [("publish_light", 40), ("publishshard_light", 41)] {

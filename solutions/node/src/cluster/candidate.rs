@@ -1,5 +1,5 @@
-//! This node as a replica whose master is gone, or that an operator wants to be master: it stands for election, and takes
-//! over when it has won. What is to be done, and when, is [`Candidate`]'s to say; here it is done.
+//! This node as a candidate: a replica that runs for election, because its master has failed or an operator
+//! has asked. [`Candidate`] decides what to do and when; this module does it.
 //!
 //! ```text
 //! FAIL of my master ─▶ Schedule ─▶ (siblings ahead: Postpone) ─▶ Ask ─▶ votes ─▶ Win ─▶ takeover
@@ -8,23 +8,23 @@
 //!                                                                request to all
 //! ```
 //!
-//! It is looked at ten times a second, when its delay is over, and at the end of every event that may have changed the
-//! picture: a master is marked as failed, a vote has come, an operator's wish is ready
-//! ([`Todo::election`](super::state::Todo)).
+//! The election is checked ten times a second, when its delay ends, and after every event that may affect it:
+//! a master's failure, a vote, or a manual failover ([`Todo::election`](super::state::Todo)).
 //!
 //! # Differences from Redis
 //!
-//! - An election's delay ends when it ends, and not at the next look around.
-//! - `CLUSTER FAILOVER` begins an election of its own. In Redis 7.0 an earlier attempt may stay in its way for four
-//!   node timeouts, and an earlier victory may be taken for the new one.
-//! - Votes for one master's place are void when the replica follows another.
-//! - `TAKEOVER` takes a new epoch in any case. In Redis 7.0 a replica that has restarted takes its master's epoch for its
-//!   own, and claims the slots in that.
-//! - A replica that has not synchronised with its present shard announces offset 0 and does not stand for election, unless
-//!   an operator forces it. In Redis it can win with the offset of its old shard, and the shard loses all its data.
+//! - An election starts as soon as its delay ends, not at the next cron tick.
+//! - `CLUSTER FAILOVER` starts a new election. In Redis 7.0 an earlier attempt can block it for four node
+//!   timeouts, and an earlier victory can be mistaken for the new one.
+//! - A replica discards its votes when it changes master.
+//! - `TAKEOVER` always takes a new epoch. In Redis 7.0 a restarted replica mistakes its master's epoch for
+//!   its own, and claims the slots in that epoch.
+//! - A replica that has not synchronised with its present shard announces offset 0 and does not stand for
+//!   election, unless an operator forces it. In Redis it can win with the offset of its old shard, and the
+//!   shard loses all its data.
 //! - Replicas with equal offsets are ranked by ID. In Redis they have the same rank, and may split the votes.
-//! - A replica that was refused by voters which it can reach holds another election after about a second, and then at
-//!   growing intervals. Redis waits for four node timeouts.
+//! - A replica that was refused by voters which it can reach holds another election after about a second, and
+//!   then at growing intervals. Redis waits for four node timeouts.
 
 use core_types::{Epoch, LogLevel, Millis, NodeId, Offset};
 
@@ -36,100 +36,100 @@ use crate::layers::election::rank::{RANDOM_DELAY, delay, rank};
 use crate::layers::election::takeover::{Step, takeover};
 use crate::layers::safeguards::history::{Turn, break_tie};
 
-/// The same reason is logged so often (`CLUSTER_CANT_FAILOVER_RELOG_PERIOD` in Redis's `cluster.h`).
-const RELOG: Millis = Millis::from_secs(5 * 60);
+/// How often the same reason is logged (`CLUSTER_CANT_FAILOVER_RELOG_PERIOD` in Redis's `cluster.h`).
+const RELOG_PERIOD: Millis = Millis::from_secs(5 * 60);
 
-/// A replica says why it does not take over when its master has been down for the node timeout and this long.
-const PATIENCE: Millis = Millis(5_000);
+/// A replica logs why it cannot fail over once its master has been down for the node timeout plus this.
+const LOG_DELAY: Millis = Millis(5_000);
 
-/// What a node keeps of elections and manual failovers. Nothing of it survives a restart; what must is in
+/// The state of elections and manual failovers. It is not saved; the epochs that must survive a restart are
 /// [`Cluster::current_epoch`] and [`Cluster::last_vote_epoch`].
 #[derive(Debug, Default)]
 pub(crate) struct Election {
     pub(super) candidate: Candidate,
-    /// From when on it checks whether the election is lost: see `retry`.
+    /// When to start checking whether the election is lost; see `retry`.
     pub(super) check: Option<Millis>,
-    /// How many elections it has lost in a row.
+    /// The number of consecutive lost elections.
     pub(super) lost: u32,
-    /// The log has said that this replica lacks its shard's data.
-    said_no_data: bool,
-    /// When its delay is over.
+    /// Whether we have logged that this replica lacks its shard's data.
+    logged_no_data: bool,
+    /// When the election delay ends.
     delayed_until: Option<Millis>,
-    /// As a replica: an operator wants it to take over.
+    /// On a replica: the manual failover in progress.
     pub(super) manual: Option<Manual>,
-    /// As a master: a replica takes over by hand, and clients may not write.
+    /// On a master: the write pause of a manual failover.
     pub(super) pause: Option<Pause>,
-    /// Why it could not take over when it was last looked at.
+    /// Why the replica could not fail over at the last check.
     reason: Option<Reason>,
-    /// When the log last said so.
-    said_at: Option<Millis>,
+    /// When that reason was last logged.
+    logged_at: Option<Millis>,
 }
 
 impl Election {
-    /// How far a manual failover is.
+    /// The stage of the manual failover.
     pub(super) fn by_hand(&self) -> ByHand {
         self.manual.as_ref().map_or(ByHand::No, Manual::by_hand)
     }
 
-    /// Whatever was scheduled or asked for is void: another election begins.
-    pub(super) fn begin_anew(&mut self) {
+    /// Discards the current election and its votes.
+    pub(super) fn reset(&mut self) {
         self.candidate = Candidate::default();
         (self.check, self.lost) = (None, 0);
     }
 
-    /// A vote. Does it count?
+    /// Records a vote, and returns whether it counts.
     pub(super) fn receive_vote(&mut self, voter: NodeId, is_voter: bool, epoch: Epoch) -> bool {
         self.candidate.hear_vote(voter, is_voter, epoch)
     }
 
-    /// As a master: clients' writes wait for a replica to take over.
+    /// Whether this master has paused writes for a manual failover.
     pub(crate) fn is_pausing(&self) -> bool {
         self.pause.is_some()
     }
 
-    /// Is it worth a line in the log that this is the reason why we wait? (`clusterLogCantFailover`)
-    fn shall_say(
+    /// Whether to log this reason for not failing over. (`clusterLogCantFailover`)
+    fn should_log(
         &mut self,
         now: Millis,
         reason: Reason,
         failed_for: Option<Millis>,
         timeout: Millis,
     ) -> bool {
-        let said_lately = self.said_at.is_some_and(|at| now.since(at) < RELOG);
-        if self.reason == Some(reason) && said_lately {
+        let logged_recently = self.logged_at.is_some_and(|at| now.since(at) < RELOG_PERIOD);
+        if self.reason == Some(reason) && logged_recently {
             return false;
         }
         self.reason = Some(reason);
-        let soon = failed_for.is_some_and(|failed_for| failed_for < timeout + PATIENCE);
+        let soon = failed_for.is_some_and(|failed_for| failed_for < timeout + LOG_DELAY);
         if !soon {
-            self.said_at = Some(now);
+            self.logged_at = Some(now);
         }
         !soon
     }
 }
 
 impl Context<'_> {
-    /// Ten times a second.
+    /// Runs ten times a second.
     pub(crate) fn tick_election(&mut self) {
         self.end_late_failover();
-        self.catch_up_by_hand();
+        self.check_manual_catch_up();
         self.stand_for_election();
         self.consider_migration();
     }
 
-    /// An event is over that may concern the election.
+    /// Advances the election at the end of an event.
     pub(super) fn settle_election(&mut self) {
         let cluster = &mut *self.cluster;
         let asked_for = std::mem::take(&mut cluster.todo.election);
         if cluster.election.by_hand() == ByHand::Begun {
-            self.catch_up_by_hand();
+            self.check_manual_catch_up();
             self.stand_for_election();
         } else if asked_for {
             self.stand_for_election();
         }
     }
 
-    /// A scheduled election that is due is not left until the next look around.
+    /// Starts a scheduled election when it is due, without waiting for the next cron tick.
     pub(crate) fn end_election_delay(&mut self) {
         let now = self.now;
         if self.cluster.election.delayed_until.take_if(|at| now >= *at).is_some() {
@@ -138,8 +138,8 @@ impl Context<'_> {
     }
 
     fn stand_for_election(&mut self) {
-        self.say_if_no_data();
-        // By hand there is no delay: one thing follows the other.
+        self.log_if_no_data();
+        // A manual failover has no delay, so several steps can run at once.
         while let Some(view) = self.election_view() {
             let now = self.now;
             let cluster = &mut *self.cluster;
@@ -156,7 +156,7 @@ impl Context<'_> {
                     cluster.election.reason = None;
                     // An election whose cause is gone must not delay the next one.
                     if cluster.election.check.is_some() {
-                        cluster.election.begin_anew();
+                        cluster.election.reset();
                     }
                     return;
                 }
@@ -192,14 +192,14 @@ impl Context<'_> {
                 Some(Act::Wait(reason)) => {
                     let lacks_votes = matches!(reason, Reason::Votes | Reason::Expired);
                     if !(lacks_votes && self.abandon_lost_election()) {
-                        return self.say_why_not(reason);
+                        return self.log_cannot_fail_over(reason);
                     }
                 }
             }
         }
     }
 
-    /// What a replica knows when it looks at its election; `None`: we are no replica of a known master.
+    /// The inputs of the election. Returns `None` unless this node is a replica of a known master.
     fn election_view(&mut self) -> Option<View> {
         self.cluster.my_master()?;
         let random = Millis(self.rng.below(RANDOM_DELAY.0));
@@ -232,7 +232,7 @@ impl Context<'_> {
         if self.has_shard_data() { self.data.offset } else { Offset(0) }
     }
 
-    /// Our place among the replicas of this master.
+    /// Our rank among the replicas of this master.
     fn turn(&self, master: &Member, random: Millis) -> Turn {
         let mine = self.ranked_offset();
         let siblings = || self.cluster.replicas_of(master.id).filter(|replica| !replica.is_myself());
@@ -245,29 +245,29 @@ impl Context<'_> {
         break_tie(Turn { rank, random }, (self.cluster.me(), mine), &rivals)
     }
 
-    /// Once for each failure of our master.
-    fn say_if_no_data(&mut self) {
+    /// Logs that this replica lacks its shard's data, once per failure of its master.
+    fn log_if_no_data(&mut self) {
         let failed = self.cluster.my_master().filter(|master| master.has_failed() && master.is_voter());
         let lacks_data = failed.is_some_and(|master| !self.may_replace(master));
-        if !std::mem::replace(&mut self.cluster.election.said_no_data, lacks_data) && lacks_data {
+        if !std::mem::replace(&mut self.cluster.election.logged_no_data, lacks_data) && lacks_data {
             let text = "Currently unable to failover: This replica has not synchronized with its shard, and would \
                         replace the shard's data with its own. CLUSTER FAILOVER FORCE overrides this.";
             self.log(LogLevel::Warning, text);
         }
     }
 
-    fn say_why_not(&mut self, reason: Reason) {
+    fn log_cannot_fail_over(&mut self, reason: Reason) {
         let (now, timeout) = (self.now, self.config.cluster_node_timeout);
         let cluster = &mut *self.cluster;
         let master = cluster.myself().master.and_then(|id| cluster.member(&id));
         let failed_for =
             master.filter(|master| master.has_failed()).map(|master| now.since(master.failed_at));
-        if cluster.election.shall_say(now, reason, failed_for, timeout) {
+        if cluster.election.should_log(now, reason, failed_for, timeout) {
             self.log(LogLevel::Warning, format!("Currently unable to failover: {reason}"));
         }
     }
 
-    /// Takes the master's place, in a configuration of this epoch. (`clusterFailoverReplaceYourMaster`)
+    /// Replaces our master, with this configuration epoch. (`clusterFailoverReplaceYourMaster`)
     pub(super) fn take_over(&mut self, epoch: Epoch) {
         if !self.has_shard_data() {
             self.cluster.replicated.clear();
@@ -288,25 +288,25 @@ impl Context<'_> {
                     slots.iter().for_each(|slot| cluster.assign(slot, me));
                     self.continue_migrations();
                 }
-                // Packets from here on wait until the change is on the disk.
+                // Later packets wait until the change is durable.
                 Step::Save => cluster.must_sync_takeover(),
                 Step::TellAll => {
                     self.check_health();
-                    self.tell_all();
+                    self.broadcast_pong();
                 }
             }
         }
-        self.forget_failover_by_hand();
+        self.reset_manual_failover();
     }
 }
 
 impl Cluster {
-    /// When an election wants to be looked at, if that is not at the next cron tick.
+    /// When the election delay ends, if one is running.
     pub(crate) fn election_deadline(&self) -> Option<Millis> {
         self.election.delayed_until
     }
 
-    /// No client may write: a replica takes over.
+    /// Whether writes are paused for a manual failover.
     pub(crate) fn holds_writes(&self, now: Millis) -> bool {
         self.election.pause.is_some_and(|pause| now < pause.writes_until)
     }

@@ -1,4 +1,4 @@
-//! Whether the cluster serves, in the eyes of this node, and what follows from that.
+//! The cluster state (`ok` or `fail`), as this node sees it.
 
 use core_types::{LogLevel, Millis, Slot};
 
@@ -7,16 +7,16 @@ use crate::config::Config;
 use crate::layers::gossip::health::{QUIET_START, Seen};
 
 impl Cluster {
-    /// Works out whether the cluster serves. The new state, if it has changed. (`clusterUpdateState`)
+    /// Recomputes the cluster state, and returns it if it has changed. (`clusterUpdateState`)
     pub(crate) fn update_health(&mut self, now: Millis, config: &Config) -> Option<bool> {
         self.todo.update_health = false;
         let failed = self.members().filter(|member| member.has_failed());
         let uncovered: usize = failed.map(|member| member.slots().len()).sum();
-        let is_well = |member: &&super::Member| !member.is_failing();
+        let is_reachable = |member: &&super::Member| !member.is_failing();
         let seen = Seen {
             i_am_master: self.myself().is_master(),
             voters: self.voters().count(),
-            reachable: self.voters().filter(is_well).count(),
+            reachable: self.voters().filter(is_reachable).count(),
             covered: self.assigned() == usize::from(Slot::COUNT) && uncovered == 0,
             full_coverage: config.cluster_require_full_coverage,
         };
@@ -28,14 +28,14 @@ impl Cluster {
 }
 
 impl Context<'_> {
-    /// The consequences of what has changed in an event. `nodes.conf` is written by the node.
+    /// Does the deferred work at the end of an event. The node writes `nodes.conf`.
     pub(crate) fn settle(&mut self) {
         self.note_sync();
         self.settle_election();
         self.check_health();
     }
 
-    /// Works out whether the cluster serves, if something has changed. Not before the data set is loaded.
+    /// Recomputes the cluster state if something has changed, unless the data set is still loading.
     pub(super) fn check_health(&mut self) {
         if self.cluster.todo.update_health && !self.data.is_loading {
             self.update_health();
@@ -43,13 +43,13 @@ impl Context<'_> {
     }
 
     fn update_health(&mut self) {
-        if let Some(well) = self.cluster.update_health(self.now, self.config) {
-            let word = if well { "ok" } else { "fail" };
-            self.log(LogLevel::Warning, format!("Cluster state changed: {word}"));
+        if let Some(is_ok) = self.cluster.update_health(self.now, self.config) {
+            let state = if is_ok { "ok" } else { "fail" };
+            self.log(LogLevel::Warning, format!("Cluster state changed: {state}"));
         }
     }
 
-    /// Ten times a second.
+    /// Runs ten times a second.
     pub(crate) fn tick(&mut self) {
         let now = self.now;
         self.cluster.forgotten.retain(|_, gone| gone.until > now);
@@ -60,7 +60,7 @@ impl Context<'_> {
         self.follow_master();
     }
 
-    /// What the configuration says of this node has changed, or is known for the first time.
+    /// Applies the configuration to our own member entry, at startup and after a change.
     pub(crate) fn configure(&mut self) {
         let config = self.config;
         let chosen = |announced: u16, own: u16| if announced == 0 { own } else { announced };
@@ -70,7 +70,7 @@ impl Context<'_> {
         let before = (me.ip.clone(), me.port, me.bus_port, me.hostname.clone(), me.flags);
         match &config.cluster_announce_ip {
             Some(ip) => me.ip.clone_from(ip),
-            // It is not announced any more: the next ping tells what it is.
+            // The address is no longer announced, so learn it from the next ping.
             None if announced.is_some() => me.ip.clear(),
             None => {}
         }

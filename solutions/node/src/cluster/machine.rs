@@ -1,7 +1,8 @@
-//! The cluster as a state machine: packets, cron ticks and an operator's commands go in, [`Output`]s come out.
+//! The cluster as a state machine: packets, cron ticks and an operator's commands go in, [`Output`]s come
+//! out.
 //!
-//! It knows nothing of [`Node`](crate::node::Node), of connections or of files. [`Context`] is one event: the state, and the little
-//! that a decision may look at besides. `host` carries the outputs out, in order.
+//! It has no access to [`Node`](crate::node::Node), sockets or files. A [`Context`] holds the state and the
+//! other inputs of one event. The host executes the outputs in order.
 
 use bytes::BytesMut;
 use core_types::{Endpoint, LogLevel, Millis, NodeId, Offset, Rng, Slot, SlotSet};
@@ -10,11 +11,11 @@ use super::Cluster;
 use crate::config::Config;
 use crate::layers::election::age::MasterLink;
 
-/// A connection of the bus. Never used again for another one.
+/// Identifies a bus link. IDs are never reused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct LinkId(pub(crate) u64);
 
-/// One event: the cluster, and what surrounds it at this moment.
+/// The cluster state and the other inputs of one event.
 pub(crate) struct Context<'a> {
     pub(crate) cluster: &'a mut Cluster,
     pub(crate) now: Millis,
@@ -25,7 +26,7 @@ pub(crate) struct Context<'a> {
     pub(crate) upstream: Option<&'a Endpoint>,
     /// How many keys there are in a slot.
     pub(crate) keys_in: &'a dyn Fn(Slot) -> usize,
-    /// Does a packet that we have sent on this connection still wait for our own disk?
+    /// Whether a packet on this link is still waiting for `nodes.conf` to be durable.
     pub(crate) is_waiting: &'a dyn Fn(LinkId) -> bool,
 }
 
@@ -34,12 +35,12 @@ pub(crate) struct Context<'a> {
 pub(crate) struct Data {
     pub(crate) keys: usize,
     pub(crate) offset: Offset,
-    /// A snapshot is being received. Others hear of offset 0 meanwhile, so that no client is sent to this replica.
+    /// A snapshot is being received. The replica announces offset 0, so that no client is sent to it.
     pub(crate) is_receiving: bool,
     pub(crate) is_loading: bool,
-    /// Something that its master has could not be applied.
+    /// Some of the master's data could not be applied.
     pub(crate) is_incomplete: bool,
-    /// `MIGRATE` has sent keys away, and they have not arrived yet.
+    /// A `MIGRATE` is in flight.
     pub(crate) is_migrating: bool,
     pub(crate) master_link: MasterLink,
 }
@@ -55,7 +56,7 @@ pub(crate) enum Output {
         link: LinkId,
         to: Endpoint,
     },
-    /// A packet. It must not leave before `nodes.conf` is on the disk with the change of this number.
+    /// Send a packet, once change number `after` is durable in `nodes.conf`.
     Send {
         link: LinkId,
         packet: BytesMut,
@@ -68,16 +69,16 @@ pub(crate) enum Output {
     Follow(Endpoint),
     /// The replication link leads to our master, and may begin its handshake.
     MasterVerified,
-    /// Follow no master any more; the log says why.
+    /// Become a master. The text is the reason for the log.
     Lead(&'static str),
-    /// Clients that listen to channels of these slots are told that they are served elsewhere.
+    /// Unsubscribe clients from the shard channels of these slots.
     DropChannels(SlotSet),
-    /// The keys of these slots belong to another master.
+    /// Delete the keys of these slots, which now belong to another master.
     DeleteKeys(SlotSet),
     DeleteAllKeys,
-    /// Clients' writes were held back for a manual failover, and may go on.
+    /// Resume the writes that were paused for a manual failover.
     ResumeWrites,
-    /// Ask again for this pause when the keys that are on their way have arrived.
+    /// Repeat this pause request when the in-flight `MIGRATE` has finished.
     PauseLater {
         link: LinkId,
         replica: NodeId,

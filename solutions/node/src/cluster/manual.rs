@@ -1,15 +1,14 @@
-//! `CLUSTER FAILOVER`: an operator wants this replica to become master. Also what its master does about it.
+//! Manual failover (`CLUSTER FAILOVER`), on the replica and on its master.
 //!
-//! The replica asks its master to hold its clients' writes back (`MFSTART`). Until it has given up, the master says in
-//! every packet that it is paused, and at which offset; the replica waits until it has applied the stream up to there, and
-//! then stands for election at once, with the words that voters shall not mind that the master is alive. The clients'
-//! writes lie where they are. When the master hears that it has been replaced, it becomes a replica, goes through them
-//! again, and sends each to the new master.
+//! The replica asks its master to pause writes (`MFSTART`). While paused, the master sets a flag and its
+//! offset in every packet. The replica applies the stream up to that offset, then requests votes at once,
+//! with a flag that lets voters accept although the master is up. When the master learns that it was
+//! replaced, it becomes a replica and redirects the paused writes to the new master.
 //!
 //! # Differences from Redis
 //!
-//! - A replica has caught up only while its link is up. In Redis a replica that has never synchronised takes over
-//!   without the data if both offsets are 0.
+//! - A replica has caught up only while its link is up. In Redis a replica that has never synchronised takes
+//!   over without the data if both offsets are 0.
 
 use core_types::{Args, LogLevel, NodeId, Offset};
 
@@ -20,10 +19,10 @@ use crate::layers::safeguards::history::switchover_offset;
 
 /// `CLUSTER FAILOVER [FORCE | TAKEOVER]`
 pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
-    let way = match args.get(2) {
+    let mode = match args.get(2) {
         None => Way::Plain,
-        Some(word) if word.eq_ignore_ascii_case(b"force") => Way::Force,
-        Some(word) if word.eq_ignore_ascii_case(b"takeover") => Way::Takeover,
+        Some(option) if option.eq_ignore_ascii_case(b"force") => Way::Force,
+        Some(option) if option.eq_ignore_ascii_case(b"takeover") => Way::Takeover,
         Some(_) => return Err("ERR syntax error".into()),
     };
     context.connect_before_first_tick();
@@ -35,20 +34,20 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
         Some(master) => Master::Known { reachable: !master.has_failed() && master.link.is_some() },
     };
     let asked = myself.master;
-    let start = begin(way, master).map_err(|why| format!("ERR {why}"))?;
-    context.forget_failover_by_hand();
+    let start = begin(mode, master).map_err(|why| format!("ERR {why}"))?;
+    context.reset_manual_failover();
     let election = &mut context.cluster.election;
-    election.begin_anew();
+    election.reset();
     match start {
         Start::AskMaster => {
-            election.manual = Some(Manual::new(now, way));
+            election.manual = Some(Manual::new(now, mode));
             context.log(LogLevel::Warning, "Manual failover user request accepted.");
             if let Some(master) = asked {
                 context.request_pause(master);
             }
         }
         Start::Stand => {
-            election.manual = Some(Manual::new(now, way));
+            election.manual = Some(Manual::new(now, mode));
             context.log(LogLevel::Warning, "Forced failover user request accepted.");
             context.cluster.todo.election = true;
         }
@@ -63,8 +62,8 @@ pub(crate) fn failover(context: &mut Context<'_>, args: Args<'_>) -> Result<(), 
 }
 
 impl Context<'_> {
-    /// As a replica: the master has told where it paused. Have we got there?
-    pub(super) fn catch_up_by_hand(&mut self) {
+    /// On a replica: checks whether it has reached the offset at which its master paused.
+    pub(super) fn check_manual_catch_up(&mut self) {
         let Some(applied) = switchover_offset(self.data.offset, self.synced_master().is_some()) else {
             return;
         };
@@ -76,7 +75,7 @@ impl Context<'_> {
         }
     }
 
-    /// As a replica: our master says in the header of a packet that it is paused, at this offset.
+    /// On a replica: records the offset at which its master paused.
     pub(super) fn receive_pause(&mut self, sender: NodeId, offset: Offset) {
         let cluster = &mut *self.cluster;
         let myself = cluster.myself();
@@ -89,7 +88,7 @@ impl Context<'_> {
         }
     }
 
-    /// As a master: a replica asks us to pause (`MFSTART`), on this connection.
+    /// On a master: handles a replica's pause request (`MFSTART`).
     pub(crate) fn receive_pause_request(&mut self, link: LinkId, sender: NodeId) {
         let now = self.now;
         let cluster = &*self.cluster;
@@ -98,21 +97,21 @@ impl Context<'_> {
         if self.data.is_migrating {
             return self.ask(Output::PauseLater { link, replica: sender });
         }
-        self.forget_failover_by_hand();
+        self.reset_manual_failover();
         self.cluster.election.pause = Some(pause);
         self.log(LogLevel::Warning, format!("Manual failover requested by replica {sender}."));
-        // The header of any packet tells the offset, and this one leaves now.
+        // Every header carries the offset, so send a packet now.
         self.send_heartbeat(link, bus::Kind::Ping);
     }
 
-    /// As a master that has paused: the replica hears of the offset again and again.
+    /// On a paused master: sends the offset to the replica again.
     pub(super) fn announce_pause(&mut self) {
         if let Some(pause) = self.cluster.election.pause {
             self.send_heartbeat_to(pause.replica, bus::Kind::Ping);
         }
     }
 
-    /// A failover that takes too long is called off, by the replica and by its master.
+    /// Cancels a manual failover that has timed out, on the replica or on the master.
     pub(super) fn end_late_failover(&mut self) {
         let now = self.now;
         let election = &self.cluster.election;
@@ -120,14 +119,14 @@ impl Context<'_> {
             || election.pause.is_some_and(|pause| now > pause.until);
         if late {
             self.log(LogLevel::Warning, "Manual failover timed out.");
-            self.forget_failover_by_hand();
+            self.reset_manual_failover();
         } else {
             self.announce_pause();
         }
     }
 
-    /// No failover by hand is under way any more, as a replica or as a master; clients may write. (`resetManualFailover`)
-    pub(super) fn forget_failover_by_hand(&mut self) {
+    /// Clears the manual failover state and resumes writes. (`resetManualFailover`)
+    pub(super) fn reset_manual_failover(&mut self) {
         let election = &mut self.cluster.election;
         election.manual = None;
         if election.pause.take().is_some() {

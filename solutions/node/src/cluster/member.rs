@@ -9,24 +9,23 @@ use crate::layers::safeguards::history::ShardId;
 use crate::layers::safeguards::identity::is_watched;
 use crate::layers::sharding::to_wire;
 
-/// A node of the cluster.
 #[derive(Debug)]
 pub(crate) struct Member {
     pub(crate) id: NodeId,
-    /// When we first heard of it.
+    /// When this node learned of the member.
     pub(crate) since: Millis,
     pub(crate) flags: Flags,
-    /// Where it can be reached; empty while unknown.
+    /// The IP address; empty while unknown.
     pub(crate) ip: String,
     /// The port for clients.
     pub(crate) port: u16,
     /// The port for other nodes.
     pub(crate) bus_port: u16,
-    /// The name it announces beside its address; empty for none.
+    /// The announced host name; empty if there is none.
     pub(crate) hostname: String,
-    /// Of a replica: whose. `None` if it is not known (yet).
+    /// A replica's master; `None` if unknown.
     pub(crate) master: Option<NodeId>,
-    /// The epoch of its slots. A replica shows its master's.
+    /// The configuration epoch. A replica shows its master's.
     pub(crate) config_epoch: Epoch,
     /// The configuration epoch that came with its present role, and when we learned that epoch.
     pub(super) role_epoch: (Epoch, Millis),
@@ -34,33 +33,33 @@ pub(crate) struct Member {
     pub(super) shard: ShardId,
     /// It was named in `CLUSTER MEET`, and has not connected to us yet.
     pub(super) is_invited: bool,
-    /// Changed through `Cluster::assign` alone.
+    /// Change this only through `Cluster::assign`.
     pub(super) slots: SlotSet,
-    /// These slots as they look on the wire, when they were last asked for. See [`bitmap`](Member::bitmap).
-    drawn: Option<(SlotSet, Box<Bitmap>)>,
-    /// When we sent the ping that it has not answered; zero if it owes us nothing.
+    /// The slots in wire format, cached by [`bitmap`](Member::bitmap).
+    cached_bitmap: Option<(SlotSet, Box<Bitmap>)>,
+    /// When the pending ping was sent; zero if there is none.
     pub(crate) ping_sent: Millis,
-    /// When it last answered; zero for never.
+    /// When the last pong arrived; zero if none has.
     pub(crate) pong_received: Millis,
-    /// When we sent the last ping that it has answered, and when the answer came.
+    /// When the last answered ping was sent, and when its pong arrived.
     pub(super) last_answer: (Millis, Millis),
-    /// When it last said anything at all.
+    /// When the last packet of any type arrived.
     pub(crate) data_received: Millis,
     /// When it was marked as failed.
     pub(crate) failed_at: Millis,
-    /// How far its copy of the data is, by its last message.
+    /// The replication offset in the member's last packet.
     pub(crate) offset: Offset,
-    /// When it told us so.
+    /// When `offset` was received.
     pub(crate) offset_at: Millis,
-    /// The connection by which we talk to it.
+    /// The outbound link.
     pub(crate) link: Option<Link>,
-    /// The connection by which it talks to us.
+    /// The inbound link.
     pub(crate) inbound: Option<Link>,
-    /// Which masters say that it fails, and since when. (`fail_reports`)
+    /// The failure reports that masters have sent about this member. (`fail_reports`)
     pub(crate) fail_reports: Reports,
-    /// Of a master: when we last gave our vote to one of its replicas, and to which. (`voted_time`)
+    /// For a master: when we last voted for one of its replicas, and for which. (`voted_time`)
     pub(crate) last_vote: Option<(Millis, NodeId)>,
-    /// Of a master: since when it has had no replica left, in the eyes of this node. (`orphaned_time`)
+    /// For a master: since when it has had no working replica. (`orphaned_time`)
     pub(crate) orphan_since: Option<Millis>,
 }
 
@@ -69,12 +68,12 @@ pub(crate) struct Member {
 pub(crate) struct Link {
     pub(crate) id: LinkId,
     pub(crate) created: Millis,
-    /// It is established.
+    /// False while connecting.
     pub(crate) connected: bool,
 }
 
 impl Member {
-    /// One of whom nothing is known but the id.
+    /// Creates a member of which only the ID is known.
     pub(crate) fn new(id: NodeId, now: Millis) -> Member {
         Member {
             id,
@@ -90,7 +89,7 @@ impl Member {
             shard: ShardId(0),
             is_invited: false,
             slots: SlotSet::new(),
-            drawn: None,
+            cached_bitmap: None,
             ping_sent: Millis::ZERO,
             pong_received: Millis::ZERO,
             last_answer: (Millis::ZERO, Millis::ZERO),
@@ -106,25 +105,24 @@ impl Member {
         }
     }
 
-    /// The slots it owns.
     pub(crate) fn slots(&self) -> &SlotSet {
         &self.slots
     }
 
-    /// Its slots as they look on the wire. Every heartbeat is compared with that, and it changes seldom.
+    /// The slots in wire format. It is cached, because every heartbeat is compared with it.
     pub(crate) fn bitmap(&mut self) -> &Bitmap {
-        if self.drawn.as_ref().is_none_or(|(slots, _)| *slots != self.slots) {
-            self.drawn = None;
+        if self.cached_bitmap.as_ref().is_none_or(|(slots, _)| *slots != self.slots) {
+            self.cached_bitmap = None;
         }
         let slots = &self.slots;
-        &self.drawn.get_or_insert_with(|| (slots.clone(), Box::new(to_wire(slots)))).1
+        &self.cached_bitmap.get_or_insert_with(|| (slots.clone(), Box::new(to_wire(slots)))).1
     }
 
     pub(crate) fn is_master(&self) -> bool {
         self.flags.has(Flag::Master)
     }
 
-    /// A master that owns slots: its opinion counts.
+    /// Whether this is a master with slots. Only those vote and report failures.
     pub(crate) fn is_voter(&self) -> bool {
         self.is_master() && !self.slots.is_empty()
     }
@@ -133,27 +131,27 @@ impl Member {
         self.flags.has(Flag::Myself)
     }
 
-    /// The cluster has agreed that it is down.
+    /// Whether the member is flagged `FAIL`.
     pub(crate) fn has_failed(&self) -> bool {
         self.flags.has(Flag::Fail)
     }
 
-    /// We alone think that it is down.
+    /// Whether the member is flagged `PFAIL`.
     pub(crate) fn may_have_failed(&self) -> bool {
         self.flags.has(Flag::MaybeFail)
     }
 
-    /// It is flagged `PFAIL` or `FAIL`.
+    /// Whether the member is flagged `PFAIL` or `FAIL`.
     pub(crate) fn is_failing(&self) -> bool {
         self.has_failed() || self.may_have_failed()
     }
 
-    /// Does its silence make it `PFAIL`?
+    /// Whether failure detection applies to the member.
     pub(super) fn is_watched(&self) -> bool {
         !self.is_myself() && is_watched(self.flags.has(Flag::Handshake), !self.flags.has(Flag::NoAddress))
     }
 
-    /// It has this role in this epoch.
+    /// Records the epoch of the member's current role.
     pub(super) fn set_role_epoch(&mut self, epoch: Epoch, now: Millis) {
         if self.role_epoch.0 != epoch {
             self.role_epoch = (epoch, now);
@@ -161,7 +159,7 @@ impl Member {
     }
 }
 
-/// A property of a member. The numbers are those of the bus.
+/// A member flag, with its value on the bus.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u16)]
 pub(crate) enum Flag {
@@ -171,18 +169,17 @@ pub(crate) enum Flag {
     MaybeFail = node_flag::MAYBE_FAIL,
     Fail = node_flag::FAIL,
     Myself = node_flag::MYSELF,
-    /// We know its address, and not yet its id.
+    /// The address is known, but the ID is not.
     Handshake = node_flag::HANDSHAKE,
     NoAddress = node_flag::NO_ADDRESS,
-    /// It has to be greeted with `MEET`, so that it takes us in.
+    /// Send `MEET` instead of `PING`, so that the node adds us.
     Meet = node_flag::MEET,
     /// A master that other masters' spare replicas may move to.
     MigrateTo = node_flag::MIGRATE_TO,
-    /// A replica that shall not become master by itself.
+    /// A replica that never fails over automatically.
     NoFailover = node_flag::NO_FAILOVER,
 }
 
-/// The properties of a member.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Flags(u16);
 
@@ -199,31 +196,31 @@ impl Flags {
         self.0 &= !(flag as u16);
     }
 
-    /// As they stand on the bus.
+    /// The flags in wire format.
     pub(crate) fn bits(self) -> u16 {
         self.0
     }
 
-    /// From the bus. Bits without a meaning are kept, as Redis keeps them.
+    /// Reads flags in wire format. Unknown bits are kept, as in Redis.
     pub(crate) fn from_bits(bits: u16) -> Flags {
         Flags(bits)
     }
 
     /// As `CLUSTER NODES` and `nodes.conf` list them (`redisNodeFlagsTable` in Redis's `cluster.c`).
-    pub(crate) fn words(self) -> String {
-        let words: Vec<&str> =
-            WORDS.iter().filter(|(flag, _)| self.has(*flag)).map(|(_, word)| *word).collect();
-        if words.is_empty() { "noflags".into() } else { words.join(",") }
+    pub(crate) fn names(self) -> String {
+        let names: Vec<&str> =
+            FLAG_NAMES.iter().filter(|(flag, _)| self.has(*flag)).map(|(_, name)| *name).collect();
+        if names.is_empty() { "noflags".into() } else { names.join(",") }
     }
 }
 
 impl std::fmt::Debug for Flags {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.words())
+        f.write_str(&self.names())
     }
 }
 
-pub(crate) const WORDS: [(Flag, &str); 8] = [
+pub(crate) const FLAG_NAMES: [(Flag, &str); 8] = [
     (Flag::Myself, "myself"),
     (Flag::Master, "master"),
     (Flag::Replica, "slave"),

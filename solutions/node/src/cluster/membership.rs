@@ -1,5 +1,5 @@
-//! Which nodes belong to the cluster, which follow which, and epochs that an operator sets: `CLUSTER MEET`, `FORGET`,
-//! `REPLICATE`, `RESET` and their kin.
+//! Commands that change membership, roles and epochs: `CLUSTER MEET`, `FORGET`, `REPLICATE`, `RESET` and
+//! others.
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, NodeId, Slot};
 
@@ -10,8 +10,7 @@ use crate::layers::election::epochs::without_vote;
 use crate::layers::safeguards::roles::announces_master;
 use crate::layers::wire::parse_integer;
 
-/// For so long no gossip adds a member again that was removed here
-/// (`CLUSTER_BLACKLIST_TTL` in Redis's `cluster.c`).
+/// How long gossip cannot re-add a removed member (`CLUSTER_BLACKLIST_TTL` in Redis's `cluster.c`).
 const FORGOTTEN_FOR: Millis = Millis::from_secs(60);
 
 /// `CLUSTER MEET ip port [bus port]`
@@ -37,9 +36,9 @@ pub(crate) fn meet(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refu
 /// `CLUSTER FORGET id`
 pub(crate) fn forget(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
     let cluster = &*context.cluster;
-    let is_hearsay = |id| cluster.forgotten.get(&id).is_some_and(|gone| gone.hearsay);
-    if NodeId::parse(&args[2]).is_ok_and(|id| cluster.member(&id).is_none() && is_hearsay(id)) {
-        // The operator says it to every node, and a newer one was faster.
+    let is_relayed = |id| cluster.forgotten.get(&id).is_some_and(|gone| gone.relayed);
+    if NodeId::parse(&args[2]).is_ok_and(|id| cluster.member(&id).is_none() && is_relayed(id)) {
+        // The operator sends the command to every node, and a newer node has already relayed it to us.
         return Ok(());
     }
     let id = known_at(cluster, args, 2)?;
@@ -76,8 +75,8 @@ pub(crate) fn replicate(context: &mut Context<'_>, args: Args<'_>) -> Result<(),
 pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
     let hard = match args.get(2) {
         None => false,
-        Some(word) if word.eq_ignore_ascii_case(b"hard") => true,
-        Some(word) if word.eq_ignore_ascii_case(b"soft") => false,
+        Some(keyword) if keyword.eq_ignore_ascii_case(b"hard") => true,
+        Some(keyword) if keyword.eq_ignore_ascii_case(b"soft") => false,
         Some(_) => return Err("ERR syntax error".into()),
     };
     if context.cluster.myself().is_master() && context.data.keys > 0 {
@@ -87,7 +86,7 @@ pub(crate) fn reset(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Ref
         context.become_master("CLUSTER RESET");
         context.ask(Output::DeleteAllKeys);
     }
-    context.forget_failover_by_hand();
+    context.reset_manual_failover();
     let cluster = &mut *context.cluster;
     let me = cluster.me();
     cluster.migrating.clear();
@@ -135,10 +134,10 @@ pub(crate) fn set_config_epoch(context: &mut Context<'_>, args: Args<'_>) -> Res
     Ok(())
 }
 
-/// `CLUSTER BUMPEPOCH`: the reply.
+/// `CLUSTER BUMPEPOCH`. Returns the reply.
 pub(crate) fn bump_epoch(context: &mut Context<'_>) -> String {
-    let word = if context.bump_config_epoch() { "BUMPED" } else { "STILL" };
-    format!("{word} {}", context.cluster.myself().config_epoch)
+    let keyword = if context.bump_config_epoch() { "BUMPED" } else { "STILL" };
+    format!("{keyword} {}", context.cluster.myself().config_epoch)
 }
 
 /// `CLUSTER COUNT-FAILURE-REPORTS id`
@@ -150,8 +149,8 @@ pub(crate) fn count_failure_reports(context: &mut Context<'_>, args: Args<'_>) -
 }
 
 impl Context<'_> {
-    /// Another node tells that it has been made to forget a member, and for how much longer it will not have it back. What
-    /// follows is what would follow if the operator said it to us. (`clusterProcessPingExtensions` in Redis 7.2)
+    /// Handles the extension by which a node relays `CLUSTER FORGET`. `left` is the rest of the ban.
+    /// (`clusterProcessPingExtensions` in Redis 7.2)
     pub(super) fn receive_forgotten(&mut self, sender: NodeId, id: NodeId, left: Millis) {
         let cluster = &*self.cluster;
         let myself = cluster.myself();
@@ -161,20 +160,20 @@ impl Context<'_> {
             return;
         }
         self.log(LogLevel::Notice, format!("Forgetting node {id}, as node {sender} has done"));
-        // A node that still remembers the command then says so in every heartbeat.
+        // The sender repeats the extension in every heartbeat until its ban ends.
         self.forget_member(id, left.min(FORGOTTEN_FOR), true);
     }
 
-    fn forget_member(&mut self, id: NodeId, time: Millis, hearsay: bool) {
+    fn forget_member(&mut self, id: NodeId, time: Millis, relayed: bool) {
         let until = self.now + time;
-        self.cluster.forgotten.insert(id, Forgotten { until, hearsay });
+        self.cluster.forgotten.insert(id, Forgotten { until, relayed });
         self.remove_member(id);
         self.cluster.todo.update_health = true;
         self.cluster.must_save();
     }
 
-    /// Takes a configuration epoch greater than all that are known, unless our own is the greatest already, without an
-    /// election. (`clusterBumpConfigEpochWithoutConsensus`)
+    /// Takes a configuration epoch greater than all that are known, unless our own is the greatest already,
+    /// without an election. (`clusterBumpConfigEpochWithoutConsensus`)
     pub(crate) fn bump_config_epoch(&mut self) -> bool {
         let cluster = &mut *self.cluster;
         let epochs = cluster.members().map(|member| member.config_epoch);
@@ -190,7 +189,7 @@ impl Context<'_> {
         true
     }
 
-    /// We are a replica of this member from now on. (`clusterSetMaster`)
+    /// Makes this node a replica of a member. (`clusterSetMaster`)
     pub(super) fn set_master(&mut self, id: NodeId) {
         let cluster = &mut *self.cluster;
         if cluster.myself().is_master() {
@@ -207,8 +206,8 @@ impl Context<'_> {
         cluster.note_replicas_of(Some(id));
         cluster.join_shard(cluster.me());
         if before != Some(id) {
-            // Votes for the place of another master are none for this one's.
-            cluster.election.begin_anew();
+            // Votes to replace the old master do not count for the new one.
+            cluster.election.reset();
         }
         cluster.todo.update_health = true;
         cluster.must_save();
@@ -216,20 +215,20 @@ impl Context<'_> {
         if let Some(at) = at.filter(|at| !at.host.is_empty()) {
             self.ask(Output::Follow(at));
         }
-        self.forget_failover_by_hand();
+        self.reset_manual_failover();
     }
 
-    /// The same, and the change is on the disk before the other members hear of it.
+    /// Like `set_master`, and also announces the change once it is durable.
     pub(super) fn change_master(&mut self, id: NodeId) {
         let before = self.cluster.myself().master;
         self.set_master(id);
         self.cluster.must_sync();
         if announces_master(before, id) {
-            self.tell_all();
+            self.broadcast_pong();
         }
     }
 
-    /// We are a master from now on, of no slots yet. (`clusterSetNodeAsMaster` for ourselves)
+    /// Makes this node a master, without slots so far. (`clusterSetNodeAsMaster`)
     pub(super) fn become_master(&mut self, why: &'static str) {
         let cluster = &mut *self.cluster;
         let myself = cluster.myself_mut();

@@ -1,13 +1,13 @@
-//! The text of `nodes.conf`, which is also what `CLUSTER NODES` answers.
+//! The format of `nodes.conf` and of the reply to `CLUSTER NODES`.
 //!
 //! A line for each member:
 //!
 //! ```text
-//! <id> <ip>:<port>@<bus port>[,<name>] <flags> <master or -> <ping sent> <pong received> <epoch> <link> <slots…>
+//! <id> <ip>:<port>@<bus port>[,<name>] <flags> <master or -> <ping> <pong> <epoch> <link> <slots…>
 //! ```
 //!
-//! Our own line also has the slots on the move, `[77->-<id>]` and `[77-<-<id>]`. A last line holds the epochs, which
-//! belong to no member: `vars currentEpoch 6 lastVoteEpoch 6`, filled up with blanks to whole blocks of the disk; see `storage`.
+//! Our own line also has the migrating and importing slots, `[77->-<id>]` and `[77-<-<id>]`. The last line is
+//! `vars currentEpoch 6 lastVoteEpoch 6`, padded with spaces to whole disk blocks; see `storage`.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -15,19 +15,19 @@ use std::fmt::Write;
 
 use core_types::{Epoch, Millis, NodeId, Slot, SlotSet};
 
-use super::member::{Flag, Flags, Member, WORDS};
+use super::member::{FLAG_NAMES, Flag, Flags, Member};
 use super::state::Cluster;
 use crate::layers::sharding::ranges;
 use crate::layers::wire::split_inline;
 
-/// It is not our file, or it was edited.
+/// Why the file cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Corrupt(pub(crate) &'static str);
 
-/// What disks and file systems write whole or not at all, in bytes.
+/// The number of bytes that disks and file systems write atomically.
 pub(crate) const BLOCK: usize = 4096;
 
-/// The slots of members as they stood in the file when it was last written: they are many, and change seldom.
+/// Caches the text of each member's slot ranges, which is long and rarely changes.
 #[derive(Debug, Default)]
 pub(crate) struct SlotTexts(BTreeMap<NodeId, (SlotSet, String)>);
 
@@ -50,7 +50,7 @@ fn write_ranges(slots: &SlotSet, text: &mut String) {
 }
 
 impl Cluster {
-    /// The file, of one block or more.
+    /// Returns the text of the file, padded to whole blocks.
     pub(crate) fn to_file(&self, known: &mut SlotTexts) -> String {
         let mut text = String::with_capacity(BLOCK);
         known.0.retain(|id, _| self.member(id).is_some());
@@ -68,21 +68,21 @@ impl Cluster {
         text
     }
 
-    /// One member's line, without its end.
+    /// Writes one member's line, without the newline.
     pub(crate) fn describe(&self, member: &Member, text: &mut String) {
         self.describe_head(member, text);
         write_ranges(member.slots(), text);
         self.describe_tail(member, text);
     }
 
-    /// What stands before the slots.
+    /// Writes the fields before the slots.
     fn describe_head(&self, member: &Member, text: &mut String) {
         let Member { id, ip, port, bus_port, .. } = member;
         let _ = write!(text, "{id} {ip}:{port}@{bus_port}");
         if !member.hostname.is_empty() {
             let _ = write!(text, ",{}", member.hostname);
         }
-        let _ = write!(text, " {} ", member.flags.words());
+        let _ = write!(text, " {} ", member.flags.names());
         let _ = match member.master.filter(|_| !member.is_master()) {
             Some(master) => write!(text, "{master}"),
             None => write!(text, "-"),
@@ -97,24 +97,24 @@ impl Cluster {
         );
     }
 
-    /// What stands behind the slots: of ourselves, those on the move.
+    /// Writes our own migrating and importing slots.
     fn describe_tail(&self, member: &Member, text: &mut String) {
         if !member.is_myself() {
             return;
         }
         let leaving = self.migrating.iter().map(|(slot, to)| (slot, (">", to)));
         let arriving = self.importing.iter().map(|(slot, from)| (slot, ("<", from)));
-        // A slot that does both is shown as leaving.
+        // A slot in both states is shown as migrating.
         let moving: BTreeMap<&Slot, _> = arriving.chain(leaving).collect();
-        for (slot, (way, other)) in moving {
-            let _ = write!(text, " [{slot}-{way}-{other}]");
+        for (slot, (arrow, other)) in moving {
+            let _ = write!(text, " [{slot}-{arrow}-{other}]");
         }
     }
 
-    /// Reads the file. `Ok(None)`: there is nothing in it. What is unknown among the variables is told by `skipped`.
+    /// Parses the file. Returns `Ok(None)` if it is empty. Unknown variables are added to `skipped`.
     ///
     /// # Errors
-    /// If a line makes no sense, or none is about ourselves. A file that was cut off most often has such a line.
+    /// If a line is malformed, as in most truncated files, or if no line has the `myself` flag.
     pub(crate) fn from_file(
         text: &[u8],
         now: Millis,
@@ -126,18 +126,18 @@ impl Cluster {
         let mut lines = Vec::new();
         let mut epochs = (Epoch(0), Epoch(0));
         for line in text.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
-            let words = split_inline(line).map_err(|_| Corrupt("unbalanced quotes"))?;
-            let words: Result<Vec<&str>, _> = words.as_args().iter().map(std::str::from_utf8).collect();
-            let words = words.map_err(|_| Corrupt("a word is no text"))?;
-            match words.as_slice() {
+            let fields = split_inline(line).map_err(|_| Corrupt("unbalanced quotes"))?;
+            let fields: Result<Vec<&str>, _> = fields.as_args().iter().map(std::str::from_utf8).collect();
+            let fields = fields.map_err(|_| Corrupt("a word is no text"))?;
+            match fields.as_slice() {
                 [name, variables @ ..] if name.eq_ignore_ascii_case("vars") => {
                     read_variables(variables, &mut epochs, skipped)?;
                 }
-                words if words.len() < 8 => return Err(Corrupt("a line has fewer than eight words")),
-                words => lines.push(words.iter().map(|word| word.to_string()).collect::<Vec<_>>()),
+                fields if fields.len() < 8 => return Err(Corrupt("a line has fewer than eight words")),
+                fields => lines.push(fields.iter().map(|field| field.to_string()).collect::<Vec<_>>()),
             }
         }
-        let read = lines.iter().map(|words| read_member(words, now)).collect::<Result<Vec<_>, _>>()?;
+        let read = lines.iter().map(|fields| read_member(fields, now)).collect::<Result<Vec<_>, _>>()?;
         let Some(me) = read.iter().find(|line| line.flags.has(Flag::Myself)).map(|line| line.id) else {
             return Err(Corrupt("no line is about ourselves"));
         };
@@ -182,7 +182,7 @@ impl Cluster {
         }
         for (first, last) in line.slots {
             for slot in (first..=last).filter_map(Slot::new) {
-                // The member that is named first keeps it.
+                // If two members list a slot, the first one keeps it.
                 if self.owner(slot).is_none() {
                     self.assign(slot, line.id);
                 }
@@ -198,7 +198,7 @@ impl Cluster {
     }
 }
 
-/// What a line says.
+/// One parsed member line.
 struct Line {
     id: NodeId,
     ip: String,
@@ -211,19 +211,19 @@ struct Line {
     pong_received: Millis,
     epoch: Epoch,
     slots: Vec<(u16, u16)>,
-    /// The slot, whether it leaves, and the other side.
+    /// Open migrations: the slot, true if migrating (false if importing), and the peer.
     moving: Vec<(Slot, bool, NodeId)>,
 }
 
 fn read_variables(
-    words: &[&str],
+    fields: &[&str],
     (current, vote): &mut (Epoch, Epoch),
     skipped: &mut Vec<String>,
 ) -> Result<(), Corrupt> {
-    if !words.len().is_multiple_of(2) {
+    if !fields.len().is_multiple_of(2) {
         return Err(Corrupt("a variable has no value"));
     }
-    for pair in words.chunks(2) {
+    for pair in fields.chunks(2) {
         match pair[0].to_ascii_lowercase().as_str() {
             "currentepoch" => *current = Epoch(leading(pair[1])),
             "lastvoteepoch" => *vote = Epoch(leading(pair[1])),
@@ -233,31 +233,31 @@ fn read_variables(
     Ok(())
 }
 
-fn read_member(words: &[String], now: Millis) -> Result<Line, Corrupt> {
-    let (address, hostname) = words[1].split_once(',').unwrap_or((&words[1], ""));
+fn read_member(fields: &[String], now: Millis) -> Result<Line, Corrupt> {
+    let (address, hostname) = fields[1].split_once(',').unwrap_or((&fields[1], ""));
     let (ip, ports) = address.rsplit_once(':').ok_or(Corrupt("an address without a port"))?;
     let (port, bus_port) = ports.split_once('@').map_or((ports, None), |(port, bus)| (port, Some(bus)));
     let port = leading(port) as u16;
     let mut line = Line {
-        id: read_id(&words[0])?,
+        id: read_id(&fields[0])?,
         ip: ip.to_string(),
         port,
         bus_port: bus_port.map_or(port.wrapping_add(10_000), |bus| leading(bus) as u16),
         hostname: hostname.split(',').next().unwrap_or_default().to_string(),
-        flags: read_flags(&words[2])?,
-        master: if words[3].starts_with('-') { None } else { Some(read_id(&words[3])?) },
-        // After a restart the time itself is of no use, only that there was one.
-        ping_sent: if leading(&words[4]) == 0 { Millis::ZERO } else { now },
-        pong_received: if leading(&words[5]) == 0 { Millis::ZERO } else { now },
-        epoch: Epoch(leading(&words[6])),
+        flags: read_flags(&fields[2])?,
+        master: if fields[3].starts_with('-') { None } else { Some(read_id(&fields[3])?) },
+        // After a restart it matters only whether these times were zero.
+        ping_sent: if leading(&fields[4]) == 0 { Millis::ZERO } else { now },
+        pong_received: if leading(&fields[5]) == 0 { Millis::ZERO } else { now },
+        epoch: Epoch(leading(&fields[6])),
         slots: Vec::new(),
         moving: Vec::new(),
     };
-    for word in &words[8..] {
-        if let Some(inside) = word.strip_prefix('[') {
+    for field in &fields[8..] {
+        if let Some(inside) = field.strip_prefix('[') {
             line.moving.push(read_moving(inside)?);
         } else {
-            let (first, last) = word.split_once('-').unwrap_or((word, word));
+            let (first, last) = field.split_once('-').unwrap_or((field, field));
             line.slots.push((read_slot(first)?.number(), read_slot(last)?.number()));
         }
     }
@@ -273,28 +273,28 @@ fn read_moving(inside: &str) -> Result<(Slot, bool, NodeId), Corrupt> {
     Ok((read_slot(slot)?, out, read_id(id)?))
 }
 
-fn read_slot(word: &str) -> Result<Slot, Corrupt> {
-    u16::try_from(leading(word)).ok().and_then(Slot::new).ok_or(Corrupt("a slot that does not exist"))
+fn read_slot(field: &str) -> Result<Slot, Corrupt> {
+    u16::try_from(leading(field)).ok().and_then(Slot::new).ok_or(Corrupt("a slot that does not exist"))
 }
 
-fn read_id(word: &str) -> Result<NodeId, Corrupt> {
-    let digits = word.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
-    NodeId::parse(word.as_bytes()).ok().filter(|_| digits).ok_or(Corrupt("a name that is no node's"))
+fn read_id(field: &str) -> Result<NodeId, Corrupt> {
+    let digits = field.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
+    NodeId::parse(field.as_bytes()).ok().filter(|_| digits).ok_or(Corrupt("a name that is no node's"))
 }
 
-fn read_flags(words: &str) -> Result<Flags, Corrupt> {
+fn read_flags(fields: &str) -> Result<Flags, Corrupt> {
     let mut flags = Flags::default();
-    for word in words.split(',').filter(|word| !word.eq_ignore_ascii_case("noflags")) {
-        let known = WORDS.iter().find(|(_, name)| name.eq_ignore_ascii_case(word));
+    for field in fields.split(',').filter(|field| !field.eq_ignore_ascii_case("noflags")) {
+        let known = FLAG_NAMES.iter().find(|(_, name)| name.eq_ignore_ascii_case(field));
         flags.set(known.ok_or(Corrupt("a flag that does not exist"))?.0);
     }
     Ok(flags)
 }
 
-/// The number that a word begins with; zero if it begins with none, as C has it.
-fn leading(word: &str) -> u64 {
-    let digits = word.bytes().take_while(u8::is_ascii_digit).count();
-    word[..digits].parse().unwrap_or(if digits == 0 { 0 } else { u64::MAX })
+/// Parses the leading digits of a field. Returns zero if there are none, like C's `atoi`.
+fn leading(field: &str) -> u64 {
+    let digits = field.bytes().take_while(u8::is_ascii_digit).count();
+    field[..digits].parse().unwrap_or(if digits == 0 { 0 } else { u64::MAX })
 }
 
 #[cfg(test)]
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_is_read_back() {
+    fn the_file_round_trips() {
         let cluster = read(&sample()).unwrap().unwrap();
         cluster.check().unwrap();
         assert_eq!(cluster.me(), id('a'));
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn the_file_has_whole_blocks_and_what_is_remembered_of_the_slots_is_never_old() {
+    fn the_file_is_padded_to_blocks_and_the_slot_cache_is_never_stale() {
         let mut cluster = read(&sample()).unwrap().unwrap();
         let mut known = SlotTexts::default();
         assert_eq!(cluster.to_file(&mut known).len(), BLOCK);
@@ -361,14 +361,14 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_file_is_none_and_blank_lines_are_nothing() {
+    fn an_empty_file_has_no_cluster_and_blank_lines_are_skipped() {
         assert!(read("").unwrap().is_none());
         assert_eq!(read("\n\n").unwrap_err(), Corrupt("no line is about ourselves"));
         assert!(read(&format!("\n{}\n\n", sample())).unwrap().is_some());
     }
 
     #[test]
-    fn what_is_not_ours_is_refused_and_nothing_panics() {
+    fn a_corrupt_file_is_rejected_without_a_panic() {
         let a = id('a');
         for bad in [
             "hello\n".to_string(),

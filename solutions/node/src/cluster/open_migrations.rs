@@ -1,16 +1,17 @@
 //! Slot migrations that are open when a master is replaced.
 //!
-//! A master writes each change of a slot's migration state into its replication stream, so a replica knows of a
-//! migration before it deletes a key that has moved. A promoted replica continues the migration, and the node at the
-//! other end continues it with the promoted replica.
+//! A master writes each change of a slot's migration state into its replication stream, so a replica knows of
+//! a migration before it deletes a key that has moved. A promoted replica continues the migration, and the
+//! node at the other end continues it with the promoted replica.
 //!
-//! The note in the stream is `PING "setslot 3300 migrating <node ID>"`. Replicas of Redis and Valkey ignore a `PING`.
-//! Valkey replicates `CLUSTER SETSLOT` itself, which is an error on a replica of Redis.
+//! The note in the stream is `PING "setslot 3300 migrating <node ID>"`. Replicas of Redis and Valkey ignore a
+//! `PING`. Valkey replicates `CLUSTER SETSLOT` itself, which is an error on a replica of Redis.
 //!
 //! # Differences from Redis
 //!
-//! - An open slot migration survives a failover of either shard, if the promoted replica and its old master are both
-//!   ours. In Redis the promoted replica knows nothing of it, and creates keys that have already moved a second time.
+//! - An open slot migration survives a failover of either shard, if the promoted replica and its old master
+//!   are both ours. In Redis the promoted replica knows nothing of it, and creates keys that have already
+//!   moved a second time.
 
 use std::collections::BTreeMap;
 
@@ -21,23 +22,23 @@ use super::{Cluster, Context};
 use crate::layers::safeguards::migration::{Open, replaces_peer, replicated};
 use crate::layers::sharding::from_wire;
 
-/// The open migrations of our shard, as its replication stream has them.
+/// The open migrations of our shard, as recorded in its replication stream.
 #[derive(Debug, Default)]
 pub(crate) struct Replicated {
     open: BTreeMap<Slot, Open>,
-    /// The change of the cluster's state up to which the stream is current.
+    /// The number of the last state change that was written to the stream.
     change: u64,
-    /// A replica has attached, and needs all of them.
+    /// A new replica has attached, so all open migrations must be written again.
     repeat: bool,
 }
 
 impl Replicated {
-    /// A replica begins to read the stream here.
+    /// Writes all open migrations to the stream again, for a new replica.
     pub(crate) fn repeat(&mut self) {
         self.repeat = true;
     }
 
-    /// The data set is replaced, and the stream begins anew.
+    /// Forgets all open migrations, because the data set is being replaced.
     pub(crate) fn clear(&mut self) {
         self.open.clear();
     }
@@ -94,7 +95,7 @@ impl Cluster {
 }
 
 impl Context<'_> {
-    /// This node has taken over its master's slots, and continues its migrations.
+    /// Continues the old master's migrations after a takeover.
     pub(super) fn continue_migrations(&mut self) {
         for (slot, open) in self.cluster.replicated.open.clone() {
             let cluster = &mut *self.cluster;
@@ -112,7 +113,7 @@ impl Context<'_> {
         }
     }
 
-    /// Our shard has no slot yet, but it has keys that must survive its master.
+    /// Whether our shard is importing its first slot. It then has keys to protect, although it owns no slot.
     pub(super) fn imports_first_slot(&self) -> bool {
         let cluster = &*self.cluster;
         cluster.replicated.open.values().any(|open| matches!(open, Open::Importing(_)))
@@ -120,7 +121,7 @@ impl Context<'_> {
             && self.has_shard_data()
     }
 
-    /// In such a shard, no claim to a slot tells that the master was replaced. Only the epoch does.
+    /// Follows a promoted replica in a shard without slots, where only the epoch shows the promotion.
     pub(super) fn follow_importing_successor(&mut self, claimant: NodeId, epoch: Epoch) {
         let head = self.cluster.head_of(self.cluster.myself());
         let is_successor = self.cluster.member(&claimant).is_some_and(|claimant| {
@@ -131,7 +132,7 @@ impl Context<'_> {
         }
     }
 
-    /// A master of this epoch lists its slots. Migrations with a master that it has replaced continue with it.
+    /// Redirects open migrations to `claimant`, if it has replaced their peer.
     pub(super) fn redirect_migrations(&mut self, claimant: NodeId, epoch: Epoch, slots: &Bitmap) {
         let cluster = &mut *self.cluster;
         let Some(shard) = cluster.member(&claimant).map(|member| member.shard) else { return };
@@ -157,7 +158,7 @@ impl Context<'_> {
         cluster.migrating.extend(migrating.iter().map(|slot| (*slot, claimant)));
         for slot in &importing {
             let before = cluster.importing.insert(*slot, claimant);
-            // No claim wins a slot that we are importing, so its owner changes here.
+            // Claims never win a slot that we are importing, so update its owner here.
             if listed.contains(*slot) && cluster.owner(*slot).is_none_or(|owner| Some(owner) == before) {
                 cluster.assign(*slot, claimant);
             }

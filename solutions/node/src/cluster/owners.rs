@@ -1,74 +1,73 @@
-//! Who owns which slot, in two bytes a slot.
+//! The table of slot owners, with two bytes per slot.
 
 use core_types::{NodeId, Slot, SlotSet};
 
-/// The owner of each slot. Ids stand in a small list, and a slot holds a place in it, so that the whole is
-/// 32 KiB and not twenty times that.
+/// The owner of each slot, as an index into a short list of IDs. This takes 32 KiB instead of 640.
 #[derive(Debug)]
 pub(crate) struct Owners {
-    /// For each slot, one more than the owner's place in `ids`; 0 for no owner.
-    places: Box<[u16]>,
-    /// An owner and how many slots it has. A place without slots is free.
+    /// For each slot, the owner's index in `ids` plus one; 0 for no owner.
+    indices: Box<[u16]>,
+    /// Each owner and its number of slots. An entry without slots is free.
     ids: Vec<(NodeId, u16)>,
     assigned: usize,
 }
 
 impl Default for Owners {
     fn default() -> Owners {
-        Owners { places: vec![0; Slot::COUNT as usize].into(), ids: Vec::new(), assigned: 0 }
+        Owners { indices: vec![0; Slot::COUNT as usize].into(), ids: Vec::new(), assigned: 0 }
     }
 }
 
 impl Owners {
     #[inline]
     pub(crate) fn get(&self, slot: Slot) -> Option<NodeId> {
-        let place = self.places[slot.index()].checked_sub(1)?;
-        Some(self.ids[usize::from(place)].0)
+        let index = self.indices[slot.index()].checked_sub(1)?;
+        Some(self.ids[usize::from(index)].0)
     }
 
     pub(crate) fn set(&mut self, slot: Slot, owner: Option<NodeId>) {
-        if let Some(place) = self.places[slot.index()].checked_sub(1) {
-            self.ids[usize::from(place)].1 -= 1;
+        if let Some(index) = self.indices[slot.index()].checked_sub(1) {
+            self.ids[usize::from(index)].1 -= 1;
             self.assigned -= 1;
         }
-        self.places[slot.index()] = match owner {
+        self.indices[slot.index()] = match owner {
             None => 0,
             Some(id) => {
-                let place = self.place_of(id);
-                self.ids[place].1 += 1;
+                let index = self.index_of(id);
+                self.ids[index].1 += 1;
                 self.assigned += 1;
-                // There are no more owners than slots.
-                place as u16 + 1
+                // This fits, because there are no more owners than slots.
+                index as u16 + 1
             }
         };
     }
 
-    fn place_of(&mut self, id: NodeId) -> usize {
+    fn index_of(&mut self, id: NodeId) -> usize {
         let known = self.ids.iter().position(|(other, count)| *other == id && *count > 0);
-        let place = known.or_else(|| self.ids.iter().position(|(_, count)| *count == 0));
-        let place = place.unwrap_or_else(|| {
+        let index = known.or_else(|| self.ids.iter().position(|(_, count)| *count == 0));
+        let index = index.unwrap_or_else(|| {
             self.ids.push((id, 0));
             self.ids.len() - 1
         });
-        self.ids[place].0 = id;
-        place
+        self.ids[index].0 = id;
+        index
     }
 
-    /// Takes all its slots from this owner.
+    /// Unassigns all slots of this owner.
     pub(crate) fn drop_owner(&mut self, id: NodeId) {
-        let Some(place) = self.ids.iter().position(|(other, count)| *other == id && *count > 0) else {
+        let Some(index) = self.ids.iter().position(|(other, count)| *other == id && *count > 0) else {
             return;
         };
-        self.places.iter_mut().filter(|at| usize::from(**at) == place + 1).for_each(|at| *at = 0);
-        self.assigned -= usize::from(std::mem::take(&mut self.ids[place].1));
+        self.indices.iter_mut().filter(|at| usize::from(**at) == index + 1).for_each(|at| *at = 0);
+        self.assigned -= usize::from(std::mem::take(&mut self.ids[index].1));
     }
 
     /// The first of these slots that this member does not own.
     pub(crate) fn missing(&self, id: NodeId, slots: &SlotSet) -> Option<Slot> {
-        let place = self.ids.iter().position(|(other, count)| *other == id && *count > 0);
-        // No owner has place 0.
-        let place = place.map_or(0, |place| place as u16 + 1);
-        slots.iter().find(|slot| place == 0 || self.places[slot.index()] != place)
+        let index = self.ids.iter().position(|(other, count)| *other == id && *count > 0);
+        // 0 means that the member owns no slots.
+        let index = index.map_or(0, |index| index as u16 + 1);
+        slots.iter().find(|slot| index == 0 || self.indices[slot.index()] != index)
     }
 
     pub(crate) fn rename(&mut self, old: NodeId, new: NodeId) {
@@ -79,7 +78,6 @@ impl Owners {
         }
     }
 
-    /// How many slots have an owner.
     pub(crate) fn assigned(&self) -> usize {
         self.assigned
     }
@@ -92,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn agrees_with_a_plain_table_through_any_changes() {
+    fn matches_a_plain_table_after_random_changes() {
         let mut rng = Rng::new(7);
         let names: Vec<NodeId> = (0..9).map(|_| NodeId::random(&mut rng)).collect();
         let mut owners = Owners::default();
@@ -114,9 +112,9 @@ mod tests {
         for name in &names {
             let theirs: SlotSet = Slot::all().filter(|slot| plain[slot.index()] == Some(*name)).collect();
             assert_eq!(owners.missing(*name, &theirs), None);
-            let strange = Slot::all().find(|slot| !theirs.contains(*slot));
-            let more: SlotSet = theirs.iter().chain(strange).collect();
-            assert_eq!(owners.missing(*name, &more), strange);
+            let foreign = Slot::all().find(|slot| !theirs.contains(*slot));
+            let more: SlotSet = theirs.iter().chain(foreign).collect();
+            assert_eq!(owners.missing(*name, &more), foreign);
         }
         assert!(owners.ids.len() <= names.len());
     }

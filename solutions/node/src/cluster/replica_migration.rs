@@ -1,4 +1,4 @@
-//! Replica migration: this node as a replica of a master that has several moves to a master that has lost all of its own.
+//! Replica migration: a spare replica moves to a master that has lost all its replicas.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::layers::election::wander::{MigrationCandidate, Replica, Shard, destin
 use crate::layers::safeguards::roles::announces_master;
 
 impl Context<'_> {
-    /// Ten times a second: notes which masters have lost their replicas, and moves to one of them if that is our part.
+    /// Runs ten times a second: records orphaned masters, and migrates if this replica is the one to move.
     pub(super) fn consider_migration(&mut self) {
         let now = self.now;
         let cluster = &mut *self.cluster;
@@ -36,7 +36,7 @@ impl Context<'_> {
             self.log(LogLevel::Warning, format!("Migrating to orphaned master {target}"));
             self.set_master(target);
             if announces_master(Some(master), target) {
-                self.tell_all();
+                self.broadcast_pong();
             }
         }
     }

@@ -1,7 +1,7 @@
-//! A replica finds out that it has lost an election, and holds another one.
+//! Detects a lost election, so that the replica can start another one.
 //!
-//! Voters do not answer a request that they refuse. But they answer a ping, and they read it after the request. So a
-//! voter that has answered a later ping and has not voted will not vote in this epoch.
+//! Voters do not answer a request that they refuse. But they answer a ping, and they read it after the
+//! request. So a voter that has answered a later ping and has not voted will not vote in this epoch.
 
 use core_types::LogLevel;
 
@@ -11,7 +11,7 @@ use crate::layers::gossip::heartbeat::LOOK_AROUND;
 use crate::layers::safeguards::elections::check_after;
 
 impl Context<'_> {
-    /// An election was scheduled, postponed or begun.
+    /// Schedules the check, after an election was scheduled, postponed or started.
     pub(super) fn schedule_check(&mut self) {
         let election = &mut self.cluster.election;
         let asks_at = election.candidate.at.unwrap_or_default().max(self.now);
@@ -19,13 +19,13 @@ impl Context<'_> {
         election.check = wait.map(|wait| asks_at + wait);
     }
 
-    /// The election lacks votes. Gives it up if they will not come, and returns whether it did.
+    /// Abandons an election if the missing votes will not come, and returns whether it did.
     pub(super) fn abandon_lost_election(&mut self) -> bool {
         let now = self.now;
         let Some(since) = self.cluster.election.check.filter(|at| now >= *at) else { return false };
         let unchecked = self.cluster.voters().filter(|voter| voter.last_answer.0 < since);
         unchecked.map(|voter| voter.id).collect::<Vec<_>>().into_iter().for_each(|voter| self.probe(voter));
-        // A vote comes on the other connection, and may be a little later than the answer.
+        // A vote uses the other link, so it may arrive slightly after the pong.
         let has_answered = |voter: &&Member| {
             let (pinged, answered) = voter.last_answer;
             pinged >= since && now.since(answered) >= LOOK_AROUND
@@ -35,7 +35,7 @@ impl Context<'_> {
         }
         let election = &mut self.cluster.election;
         let lost = election.lost.saturating_add(1);
-        election.begin_anew();
+        election.reset();
         election.lost = lost;
         self.log(LogLevel::Warning, "Failover election lost: the masters answer, but too few have voted.");
         true

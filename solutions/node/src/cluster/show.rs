@@ -1,4 +1,4 @@
-//! The cluster for those who ask: `CLUSTER INFO`, `SLOTS`, `SHARDS`, `LINKS`, `REPLICAS`.
+//! The replies to `CLUSTER INFO`, `SLOTS`, `SHARDS`, `LINKS` and `REPLICAS`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -47,18 +47,18 @@ impl Cluster {
         line("cluster_size", &self.size);
         line("cluster_current_epoch", &self.current_epoch);
         line("cluster_my_epoch", &self.head_of(self.myself()).config_epoch);
-        for (word, counts) in [("sent", &self.sent), ("received", &self.received)] {
+        for (direction, counts) in [("sent", &self.sent), ("received", &self.received)] {
             for (name, count) in bus::Kind::ALL.iter().zip(counts).filter(|(_, count)| **count > 0) {
-                line(&format!("cluster_stats_messages_{name}_{word}"), count);
+                line(&format!("cluster_stats_messages_{name}_{direction}"), count);
             }
-            line(&format!("cluster_stats_messages_{word}"), &counts.iter().sum::<u64>());
+            line(&format!("cluster_stats_messages_{direction}"), &counts.iter().sum::<u64>());
         }
         line("total_cluster_links_buffer_limit_exceeded", &self.links_cut);
         text
     }
 
-    /// Slots without a gap that have one owner, in order, with the owner.
-    fn stretches(&self) -> Vec<(SlotRange, NodeId)> {
+    /// The contiguous slot ranges with one owner each, in order.
+    fn owned_ranges(&self) -> Vec<(SlotRange, NodeId)> {
         let mut found: Vec<(SlotRange, NodeId)> = Vec::new();
         for slot in Slot::all() {
             let Some(owner) = self.owner(slot) else { continue };
@@ -77,15 +77,15 @@ impl Context<'_> {
     /// `CLUSTER SLOTS`
     pub(crate) fn show_slots(&self, reply: &mut Encoder<'_>) {
         let cluster = &*self.cluster;
-        let stretches = cluster.stretches();
+        let owned_ranges = cluster.owned_ranges();
         let mut replicas: BTreeMap<NodeId, Vec<&Member>> = BTreeMap::new();
         for member in cluster.members().filter(|member| !member.is_master()) {
             if let Some(master) = member.master.filter(|_| self.is_usable(member)) {
                 replicas.entry(master).or_default().push(member);
             }
         }
-        reply.array(stretches.len());
-        for (range, owner) in stretches {
+        reply.array(owned_ranges.len());
+        for (range, owner) in owned_ranges {
             let Some(master) = cluster.member(&owner) else { continue };
             let followers = replicas.get(&owner).map_or(&[][..], |list| list);
             reply.array(3 + followers.len());
@@ -97,7 +97,7 @@ impl Context<'_> {
         }
     }
 
-    /// A replica that clients may be told of (`isReplicaAvailable`).
+    /// Whether a replica is listed for clients (`isReplicaAvailable`).
     fn is_usable(&self, member: &Member) -> bool {
         !member.has_failed() && self.offset_of(member) > 0
     }
@@ -106,7 +106,7 @@ impl Context<'_> {
         if member.is_myself() { self.announced_offset().0 } else { member.offset.0 }
     }
 
-    /// One node of a stretch: how it is named by preference, its port, its id, and how else it is known.
+    /// Writes one node of a slot range: preferred endpoint, port, ID, and its other endpoints.
     fn show_endpoint(&self, reply: &mut Encoder<'_>, member: &Member) {
         let preferred = self.config.cluster_preferred_endpoint_type;
         reply.array(4);
@@ -169,7 +169,7 @@ impl Context<'_> {
         reply.field("health", health);
     }
 
-    /// `CLUSTER REPLICAS id`: a line for each.
+    /// `CLUSTER REPLICAS id`: one line per replica.
     pub(crate) fn replicas(&self, args: Args<'_>) -> Result<Vec<String>, Refusal> {
         let id = known_at(self.cluster, args, 2)?;
         if self.cluster.member(&id).is_some_and(|member| member.flags.has(Flag::Replica)) {
@@ -184,7 +184,7 @@ impl Context<'_> {
     }
 }
 
-/// How clients are told to call a member: `cluster-preferred-endpoint-type`.
+/// The endpoint that clients get for a member, by `cluster-preferred-endpoint-type`.
 pub(crate) fn preferred_name<'a>(config: &Config, member: &'a Member) -> &'a str {
     match config.cluster_preferred_endpoint_type {
         EndpointType::Ip => &member.ip,

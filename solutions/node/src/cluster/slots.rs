@@ -1,4 +1,4 @@
-//! Who serves which slot: what `CLUSTER ADDSLOTS` and its kin do, and `CLUSTER SETSLOT`.
+//! Commands that assign slots: `CLUSTER ADDSLOTS`, `DELSLOTS`, `FLUSHSLOTS` and `SETSLOT`.
 
 use core_types::{Args, LogLevel, NodeId, Slot, SlotSet};
 
@@ -6,7 +6,7 @@ use super::arguments::{Refusal, known_at, member_at, slot_at, text_at};
 use super::{Cluster, Context, Output};
 use crate::layers::redirection::{Effects, Moving, SetSlot, SlotState};
 
-/// Ranges come as pairs.
+/// Whether the argument count is valid: the range commands take pairs.
 pub(crate) fn paired(args: Args<'_>) -> bool {
     !is_range(args) || args.len().is_multiple_of(2)
 }
@@ -15,27 +15,27 @@ fn is_range(args: Args<'_>) -> bool {
     args[1].len() > "addslots".len()
 }
 
-/// `CLUSTER ADDSLOTS`, `ADDSLOTSRANGE`, `DELSLOTS`, `DELSLOTSRANGE`: all of them, or none.
+/// `CLUSTER ADDSLOTS`, `ADDSLOTSRANGE`, `DELSLOTS`, `DELSLOTSRANGE`. An error changes no slot.
 pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refusal> {
     let delete = args[1].to_ascii_lowercase().starts_with(b"del");
     let mut ranges = Vec::new();
     if is_range(args) {
-        for place in (2..args.len()).step_by(2) {
-            let (first, last) = (slot_at(args, place)?, slot_at(args, place + 1)?);
+        for index in (2..args.len()).step_by(2) {
+            let (first, last) = (slot_at(args, index)?, slot_at(args, index + 1)?);
             if first > last {
                 return Err(format!("ERR start slot number {first} is greater than end slot number {last}"));
             }
             ranges.push((first, last));
         }
     } else {
-        for place in 2..args.len() {
-            let slot = slot_at(args, place)?;
+        for index in 2..args.len() {
+            let slot = slot_at(args, index)?;
             ranges.push((slot, slot));
         }
     }
     let cluster = &mut *context.cluster;
     let mut chosen = SlotSet::new();
-    // Not by way of all slots: that would be all of them for each that is named.
+    // Iterate over the ranges directly. Filtering all slots for each range would be slow.
     let named = ranges.iter().flat_map(|(first, last)| first.number()..=last.number());
     for slot in named.filter_map(Slot::new) {
         match (cluster.owner(slot), delete) {
@@ -50,7 +50,7 @@ pub(crate) fn assign(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Re
         if delete {
             cluster.unassign(slot);
         } else {
-            // A slot of our own does not have to arrive.
+            // A slot that we own is no longer being imported.
             cluster.importing.remove(&slot);
             cluster.assign(slot, me);
         }
@@ -117,12 +117,12 @@ pub(crate) fn set(context: &mut Context<'_>, args: Args<'_>) -> Result<(), Refus
         context.log(LogLevel::Warning, format!("configEpoch updated after importing slot {slot}"));
     }
     if effects.tell_all {
-        context.tell_all();
+        context.broadcast_pong();
     }
     Ok(())
 }
 
-/// Carries the command out on `state`, with the checks in Redis's order.
+/// Applies the command to `state`, with the checks in Redis's order.
 fn change(
     cluster: &Cluster,
     args: Args<'_>,
@@ -136,7 +136,7 @@ fn change(
         () => None,
     };
     if let Some(command) = two_sided {
-        // Whether it may be at all comes before the question with whom.
+        // Redis checks the slot's state before it checks the peer.
         state.clone().set_slot(command(cluster.me())).map_err(text)?;
         let other = member_at(cluster, args, 4)
             .ok_or_else(|| format!("ERR I don't know about node {}", text_at(args, 4)))?;
@@ -167,9 +167,9 @@ fn mark(marks: &mut std::collections::BTreeMap<Slot, NodeId>, slot: Slot, other:
 }
 
 impl Context<'_> {
-    /// The data set was loaded: a master owns the slots of its keys, or holds them for their owners
-    /// (`verifyClusterConfigWithData`). Only now it begins to hear whether it was replaced meanwhile, and its quiet time
-    /// before it serves begins.
+    /// After loading, a master claims the unassigned slots of its keys, and marks those of other owners as
+    /// importing (`verifyClusterConfigWithData`). Its startup delay begins here, because only now can it
+    /// learn whether it was replaced.
     pub(crate) fn claim_loaded_slots(&mut self) {
         let cluster = &mut *self.cluster;
         cluster.health.started = self.now;

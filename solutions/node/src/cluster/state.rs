@@ -1,15 +1,14 @@
 //! What a node knows of its cluster: the members, who owns which slot, the epochs.
 //!
-//! Nothing is decided here. The bus merges what it hears into this, `CLUSTER` commands change it, the
-//! routing of commands reads it. What must hold at any time is kept by the few functions that change two
-//! things at once:
+//! This module makes no decisions. The bus and the `CLUSTER` commands change the state, and command routing
+//! reads it. The functions here maintain three invariants:
 //!
-//! - a slot has at most one owner, and the owner's own set of slots says the same;
+//! - a slot has at most one owner, and is in that owner's slot set;
 //! - every owner is a member;
-//! - this node itself is a member, under its own id.
+//! - this node is a member, under its own ID.
 //!
-//! A change that has to survive a restart is announced by [`Cluster::must_save`]; it is written at the end of
-//! the event. What tells of a change that [`Cluster::must_sync`] waits until it is on the disk.
+//! After [`Cluster::must_save`], the state is written at the end of the event. After [`Cluster::must_sync`],
+//! packets and the command's reply also wait until it is durable.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
@@ -31,75 +30,75 @@ use crate::layers::safeguards::history::ShardId;
 #[derive(Debug)]
 pub(crate) struct Cluster {
     me: NodeId,
-    /// All members, this node included. A node that we only know by `CLUSTER MEET` has a random id
-    /// until the answer tells the true one; see [`rename`](Cluster::rename).
+    /// All members, including this node. A node in handshake has a random ID; see
+    /// [`rename`](Cluster::rename).
     members: BTreeMap<NodeId, Member>,
     owners: Owners,
-    /// Slots that their owner does not name any more, and that no other member has claimed yet.
+    /// Slots that their owner no longer claims, and that no other member has claimed yet.
     orphaned: SlotSet,
-    /// Our own slots whose keys are on their way to another node.
+    /// Our slots that are migrating, with their targets.
     pub(crate) migrating: BTreeMap<Slot, NodeId>,
-    /// Slots of others whose keys are on their way to us.
+    /// The slots that we are importing, with their sources.
     pub(crate) importing: BTreeMap<Slot, NodeId>,
-    /// Both kinds, as the replication stream has them.
+    /// The open migrations, as recorded in the replication stream.
     pub(crate) replicated: Replicated,
     pub(super) upstream: Upstream,
-    /// The number of the last shard that was made. Ours is 0 at first.
+    /// The last shard ID that was allocated. Our first shard is 0.
     last_shard: u64,
-    /// The greatest epoch that any member has told us of.
+    /// The greatest epoch that this node has seen.
     pub(crate) current_epoch: Epoch,
-    /// The epoch of the last election in which we voted: never twice in one.
+    /// The epoch of our last vote. A node never votes twice in one epoch.
     pub(crate) last_vote_epoch: Epoch,
-    /// Does the cluster serve, as far as we can tell?
+    /// The cluster state: `ok` or `fail`.
     pub(crate) health: Serving,
-    /// How many masters own slots, as `CLUSTER INFO` tells it (`cluster_size`).
+    /// The number of masters with slots (`cluster_size` in `CLUSTER INFO`).
     pub(crate) size: usize,
     /// Members that were removed by `CLUSTER FORGET`, here or elsewhere.
     pub(crate) forgotten: BTreeMap<NodeId, Forgotten>,
-    /// Messages of the bus by type, as `CLUSTER INFO` counts them.
+    /// Sent bus messages by type, for `CLUSTER INFO`.
     pub(crate) sent: [u64; KINDS],
-    /// The same for what has arrived.
+    /// Received bus messages by type.
     pub(crate) received: [u64; KINDS],
-    /// The address that the configuration has told others so far.
+    /// The last applied value of `cluster-announce-ip`.
     pub(crate) announced_ip: Option<String>,
-    /// Times that a link of the bus was cut because too much waited on it.
+    /// The number of links closed for exceeding the send buffer limit.
     pub(crate) links_cut: u64,
-    /// Elections and manual failovers that this node has a part in.
+    /// The state of elections and manual failovers.
     pub(crate) election: Election,
     pub(super) bus: Bus,
-    /// What the end of the event has to see to.
+    /// Work deferred to the end of the event.
     pub(crate) todo: Todo,
-    /// What this node is to do, in order.
+    /// The pending outputs, in order.
     pub(crate) outputs: VecDeque<Output>,
-    /// Changes that were asked to be saved, counted.
-    wanted: u64,
-    /// Up to which of them the slots were last found to agree with the members'.
+    /// The number of the last change that must be saved.
+    last_change: u64,
+    /// The change at which `check` last compared the slot table with the members.
     checked: Cell<Option<u64>>,
-    /// The last one that must be on the disk before any peer hears of it.
+    /// The last change that must be durable before a packet is sent.
     promised: u64,
-    /// The one by which this node took over its master's slots, if it did.
+    /// The change by which this node took over its master's slots, if it did.
     taken_over: u64,
 }
 
 /// A member that was removed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Forgotten {
-    /// Until then no gossip adds it again.
+    /// Gossip cannot re-add the member before this time.
     pub(crate) until: Millis,
-    /// The operator has said so to another node, which has told us.
-    pub(crate) hearsay: bool,
+    /// Whether another node relayed the `CLUSTER FORGET` to us.
+    pub(crate) relayed: bool,
 }
 
-/// What is to be done when the event is over, once, however often it was asked for.
+/// Work that is done once at the end of an event, however often it was requested.
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct Todo {
-    /// Work out anew whether the cluster serves.
+    /// Recompute the cluster state.
     pub(crate) update_health: bool,
-    /// Look at the election: a master has failed, a vote has come.
+    /// Check the election, because a master has failed or a vote has arrived.
     pub(crate) election: bool,
     /// Write `nodes.conf`.
     pub(crate) save: bool,
-    /// The change may only be told when it is on the disk.
+    /// Make the change durable before announcing it.
     pub(crate) sync: bool,
 }
 
@@ -122,7 +121,7 @@ impl Cluster {
             current_epoch: Epoch(0),
             last_vote_epoch: Epoch(0),
             health: Serving::starting(now),
-            // Until the first look, as in Redis.
+            // As in Redis, the size is 1 until the cluster state is first computed.
             size: 1,
             forgotten: BTreeMap::new(),
             sent: [0; KINDS],
@@ -133,39 +132,35 @@ impl Cluster {
             bus: Bus::default(),
             outputs: VecDeque::new(),
             todo: Todo { update_health: true, ..Todo::default() },
-            wanted: 0,
+            last_change: 0,
             checked: Cell::new(None),
             promised: 0,
             taken_over: 0,
         }
     }
 
-    /// Our own id.
     pub(crate) fn me(&self) -> NodeId {
         self.me
     }
 
-    /// Ourselves.
     pub(crate) fn myself(&self) -> &Member {
         self.members.get(&self.me).expect("this node is a member of its cluster")
     }
 
-    /// Ourselves.
     pub(crate) fn myself_mut(&mut self) -> &mut Member {
         self.members.get_mut(&self.me).expect("this node is a member of its cluster")
     }
 
-    /// The member of this id.
     pub(crate) fn member(&self, id: &NodeId) -> Option<&Member> {
         self.members.get(id)
     }
 
-    /// The member of this id. Its slots change through [`assign`](Cluster::assign) alone.
+    /// The member with this ID. Change its slots only through [`assign`](Cluster::assign).
     pub(crate) fn member_mut(&mut self, id: &NodeId) -> Option<&mut Member> {
         self.members.get_mut(id)
     }
 
-    /// All members, by id.
+    /// All members, ordered by ID.
     pub(crate) fn members(&self) -> impl Iterator<Item = &Member> {
         self.members.values()
     }
@@ -175,7 +170,7 @@ impl Cluster {
         self.members.len()
     }
 
-    /// Adds a member. It must be new; and it has no slots yet.
+    /// Adds a member, which must be new and have no slots.
     pub(crate) fn add(&mut self, member: Member) {
         debug_assert!(member.slots().is_empty(), "slots are given by assign");
         let id = member.id;
@@ -200,7 +195,7 @@ impl Cluster {
         }
     }
 
-    /// Removes a member, with its slots and with what it has said of others. Never ourselves.
+    /// Removes a member other than this node, with its slots and its failure reports.
     pub(crate) fn remove(&mut self, id: &NodeId) -> Option<Member> {
         assert!(*id != self.me, "this node stays a member of its cluster");
         let member = self.members.remove(id)?;
@@ -216,7 +211,7 @@ impl Cluster {
         Some(member)
     }
 
-    /// Gives a member its true id, when a handshake has told it. No other member may have the new id.
+    /// Gives a member its real ID after the handshake. The new ID must be unused.
     pub(crate) fn rename(&mut self, old: &NodeId, new: NodeId) {
         debug_assert!(!self.members.contains_key(&new), "an id names one member");
         let Some(mut member) = self.members.remove(old) else { return };
@@ -228,19 +223,17 @@ impl Cluster {
         self.members.insert(new, member);
     }
 
-    /// Who owns this slot.
     #[inline]
     pub(crate) fn owner(&self, slot: Slot) -> Option<NodeId> {
         self.owners.get(slot)
     }
 
-    /// Do we own it?
     #[inline]
     pub(crate) fn is_mine(&self, slot: Slot) -> bool {
         self.myself().slots.contains(slot)
     }
 
-    /// Gives a slot to a member, and takes it from its owner. (`clusterDelSlot` and `clusterAddSlot` in Redis's `cluster.c`)
+    /// Moves a slot to a member. (`clusterDelSlot` and `clusterAddSlot` in Redis's `cluster.c`)
     pub(crate) fn assign(&mut self, slot: Slot, id: NodeId) {
         self.unassign(slot);
         self.orphaned.remove(slot);
@@ -248,18 +241,18 @@ impl Cluster {
         member.slots.insert(slot);
         let is_first = member.slots.len() == 1;
         self.owners.set(slot, Some(id));
-        // A new master gets a replica from the others, if those have some.
+        // A new master is a target for replica migration if other masters have replicas.
         if is_first && self.members.values().any(|other| !other.is_master() && other.master.is_some()) {
             self.members.get_mut(&id).expect("an owner is a member").flags.set(Flag::MigrateTo);
         }
     }
 
-    /// A member lists its slots. Those that it had and does not list stay its, so that clients hear no error: they are sent
-    /// to it, and it sends them on. But its claim is over: a node that claims such a slot gets it, in whatever epoch, and
-    /// no node is told that it is this member's. (`owner_not_claiming_slot`)
+    /// Records the slots that a member claims. It stays the owner of slots that it no longer claims, so
+    /// clients are redirected instead of getting an error. But any claim wins such a slot, whatever its
+    /// epoch, and `UPDATE` messages omit it. (`owner_not_claiming_slot`)
     pub(crate) fn note_listed(&mut self, id: &NodeId, listed: &Bitmap) {
         let Some(member) = self.members.get_mut(id) else { return };
-        // Nearly always.
+        // The common case: nothing has changed.
         if *member.bitmap() == *listed && self.orphaned.is_empty() {
             return;
         }
@@ -271,12 +264,12 @@ impl Cluster {
         }
     }
 
-    /// Does its owner not name this slot any more?
+    /// Whether the slot's owner no longer claims it.
     pub(crate) fn is_orphaned(&self, slot: Slot) -> bool {
         self.orphaned.contains(slot)
     }
 
-    /// Takes a slot from its owner, and returns that.
+    /// Unassigns a slot, and returns its former owner.
     pub(crate) fn unassign(&mut self, slot: Slot) -> Option<NodeId> {
         let id = self.owners.get(slot)?;
         if let Some(member) = self.members.get_mut(&id) {
@@ -286,7 +279,6 @@ impl Cluster {
         Some(id)
     }
 
-    /// Takes all slots from a member.
     pub(crate) fn unassign_all(&mut self, id: &NodeId) {
         if let Some(member) = self.members.get_mut(id) {
             member.slots = SlotSet::new();
@@ -294,8 +286,8 @@ impl Cluster {
         self.owners.drop_owner(*id);
     }
 
-    /// Whose slots this member serves: its own, or its master's. As in Redis (`clusterNodeGetMaster`), a
-    /// replica whose master is unknown stands for itself.
+    /// A member's master, or the member itself if it is a master or its master is unknown
+    /// (`clusterNodeGetMaster`).
     pub(crate) fn head_of<'a>(&'a self, member: &'a Member) -> &'a Member {
         match member.master {
             Some(master) if !member.is_master() => self.members.get(&master).unwrap_or(member),
@@ -303,63 +295,63 @@ impl Cluster {
         }
     }
 
-    /// The replicas of this member, by id.
+    /// The replicas of a member, ordered by ID.
     pub(crate) fn replicas_of(&self, id: NodeId) -> impl Iterator<Item = &Member> {
         self.members.values().filter(move |member| member.master == Some(id) && !member.is_master())
     }
 
-    /// The masters that own slots, dead or alive: their majority decides.
+    /// The masters with slots, including failed ones. Majorities are counted among them.
     pub(crate) fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.values().filter(|member| member.is_voter())
     }
 
-    /// How many slots have an owner.
     pub(crate) fn assigned(&self) -> usize {
         self.owners.assigned()
     }
 
-    /// Something has changed that a restart must not forget.
+    /// Records a change that must be saved.
     pub(crate) fn must_save(&mut self) {
         self.todo.save = true;
-        self.wanted += 1;
+        self.last_change += 1;
     }
 
-    /// The same, and the client that has asked for the change hears of it when it is on the disk.
+    /// Like `must_save`, and the command's reply and later packets wait until the change is durable.
     pub(crate) fn must_sync(&mut self) {
         self.must_save();
         self.todo.sync = true;
-        self.promised = self.wanted;
+        self.promised = self.last_change;
     }
 
-    /// The same for a takeover. If a crash undoes it, this node follows its old master again, and gives up what was written here.
+    /// Like `must_sync`, for a takeover. If a crash undid it, this node would drop the writes it has
+    /// accepted.
     pub(crate) fn must_sync_takeover(&mut self) {
         self.must_sync();
-        self.taken_over = self.wanted;
+        self.taken_over = self.last_change;
     }
 
-    /// The change that must be on the disk before a client may count on its write.
+    /// The change that must be durable before a write is acknowledged.
     pub(crate) fn taken_over(&self) -> u64 {
         self.taken_over
     }
 
-    /// The last change that must be on the disk before others hear of it: every packet tells of it.
+    /// The last change that must be durable before a packet is sent.
     pub(crate) fn promised(&self) -> u64 {
         self.promised
     }
 
-    /// The number of the last change that was asked to be saved.
+    /// The number of the last change that must be saved.
     pub(crate) fn change(&self) -> u64 {
-        self.wanted
+        self.last_change
     }
 
-    /// What must hold at any time; the first thing that does not.
+    /// Checks the invariants, and returns the first violation.
     pub(crate) fn check(&self) -> Result<(), String> {
         let Some(myself) = self.members.get(&self.me) else { return Err("we are no member".into()) };
         if !myself.flags.has(Flag::Myself) {
             return Err("our own entry is not marked".into());
         }
-        // Sixteen thousand slots are not looked at after each event: whatever changes an owner must be saved.
-        let changed = self.checked.replace(Some(self.wanted)) != Some(self.wanted);
+        // Checking 16,384 slots is slow, so do it only after a change. Every change of owner is counted.
+        let changed = self.checked.replace(Some(self.last_change)) != Some(self.last_change);
         for (id, member) in &self.members {
             if member.id != *id {
                 return Err(format!("{} stands under {id}", member.id));

@@ -1,6 +1,6 @@
-//! This node as a replica: is it connected to the right node, and are its data those of its shard?
+//! Checks on a replica that it is connected to the right node, and that it has its shard's data.
 //!
-//! Replication knows its master only as an address. The cluster knows it by its ID, and knows which shard it leads.
+//! Replication knows the master only by its address. The cluster also knows its ID and its shard.
 
 use core_types::{Endpoint, LogLevel, NodeId, Offset};
 
@@ -10,7 +10,7 @@ use crate::layers::safeguards::history::{Copies, ShardId, has_shard_data, may_st
 use crate::layers::safeguards::identity::{may_sync, must_reconnect};
 use crate::layers::safeguards::roles::top_of_chain;
 
-/// What the cluster keeps about this node's replication. None of it is saved.
+/// The cluster's state about this node's replication. It is not saved.
 #[derive(Debug, Default)]
 pub(crate) struct Upstream {
     /// The shard that the data came from.
@@ -39,7 +39,7 @@ impl Cluster {
 }
 
 impl Context<'_> {
-    /// After a start, or when our master's address is known at last or has changed: follows it.
+    /// Starts replicating our master: at startup, or when its address becomes known or changes.
     pub(crate) fn follow_master(&mut self) {
         let Some(master) = self.cluster.my_master().filter(|_| !self.data.is_loading) else { return };
         if master.ip.is_empty() || master.flags.has(Flag::NoAddress) {
@@ -51,14 +51,14 @@ impl Context<'_> {
         }
     }
 
-    /// A replica of a replica takes part in no election, so it follows the master above.
+    /// Switches a replica of a replica to the top master, since it could not take part in an election.
     pub(super) fn leave_sub_replica(&mut self) {
         if let Some(top) = top_of_chain(self.cluster.chain_of_masters().as_deref()) {
             self.follow_top(top);
         }
     }
 
-    /// This master has our shard's last slots, or has replaced our shard's master.
+    /// Follows a master that has taken our shard's last slots, or has replaced our shard's master.
     pub(super) fn follow_claimant(&mut self, claimant: NodeId) {
         let text = format!("Configuration change detected. Reconfiguring myself as a replica of {claimant}");
         self.log(LogLevel::Warning, text);
@@ -70,7 +70,8 @@ impl Context<'_> {
         self.change_master(top);
     }
 
-    /// The replication link is connected. May its handshake begin now? If not, [`Output::MasterVerified`] says when.
+    /// Returns whether a connected link may start its handshake. If not, [`Output::MasterVerified`] follows
+    /// later.
     pub(crate) fn verify_master(&mut self) -> bool {
         let may_begin = may_sync(false);
         self.cluster.upstream.unverified = !may_begin;
@@ -80,7 +81,7 @@ impl Context<'_> {
         may_begin
     }
 
-    /// A member has sent a packet from the address that we have for it.
+    /// Handles a packet that a member has sent from its known address.
     pub(super) fn confirm_address(&mut self, sender: NodeId) {
         let is_master = || self.replicated_master().is_some_and(|master| master.id == sender);
         if self.cluster.upstream.unverified && may_sync(is_master()) {
@@ -100,14 +101,14 @@ impl Context<'_> {
         matches!(self.data.master_link, MasterLink::Up { .. }).then(|| self.replicated_master())?
     }
 
-    /// At the end of an event. A master that has just become a replica may still have another shard's data.
+    /// Records the shard of our data after an event. A just-demoted master may have another shard's data.
     pub(super) fn note_sync(&mut self) {
         if let Some(master) = self.synced_master().filter(|master| master.is_master()) {
             self.cluster.upstream.data = Some(master.shard);
         }
     }
 
-    /// A replica has loaded its files. They may be from before it joined this shard; only the keys can tell.
+    /// Derives the shard of a replica's loaded data from its keys. The files may predate its current shard.
     pub(super) fn note_loaded_data(&mut self) {
         let has_keys = |master: &&Member| master.slots().iter().any(|slot| (self.keys_in)(slot) > 0);
         self.cluster.upstream.data = self.cluster.my_master().filter(has_keys).map(|master| master.shard);
@@ -119,7 +120,7 @@ impl Context<'_> {
         self.cluster.my_master().is_none_or(|master| has_shard_data(data, master.shard))
     }
 
-    /// The offset that other nodes and clients hear of.
+    /// The offset that is announced to other nodes and to clients.
     pub(super) fn announced_offset(&self) -> Offset {
         if self.has_shard_data() && !self.data.is_receiving { self.data.offset } else { Offset(0) }
     }

@@ -1,4 +1,4 @@
-//! What can be seen of a cluster from outside. Nothing here changes it.
+//! A read-only view of the cluster state.
 
 use core_types::{Epoch, NodeId, Offset, Slot, SlotSet};
 
@@ -15,7 +15,7 @@ impl<'a> ClusterView<'a> {
         ClusterView { cluster }
     }
 
-    /// The node's own id.
+    /// The node's own ID.
     pub fn me(&self) -> NodeId {
         self.cluster.me()
     }
@@ -25,12 +25,12 @@ impl<'a> ClusterView<'a> {
         MemberView { member: self.cluster.myself() }
     }
 
-    /// All members that it knows, itself included, by id.
+    /// All known members, including the node itself, ordered by ID.
     pub fn members(&self) -> impl Iterator<Item = MemberView<'a>> + use<'a> {
         self.cluster.members().map(|member| MemberView { member })
     }
 
-    /// The member of this id.
+    /// The member with this ID.
     pub fn member(&self, id: NodeId) -> Option<MemberView<'a>> {
         self.cluster.member(&id).map(|member| MemberView { member })
     }
@@ -40,7 +40,7 @@ impl<'a> ClusterView<'a> {
         self.cluster.election.pause.is_some()
     }
 
-    /// Who owns this slot.
+    /// The owner of a slot.
     pub fn owner(&self, slot: Slot) -> Option<NodeId> {
         self.cluster.owner(slot)
     }
@@ -60,17 +60,17 @@ impl<'a> ClusterView<'a> {
         self.cluster.last_vote_epoch
     }
 
-    /// How many masters own slots, when it last looked.
+    /// The number of masters with slots, as of the last update of the cluster state.
     pub fn size(&self) -> usize {
         self.cluster.size
     }
 
-    /// Does the cluster serve?
+    /// Whether the cluster state is `ok`.
     pub fn serves(&self) -> bool {
         self.cluster.health.ok
     }
 
-    /// Slots on their way: those that arrive here (true), and those that leave.
+    /// The importing (true) and migrating (false) slots.
     pub fn marks(&self) -> impl Iterator<Item = (Slot, bool)> + use<'a> {
         let arriving = self.cluster.importing.keys().map(|slot| (*slot, true));
         arriving.chain(self.cluster.migrating.keys().map(|slot| (*slot, false)))
@@ -84,7 +84,7 @@ pub struct MemberView<'a> {
 }
 
 impl<'a> MemberView<'a> {
-    /// Its id; made up while the first answer is awaited.
+    /// The member's ID, which is random during the handshake.
     pub fn id(&self) -> NodeId {
         self.member.id
     }
@@ -94,12 +94,12 @@ impl<'a> MemberView<'a> {
         self.member.is_master()
     }
 
-    /// Of a replica: whose.
+    /// A replica's master.
     pub fn master(&self) -> Option<NodeId> {
         self.member.master.filter(|_| !self.member.is_master())
     }
 
-    /// The epoch of its slots.
+    /// The configuration epoch.
     pub fn config_epoch(&self) -> Epoch {
         self.member.config_epoch
     }
@@ -109,7 +109,7 @@ impl<'a> MemberView<'a> {
         self.member.slots()
     }
 
-    /// A master that owns slots.
+    /// Whether this is a master with slots.
     pub fn votes(&self) -> bool {
         self.is_master() && !self.member.slots().is_empty()
     }
@@ -119,22 +119,22 @@ impl<'a> MemberView<'a> {
         self.member.has_failed()
     }
 
-    /// `PFAIL`: the node itself thinks so.
+    /// `PFAIL`: this node suspects that the member is down.
     pub fn may_have_failed(&self) -> bool {
         self.member.may_have_failed()
     }
 
-    /// Nothing more is to be learnt of it: its id and its address are known.
+    /// Whether the member's ID and address are both known.
     pub fn is_known(&self) -> bool {
         !self.member.flags.has(Flag::Handshake) && !self.member.flags.has(Flag::NoAddress)
     }
 
-    /// It does not become a master by itself.
+    /// Whether the member never fails over automatically.
     pub fn is_no_failover(&self) -> bool {
         self.member.flags.has(Flag::NoFailover)
     }
 
-    /// How far its copy of the data was, by its last message.
+    /// The replication offset in the member's last packet.
     pub fn offset(&self) -> Offset {
         self.member.offset
     }

@@ -1,11 +1,12 @@
-//! This node as a voter: a replica asks for its vote.
+//! This node as a voter: handles vote requests from replicas.
 //!
 //! # Differences from Redis
 //!
-//! - After a vote, a master refuses other replicas of the same master only while the first one may still be taking over,
-//!   and it never refuses a manual failover for that reason. Redis refuses all of them for two node timeouts.
-//! - A replica that is refused for an old configuration epoch gets an `UPDATE`. In Redis 7.0 a replica that missed its
-//!   master's last epoch is refused for ever.
+//! - After a vote, a master refuses other replicas of the same master only while the first one may still be
+//!   taking over, and it never refuses a manual failover for that reason. Redis refuses all of them for two
+//!   node timeouts.
+//! - A replica that is refused for an old configuration epoch gets an `UPDATE`. In Redis 7.0 a replica that
+//!   missed its master's last epoch is refused for ever.
 
 use core_types::{LogLevel, Millis, NodeId};
 
@@ -26,7 +27,7 @@ impl Cluster {
 }
 
 impl Context<'_> {
-    /// A replica asks for our vote. The promise is on the disk before the vote leaves.
+    /// Handles a vote request. The vote is durable before it is sent.
     pub(super) fn receive_vote_request(&mut self, sender: NodeId, request: &Request<'_>) {
         let now = self.now;
         let cluster = &*self.cluster;
@@ -72,7 +73,7 @@ impl Context<'_> {
                         master.last_vote = Some((now, sender));
                     }
                 }
-                // Packets from here on wait until the change is on the disk.
+                // Later packets wait until the change is durable.
                 Step::Save => cluster.must_sync(),
                 Step::Send(epoch) => {
                     self.send_vote(sender);

@@ -1,4 +1,4 @@
-//! `FAILOVER`: a master hands its place to one of its replicas, and loses nothing.
+//! `FAILOVER`: a master swaps roles with one of its replicas, without losing writes.
 //!
 //! ```text
 //!              writes wait          the target acknowledges all
@@ -8,8 +8,8 @@
 //!                        over: we go on as we were    we are a master again, under a new id
 //! ```
 //!
-//! While it lasts no client may write, so the offset stands still and the target can reach it. The target is
-//! told to become a master by the very `PSYNC` by which its old master asks to follow it.
+//! Writes are paused during the failover, so the offset is fixed and the target can reach it. The old
+//! master's `PSYNC` both promotes the target and asks for its stream.
 
 use core_types::{Args, Endpoint, Millis, Offset};
 
@@ -22,11 +22,11 @@ use crate::layers::wire::parse_integer;
 /// A failover that this node has begun.
 pub(super) struct Failover {
     stage: Stage,
-    /// Whom to hand over to; `None`: the first that has everything.
+    /// The replica to promote; `None` for the first one that catches up.
     target: Option<Endpoint>,
     /// When to give up waiting.
     deadline: Option<Millis>,
-    /// Then hand over all the same.
+    /// Whether to fail over anyway at the deadline.
     force: bool,
 }
 
@@ -36,7 +36,7 @@ enum Stage {
     InProgress,
 }
 
-/// What a client has asked for.
+/// The arguments of `FAILOVER`.
 #[derive(Default)]
 pub struct FailoverRequest {
     target: Option<(String, i64)>,
@@ -77,7 +77,7 @@ impl FailoverRequest {
 }
 
 impl Replication {
-    /// True from `FAILOVER` to its end. Meanwhile the host lets no client write.
+    /// Whether a `FAILOVER` is in progress. The host must pause writes meanwhile.
     #[inline]
     pub fn is_failing_over(&self) -> bool {
         self.failover.is_some()
@@ -92,7 +92,7 @@ impl Replication {
         }
     }
 
-    /// This node follows the target already, and the target has to become a master.
+    /// Whether this node already follows the target, and is waiting for its promotion.
     pub(super) fn has_handed_over(&self) -> bool {
         self.failover.as_ref().is_some_and(|failover| failover.stage == Stage::InProgress)
     }
@@ -144,12 +144,12 @@ impl Context<'_> {
         let deadline = request.timeout.map(|timeout| self.now + timeout);
         self.replication.failover =
             Some(Failover { stage: Stage::WaitForSync, target, deadline, force: request.force });
-        // The target may have everything already.
+        // The target may have caught up already.
         self.replication.turn.acked = true;
         Ok(())
     }
 
-    /// Time has passed, or a replica has acknowledged: can the place be handed over?
+    /// Hands over if the target has caught up, and handles the timeout.
     pub(super) fn advance_failover(&mut self) {
         self.replication.flush_stream();
         let replication = &*self.replication;
@@ -161,22 +161,22 @@ impl Context<'_> {
                 return self.abort_failover("Replica never caught up before timeout");
             };
             self.notice(format!("Failover to {to} time out exceeded, failing over."));
-            return self.hand_over_place(to);
+            return self.follow_target(to);
         }
-        let has_everything =
+        let is_caught_up =
             |replica: &&Replica| replication.acks.acked(replica.conn()) == Some(replication.offset());
         let chosen = match &failover.target {
-            Some(target) => replication.replica_at(target).filter(has_everything),
-            None => replication.replicas.iter().find(has_everything),
+            Some(target) => replication.replica_at(target).filter(is_caught_up),
+            None => replication.replicas.iter().find(is_caught_up),
         };
         let Some(Replica { client, .. }) = chosen else { return };
         let to = Endpoint::new(client.ip(), client.hello.port);
         self.notice(format!("Failover target {to} is synced, failing over."));
-        self.hand_over_place(to);
+        self.follow_target(to);
     }
 
-    /// Follows the replica, and tells it so by the `PSYNC` that asks for its stream.
-    fn hand_over_place(&mut self, to: Endpoint) {
+    /// Becomes a replica of the target. The next `PSYNC` promotes the target.
+    fn follow_target(&mut self, to: Endpoint) {
         if let Some(failover) = &mut self.replication.failover {
             failover.stage = Stage::InProgress;
             failover.target = Some(to.clone());
@@ -184,14 +184,14 @@ impl Context<'_> {
         self.change_role(&ReplicaOf::Of(to), "failover");
     }
 
-    /// The target has become a master, or will not.
+    /// Ends the failover, successful or not, and resumes writes.
     pub(super) fn end_failover(&mut self) {
         if self.replication.failover.take().is_some() {
             self.ask(Output::ResumeWrites);
         }
     }
 
-    /// Ends a failover before its time. A node that had given its place away takes it back.
+    /// Aborts a failover. A node that has already become a replica becomes a master again.
     pub fn abort_failover(&mut self, why: &str) {
         let Some(failover) = &self.replication.failover else { return };
         let to = failover.target.as_ref().map_or(String::new(), |to| format!(" to {to}"));
@@ -205,8 +205,8 @@ impl Context<'_> {
         self.end_failover();
     }
 
-    /// `PSYNC id offset FAILOVER` from our master: become a master in its place.
-    pub(super) fn take_over_place(&mut self, client: &Client, args: Args<'_>) -> Result<(), &'static str> {
+    /// Handles `PSYNC id offset FAILOVER` from our master: promotes this replica.
+    pub(super) fn accept_failover(&mut self, client: &Client, args: Args<'_>) -> Result<(), &'static str> {
         let id = &args[1];
         self.warn(format!("Failover request received for replid {}.", String::from_utf8_lossy(id)));
         if !self.replication.is_replica() {

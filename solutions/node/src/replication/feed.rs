@@ -1,4 +1,4 @@
-//! From the log to the connections of the replicas, and their acknowledgements back.
+//! Sends the log to the replicas, and handles their acknowledgements.
 
 use core_types::Offset;
 
@@ -9,28 +9,27 @@ use crate::effect::ConnId;
 use crate::layers::one_replica::Phase;
 use crate::layers::trees;
 
-/// So much of a snapshot may wait in a connection's output, in bytes.
+/// The maximum number of snapshot bytes in a connection's output buffer.
 const SNAPSHOT_AHEAD: usize = 256 * 1024;
 
-/// So much of the stream may wait there: a few blocks of the log. The rest stays in the log, which all
-/// replicas share.
+/// The maximum number of stream bytes in a connection's output buffer. The rest stays in the shared log.
 const STREAM_AHEAD: usize = 64 * 1024;
 
 impl Replication {
-    /// Hands a replica what its connection can take now: first its queue, then the stream.
+    /// Fills a replica's output buffer: first from its queue, then from the stream.
     fn fill(&mut self, id: ConnId) {
         let Some(replica) = self.replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
         while let Some(mut next) = replica.queue.pop_front() {
-            let room = SNAPSHOT_AHEAD.saturating_sub(replica.unsent()).min(next.len());
-            if room == 0 && !next.is_empty() {
+            let count = SNAPSHOT_AHEAD.saturating_sub(replica.unsent()).min(next.len());
+            if count == 0 && !next.is_empty() {
                 return replica.queue.push_front(next);
             }
-            replica.send(next.split_to(room), &mut self.outputs);
+            replica.send(next.split_to(count), &mut self.outputs);
             if !next.is_empty() {
                 replica.queue.push_front(next);
             }
             if let Payload::Queued(left) = replica.payload {
-                replica.payload = match left.saturating_sub(room) {
+                replica.payload = match left.saturating_sub(count) {
                     0 => Payload::EndsAt(replica.handed),
                     left => Payload::Queued(left),
                 };
@@ -49,8 +48,8 @@ impl Replication {
         }
     }
 
-    /// The phase of this replica is about to change. The layer gets the stream up to now, so that it can
-    /// tell what was written before from what comes after.
+    /// Passes the stream so far to the replica's attachment. Call this before its phase changes, so that the
+    /// layer can tell earlier writes from later ones.
     pub(super) fn hand_over_log(&mut self, id: ConnId) {
         let replica = self.replicas.iter_mut().find(|replica| replica.conn() == id);
         let (Some(replica), Some(log)) = (replica, &self.log) else { return };
@@ -62,19 +61,19 @@ impl Replication {
 
 impl Context<'_> {
     pub(super) fn feed_replicas(&mut self) {
-        // Feeding may close one.
+        // Collect the IDs first, because feeding can close a replica.
         for id in self.replication.replicas().collect::<Vec<_>>() {
             self.feed(id);
         }
     }
 
-    /// Hands a replica what its connection can take now, and drops it if too much is left.
+    /// Fills a replica's output buffer, and disconnects it if it is over its limit.
     pub(super) fn feed(&mut self, id: ConnId) {
         self.replication.fill(id);
         self.enforce_limit(id);
     }
 
-    /// `client-output-buffer-limit replica`. The part of the log that is kept for a replica counts; a snapshot does not.
+    /// Enforces `client-output-buffer-limit replica`. Pending log bytes count; a snapshot does not.
     pub(super) fn enforce_limit(&mut self, id: ConnId) {
         let OutputLimit { hard, soft, patience } = self.config.client_output_buffer_limit[1];
         let limit =
@@ -93,7 +92,7 @@ impl Context<'_> {
         }
     }
 
-    /// So many bytes have left for a replica.
+    /// Records that `count` bytes were written to a replica's socket.
     pub fn replica_sent(&mut self, id: ConnId, count: usize) {
         // A connection that is closing may still send its last bytes.
         let Some(replica) = self.replication.replica_mut(id) else { return };
@@ -104,11 +103,11 @@ impl Context<'_> {
             self.snapshot_sent(id);
         }
         self.feed(id);
-        // The slowest may have moved on.
+        // The slowest replica may have advanced.
         self.replication.trim_log();
     }
 
-    /// `REPLCONF ACK offset`. It means nothing if the client is no replica.
+    /// Handles `REPLCONF ACK offset`. It is ignored if the client is not a replica.
     pub fn replica_acked(&mut self, id: ConnId, offset: Offset) {
         let replication = &mut *self.replication;
         let Some(before) = replication.replica(id).map(|replica| replica.attachment.phase()) else { return };

@@ -1,4 +1,4 @@
-//! Keepalives in both directions, and the end of a connection that has none.
+//! Keepalives and timeouts, in both directions.
 
 use core_types::{Machine, Millis};
 
@@ -15,7 +15,7 @@ fn timers(config: &Config) -> Timers {
 }
 
 impl Replication {
-    /// When [`Context::tick`] is wanted next.
+    /// When [`Context::tick`] is next due.
     pub fn next_deadline(&self, config: &Config) -> Option<Millis> {
         self.link_deadline(config).into_iter().chain(self.failover_deadline()).min()
     }
@@ -30,7 +30,7 @@ impl Replication {
         let id = replica.conn();
         let (state, heard) = match replica.attachment.phase() {
             Phase::WaitSnapshot | Phase::Snapshotting => (PeerState::Waiting, replica.asked_at),
-            // It has taken all there is: another replica keeps the snapshot waiting.
+            // This replica has read everything so far, and a slower one is delaying the snapshot.
             Phase::Sending if replica.has_taken_all() => (PeerState::Sending, now),
             Phase::Sending => (PeerState::Sending, replica.progress_at),
             Phase::AwaitAck | Phase::Online if replica.old_sync => (PeerState::Mute, replica.progress_at),
@@ -43,7 +43,7 @@ impl Replication {
 }
 
 impl Context<'_> {
-    /// Time has passed. A tick too many does no harm.
+    /// Handles the deadlines that have passed. An extra tick is harmless.
     pub fn tick(&mut self) {
         self.advance_failover();
         if self.replication.link_deadline(self.config).is_some_and(|deadline| self.now >= deadline) {
@@ -52,11 +52,11 @@ impl Context<'_> {
         }
     }
 
-    /// Once a second.
+    /// Runs once a second.
     pub fn cron(&mut self) {
         self.beat_as_master();
-        self.look_after_backlog();
-        // Time alone can break a soft limit.
+        self.update_backlog();
+        // A soft limit can expire without any new output.
         for id in self.replication.replicas().collect::<Vec<_>>() {
             self.enforce_limit(id);
         }
@@ -97,7 +97,7 @@ impl Context<'_> {
         self.close_replica(id);
     }
 
-    /// As a replica that is online: acknowledges, or gives its master up.
+    /// On an online replica: sends an ACK, or drops a link that has timed out.
     fn beat_as_replica(&mut self) {
         let keepalive = self.replication.upstream.as_ref().and_then(|upstream| upstream.keepalive.as_ref());
         match keepalive.and_then(|keepalive| keepalive.beat(self.now, &timers(self.config))) {

@@ -1,4 +1,4 @@
-//! `REPLCONF`: what a client says about itself before it becomes a replica, and its acknowledgements afterwards.
+//! `REPLCONF`: a replica's handshake options, and its acknowledgements.
 
 use core_types::{Args, Offset};
 
@@ -13,25 +13,25 @@ pub(super) const NO_INTEGER: &str = "ERR value is not an integer or out of range
 pub struct Hello {
     pub(crate) port: u16,
     ip: Option<String>,
-    /// It understands a snapshot with an EOF delimiter.
+    /// The replica supports snapshots with an EOF delimiter.
     pub(super) eof: bool,
     pub(super) psync2: bool,
-    /// It wants a snapshot and no stream.
+    /// The replica wants a snapshot and no stream.
     pub(super) rdb_only: bool,
-    /// It wants no keys in its snapshot.
+    /// The replica wants a snapshot without keys.
     pub(super) filtered: bool,
 }
 
-/// What a `REPLCONF` was about.
+/// The outcome of a `REPLCONF`.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Replconf {
     /// Options, which are set now. The reply is `OK`.
     Options,
-    /// `ACK`, with its offset if that is a number. It is never answered: a replica reads nothing but its stream.
+    /// `ACK`, with its offset if valid. It gets no reply, since a replica reads only the stream.
     Ack(Option<Offset>),
-    /// `GETACK`, which belongs into a master's stream. A client gets no reply.
+    /// `GETACK`, which is valid only in a master's stream. A client gets no reply.
     GetAck,
-    /// An option that does not exist here.
+    /// An unknown option.
     Unknown(String),
 }
 
@@ -100,9 +100,9 @@ pub struct Client {
     pub id: u64,
     /// The address and port that it comes from.
     pub addr: String,
-    /// What it has said by `REPLCONF`.
+    /// The options that it has set by `REPLCONF`.
     pub hello: Hello,
-    /// Replies to its earlier commands have not left yet.
+    /// Whether replies to its earlier commands are still unsent.
     pub has_output: bool,
 }
 
@@ -112,7 +112,7 @@ impl Client {
         self.hello.ip.as_deref().unwrap_or_else(|| ip_of(&self.addr))
     }
 
-    /// As Redis names a replica in its log.
+    /// The replica's name in the log, in Redis's format.
     pub(super) fn name(&self) -> String {
         match (self.ip(), self.hello.port) {
             (_, 0) => self.addr.clone(),

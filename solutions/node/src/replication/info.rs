@@ -27,7 +27,7 @@ impl Replication {
             add("min_slaves_good_slaves", self.acks.good(now, config.min_replicas_max_lag).to_string());
         }
         for (index, replica) in self.replicas.iter().enumerate() {
-            let (ip, port, state) = (replica.client.ip(), replica.client.hello.port, replica.state_word());
+            let (ip, port, state) = (replica.client.ip(), replica.client.hello.port, replica.state_name());
             let (acked, lag) = (self.acked(replica), self.acks.lag(now, replica.conn()).unwrap_or(0));
             add(
                 &format!("slave{index}"),
@@ -50,7 +50,7 @@ impl Replication {
         list
     }
 
-    /// What `ROLE` answers.
+    /// Writes the reply to `ROLE`.
     pub fn answer_role(&self, reply: &mut impl Reply) {
         let offset = self.offset().0 as i64;
         if let (Role::Replica { of }, Some(state)) = (&self.role, self.link_state()) {
@@ -82,7 +82,7 @@ impl Upstream {
         add("master_last_io_seconds_ago", if online { seconds_since(self.last_io()) } else { "-1".into() });
         let syncing = matches!(state, LinkState::Transfer | LinkState::Loading);
         add("master_sync_in_progress", u8::from(syncing).to_string());
-        // A node without a backlog shows these (`genRedisInfoString`).
+        // Without a position, Redis shows offset 1 (`genRedisInfoString`).
         let known = self.has_position();
         let shown = |offset: Offset| if known { offset.to_string() } else { "1".into() };
         add("slave_read_repl_offset", shown(self.read_offset()));

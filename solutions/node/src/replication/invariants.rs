@@ -1,4 +1,4 @@
-//! What must hold after every event.
+//! The invariants that must hold after every event.
 
 use core_types::Broken;
 
@@ -67,7 +67,7 @@ impl Replication {
                 ));
             }
         }
-        // A block that could be spared is dropped at the end of the turn.
+        // Unneeded blocks are dropped only at the end of the turn.
         let spare = log.start().plus(2 * BLOCK);
         let read = self.fanout.needed().is_none_or(|needed| needed >= spare);
         if read && log.len() >= log.size() + 3 * BLOCK && self.turn.is_over() {

@@ -1,4 +1,4 @@
-//! The connection to our master, and what is asked on it.
+//! A replica's connection to its master.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{ArgsBuf, Endpoint, Machine, Millis, Offset, Role, write_command};
@@ -27,7 +27,7 @@ impl Context<'_> {
         self.drive_link(LinkInput::Closed);
     }
 
-    /// Bytes from the master. If they are its stream, the host applies the batch, where the bytes are.
+    /// Handles bytes from the master. Stream bytes are returned as a batch, which the host applies in place.
     pub fn receive_from_master<'d>(&mut self, data: &'d [u8]) -> Option<Batch<'d>> {
         if !self.replication.link_is_online() {
             self.drive_link(LinkInput::Received(Bytes::copy_from_slice(data)));
@@ -46,7 +46,8 @@ impl Context<'_> {
         }
     }
 
-    /// The master has something that the host cannot apply. The link ends, until an operator says `REPLICAOF`.
+    /// Stops replicating, because the host cannot apply the master's data. Only `REPLICAOF` restarts the
+    /// link.
     pub fn halt(&mut self, obstacle: &str) {
         let Role::Replica { of } = self.replication.role.clone() else { return };
         let again = match self.config.cluster_enabled {
@@ -90,13 +91,13 @@ impl Context<'_> {
         self.ask(Output::Disconnect);
     }
 
-    /// The master makes no sense: the link starts over, as if the master had closed it.
+    /// Restarts the link after a protocol error, as if the master had closed it.
     pub(super) fn reconnect(&mut self) {
         self.ask(Output::Disconnect);
         self.link_closed();
     }
 
-    /// Bytes from the master that were not applied are void.
+    /// Discards the bytes that were received but not applied.
     fn forget_connection(&mut self) {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let was_loading = upstream.incoming.is_some();
@@ -114,7 +115,7 @@ impl Context<'_> {
         self.with_link(|link, now, out| link.step(now, input, out));
     }
 
-    /// Gives chapter 1's link one event, and does what it asks for.
+    /// Passes one event to chapter 1's link, and executes its outputs.
     pub(super) fn with_link(&mut self, event: impl FnOnce(&mut Link, Millis, &mut Vec<LinkOutput>)) {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let mut outputs = Vec::new();
@@ -137,9 +138,9 @@ impl Context<'_> {
         }
     }
 
-    /// Valkey 9 sends a format that Redis 7.2 reads, unless the replica tells a version. If there is a value that this format
-    /// does not have, the snapshot breaks off, again and again. So after the first time we say that we read Valkey's own
-    /// format, and can name the key. Other masters answer with an error, which ends nothing.
+    /// Valkey 9 sends Redis 7.2's RDB format unless the replica announces a version, and aborts the snapshot
+    /// at any value that this format lacks. So after a truncated snapshot we announce Valkey's version, which
+    /// lets us report the key. Other masters reply with a harmless error.
     fn with_version(&self, mut command: ArgsBuf) -> ArgsBuf {
         let is_cut_short = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.cut_short);
         if is_cut_short && command.as_args().is(0, "REPLCONF") && command.as_args().is(1, "capa") {
@@ -149,13 +150,13 @@ impl Context<'_> {
         command
     }
 
-    /// Connects, to ask for the rest of what this node holds, or for everything.
+    /// Connects to the master, to request a partial or a full resynchronisation.
     fn open_link(&mut self, to: Endpoint) {
         let (history, has_handed_over) = (self.replication.history, self.replication.has_handed_over());
         let Some(upstream) = &mut self.replication.upstream else { return };
         let mut request = psync_request(upstream.held(history).as_ref());
         if has_handed_over {
-            // The node that we ask is to become a master first.
+            // The target must promote itself first.
             request.push(b"FAILOVER");
         }
         upstream.asked = false;
@@ -182,7 +183,7 @@ impl Context<'_> {
         self.send_to_master(&ArgsBuf::from_parts(["REPLCONF", "ACK", &offset.to_string()]));
     }
 
-    /// The node that we are about to follow does not take our place.
+    /// Aborts our `FAILOVER` if the link closed after `PSYNC`, which means that the target refused it.
     fn abort_refused_failover(&mut self) {
         let asked =
             self.replication.upstream.as_mut().is_some_and(|upstream| std::mem::take(&mut upstream.asked));

@@ -1,8 +1,8 @@
 //! The shared log, and the end of a turn.
 //!
-//! A *turn* is one event of the host, or several in a row. During a turn, writes gather in a buffer. At its end the buffer goes
-//! to the log, the replicas get what their connections can take, and the log drops what no replica needs. So the writes of a
-//! hundred clients in one turn cost each replica one write to its socket.
+//! A *turn* is one or more consecutive events of the host. During a turn, writes collect in a buffer. At its
+//! end the buffer is appended to the log, the replicas are fed, and the log is trimmed. So a hundred client
+//! writes in one turn cost one socket write per replica.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{Args, ArgsBuf, ReplId};
@@ -11,18 +11,18 @@ use super::{Context, Output, Replication};
 use crate::layers::offsets::{Backlog, Holder, Life, backlog_life};
 use crate::layers::trees::{Own, may_add};
 
-/// What is to be done at the end of the turn.
+/// Work deferred to the end of the turn.
 #[derive(Default)]
 pub(super) struct Turn {
-    /// Replicas can be handed something, or the log can drop something.
+    /// Feed the replicas and trim the log.
     pub(super) feed: bool,
-    /// The replicas should be asked how far they are.
+    /// Ask the replicas for their offsets.
     pub(super) ask: bool,
-    /// A replica has acknowledged, or is gone: what waits for it is checked again.
+    /// Recheck `WAIT` and `FAILOVER`, because a replica has acknowledged or disconnected.
     pub(super) acked: bool,
     /// A replica waits for a snapshot.
     pub(super) snapshot: bool,
-    /// The part of our master's stream that a pause has held back can be applied.
+    /// Apply the part of the master's stream that a pause held back.
     pub(super) resume: bool,
 }
 
@@ -33,17 +33,17 @@ impl Turn {
     }
 }
 
-/// So much memory may the buffer of the stream keep when it is empty, in bytes.
-const KEEP: usize = 1024 * 1024;
+/// The maximum capacity that the empty stream buffer keeps, in bytes.
+const MAX_IDLE_CAPACITY: usize = 1024 * 1024;
 
 impl Replication {
-    /// A master's writes go into a stream, if a replica could ask for it. A replica's stream comes from its master.
+    /// Whether this node's own writes go into a stream. That is so only on a master with a backlog.
     #[inline]
     pub fn is_feeding(&self) -> bool {
         self.log.is_some() && may_add(&self.role, Own::Write)
     }
 
-    /// The host has run a write in this database. It goes into the stream, if this node feeds one.
+    /// Appends a write in database `db` to the stream, if this node feeds one.
     #[inline]
     pub fn append(&mut self, db: usize, command: Args<'_>) {
         if self.is_feeding() {
@@ -51,9 +51,9 @@ impl Replication {
         }
     }
 
-    /// Adds a command of replication's own, which needs no database.
-    pub(super) fn append_own(&mut self, words: &[&str]) {
-        self.writer.append(None, ArgsBuf::from_parts(words).as_args(), &mut self.stream);
+    /// Appends a replication command, such as `PING`, which needs no database.
+    pub(super) fn append_own(&mut self, args: &[&str]) {
+        self.writer.append(None, ArgsBuf::from_parts(args).as_args(), &mut self.stream);
     }
 
     /// [`Context::end_turn`] has something to do.
@@ -62,13 +62,13 @@ impl Replication {
         !self.stream.is_empty() || !self.turn.is_over()
     }
 
-    /// A pause is over. Meanwhile replicas could not be asked, and our master's stream has waited.
+    /// Resumes what a pause held back: `GETACK` requests, and the master's stream.
     pub fn pause_ended(&mut self) {
         self.turn.ask |= !self.waiting.is_empty();
         self.turn.resume |= self.link_is_online();
     }
 
-    /// Hands what the stream has grown by to the log.
+    /// Moves the buffered writes to the log.
     pub(super) fn flush_stream(&mut self) {
         if self.stream.is_empty() {
             return;
@@ -77,7 +77,7 @@ impl Replication {
             log.append(&self.stream);
         }
         self.stream.clear();
-        if self.stream.capacity() > KEEP {
+        if self.stream.capacity() > MAX_IDLE_CAPACITY {
             self.stream = BytesMut::new();
         }
         self.turn.feed = true;
@@ -92,7 +92,7 @@ impl Replication {
 }
 
 impl Context<'_> {
-    /// Does the next thing that is due at the end of a turn. The host carries out the outputs, which may leave more to do, and
+    /// Does the next piece of end-of-turn work. The host executes the outputs, which may cause more work, and
     /// calls this again while [`Replication::wants_turn`].
     pub fn end_turn(&mut self) {
         use std::mem::take;
@@ -116,8 +116,8 @@ impl Context<'_> {
         }
     }
 
-    /// Puts `REPLCONF GETACK` into the stream: once, however many clients wait for acknowledgements. Not while writes are
-    /// paused: it would move the offset that a failover waits for.
+    /// Puts `REPLCONF GETACK` into the stream: once, however many clients wait for acknowledgements. Not
+    /// while writes are paused: it would move the offset that a failover waits for.
     fn ask_for_acks(&mut self) {
         let replication = &mut *self.replication;
         let may = may_add(&replication.role, Own::GetAck) && replication.log.is_some();
@@ -138,8 +138,8 @@ impl Context<'_> {
         }
     }
 
-    /// Begins, keeps or drops the backlog as the layer decides.
-    pub(super) fn look_after_backlog(&mut self) {
+    /// Creates, keeps or frees the backlog, as the layer decides.
+    pub(super) fn update_backlog(&mut self) {
         let replication = &mut *self.replication;
         let holder = Holder {
             backlog: replication.log.is_some(),
@@ -148,7 +148,7 @@ impl Context<'_> {
             alone_since: replication.alone_since,
         };
         if replication.is_replica() && !holder.follows {
-            // Its data belong to no history yet.
+            // This replica has not synchronised yet, so its data belong to no history.
             return;
         }
         let ttl = self.config.repl_backlog_ttl;

@@ -1,4 +1,4 @@
-//! One event of replication: what it may look at, and what it may ask for.
+//! The inputs and outputs of a replication event.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{Endpoint, LogLevel, Millis, Rng};
@@ -7,7 +7,7 @@ use super::Replication;
 use crate::config::Config;
 use crate::effect::ConnId;
 
-/// One event: the state, and what surrounds it at this moment.
+/// The replication state and the other inputs of one event.
 pub struct Context<'a> {
     /// The state.
     pub replication: &'a mut Replication,
@@ -24,37 +24,37 @@ pub struct Context<'a> {
 /// What replication must know of the rest of its host.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Activity {
-    /// A snapshot is being made, for replicas or for a file. There is one at a time.
+    /// A snapshot is being made, for replicas or for a file. Only one can run at a time.
     pub is_saving: bool,
-    /// A transaction is half done: a snapshot of now would have a part of it.
+    /// A transaction is in progress, so a snapshot taken now would contain part of it.
     pub in_transaction: bool,
-    /// Clients may not write, so that the offset stands still.
+    /// Writes are paused, so the offset must not change.
     pub is_paused: bool,
-    /// A replica in a cluster is about to take this master's place.
+    /// This cluster master is paused for a manual failover.
     pub is_handing_over: bool,
 }
 
 /// What replication asks its host to do.
 ///
-/// The host carries out the outputs of an event in order, before anything else changes the data. Where that leads to another
-/// event, the outputs of that event come first.
+/// The host executes the outputs of an event in order, before anything else changes the data. If an output
+/// causes another event, that event's outputs come first.
 #[derive(Debug)]
 pub enum Output {
     /// Write a line to the log.
     Log {
-        /// How much it matters.
+        /// The log level.
         level: LogLevel,
         /// The line.
         text: String,
-        /// The role at that moment. The same event may change it.
+        /// The role when the line was logged. The same event may change it later.
         as_replica: bool,
     },
 
-    /// Send these bytes to a replica, and report them by [`Context::replica_sent`] as they leave.
+    /// Send these bytes to a replica, and report progress by [`Context::replica_sent`].
     Send(ConnId, Bytes),
-    /// Close a replica's connection after what is pending on it.
+    /// Close a replica's connection after sending its pending output.
     Close(ConnId),
-    /// Close it, and drop what is pending.
+    /// Close a replica's connection and discard its pending output.
     Abort(ConnId),
     /// Begin a snapshot of the data as they are now, and hand it to [`Context::snapshot_piece`].
     BeginSnapshot,
@@ -69,15 +69,15 @@ pub enum Output {
     SendToMaster(BytesMut),
     /// Close the connection to the master, if there is one, and report nothing more of it.
     Disconnect,
-    /// A snapshot of the master's follows: load it beside the data.
+    /// Start loading the master's snapshot, and keep the current data meanwhile.
     BeginLoad,
-    /// Its next bytes.
+    /// Load the next bytes of the snapshot.
     Load(Bytes),
-    /// It is complete. If it is sound, it replaces the data. The answer is [`Context::snapshot_loaded`].
+    /// Replace the data with the snapshot if it is valid, and call [`Context::snapshot_loaded`].
     FinishLoad,
-    /// It has replaced the data.
+    /// The snapshot has replaced the data.
     DataReplaced,
-    /// The rest of it will not come.
+    /// Discard the incomplete snapshot.
     DiscardLoad,
     /// Apply these bytes of the stream, by [`Replication::begin_batch`].
     Apply(Bytes),
@@ -86,26 +86,26 @@ pub enum Output {
 
     /// Answer this client's `WAIT` with this number of replicas.
     AnswerWait(ConnId, usize),
-    /// A replica has acknowledged, has come or has gone.
+    /// A replica has acknowledged, attached or disconnected.
     AcksChanged,
-    /// Disconnect the clients that wait for a write: none will happen here any more.
+    /// Disconnect the clients that are blocked on a write, since this node no longer accepts writes.
     UnblockClients,
-    /// Clients' writes were held back for a failover, and may go on.
+    /// Resume the writes that were paused for a failover.
     ResumeWrites,
-    /// [`Replication::role`] may be another one.
+    /// [`Replication::role`] may have changed.
     RoleChanged,
     /// [`Replication::is_incomplete`] may have changed.
     CompletenessChanged,
 }
 
 impl Replication {
-    /// True if an event has asked for something.
+    /// Whether any outputs are pending.
     #[inline]
     pub fn has_outputs(&self) -> bool {
         !self.outputs.is_empty()
     }
 
-    /// What the events since the last call have asked for, in order.
+    /// Takes the pending outputs, in order.
     pub fn take_outputs(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.outputs)
     }

@@ -1,37 +1,38 @@
 //! Replication as a state machine: events go in, [`Output`]s come out.
 //!
-//! It has no data set, no connection and no file, and asks its host for what it needs of them. The host is the
-//! [`Node`](crate::Node), or the few lines in `solutions/sim/tests/groups/bare_replication` whose only data is a checksum. The *decisions*
-//! are in the layers of chapters 1 to 3 ([`one_replica`](crate::layers::one_replica), [`offsets`](crate::layers::offsets),
-//! [`trees`](crate::layers::trees)); this is the state that they are applied to.
+//! It has no access to the data set, sockets or files, and asks its host instead. The host is the
+//! [`Node`](crate::Node), or `solutions/sim/tests/groups/bare_replication`, whose only data is a checksum.
+//! The layers of chapters 1 to 3 ([`one_replica`](crate::layers::one_replica),
+//! [`offsets`](crate::layers::offsets), [`trees`](crate::layers::trees)) make the decisions, and this module
+//! applies them.
 //!
 //! | as a master, or as a replica with replicas of its own | |
 //! |---|---|
 //! | `log` | the one log that all replicas read from, and the end of a turn |
-//! | `hello`, `psync` | a client becomes a replica: it continues where it was, or takes a snapshot |
-//! | `replica`, `feed` | one attached replica; from the log to its connection, and its acknowledgements back |
+//! | `hello`, `psync` | the handshake: partial or full resynchronisation |
+//! | `replica`, `feed` | one attached replica, its output and its acknowledgements |
 //! | `snapshot` | one snapshot for all replicas that wait for one |
 //! | `wait` | `WAIT`, and the write gate |
-//! | `failover` | `FAILOVER`: a master hands its place to a replica |
+//! | `failover` | `FAILOVER`: a master swaps roles with a replica |
 //!
 //! | as a replica | |
 //! |---|---|
-//! | `upstream`, `link` | what it knows of its master; the connection, and what it asks on it |
+//! | `upstream`, `link` | the state of its master, and the connection to it |
 //! | `sync` | the master's answer: continue, or load a snapshot |
 //! | `stream` | the master's commands: handed to the host, and passed on unchanged |
 //!
 //! | in both roles | |
 //! |---|---|
-//! | `machine` | one event: its [`Context`], and what it may ask for |
-//! | `role` | whom this node follows, and its replication IDs |
+//! | `machine` | the [`Context`] and the outputs of an event |
+//! | `role` | role changes and replication IDs |
 //! | `heartbeat` | keepalives and timeouts |
 //! | `info`, `invariants` | what `INFO` and `ROLE` show; what must hold after every event |
 //!
 //! # One log
 //!
-//! The stream is in one log, written by this node or by its master. A replica is a cursor in that log
-//! from its snapshot's start on. Its connection gets a piece only when little waits on it, so a slow
-//! replica costs the log, once, and not a copy of its own.
+//! The stream is stored in one shared log. Each replica has a cursor in it, from the start of its snapshot.
+//! Bytes go to a connection only when its output buffer is nearly empty, so a slow replica makes the log grow
+//! but needs no copy of its own.
 
 mod failover;
 mod feed;
@@ -76,18 +77,17 @@ pub struct Replication {
     role: Role,
     /// The replication IDs of the data.
     history: History,
-    /// The last part of the stream, and whatever a replica has not read yet. `None` until a replica could ask
-    /// for it; until then nothing is spent on a stream.
+    /// The backlog, plus whatever a replica has not read yet. `None` until a replica could need it.
     log: Option<Backlog>,
     /// On a master: turns writes into the stream.
     writer: StreamWriter,
-    /// What the stream has grown by and the log has not got yet.
+    /// Stream bytes that are not in the log yet.
     stream: BytesMut,
-    /// Attached replicas, in the order in which they came.
+    /// The attached replicas, oldest first.
     replicas: Vec<Replica>,
-    /// Where each of them stands in the log.
+    /// Each replica's cursor in the log.
     fanout: Fanout<ConnId>,
-    /// What those that are online have acknowledged.
+    /// The offsets that online replicas have acknowledged.
     acks: Acks<ConnId>,
     /// Since when there has been no replica.
     alone_since: Millis,
@@ -98,15 +98,15 @@ pub struct Replication {
     syncs: SyncCounts,
     /// Clients that wait for acknowledgements.
     waiting: wait::Waiters,
-    /// This node is handing its place to a replica.
+    /// The `FAILOVER` in progress.
     failover: Option<Failover>,
     /// On a replica: everything about its master.
     upstream: Option<Box<Upstream>>,
-    /// What a file said about the history of the data that were loaded from it.
+    /// The replication position stored in the file that was loaded.
     saved: Option<Saved>,
     turn: Turn,
     outputs: Vec<Output>,
-    /// Kept to reuse their memory: pieces of the log, and what a replica is to be sent of them.
+    /// Scratch buffers for feeding replicas, kept to reuse their memory.
     pieces: Vec<Bytes>,
     sending: Vec<Bytes>,
 }
@@ -138,7 +138,7 @@ impl Replication {
         }
     }
 
-    /// Master, or replica of whom.
+    /// This node's role, with its master's address if it is a replica.
     pub fn role(&self) -> &Role {
         &self.role
     }
@@ -153,7 +153,7 @@ impl Replication {
         self.history
     }
 
-    /// How far the stream has come: written here, or applied from our master.
+    /// The replication offset: the bytes written here, or applied from our master.
     #[inline]
     pub fn offset(&self) -> Offset {
         match &self.upstream {
@@ -162,17 +162,17 @@ impl Replication {
         }
     }
 
-    /// The log as it was at the end of the last turn. `None`: no replica could ask for it.
+    /// The log as of the end of the last turn; `None` without a backlog.
     pub fn log(&self) -> Option<&Backlog> {
         self.log.as_ref()
     }
 
-    /// The connections of the attached replicas, in the order in which they came.
+    /// The connections of the attached replicas, oldest first.
     pub fn replicas(&self) -> impl ExactSizeIterator<Item = ConnId> {
         self.replicas.iter().map(Replica::conn)
     }
 
-    /// How far the link to the master is; `None` on a master.
+    /// The state of the link to the master; `None` on a master.
     pub fn link_state(&self) -> Option<LinkState> {
         self.upstream.as_ref().map(|upstream| upstream.link.state())
     }
@@ -182,11 +182,11 @@ impl Replication {
         self.link_state() == Some(LinkState::Online)
     }
 
-    /// The database that a replica which continues from here has to start in; `None`: none can continue from here.
+    /// The database that the stream has selected; `None` if no replica can continue from here.
     pub fn stream_db(&self) -> Option<usize> {
         match &self.upstream {
             Some(upstream) => upstream.holds_history().then(|| upstream.reader.db()),
-            // The next write says SELECT if nothing is selected.
+            // If no database is selected, the next write is preceded by SELECT.
             None => self.log.as_ref().map(|_| self.writer.db().unwrap_or(0)),
         }
     }

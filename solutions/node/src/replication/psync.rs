@@ -1,4 +1,4 @@
-//! `PSYNC`: a client becomes a replica. Does it go on where it was, or does it take a snapshot?
+//! `PSYNC`: attaches a client as a replica, with a partial or a full resynchronisation.
 
 use bytes::Bytes;
 use core_types::{Args, Millis, Offset};
@@ -13,16 +13,16 @@ use crate::layers::wire::parse_integer;
 /// How replicas have been synchronised, as `INFO stats` shows it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SyncCounts {
-    /// By a snapshot.
+    /// Full resynchronisations.
     pub full: u64,
-    /// From the backlog.
+    /// Accepted partial resynchronisations.
     pub partial: u64,
-    /// By a snapshot, although the replica had asked to continue.
+    /// Refused partial resynchronisations.
     pub refused: u64,
 }
 
 impl Replication {
-    /// Since the start, or since they were reset.
+    /// The counts since startup or the last reset.
     pub fn sync_counts(&self) -> SyncCounts {
         self.syncs
     }
@@ -34,14 +34,14 @@ impl Replication {
 }
 
 impl Context<'_> {
-    /// `PSYNC id offset [FAILOVER]`, or the old `SYNC`. From now on the client gets nothing but what [`Output::Send`] has for it,
-    /// first at the end of this turn.
+    /// Handles `PSYNC id offset [FAILOVER]`, or the old `SYNC`. From now on the client gets only the bytes of
+    /// [`Output::Send`], starting at the end of this turn.
     ///
     /// # Errors
-    /// The reply to a client that stays a client.
+    /// The error reply, if the client is refused.
     pub fn attach_replica(&mut self, client: Client, args: Args<'_>) -> Result<(), String> {
         if args.len() > 3 && args.is(3, "FAILOVER") {
-            self.take_over_place(&client, args)?;
+            self.accept_failover(&client, args)?;
         }
         let replication = &*self.replication;
         accepts(&replication.role, replication.link_is_online(), replication.is_failing_over())
@@ -68,7 +68,7 @@ impl Context<'_> {
         match psync(&self.replication.history, window, &args[1], offset) {
             Verdict::Continue { from } => self.attach_at(client, from, offset),
             Verdict::Full(why) => {
-                self.explain(&name, &args[1], offset, why);
+                self.log_full_resync_reason(&name, &args[1], offset, why);
                 self.replication.syncs.refused += u64::from(why.failed());
                 self.attach_for_snapshot(client, false);
             }
@@ -76,7 +76,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// It has everything up to `from`, and goes on there.
+    /// Attaches a replica that continues from offset `from`.
     fn attach_at(&mut self, client: Client, from: Offset, asked: i64) {
         self.replication.syncs.partial += 1;
         self.ask(Output::ReplicaContinues);
@@ -85,7 +85,7 @@ impl Context<'_> {
             "Partial resynchronization request from {name} accepted. Sending {behind} bytes of backlog starting from \
              offset {asked}."
         ));
-        // An old replica would take the id for part of the line's end.
+        // A replica without PSYNC2 does not expect an ID here.
         let answer = match client.hello.psync2 {
             true => format!("+CONTINUE {}\r\n", self.replication.history.id),
             false => "+CONTINUE\r\n".to_string(),
@@ -97,7 +97,7 @@ impl Context<'_> {
         self.add_replica(replica);
     }
 
-    /// It has to take a snapshot: one that is being made, or the next.
+    /// Attaches a replica that needs a snapshot: the running one, or the next.
     fn attach_for_snapshot(&mut self, client: Client, old_sync: bool) {
         self.replication.syncs.full += 1;
         let (id, eof, filtered) = (client.conn, client.hello.eof, client.hello.filtered);
@@ -129,11 +129,11 @@ impl Context<'_> {
         replication.turn.feed = true;
         // The write gate may open, and a failover's target may be back.
         replication.turn.acked = true;
-        self.look_after_backlog();
+        self.update_backlog();
     }
 
-    /// Redis's words for a partial resynchronisation that cannot be had.
-    fn explain(&mut self, name: &str, id: &[u8], offset: i64, why: Why) {
+    /// Logs why a partial resynchronisation was refused, with Redis's messages.
+    fn log_full_resync_reason(&mut self, name: &str, id: &[u8], offset: i64, why: Why) {
         let history = self.replication.history;
         let earlier = history.earlier.map_or("0".repeat(40), |past| past.id.to_string());
         let refused = "Partial resynchronization not accepted:";

@@ -15,29 +15,29 @@ pub(super) struct Replica {
     pub(super) attachment: Attachment,
     /// When it asked for the stream.
     pub(super) asked_at: Millis,
-    /// When it last took bytes.
+    /// When its transfer last made progress.
     pub(super) progress_at: Millis,
-    /// What is to be handed to the connection next, before more is read from the log.
+    /// Bytes to send before more is read from the log.
     pub(super) queue: VecDeque<Bytes>,
-    /// How many bytes its connection was handed, and how many of them have left.
+    /// The number of bytes passed to the connection. `sent` of them have been written to the socket.
     pub(super) handed: u64,
     pub(super) sent: u64,
     pub(super) payload: Payload,
     pub(super) over_limit: OverLimit,
-    /// It asked by the old `SYNC`, which knows no `+FULLRESYNC` and never acknowledges.
+    /// The replica used the old `SYNC`, which has no `+FULLRESYNC` and no acknowledgements.
     pub(super) old_sync: bool,
 }
 
-/// How much of a snapshot is still on its way to a replica.
+/// The progress of a snapshot transfer to a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Payload {
-    /// Nothing: there is none, or it is through.
+    /// No transfer is in progress.
     None,
-    /// It is made and handed to the connection at the same time.
+    /// The snapshot is sent while it is being made.
     Streamed,
-    /// So many bytes at the front of the queue belong to it.
+    /// This many bytes at the front of the queue belong to the snapshot.
     Queued(usize),
-    /// The connection has all of it. It is through when so many bytes have been sent.
+    /// The connection has the whole snapshot. The transfer ends when `sent` reaches this number.
     EndsAt(u64),
 }
 
@@ -67,14 +67,14 @@ impl Replica {
         outputs.push(Output::Send(self.conn(), bytes));
     }
 
-    /// Queues what the layer has for this replica.
+    /// Queues the bytes that the layer produces for this replica.
     pub(super) fn enqueue(&mut self, decide: impl FnOnce(&mut Attachment, &mut Vec<Bytes>)) {
         let mut out = Vec::new();
         decide(&mut self.attachment, &mut out);
         self.queue.extend(out);
     }
 
-    /// How many bytes wait on its connection.
+    /// The number of bytes in the connection's output buffer.
     pub(super) fn unsent(&self) -> usize {
         self.handed.saturating_sub(self.sent) as usize
     }
@@ -83,18 +83,18 @@ impl Replica {
         self.queue.iter().map(Bytes::len).sum()
     }
 
-    /// Nothing waits for its connection to take it.
+    /// Whether the output buffer and the queue are both empty.
     pub(super) fn has_taken_all(&self) -> bool {
         self.unsent() == 0 && self.queue.is_empty()
     }
 
-    /// It has got its snapshot, or needs none.
+    /// Whether the replica has received its snapshot, or needs none.
     pub(super) fn has_snapshot(&self) -> bool {
         matches!(self.attachment.phase(), Phase::AwaitAck | Phase::Online)
     }
 
-    /// How far it is, in Redis's words.
-    pub(super) fn state_word(&self) -> &'static str {
+    /// The replica's `state` in `INFO`.
+    pub(super) fn state_name(&self) -> &'static str {
         match self.attachment.phase() {
             // A snapshot with an EOF delimiter is made and sent at the same time.
             Phase::Sending if !self.attachment.eof() => "send_bulk",
@@ -118,12 +118,12 @@ impl Replication {
         self.replica(id).is_some()
     }
 
-    /// Up to where this replica has been handed the stream; `None` while it waits for a snapshot.
+    /// The replica's cursor in the log; `None` while it waits for a snapshot.
     pub fn cursor(&self, id: ConnId) -> Option<Offset> {
         self.fanout.at(id)
     }
 
-    /// How many bytes of the stream wait for this replica and are not on its connection yet.
+    /// The number of pending stream bytes that are not in the replica's output buffer yet.
     pub fn waiting_for(&self, id: ConnId) -> u64 {
         let Some(replica) = self.replica(id) else { return 0 };
         let snapshot = if let Payload::Queued(left) = replica.payload { left } else { 0 };

@@ -1,4 +1,4 @@
-//! Whom this node follows, and under which replication IDs its data are known.
+//! Role changes and replication IDs.
 
 use core_types::{Endpoint, History, Position, ReplId, Role};
 
@@ -11,18 +11,17 @@ use crate::layers::trees::{self, Fate, Past, fate};
 /// `repl-id`, `repl-offset` and `repl-stream-db` of a file.
 #[derive(Clone, Copy, Debug)]
 pub struct Saved {
-    /// Which history the data are from, and how far.
+    /// The replication ID and offset of the data.
     pub position: Position,
     /// The database that the stream has selected there.
     pub db: usize,
 }
 
 impl Context<'_> {
-    /// `REPLICAOF`, and the same decided by this node: carries out what the layer says, and returns the status
-    /// for the client. `who` asked for it.
+    /// Changes the role, for `REPLICAOF` or a failover, and returns the status reply. `who` is for the log.
     pub fn change_role(&mut self, request: &ReplicaOf, who: &str) -> &'static str {
         let mut status = "OK";
-        // A link that is down for good is none: the same master may be asked anew.
+        // A halted link counts as no link, so that `REPLICAOF` with the same master restarts it.
         let halted = self.replication.upstream.as_ref().is_some_and(|upstream| upstream.halted);
         let role = match request {
             ReplicaOf::Of(_) if halted => Role::Master,
@@ -31,7 +30,7 @@ impl Context<'_> {
         for step in replicaof(&role, request) {
             match step {
                 RoleStep::CloseLink => self.close_link(),
-                // Chapter 3 decides what becomes of them.
+                // `upstream_changed` decides whether to disconnect the replicas (chapter 3).
                 RoleStep::CloseReplicas => {}
                 RoleStep::NewReplicationId => self.begin_own_history(),
                 RoleStep::Become(Role::Master) => {
@@ -52,7 +51,7 @@ impl Context<'_> {
         status
     }
 
-    /// Something happened between this node and its master: the layer says what that means for its replicas.
+    /// Disconnects our replicas if the layer requires it after this event on the link to our master.
     pub(super) fn upstream_changed(&mut self, event: trees::Upstream) {
         if fate(event) == Fate::Disconnect {
             for id in self.replication.replicas().collect::<Vec<_>>() {
@@ -61,13 +60,13 @@ impl Context<'_> {
         }
     }
 
-    /// The configuration names a master.
+    /// Starts as a replica of the master in the configuration.
     pub fn start_as_replica(&mut self, master: Endpoint) {
         self.become_replica(master, true);
         self.drive_link(LinkInput::Tick);
     }
 
-    /// A replica goes on under a replication ID of its own.
+    /// Gives a promoted replica a new replication ID.
     fn begin_own_history(&mut self) {
         let fresh = ReplId::random(self.rng);
         let history = trees::promoted(self.replication.history, self.replication.offset(), fresh);
@@ -85,7 +84,7 @@ impl Context<'_> {
     fn become_master(&mut self) {
         let replication = &mut *self.replication;
         replication.flush_stream();
-        // It is not known what a reader of the stream has selected: the first write will say.
+        // The replicas' selected database is unknown, so the first write must send SELECT.
         replication.writer = StreamWriter::new(replication.offset());
         replication.upstream = None;
         replication.saved = None;
@@ -94,14 +93,14 @@ impl Context<'_> {
         replication.turn.acked = true;
     }
 
-    /// `at_start`: it had no replica before.
+    /// `at_start` is true if the node starts up as a replica.
     fn become_replica(&mut self, master: Endpoint, at_start: bool) {
         self.replication.waiting = Waiters::default();
         self.ask(Output::UnblockClients);
         self.replication.flush_stream();
         let link = self.new_link(master.clone());
         match &mut self.replication.upstream {
-            // It goes on from where it is in its old master's stream.
+            // Keep the position in the old master's stream.
             Some(upstream) => upstream.repoint(link, self.now),
             None => {
                 let (db, past) = self.past(at_start);
@@ -112,7 +111,7 @@ impl Context<'_> {
         self.replication.role = Role::Replica { of: master };
     }
 
-    /// Where the data of a node come from that begins to follow a master, and the database that was selected there.
+    /// The selected database and the origin of the data, for a node that becomes a replica.
     fn past(&mut self, at_start: bool) -> (usize, Past) {
         match self.replication.saved.take() {
             Some(saved) => (saved.db, Past::Loaded { saved: Some(saved.position) }),
@@ -127,8 +126,8 @@ impl Context<'_> {
         }
     }
 
-    /// A file says which history the data are from, and how far. A replica goes on there. A master begins a
-    /// history of its own, and remembers the file's.
+    /// Restores the replication position from a file. A replica continues from it. A master takes a new
+    /// replication ID, and keeps the file's as its secondary ID.
     pub fn take_over_history(&mut self, saved: Saved, as_replica: bool) {
         let replication = &mut *self.replication;
         if as_replica {

@@ -9,25 +9,25 @@ use crate::effect::ConnId;
 use crate::layers::one_replica::{Attachment, Phase};
 use crate::layers::trees::{Running, SnapshotPolicy, Start, Waiter, may_join, start_snapshot};
 
-/// So many bytes of a snapshot may wait on a replica's connection before more are made.
+/// The snapshot pauses while a replica has this many unsent bytes.
 const AHEAD: usize = 1024 * 1024;
 
 type Delimiter = [u8; 40];
 
-/// The snapshot that is being made, and for whom.
+/// The snapshot in progress, and its receivers.
 pub(super) struct Outgoing {
     /// Replicas that get it piece by piece, each with its EOF delimiter.
     streamed: Vec<(ConnId, Delimiter)>,
     /// Replicas that must get its length first.
     whole: Vec<ConnId>,
-    /// What has been made, if a replica needs all of it.
+    /// The snapshot so far, if a replica needs it whole.
     payload: Option<GrowingBuffer>,
-    /// Where the stream stood when it was begun.
+    /// The replication offset at which the snapshot started.
     offset: Offset,
 }
 
-/// One contiguous buffer that grows without a pause. A full `Vec` moves all its bytes at once; here each append moves a few
-/// of them ahead of time.
+/// One contiguous buffer that grows without a pause. A full `Vec` moves all its bytes at once; here each
+/// append moves a few of them ahead of time.
 #[derive(Default)]
 struct GrowingBuffer {
     bytes: Vec<u8>,
@@ -68,13 +68,13 @@ impl Replication {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.receivers().next().is_some())
     }
 
-    /// The next piece of it may be made: no replica is far behind.
+    /// Whether the next piece may be made, because no replica is far behind.
     pub fn has_room_for_piece(&self) -> bool {
         let mut streamed = self.outgoing.iter().flat_map(|outgoing| &outgoing.streamed);
         streamed.all(|(id, _)| self.replica(*id).is_none_or(|replica| replica.unsent() < AHEAD))
     }
 
-    /// A snapshot of `offset` is for this replica, and so is every byte of the stream after it.
+    /// Starts a replica on the snapshot at `offset`. It also gets the whole stream after that offset.
     fn announce_snapshot(&mut self, id: ConnId, offset: Offset, eof: bool) {
         let history = self.history.id;
         self.fanout.attach(id, offset);
@@ -89,7 +89,7 @@ impl Replication {
 }
 
 impl Context<'_> {
-    /// Starts a snapshot for the replicas that wait for one, when the layer says so. The host calls this in its cron.
+    /// Starts a snapshot for the waiting replicas, if one is due. The host calls this in its cron.
     pub fn start_due_snapshot(&mut self) {
         if self.replication.replicas.is_empty() {
             return;
@@ -115,7 +115,7 @@ impl Context<'_> {
     }
 
     fn start_snapshot(&mut self, streamed: &[ConnId], whole: Vec<ConnId>) {
-        // The stream up to here is for the other replicas; these have it in their snapshot.
+        // The buffered stream is only for the other replicas. The new ones get those writes in the snapshot.
         self.replication.flush_stream();
         self.replication.writer.forget_db();
         let target = if streamed.is_empty() { "disk" } else { "replicas sockets" };
@@ -150,7 +150,7 @@ impl Context<'_> {
         delimiter
     }
 
-    /// A replica that comes while a snapshot is being made takes that one, if the layer allows it.
+    /// Adds a replica to the snapshot in progress, if the layer allows it.
     pub(super) fn join_running_snapshot(&mut self, id: ConnId) -> bool {
         let (Some(log), Some(outgoing)) = (&self.replication.log, &mut self.replication.outgoing) else {
             return false;
@@ -180,13 +180,13 @@ impl Context<'_> {
         let Replication { replicas, outputs, .. } = &mut *self.replication;
         let Some(replica) = replicas.iter_mut().find(|replica| replica.conn() == id) else { return };
         if replica.has_taken_all() {
-            // It has its whole time for this piece.
+            // The replica had nothing to read, so its timeout starts now.
             replica.progress_at = self.now;
         }
         replica.send(piece, outputs);
     }
 
-    /// The last piece has been made.
+    /// Finishes the transfers after the last piece.
     pub fn snapshot_complete(&mut self) {
         let Some(Outgoing { streamed, whole, payload, .. }) = self.replication.outgoing.take() else {
             return;
@@ -203,21 +203,21 @@ impl Context<'_> {
         }
         let payload = Bytes::from(payload.unwrap_or_default().bytes);
         for id in whole {
-            // This kind has no delimiter.
+            // A snapshot with a length prefix does not use the delimiter.
             self.queue_snapshot(id, &[b'0'; 40], payload.clone());
             self.feed(id);
         }
     }
 
-    /// The host has given the snapshot up. Its replicas are disconnected; they come back.
+    /// Disconnects the receivers of a cancelled snapshot. They will reconnect.
     pub fn snapshot_cancelled(&mut self) {
         if let Some(outgoing) = self.replication.outgoing.take() {
             outgoing.receivers().for_each(|id| self.close_replica(id));
         }
     }
 
-    /// A snapshot without keys, for a client that has filtered them out: `redis-cli --functions-rdb` does (there are no
-    /// functions here), and `redis-cli --replica`, which only shows the stream.
+    /// A snapshot without keys, for a client that has filtered them out: `redis-cli --functions-rdb` does
+    /// (there are no functions here), and `redis-cli --replica`, which only shows the stream.
     pub fn empty_snapshot(&mut self, id: ConnId, snapshot: Bytes) {
         let delimiter = self.rng.hex40();
         self.replication.announce_snapshot(id, self.replication.offset(), true);
@@ -232,7 +232,7 @@ impl Context<'_> {
         replica.payload = Payload::Queued(replica.queued());
     }
 
-    /// The last byte of a snapshot has left for this replica.
+    /// Handles the end of a snapshot transfer to a replica.
     pub(super) fn snapshot_sent(&mut self, id: ConnId) {
         let Some(client) = self.replication.replica(id).map(|replica| &replica.client) else { return };
         let name = client.name();
@@ -242,7 +242,7 @@ impl Context<'_> {
             ));
             return self.close_replica(id);
         }
-        // Up to here the stream is buffered, and from here on perhaps not.
+        // The phase changes here, and with it whether the stream is buffered.
         self.replication.hand_over_log(id);
         self.replication.acks.attach(self.now, id);
         self.replication.turn.acked = true;

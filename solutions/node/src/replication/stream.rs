@@ -1,10 +1,10 @@
-//! Our master's stream: handed to the host command by command, and passed on unchanged.
+//! The master's stream: passed to the host command by command, and relayed unchanged.
 //!
-//! Commands are read where their bytes are, so the host takes them from a [`Batch`] and not from an output each:
+//! Commands are parsed in place, so the host reads them from a [`Batch`] instead of one output each:
 //!
 //! ```text
 //! while batch.has_command() {
-//!     match context.read_command(&mut batch) { … run batch.command() … }    or context.halt_batch(batch, why), and stop
+//!     match context.read_command(&mut batch) { … run batch.command(), or halt_batch and stop … }
 //! }
 //! context.end_batch(batch)
 //! ```
@@ -17,31 +17,31 @@ use crate::layers::one_replica::{Apply, StreamReader};
 use crate::layers::trees::Relay;
 use crate::layers::wire::{CommandDecoder, Limits, parse_integer};
 
-/// `proto-max-bulk-len` is for clients. What a master has written has passed the master's own limit.
+/// `proto-max-bulk-len` applies only to clients. The master has already enforced its own limit.
 const LIMITS: Limits = Limits { bulk: i64::MAX, ..Limits::DEFAULT };
 
-/// What has arrived of the stream and is not applied.
+/// The part of the stream that is received but not applied.
 #[derive(Default)]
 pub(super) struct Received {
     /// Bytes that do not make a whole command yet, or that a pause holds back.
     pending: BytesMut,
     decoder: CommandDecoder,
-    /// Between `MULTI` and `EXEC`: the commands so far, with their sizes in bytes. They are applied and
-    /// counted at the `EXEC`, so that no offset stands for half a transaction.
+    /// The commands since `MULTI`, with their sizes in bytes. They are applied and counted at `EXEC`, so the
+    /// offset never points into a transaction.
     transaction: Option<Vec<(ArgsBuf, usize)>>,
     /// The sum of those sizes.
     queued: usize,
-    /// What goes on to our own replicas.
+    /// Forwards the stream to our own replicas.
     relay: Relay,
 }
 
 impl Received {
-    /// How many bytes that is.
+    /// The number of unapplied bytes.
     pub(super) fn len(&self) -> usize {
         self.pending.len() + self.queued
     }
 
-    /// The link is gone: they will be asked for again.
+    /// Discards the unapplied bytes when the link is lost. The next `PSYNC` asks for them again.
     pub(super) fn forget(&mut self) {
         let mut relay = std::mem::take(&mut self.relay);
         relay.reset();
@@ -51,22 +51,22 @@ impl Received {
 
 /// Bytes of the stream, while the host applies them.
 pub struct Batch<'a> {
-    /// What has just arrived. If something was left from before, all is in `pending` instead.
+    /// The new bytes. If earlier bytes were left over, `pending` holds both instead.
     fresh: &'a [u8],
     pending: BytesMut,
     decoder: CommandDecoder,
-    /// Where the present command begins and ends.
+    /// Where the current command begins and ends.
     begin: usize,
     end: usize,
-    /// Up to here commands have been read.
+    /// The end of the commands that were read.
     read: usize,
-    /// Up to here the relay has got them.
+    /// The end of the commands that were passed to the relay.
     relayed: usize,
-    /// The place in the stream before the present command.
+    /// The stream position before the current command.
     before: StreamReader,
-    /// The present command belongs to a transaction.
+    /// Whether the current command belongs to a transaction.
     in_transaction: bool,
-    /// Why the next bytes make no sense.
+    /// The protocol error in the next bytes, if any.
     error: Option<String>,
 }
 
@@ -86,7 +86,7 @@ impl Batch<'_> {
         if self.pending.is_empty() { self.fresh } else { &self.pending }
     }
 
-    /// Moves on to the first command that has not been read. False if there is no whole one.
+    /// Advances to the first unread command. Returns false if there is no complete one.
     #[inline]
     pub fn has_command(&mut self) -> bool {
         self.begin = self.read;
@@ -95,7 +95,8 @@ impl Batch<'_> {
             return false;
         }
         match self.decoder.decode(rest, &LIMITS) {
-            // A master sends an empty line at most. Anything else, and we have lost our place.
+            // A master sends no inline commands, only empty lines. Anything else means that we are out of
+            // sync.
             Ok(Some(_)) if rest[0] != b'*' && !self.decoder.args(rest).is_empty() => {
                 self.error = Some("a line where a command should begin".into());
             }
@@ -109,7 +110,7 @@ impl Batch<'_> {
         false
     }
 
-    /// The present command.
+    /// The current command.
     #[inline]
     pub fn command(&self) -> Args<'_> {
         self.decoder.args(&self.bytes()[self.begin..])
@@ -117,7 +118,7 @@ impl Batch<'_> {
 }
 
 impl Replication {
-    /// These bytes of the stream, after those that were left from before. `None`: the link has ended, and they are void.
+    /// Starts a batch of the leftover bytes and `fresh`. Returns `None` if the link is down.
     pub fn begin_batch<'a>(&mut self, fresh: &'a [u8]) -> Option<Batch<'a>> {
         let online = self.link_is_online();
         let upstream = self.upstream.as_mut().filter(|_| online)?;
@@ -163,7 +164,7 @@ fn advance(reader: &mut StreamReader, args: Args<'_>, length: usize) -> Apply {
 }
 
 impl Context<'_> {
-    /// Counts the present command of a batch as applied. A command that is not read stays for the next batch.
+    /// Counts the current command as applied. An unread command stays for the next batch.
     #[inline]
     pub fn read_command(&mut self, batch: &mut Batch<'_>) -> Work {
         batch.read = batch.end;
@@ -175,7 +176,7 @@ impl Context<'_> {
             if !args.is(0, "MULTI") {
                 return self.count(args, batch.end - batch.begin).map_or(Work::Nothing, Work::Command);
             }
-            // Commands before it are applied, and the following ones wait for the EXEC.
+            // Relay the commands before MULTI. The following ones wait for EXEC.
             self.replication.pass_on(batch, batch.begin);
         }
         self.queue(batch.command(), batch.end - batch.begin)
@@ -192,7 +193,7 @@ impl Context<'_> {
         };
         received.queued = 0;
         let reader = &mut upstream.reader;
-        // A `GETACK` gets no answer here: its offset would stand for commands that have not been applied.
+        // Ignore `GETACK` here, since its offset would cover commands that are not applied yet.
         let to_run = |(command, length): (ArgsBuf, usize)| match advance(reader, command.as_args(), length) {
             Apply::Run { db } => Some((db, command)),
             Apply::Nothing | Apply::Ack(_) => None,
@@ -214,19 +215,19 @@ impl Context<'_> {
         None
     }
 
-    /// The host has run all commands that were read.
+    /// Ends a batch, after the host has run all commands that it read.
     pub fn end_batch(&mut self, mut batch: Batch<'_>) {
         let read = batch.read;
         self.replication.pass_on(&mut batch, read);
         let Some(upstream) = &mut self.replication.upstream else { return };
         if let Some(error) = batch.error {
-            // Where the bytes make no sense the offset does not, either.
+            // After a protocol error, the offset cannot be trusted.
             upstream.in_doubt = true;
             self.warn(format!("Protocol error from master: {error}"));
             return self.reconnect();
         }
         upstream.received.pending = if read == batch.bytes().len() {
-            // One large write must not hold its memory until the next.
+            // Free the buffer, which may be large after one big write.
             BytesMut::new()
         } else if batch.pending.is_empty() {
             batch.fresh[read..].into()
@@ -237,7 +238,7 @@ impl Context<'_> {
         upstream.received.decoder = batch.decoder;
     }
 
-    /// The host cannot run the command that was read last. It does not count, and the link [halts](Context::halt) before it.
+    /// [Halts](Context::halt) the link before the last read command, which the host cannot run.
     pub fn halt_batch(&mut self, mut batch: Batch<'_>, obstacle: &str) {
         if let Some(upstream) = &mut self.replication.upstream {
             upstream.reader = batch.before.clone();

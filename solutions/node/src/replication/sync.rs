@@ -1,4 +1,4 @@
-//! How a replica comes in step with its master: it goes on where it was, or loads a snapshot.
+//! Synchronisation on a replica: continuing the stream, or loading a snapshot.
 
 use bytes::Bytes;
 use core_types::{History, Offset, Position, ReplId};
@@ -9,7 +9,7 @@ use crate::layers::safeguards::sentinel::{Dataset, refuses_snapshot};
 use crate::layers::trees;
 
 impl Context<'_> {
-    /// `+CONTINUE [id]`: what we asked for follows.
+    /// Handles `+CONTINUE [id]`: the stream continues at our offset.
     pub(super) fn continue_stream(&mut self, announced: Option<ReplId>) {
         let event = match trees::continued(self.replication.history, self.replication.offset(), announced) {
             Some(renamed) => {
@@ -20,15 +20,15 @@ impl Context<'_> {
             None => trees::Upstream::ContinuedSame,
         };
         self.upstream_changed(event);
-        self.come_in_step();
+        self.mark_synced();
         self.end_failover();
     }
 
-    fn come_in_step(&mut self) {
+    fn mark_synced(&mut self) {
         if let Some(upstream) = &mut self.replication.upstream {
-            upstream.come_in_step(self.now);
+            upstream.mark_synced(self.now);
         }
-        self.look_after_backlog();
+        self.update_backlog();
         self.ask(Output::CompletenessChanged);
     }
 
@@ -54,7 +54,8 @@ impl Context<'_> {
         }
     }
 
-    /// Should a replica that sentinels watch keep its `own_keys`, and drop the snapshot that has just arrived?
+    /// Should a replica that sentinels watch keep its `own_keys`, and drop the snapshot that has just
+    /// arrived?
     pub fn refuses_snapshot(&mut self, snapshot_keys: u64, own_keys: u64) -> bool {
         let own = Dataset {
             history: Some(self.replication.history),
@@ -73,20 +74,20 @@ impl Context<'_> {
         )
     }
 
-    /// The answer to [`Output::FinishLoad`]: why the snapshot was of no use, or else the database that its stream has selected.
-    /// A replica of a replica joins in the middle of a stream, and learns the database in no other way.
+    /// Handles the result of [`Output::FinishLoad`]: an error, or the database that the stream has selected.
+    /// A replica of a replica joins in the middle of a stream, and has no other way to learn the database.
     pub fn snapshot_loaded(&mut self, result: Result<usize, String>) {
         let Some(upstream) = &mut self.replication.upstream else { return };
         let Some(position) = upstream.incoming.take() else { return };
         if let Ok(db) = result {
             upstream.reader = reader_at(position.offset, db);
-            // The rest of the old history's stream belongs to the old log.
+            // Flush the rest of the old stream to the old log.
             self.replication.flush_stream();
             self.upstream_changed(trees::Upstream::Replaced);
             self.replication.history = trees::resynchronised(position.id);
             self.replication.log = None;
             self.ask(Output::DataReplaced);
-            self.come_in_step();
+            self.mark_synced();
         }
         self.with_link(|link, now, out| link.loaded(now, result.map(drop), out));
     }

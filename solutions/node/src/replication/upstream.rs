@@ -1,4 +1,4 @@
-//! What a replica knows of its master, and of its own place in the master's stream.
+//! A replica's state about its master, and its position in the master's stream.
 
 use core_types::{ArgsBuf, History, Millis, Offset, Position};
 
@@ -12,31 +12,31 @@ use crate::layers::trees::{Past, offer};
 pub(super) struct Upstream {
     pub(super) link: Link,
     pub(super) reader: StreamReader,
-    /// What has arrived of the stream and is not applied.
+    /// The part of the stream that is received but not applied.
     pub(super) received: Received,
-    /// Where the data come from. Of no meaning once it has been in step with this master.
+    /// The origin of the data. Unused once `synced` is set.
     past: Past,
-    /// It has been in step with a master of this history; its data are that history's.
-    in_step: bool,
-    /// The stream made no sense, so its place in it means nothing.
+    /// The replica has synchronised with a master, so its data belong to the current history.
+    synced: bool,
+    /// The offset cannot be trusted, after a protocol error or a halt.
     pub(super) in_doubt: bool,
-    /// The master has something that cannot be applied here: nothing is tried until an operator says so.
+    /// The master's data cannot be applied, so the link stays down until an operator restarts it.
     pub(super) halted: bool,
-    /// That is missing in the data, and will be until they have been copied anew.
+    /// Some of the master's data are missing, until the next full resynchronisation.
     pub(super) incomplete: bool,
-    /// How much of that history had arrived when the link broke.
+    /// The received offset when the link broke.
     arrived: Offset,
-    /// A snapshot is being received, which stands for this point in the master's history.
+    /// The position of the snapshot that is being received.
     pub(super) incoming: Option<Position>,
     /// Bytes of the snapshot received so far.
     pub(super) snapshot_bytes: u64,
     /// The connection ended in the middle of the last snapshot.
     pub(super) cut_short: bool,
-    /// While it is online: when the master was last heard, and last got an ACK.
+    /// While online: the times of the last read and of the last ACK.
     pub(super) keepalive: Option<Keepalive>,
-    /// `None`: it has never been up.
+    /// When the link last went up or down; `None` if it has never been up.
     pub(super) since_down: Option<Millis>,
-    /// `PSYNC` has been sent on this connection, and nothing came of it yet.
+    /// `PSYNC` has been sent on this connection.
     pub(super) asked: bool,
     pub(super) pairing: Pairing,
 }
@@ -44,9 +44,9 @@ pub(super) struct Upstream {
 /// What has happened between a replica and its current master, over all their connections.
 #[derive(Default)]
 pub(super) struct Pairing {
-    /// It has sent `PSYNC`.
+    /// The replica has sent `PSYNC`.
     pub(super) has_asked: bool,
-    /// It has been in step.
+    /// The replica has synchronised.
     pub(super) has_synced: bool,
     /// When it first refused a snapshot since then.
     pub(super) refused_at: Option<Millis>,
@@ -56,7 +56,7 @@ pub(super) struct Pairing {
 pub(super) fn reader_at(offset: Offset, db: usize) -> StreamReader {
     let mut reader = StreamReader::new(offset);
     if db > 0 {
-        // As if the SELECT that was sent before we came cost no bytes.
+        // Apply the earlier SELECT with length 0, so that the offset does not change.
         let select = ArgsBuf::from_parts(["SELECT", &db.to_string()]);
         reader.apply(select.as_args(), 0);
     }
@@ -70,7 +70,7 @@ impl Upstream {
             reader: reader_at(offset, db),
             received: Received::default(),
             past,
-            in_step: false,
+            synced: false,
             in_doubt: false,
             halted: false,
             incomplete: false,
@@ -85,7 +85,7 @@ impl Upstream {
         }
     }
 
-    /// The same data and the same place in the stream, and another master.
+    /// Switches to another master, and keeps the stream position.
     pub(super) fn repoint(&mut self, link: Link, now: Millis) {
         self.forget_received();
         self.link = link;
@@ -96,9 +96,9 @@ impl Upstream {
         self.since_down = self.since_down.map(|_| now);
     }
 
-    /// The link is online, and the data are the master's.
-    pub(super) fn come_in_step(&mut self, now: Millis) {
-        self.in_step = true;
+    /// Records that the link is online and the data match the master's.
+    pub(super) fn mark_synced(&mut self, now: Millis) {
+        self.synced = true;
         self.pairing = Pairing { has_asked: true, has_synced: true, refused_at: None };
         self.in_doubt = false;
         self.incomplete = false;
@@ -107,7 +107,7 @@ impl Upstream {
         self.since_down = Some(now);
     }
 
-    /// The link is down and stays down. The next one asks for everything: what was left out would come again.
+    /// Keeps the link down. The next one needs a snapshot, since the stream would repeat the failing command.
     pub(super) fn halt(&mut self, link: Link) {
         self.link = link;
         self.in_doubt = true;
@@ -115,7 +115,7 @@ impl Upstream {
         self.incomplete = true;
     }
 
-    /// The link is broken: what had arrived and could not be used yet is void.
+    /// Discards the unapplied bytes after the link broke.
     pub(super) fn forget_received(&mut self) {
         self.arrived = self.read_offset();
         self.incoming = None;
@@ -126,28 +126,28 @@ impl Upstream {
         self.reader.offset()
     }
 
-    /// How much has arrived, applied or not.
+    /// The offset of the received bytes, applied or not.
     pub(super) fn read_offset(&self) -> Offset {
         self.offset().plus(self.received.len())
     }
 
-    /// Its data are some master's history up to its offset: it can be gone on with.
+    /// Whether the data match a master's history up to the offset, so that the stream can continue.
     pub(super) fn holds_history(&self) -> bool {
-        self.in_step && !self.in_doubt
+        self.synced && !self.in_doubt
     }
 
-    /// It has something that it could ask to continue.
+    /// Whether the replica can ask for a partial resynchronisation.
     pub(super) fn has_position(&self) -> bool {
-        !self.in_doubt && (self.in_step || offer(&self.past).is_some())
+        !self.in_doubt && (self.synced || offer(&self.past).is_some())
     }
 
-    /// What it asks to continue. `None`: it needs everything.
+    /// The position to send in `PSYNC`; `None` for a full resynchronisation.
     pub(super) fn held(&self, history: History) -> Option<Held> {
         if self.in_doubt {
             return None;
         }
         let (applied, received) = (self.offset(), self.arrived.max(self.offset()));
-        let past = if self.in_step { Past::Replica { history, applied, received } } else { self.past };
+        let past = if self.synced { Past::Replica { history, applied, received } } else { self.past };
         let Position { id, offset } = offer(&past)?;
         Some(Held { id, received: received.max(offset), applied: offset })
     }
@@ -158,27 +158,27 @@ impl Upstream {
 }
 
 impl Replication {
-    /// A snapshot is coming from our master. The old data are served until it is complete.
+    /// Whether a snapshot is being received. The old data are served until it is complete.
     pub fn is_receiving(&self) -> bool {
         self.incoming().is_some()
     }
 
-    /// The same, and what is here is an earlier state of the same history.
+    /// Whether the snapshot being received is a later state of our own history.
     pub fn is_receiving_newer(&self) -> bool {
         self.incoming().is_some_and(|incoming| incoming.id == self.history.id)
     }
 
-    /// The snapshot that is coming. Before it begins the master is still busy with it.
+    /// The position of the incoming snapshot, once the master has started to send it.
     fn incoming(&self) -> Option<Position> {
         self.upstream.as_ref().filter(|upstream| upstream.link.snapshot_has_begun())?.incoming
     }
 
-    /// It lacks something that its master has, and must not take its place.
+    /// Whether this replica lacks some of its master's data, and so must not be promoted.
     pub fn is_incomplete(&self) -> bool {
         self.upstream.as_ref().is_some_and(|upstream| upstream.incomplete)
     }
 
-    /// The link to the master, as far as the age of the data is concerned.
+    /// The state of the link to the master, for judging the age of the data.
     pub fn master_link(&self) -> MasterLink {
         let Some(upstream) = &self.upstream else { return MasterLink::Never };
         match upstream.since_down {

@@ -1,4 +1,4 @@
-//! What waits for acknowledgements: `WAIT`, the write gate, and a master that is about to end.
+//! Users of acknowledgements: `WAIT`, the write gate, and shutdown.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use crate::config::Config;
 use crate::effect::ConnId;
 use crate::layers::offsets::{Moment, Wait, WaitStep, WriteGate, may_write, wait_step};
 
-/// The replicas that a `WAIT` asks for, its offset, and a number that counts the calls.
+/// A `WAIT`'s replica count, its offset, and its sequence number.
 type Rank = (usize, Offset, u64);
 
 /// The clients that are blocked in `WAIT`.
 ///
-/// Among those that ask for the same number of replicas, a lower offset is acknowledged first. So an acknowledgement
-/// needs to look only at the front of each such group.
+/// Among those that ask for the same number of replicas, a lower offset is acknowledged first. So an
+/// acknowledgement needs to look only at the front of each such group.
 #[derive(Debug, Default)]
 pub(super) struct Waiters {
     by_rank: BTreeMap<Rank, (ConnId, Wait)>,
@@ -48,12 +48,12 @@ impl Replication {
         self.acks.count(offset)
     }
 
-    /// This client's `WAIT` has ended without [`Output::AnswerWait`]: it has timed out, or the client is gone.
+    /// Removes a client whose `WAIT` has timed out, or that has disconnected.
     pub fn stop_waiting(&mut self, client: ConnId) {
         self.waiting.remove(client);
     }
 
-    /// Why clients of a master may not write for lack of replicas.
+    /// The error reply for writes, if this master has too few good replicas.
     #[inline]
     pub fn write_refusal(&self, now: Millis, config: &Config) -> Option<String> {
         if config.min_replicas_to_write == 0 || self.is_replica() {
@@ -73,7 +73,7 @@ impl Replication {
         self.replicas.iter().filter(|replica| !replica.client.hello.rdb_only).filter(lags)
     }
 
-    /// A replica that takes its first snapshot has acknowledged nothing: it stands at 0.
+    /// A replica's acknowledged offset, which is 0 during its first snapshot.
     pub(super) fn acked(&self, replica: &Replica) -> Offset {
         self.acks.acked(replica.conn()).unwrap_or_default()
     }
@@ -82,7 +82,7 @@ impl Replication {
 impl Context<'_> {
     /// `WAIT`: the answer, or `None` if the client has to wait for it.
     pub fn wait(&mut self, client: ConnId, wait: Wait) -> Option<usize> {
-        // A transaction cannot be interrupted.
+        // `WAIT` cannot block inside a transaction.
         let moment = Moment::Called { may_block: !self.activity.in_transaction };
         let step = wait_step(self.now, &wait, moment, &self.replication.acks);
         if let WaitStep::Answer(count) = step {
@@ -93,7 +93,7 @@ impl Context<'_> {
         None
     }
 
-    /// Something may have changed for the clients that wait.
+    /// Answers the `WAIT` calls that are now satisfied.
     pub(super) fn answer_waits(&mut self) {
         let Replication { waiting, acks, turn, outputs, .. } = &mut *self.replication;
         let mut answers = Vec::new();
@@ -115,11 +115,11 @@ impl Context<'_> {
         }
     }
 
-    /// The host is about to end: the log says which replicas have not caught up.
+    /// Logs the replicas that have not caught up, at shutdown.
     pub fn report_lagging_replicas(&mut self) {
         let replication = &*self.replication;
         let line = |replica: &Replica| {
-            let (name, state) = (replica.client.name(), replica.state_word());
+            let (name, state) = (replica.client.name(), replica.state_name());
             let behind = replication.offset().since(replication.acked(replica));
             let lag = replication.acks.lag(self.now, replica.conn()).unwrap_or(0);
             format!(

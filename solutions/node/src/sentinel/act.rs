@@ -1,4 +1,4 @@
-//! The failover: carries out what the layer of chapter 5 decides.
+//! The failover: executes the decisions of chapter 5's layer.
 
 use core_types::{Endpoint, LogLevel, Millis};
 
@@ -15,7 +15,7 @@ impl Sentinel {
         Timing { failover_timeout: self.masters[name].settings.failover_timeout, periods: self.periods }
     }
 
-    /// Begins a failover if one is due. True if it did.
+    /// Starts a failover if one is due, and returns whether it did.
     pub(super) fn start_if_needed(&mut self, name: &str) -> bool {
         let master = &self.masters[name];
         let down = master.odown_since.is_some();
@@ -28,7 +28,7 @@ impl Sentinel {
         due
     }
 
-    /// An operator who waits for a failover should know that there will be none for a while. It is said once.
+    /// Logs once how long the next failover is delayed.
     fn log_delay(&mut self, name: &str) {
         let wait = Millis(self.timing(name).failover_timeout.0.saturating_mul(2));
         let now = self.now;
@@ -40,7 +40,7 @@ impl Sentinel {
         self.log(LogLevel::Warning, text);
     }
 
-    /// Begins a failover in an epoch of its own. `forced`: an operator wants it, and no other sentinel is asked.
+    /// Starts a failover in a new epoch. A `forced` one comes from an operator, and needs no votes.
     pub(crate) fn start_failover(&mut self, name: &str, forced: bool) {
         self.current_epoch = self.current_epoch.next();
         let attempt = Attempt::begins(self.now, &mut self.rng);
@@ -80,13 +80,14 @@ impl Sentinel {
         }
     }
 
-    /// A sentinel without others asks for fresh `INFO` only one tick before it chooses, and the question leaves once its vote is on
-    /// disk. Redis stands still during that write. Our ticks go on, so a slow disk must not end the attempt.
+    /// Whether a lone sentinel should still wait for `INFO`. It asks one tick before it chooses, and the
+    /// request is sent only once its vote is durable. Redis blocks during that write. Our ticks continue, so
+    /// a slow disk must not end the attempt.
     fn awaits_info(&self, name: &str, failover: &Failover) -> bool {
-        const LONGEST: Millis = Millis::from_secs(2);
+        const MAX_WAIT: Millis = Millis::from_secs(2);
         let master = &self.masters[name];
         master.sentinels.is_empty()
-            && self.now.since(failover.since) < LONGEST
+            && self.now.since(failover.since) < MAX_WAIT
             && master.replicas.iter().any(|key| self.instance(*key).commands.asked.contains(&Asked::Info))
     }
 
@@ -111,13 +112,13 @@ impl Sentinel {
             facts.promoted_connected = instance.connected()
                 && instance.has_current_info()
                 && (!needs_master || self.instance(self.masters[name].key).connected());
-            // That it is a master is said by an `INFO` that comes while we wait for it (see `promoted`), never by what
-            // was heard before, or in TILT, when nothing was made of it.
+            // `promoted_is_master` stays false here. Only an `INFO` that arrives while we wait for the
+            // promotion counts (see `promoted`), not an earlier one or one received in TILT.
             facts.promoted_down = instance.is_down();
             let others = self.others(name).into_iter().map(|key| self.instance(key));
-            let state = |other: &Instance| match other.is_rewired() {
+            let state = |other: &Instance| match other.is_reconfigured() {
                 true => Reconfiguration::Done,
-                false => other.rewire,
+                false => other.reconf,
             };
             let others: Vec<(Reconfiguration, bool)> =
                 others.map(|other| (state(other), other.is_down())).collect();
@@ -126,7 +127,7 @@ impl Sentinel {
         facts
     }
 
-    /// Counts the votes; casts our own first, for whom most have voted already, or for ourselves.
+    /// Casts our own vote, for the leading candidate or else for ourselves, and counts the votes.
     fn is_elected(&mut self, name: &str, failover: &Failover) -> bool {
         let peers = &self.masters[name].sentinels;
         let votes: Vec<_> = peers.iter().filter_map(|key| self.instance(*key).vote).collect();
@@ -148,8 +149,8 @@ impl Sentinel {
                 }
                 self.event(LogLevel::Warning, "+failover-state-select-slave", key, "");
             }
-            Act::Chosen(place) => {
-                let chosen = self.masters[name].replicas[place];
+            Act::Chosen(index) => {
+                let chosen = self.masters[name].replicas[index];
                 self.master_mut(name).promoted = Some(chosen);
                 self.event(LogLevel::Warning, "+selected-slave", chosen, "");
                 self.event(LogLevel::Notice, "+failover-state-send-slaveof-noone", chosen, "");
@@ -165,13 +166,13 @@ impl Sentinel {
                     self.event(LogLevel::Notice, "+failover-state-wait-promotion", promoted, "");
                 }
             }
-            // The `INFO` that shows it has done everything already: see `promoted`.
+            // `promoted` has already handled this, when the `INFO` arrived.
             Act::Promoted => {}
-            Act::RewireNext => self.rewire_next(name),
+            Act::RewireNext => self.reconfigure_next(name),
             Act::RewireAll => {
                 self.event(LogLevel::Warning, "+failover-end-for-timeout", key, "");
                 self.event(LogLevel::Warning, "+failover-end", key, "");
-                self.rewire_rest(name);
+                self.reconfigure_rest(name);
             }
             Act::SwitchOver => {
                 if stage == Stage::SwitchOver && self.masters[name].promoted.is_some() {
@@ -184,7 +185,7 @@ impl Sentinel {
         }
     }
 
-    /// The chosen replica says that it is a master.
+    /// Handles the chosen replica reporting that it is a master.
     pub(super) fn promoted(&mut self, key: Key) {
         let name = self.instance(key).master.clone();
         let now = self.now;
@@ -208,7 +209,7 @@ impl Sentinel {
         let (from, to) = (self.instance(old).at.clone(), self.instance(key).at.clone());
         self.call_reconfig_script(&name, "leader", &from, &to);
         self.greet_all(&name);
-        // A master that is replaced for having lost its data still takes writes, which would be lost as well.
+        // A master that is replaced after losing its data still accepts writes, which would be lost too.
         if had_lost_data {
             self.send_replicaof(old, Some(&to));
         }
@@ -220,30 +221,31 @@ impl Sentinel {
         master.replicas.iter().copied().filter(|key| Some(*key) != master.promoted).collect()
     }
 
-    fn rewire_next(&mut self, name: &str) {
+    fn reconfigure_next(&mut self, name: &str) {
         let others = self.others(name);
         let states: Vec<(Reconfiguration, bool)> = others
             .iter()
             .map(|key| self.instance(*key))
-            .map(|other| (other.rewire, other.connected() && !other.is_down() && !other.given_up))
+            .map(|other| (other.reconf, other.connected() && !other.is_down() && !other.given_up))
             .collect();
         let parallel = self.masters[name].settings.parallel_syncs;
         self.give_up_on_late_replicas(&others, parallel);
-        for place in next_to_rewire(self.now, parallel, &states, &self.periods) {
-            let key = others[place];
-            if matches!(states[place].0, Reconfiguration::Sent(_)) && !self.instance(key).given_up {
+        for index in next_to_rewire(self.now, parallel, &states, &self.periods) {
+            let key = others[index];
+            if matches!(states[index].0, Reconfiguration::Sent(_)) && !self.instance(key).given_up {
                 self.event(LogLevel::Notice, "-slave-reconf-sent-timeout", key, "");
             }
-            self.rewire(name, key, "+slave-reconf-sent");
+            self.reconfigure_replica(name, key, "+slave-reconf-sent");
         }
     }
 
-    /// A replica that does not follow in time is told once more, and then the failover ends without it: after that, its
-    /// configuration is corrected like any other that is wrong. But this is so only while another one could be told beside
-    /// it, as in Redis (`sentinelFailoverReconfNextSlave`). With `parallel-syncs 1` the failover waits for it.
+    /// Stops waiting for replicas whose reconfiguration has timed out. They get the command once more, and
+    /// are later corrected like any misconfigured replica. As in Redis (`sentinelFailoverReconfNextSlave`),
+    /// this applies only below the `parallel-syncs` limit, so with `parallel-syncs 1` the failover keeps
+    /// waiting.
     fn give_up_on_late_replicas(&mut self, others: &[Key], parallel: usize) {
         let in_progress = |key: &&Key| {
-            matches!(self.instance(**key).rewire, Reconfiguration::Sent(_) | Reconfiguration::InProgress)
+            matches!(self.instance(**key).reconf, Reconfiguration::Sent(_) | Reconfiguration::InProgress)
         };
         if others.iter().filter(in_progress).count() >= parallel {
             return;
@@ -251,41 +253,41 @@ impl Sentinel {
         for key in others {
             let (now, timeout) = (self.now, self.periods.reconf_timeout);
             let other = self.instance_mut(*key);
-            let is_late = matches!(other.rewire, Reconfiguration::Sent(at) if now.since(at) > timeout);
+            let is_late = matches!(other.reconf, Reconfiguration::Sent(at) if now.since(at) > timeout);
             if is_late && !std::mem::replace(&mut other.given_up, true) {
                 self.event(LogLevel::Notice, "-slave-reconf-sent-timeout", *key, "");
             }
         }
     }
 
-    /// Time is up: the replicas that have not been reconfigured are told now, as far as they can be reached.
-    fn rewire_rest(&mut self, name: &str) {
+    /// After the failover timeout, reconfigures all remaining replicas that are reachable.
+    fn reconfigure_rest(&mut self, name: &str) {
         for key in self.others(name) {
-            if self.instance(key).rewire == Reconfiguration::Waiting {
-                self.rewire(name, key, "+slave-reconf-sent-be");
+            if self.instance(key).reconf == Reconfiguration::Waiting {
+                self.reconfigure_replica(name, key, "+slave-reconf-sent-be");
             }
         }
     }
 
-    fn rewire(&mut self, name: &str, key: Key, event: &'static str) {
+    fn reconfigure_replica(&mut self, name: &str, key: Key, event: &'static str) {
         let Some(promoted) = self.masters[name].promoted else { return };
         let new = self.instance(promoted).at.clone();
         if self.send_replicaof(key, Some(&new)) {
             let now = self.now;
-            self.instance_mut(key).rewire = Reconfiguration::Sent(now);
+            self.instance_mut(key).reconf = Reconfiguration::Sent(now);
             self.event(LogLevel::Notice, event, key, "");
         }
     }
 
-    /// `early`: the other replicas are left as they are.
+    /// Ends the failover. If `early` is set, the other replicas are not reconfigured.
     fn end_failover(&mut self, name: &str, early: bool) {
         let master = &self.masters[name];
         let key = master.key;
         let timed_out = self.others(name).iter().any(|other| {
             let other = self.instance(*other);
-            !other.is_down() && !other.is_rewired()
+            !other.is_down() && !other.is_reconfigured()
         });
-        // With a time limit it was said before the last ones were told.
+        // After a timeout, `Act::RewireAll` has already logged this event.
         if early || !timed_out {
             self.event(LogLevel::Warning, "+failover-end", key, "");
         }
@@ -295,7 +297,7 @@ impl Sentinel {
         }
     }
 
-    /// Gives up, without a trace: no instance was told anything yet that lasts.
+    /// Aborts the failover. No instance has been changed permanently at this point.
     pub(super) fn give_up(&mut self, name: &str, event: &'static str) {
         self.cancel_handover(name);
         let key = self.masters[name].key;
@@ -305,13 +307,12 @@ impl Sentinel {
         master.promoted = None;
     }
 
-    /// Replaces the configuration: the master is at `to` now. What was known of the old one and of the replicas is
-    /// void; they are found again, the old master as a replica. `observer`: another sentinel has done the work, and the
-    /// operator's script is told so.
+    /// Switches to the master at `to`. The replicas and the old master are added again as replicas, with
+    /// fresh state. A non-empty `role` is passed to the reconfiguration script.
     pub(super) fn switch_master(&mut self, name: &str, to: Endpoint, role: &str) {
         let master = &self.masters[name];
         let old = self.instance(master.key).at.clone();
-        // Back to the old one, in the middle of a failover: clients have been sent to the promoted one.
+        // When switching back in the middle of a failover, clients currently use the promoted replica.
         let promoted = master.promoted_master().map(|key| self.instance(key).at.clone());
         let from = promoted.filter(|_| self.same(&old, &to)).unwrap_or_else(|| old.clone());
         let (old_shown, new_shown) = (self.shown(&from), self.shown(&to));
@@ -349,8 +350,8 @@ impl Sentinel {
         }
     }
 
-    /// Tells an instance whom to follow (`None`: no other), to remember it, and to send its clients away, which would not
-    /// notice otherwise that it has another role now. All or nothing. False if it cannot be reached.
+    /// Sets an instance's master (`None` promotes it), in one transaction that also saves the change and
+    /// disconnects clients, so that they notice the new role. Returns false if the instance is unreachable.
     pub(super) fn send_replicaof(&mut self, key: Key, master: Option<&Endpoint>) -> bool {
         if !self.instance(key).connected() {
             return false;
@@ -360,8 +361,8 @@ impl Sentinel {
             None => ("NO".into(), "ONE".into()),
         };
         let replicaof: &[&str] = &["SLAVEOF", &host, &port];
-        // A node that is stuck in its own `FAILOVER` refuses `SLAVEOF`. Other nodes are not sent the command, which
-        // the sentinels' user may not be allowed to run.
+        // A node that is stuck in its own `FAILOVER` refuses `SLAVEOF`. Other nodes are not sent the command,
+        // which the sentinels' user may not be allowed to run.
         match self.instance(key).failing_over {
             Some(true) => self.reconfigure(key, &[&["FAILOVER", "ABORT"], replicaof], &[]),
             _ => self.reconfigure(key, &[replicaof], &[]),

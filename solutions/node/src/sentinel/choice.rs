@@ -42,7 +42,8 @@ impl Sentinel {
         let synced = self.linked_at(instance).is_some() && (instance.link_up || is_witness);
         let master_answers = watched.commands.informed && !watched.is_down();
         let has_position = data.history.is_some() && data.offset > Offset(0);
-        // A replica of ours says so itself, which helps a sentinel that has started while the master is down.
+        // Our replicas report this in their priority, which helps a sentinel that started while the master
+        // was down.
         let is_not_accepted = instance.role == Role::Replica && instance.priority == NOT_ACCEPTED_PRIORITY;
         let contradicts = instance.link_up || is_not_accepted || (has_position && master_answers);
         let foreign = !synced && !is_known && (instance.foreign || contradicts);
@@ -60,7 +61,7 @@ impl Sentinel {
         Some(info_at - replica.without_master())
     }
 
-    /// Its last `INFO` may describe an earlier process, or the time before the master failed.
+    /// Whether an instance's last `INFO` may predate its restart or the master's failure.
     pub(crate) fn is_outdated(&self, instance: &Instance) -> bool {
         let master = &self.masters[&instance.master];
         let event = master.failover.as_ref().map(|_| master.failover_began).max(master.restarted_at);
@@ -68,7 +69,7 @@ impl Sentinel {
         needs_fresh_info(instance.commands.informed, instance.contact.info_at, event)
     }
 
-    /// A replica that could be chosen has not answered its `INFO` yet.
+    /// Whether a candidate replica has yet to answer its `INFO`.
     pub(super) fn awaits_fresh_info(&self, name: &str, since: Millis) -> bool {
         let is_awaited =
             |replica: &Instance| replica.connected() && !replica.is_down() && self.is_outdated(replica);
@@ -84,8 +85,8 @@ impl Sentinel {
             let is_current = replica.commands.informed && replica.contact.info_at >= master.restarted_at;
             is_current && !replica.is_down() && replica.priority > 0
         });
-        // A master changes its ID when its first replica attaches. So a replica that has copied the restarted master can
-        // have a newer ID, and more keys, than the master had in its last `INFO`.
+        // A master changes its ID when its first replica attaches. So a replica that has copied the restarted
+        // master can have a newer ID, and more keys, than the master had in its last `INFO`.
         let (newest, _) = master.lineage.locate(&watched.data)?;
         usable
             .filter(|replica| !watched.loading && master_lost_data(&watched.data, &replica.data))
@@ -120,8 +121,8 @@ impl Sentinel {
         outage_began(master.down_since, (master.role == Role::Replica).then_some(master.role_since))
     }
 
-    /// The replica that would be promoted now. If the master is down, an operator who has `forced` the failover
-    /// gets an ineligible replica rather than none.
+    /// The replica that would be promoted now. If the master is down, an operator who has `forced` the
+    /// failover gets an ineligible replica rather than none.
     pub(crate) fn choose_replica(&self, name: &str, forced: bool) -> Option<Key> {
         let master = &self.masters[name];
         let situation =
@@ -158,7 +159,7 @@ impl Sentinel {
         }
     }
 
-    /// Names each replica that is passed over for its data.
+    /// Logs each replica that is ineligible because of its data.
     pub(super) fn log_ineligible(&mut self, name: &str) {
         for (index, why) in self.shortlist(name).ineligible {
             let key = self.masters[name].replicas[index];

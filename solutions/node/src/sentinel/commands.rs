@@ -1,7 +1,6 @@
-//! `SENTINEL …`: what operators, clients and other sentinels ask.
+//! The subcommands of `SENTINEL`.
 //!
-//! The node has checked the number of arguments by its table. Whether a name may be resolved, and what a subcommand
-//! does to files, is the node's; here is what it means for the sentinel.
+//! The node has already checked the number of arguments. It also resolves names and writes files.
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId};
 
@@ -14,7 +13,7 @@ use crate::reply::ReplyExt;
 const NO_SUCH_MASTER: &str = "ERR No such master with that name";
 
 impl Sentinel {
-    /// Runs a subcommand of `SENTINEL`; `may_run` says whether there is such a program. False if there is none of that name.
+    /// Runs a subcommand, or returns false if it is unknown. `may_run` checks that a script is executable.
     pub(crate) fn command(
         &mut self,
         now: Millis,
@@ -43,8 +42,8 @@ impl Sentinel {
             }
             b"sentinels" => self.show_all(&self.masters[name].sentinels, reply),
             b"failover" => match args.len() {
-                3 => self.fail_over_by_hand(name, false, reply),
-                4 if args.is(3, "coordinated") => self.fail_over_by_hand(name, true, reply),
+                3 => self.manual_failover(name, false, reply),
+                4 if args.is(3, "coordinated") => self.manual_failover(name, true, reply),
                 4 => reply.error("ERR Unknown failover option specified"),
                 _ => reply.error("ERR wrong number of arguments for 'sentinel|failover' command"),
             },
@@ -60,15 +59,15 @@ impl Sentinel {
                 None => reply.null_array(),
                 Some(at) => reply.list(&[at.host, at.port.to_string()]),
             },
-            b"is-master-down-by-addr" => self.asked_for_opinion(args, reply),
+            b"is-master-down-by-addr" => self.is_master_down_command(args, reply),
             b"reset" => {
                 let names = self.masters.keys().filter(|name| keyspace::matches(&args[2], name.as_bytes()));
                 let wanted: Vec<String> = names.cloned().collect();
                 wanted.iter().for_each(|name| self.reset(name));
                 reply.integer(wanted.len() as i64);
             }
-            b"monitor" => self.asked_to_monitor(args, reply),
-            b"set" => self.asked_to_set(args, may_run, reply),
+            b"monitor" => self.monitor_command(args, reply),
+            b"set" => self.set_command(args, may_run, reply),
             b"myid" => reply.bulk(self.id.to_string().as_bytes()),
             b"info-cache" => self.show_infos(&(2..args.len()).map(text).collect::<Vec<_>>(), reply),
             b"simulate-failure" => self.simulate(args, reply),
@@ -98,9 +97,9 @@ impl Sentinel {
     }
 
     /// `SENTINEL is-master-down-by-addr ip port epoch runid`
-    fn asked_for_opinion(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
+    fn is_master_down_command(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
         let port = parse_integer(&args[3]);
-        // One below zero is an epoch of long ago. (Redis takes it for one of the far future, and goes there.)
+        // A negative epoch is treated as 0. Redis reads it as a huge epoch, and adopts it.
         let epoch = parse_integer(&args[4]).map(|epoch| Epoch(u64::try_from(epoch).unwrap_or(0)));
         let (Some(port), Some(epoch)) = (port, epoch) else {
             return reply.error("ERR value is not an integer or out of range");
@@ -123,8 +122,7 @@ impl Sentinel {
         }
     }
 
-    /// Forgets what was found out about a master, and finds it out anew: replicas and sentinels that are
-    /// long gone do not count any more afterwards.
+    /// Forgets a master's replicas and sentinels. Those that still exist are discovered again.
     pub(crate) fn reset(&mut self, name: &str) {
         let master = &self.masters[name];
         for key in master.replicas.iter().chain(&master.sentinels).copied().collect::<Vec<_>>() {
@@ -136,7 +134,7 @@ impl Sentinel {
         self.save();
     }
 
-    fn fail_over_by_hand(&mut self, name: &str, coordinated: bool, reply: &mut dyn Reply) {
+    fn manual_failover(&mut self, name: &str, coordinated: bool, reply: &mut dyn Reply) {
         if self.masters[name].failover.is_some() {
             return reply.error("INPROG Failover already in progress");
         }
@@ -156,7 +154,7 @@ impl Sentinel {
         reply.simple("OK");
     }
 
-    /// Could a failover be agreed upon and led right now?
+    /// `SENTINEL CKQUORUM`: checks whether a failover could be authorised now.
     fn check_quorum(&self, name: &str, reply: &mut dyn Reply) {
         let master = &self.masters[name];
         let up = master.sentinels.iter().filter(|key| !self.instance(**key).is_down()).count();
@@ -181,7 +179,7 @@ impl Sentinel {
     }
 
     /// `SENTINEL MONITOR name ip port quorum`
-    fn asked_to_monitor(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
+    fn monitor_command(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
         let quorum = parse_integer(&args[5]);
         let port = parse_integer(&args[4]);
         let (Some(quorum), Some(port)) = (quorum, port) else {
@@ -204,16 +202,16 @@ impl Sentinel {
         reply.simple("OK");
     }
 
-    /// Tells that a master is watched from now on.
+    /// Emits `+monitor` for a master.
     pub(crate) fn announce_watch(&mut self, name: &str) {
         let master = &self.masters[name];
         let text = format!(" quorum {}", master.settings.quorum);
         self.event(LogLevel::Warning, "+monitor", master.key, &text);
     }
 
-    /// A name is an address only if `resolve-hostnames` says so.
+    /// Whether a host is acceptable: an IP address, or a name if `resolve-hostnames` is on.
     pub(crate) fn accepts_host(&self, host: &str) -> bool {
-        // A name stands in the file as a word of its own, wherever it comes from.
+        // A name is written to the file unquoted, so it must not need quotes.
         let is_word = !host.is_empty() && crate::quoted::quoted(host) == host;
         host.parse::<std::net::IpAddr>().is_ok() || (self.resolve_hostnames && is_word)
     }
@@ -257,16 +255,18 @@ impl Sentinel {
         reply.simple("OK");
     }
 
-    /// `SENTINEL DEBUG [name milliseconds …]`: the rhythm, shown or changed.
+    /// `SENTINEL DEBUG [name milliseconds …]`: shows or changes the timing parameters.
     fn debug(&mut self, args: Args<'_>, reply: &mut dyn Reply) {
         if args.len() == 2 {
             return reply.fields(
-                &self.rhythm().map(|(name, value)| (name.to_ascii_uppercase(), value.0.to_string())),
+                &self
+                    .timing_parameters()
+                    .map(|(name, value)| (name.to_ascii_uppercase(), value.0.to_string())),
             );
         }
         for index in (2..args.len()).step_by(2) {
             let name = String::from_utf8_lossy(&args[index]).to_ascii_lowercase();
-            let period = self.rhythm().into_iter().find(|(known, _)| *known == name);
+            let period = self.timing_parameters().into_iter().find(|(known, _)| *known == name);
             let Some((_, period)) = period.filter(|_| index + 1 < args.len()) else {
                 let text = String::from_utf8_lossy(&args[index]).into_owned();
                 return reply.error(&format!(
@@ -284,8 +284,8 @@ impl Sentinel {
         reply.simple("OK");
     }
 
-    /// In the order in which Redis shows them.
-    fn rhythm(&mut self) -> [(&'static str, &mut Millis); 13] {
+    /// The timing parameters, in Redis's order.
+    fn timing_parameters(&mut self) -> [(&'static str, &mut Millis); 13] {
         let periods = &mut self.periods;
         [
             ("info-period", &mut periods.info),

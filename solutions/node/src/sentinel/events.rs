@@ -1,4 +1,4 @@
-//! What a sentinel tells the world: a line in its log, and a message on the channel that has the event's name.
+//! Sentinel events. Each is logged, and published on the channel with the event's name.
 
 use core_types::LogLevel;
 
@@ -6,14 +6,14 @@ use super::{Key, Output, Sentinel};
 use crate::layers::watching::Kind;
 
 impl Sentinel {
-    /// An event about an instance: who it is, then `more`. What is only of interest to a developer
-    /// ([`LogLevel::Debug`]) is not published.
+    /// Emits an event about an instance: its description, then `more`. [`LogLevel::Debug`] events are not
+    /// published.
     pub(super) fn event(&mut self, level: LogLevel, name: &'static str, key: Key, more: &str) {
         let master = self.instance(key).master.clone();
         self.event_about(level, name, &master, format!("{}{more}", self.describe(key)));
     }
 
-    /// An event about a master, in words of its own. Its operator may want to hear of everything that is a warning.
+    /// Emits an event about a master, with custom text. A warning also runs the notification script.
     pub(super) fn event_about(&mut self, level: LogLevel, name: &'static str, master: &str, text: String) {
         if level == LogLevel::Warning
             && let Some(path) = self.masters[master].settings.notification_script.clone()
@@ -23,7 +23,7 @@ impl Sentinel {
         self.event_plain(level, name, text);
     }
 
-    /// An event about no master, in words of its own.
+    /// Emits an event that concerns no master.
     pub(super) fn event_plain(&mut self, level: LogLevel, name: &'static str, text: String) {
         self.out.push(Output::Event { level, name, text });
     }
@@ -45,7 +45,7 @@ impl Sentinel {
         format!("{own} @ {} {} {}", instance.master, master.host, master.port)
     }
 
-    /// How events and replies call an instance: a master's name, a replica's address, a sentinel's run id.
+    /// An instance's name in events and replies: a master's name, a replica's address, a sentinel's run ID.
     pub(super) fn name_of(&self, key: Key) -> String {
         let instance = self.instance(key);
         match (instance.kind, instance.run_id) {

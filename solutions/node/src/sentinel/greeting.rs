@@ -1,4 +1,4 @@
-//! Hellos: saying one, and what follows from hearing one.
+//! Sending and receiving hello messages.
 
 use core_types::{Endpoint, Frame, LogLevel};
 
@@ -9,7 +9,7 @@ use crate::layers::safeguards::sentinel::wins_tie;
 use crate::layers::watching::{Hello, Kind, Peer, Sighting, sighting};
 
 impl Sentinel {
-    /// Says hello to an instance: a master or replica publishes it, another sentinel takes it for itself.
+    /// Sends a hello to an instance. A master or replica publishes it; a sentinel handles it directly.
     pub(super) fn greet(&mut self, key: Key) {
         let instance = self.instance(key);
         let name = instance.master.clone();
@@ -34,7 +34,7 @@ impl Sentinel {
         self.send(key, Asked::Hello, &["PUBLISH", HELLO_CHANNEL, &hello.to_string()]);
     }
 
-    /// Sends a hello to every instance around a master at once, and not when the next one is due.
+    /// Sends a hello to all instances of a master's group now, without waiting for the hello period.
     pub(super) fn greet_all(&mut self, name: &str) {
         for key in self.family(name) {
             if self.instance(key).connected() {
@@ -43,8 +43,8 @@ impl Sentinel {
         }
     }
 
-    /// Something has come on a connection that listens for hellos.
-    pub(super) fn heard_on_channel(&mut self, frame: Frame) {
+    /// Handles a message on a pub/sub link.
+    pub(super) fn receive_message(&mut self, frame: Frame) {
         let (Frame::Array(parts) | Frame::Push(parts)) = frame else { return };
         let [kind, _, payload] = &parts[..] else { return };
         if kind.as_bytes() == Some(b"message")
@@ -54,8 +54,8 @@ impl Sentinel {
         }
     }
 
-    /// A hello was heard, on a channel or by a `PUBLISH` to this sentinel. Whatever is no hello, or is about a
-    /// master that is not watched here, is passed over.
+    /// Handles a hello from a channel or from a direct `PUBLISH`. Ignores it if it is malformed, or about a
+    /// master that we do not monitor.
     pub(crate) fn greeted(&mut self, text: &str) {
         let Ok(hello) = Hello::parse(text) else { return };
         let name = hello.master_name.clone();
@@ -64,17 +64,17 @@ impl Sentinel {
             .sentinels
             .iter()
             .map(|key| self.instance(*key))
-            .map(|peer| Peer { id: peer.run_id, at: self.place(&peer.at) })
+            .map(|peer| Peer { id: peer.run_id, at: self.resolved(&peer.at) })
             .collect();
         let peers = master.sentinels.clone();
         let reachable = self.accepts_host(&hello.from.host);
-        let sender = match sighting(&self.id, &known, &hello.id, &self.place(&hello.from)) {
+        let sender = match sighting(&self.id, &known, &hello.id, &self.resolved(&hello.from)) {
             Sighting::Myself => return,
-            Sighting::Known(place) => Some(peers[place]),
-            Sighting::Moved(place) => self.peer_moved(&name, peers[place], &hello),
+            Sighting::Known(index) => Some(peers[index]),
+            Sighting::Moved(index) => self.peer_moved(&name, peers[index], &hello),
             Sighting::New { replaces } => {
-                if let Some(place) = replaces {
-                    self.replaced(peers[place]);
+                if let Some(index) = replaces {
+                    self.replaced(peers[index]);
                 }
                 let found =
                     reachable.then(|| self.add_sentinel(&name, hello.from.clone(), hello.id)).flatten();
@@ -90,16 +90,16 @@ impl Sentinel {
             self.save();
             self.new_epoch(&name);
         }
-        // From a sentinel without an address that we could reach only the epoch counts.
+        // If the sender's address is unusable, only its epoch counts.
         let Some(sender) = sender else { return };
         self.compare_claims(&name, sender, &hello);
         let now = self.now;
-        // Taking over a newer configuration keeps the sentinels.
+        // `sender` is still valid, because switching to a newer configuration keeps the sentinels.
         self.instance_mut(sender).greeted_at = now;
     }
 
-    /// A sentinel has another address now. What was said on the old connections is void. `None`: the new address is
-    /// none; it is forgotten until it says a better one.
+    /// Replaces a sentinel whose address has changed, and drops its old state. Returns `None` if the new
+    /// address is unusable; the sentinel is then forgotten until it announces a usable one.
     fn peer_moved(&mut self, name: &str, old: Key, hello: &Hello) -> Option<Key> {
         self.remove_instance(old);
         let master = self.masters[name].key;
@@ -110,7 +110,7 @@ impl Sentinel {
         reachable.then(|| self.add_sentinel(name, hello.from.clone(), hello.id)).flatten()
     }
 
-    /// Another sentinel has this one's address by now: it is gone, from all masters that it watched.
+    /// Removes a sentinel from all masters, because another sentinel now has its address.
     fn replaced(&mut self, key: Key) {
         self.event(LogLevel::Notice, "+sentinel-invalid-addr", key, "");
         let id = self.instance(key).run_id;
@@ -125,38 +125,38 @@ impl Sentinel {
     fn compare_claims(&mut self, name: &str, sender: Key, hello: &Hello) {
         let master = &self.masters[name];
         let at = self.instance(master.key).at.clone();
-        // By another name it is still the same.
-        let said = if self.same(&at, &hello.master) { at.clone() } else { hello.master.clone() };
+        // The hello may use another name for the same address.
+        let advertised = if self.same(&at, &hello.master) { at.clone() } else { hello.master.clone() };
         let ours = AdvertisedConfig { master: at.clone(), epoch: master.config_epoch };
-        let theirs = AdvertisedConfig { master: said.clone(), epoch: hello.config_epoch };
+        let theirs = AdvertisedConfig { master: advertised.clone(), epoch: hello.config_epoch };
         let announced = self.master_address(name).filter(|announced| !self.same(announced, &hello.master));
         let loses_tie = announced.is_some_and(|announced| {
-            wins_tie((&self.place(&announced), ours.epoch), (&self.place(&hello.master), theirs.epoch))
+            wins_tie((&self.resolved(&announced), ours.epoch), (&self.resolved(&hello.master), theirs.epoch))
         });
         if !newer(&ours, &theirs) && !loses_tie {
             return;
         }
         self.masters.get_mut(name).expect("it was there a moment ago").config_epoch = hello.config_epoch;
-        // A failover of our own whose promotion is through sends clients elsewhere already: then to stay is to switch
-        // back, or two masters would be named with one epoch.
+        // If our own failover has already promoted a replica, accepting the old address means switching back.
+        // Otherwise one epoch would name two masters.
         let leads_elsewhere = self.masters[name]
             .promoted_master()
-            .is_some_and(|promoted| at == said && !self.same(&self.instance(promoted).at, &said));
-        // A failover of an older epoch must not promote anybody now: its configuration would be outdated at once.
+            .is_some_and(|promoted| at == advertised && !self.same(&self.instance(promoted).at, &advertised));
+        // A failover with an older epoch must not promote a replica: its configuration is already outdated.
         let master = &self.masters[name];
         let is_overtaken =
             master.failover.as_ref().is_some_and(|failover| failover.epoch < hello.config_epoch);
-        if at == said && is_overtaken && master.promoted_master().is_none() {
+        if at == advertised && is_overtaken && master.promoted_master().is_none() {
             self.give_up(name, "-failover-abort-not-elected");
         }
-        if (at == said && !leads_elsewhere) || !self.accepts_host(&hello.master.host) {
+        if (at == advertised && !leads_elsewhere) || !self.accepts_host(&hello.master.host) {
             return;
         }
         self.event(LogLevel::Warning, "+config-update-from", sender, "");
         self.switch_master(name, hello.master.clone(), "observer");
     }
 
-    /// The epoch has changed, because of this master.
+    /// Emits `+new-epoch` for a master.
     pub(super) fn new_epoch(&mut self, name: &str) {
         let text = self.current_epoch.to_string();
         self.event_about(LogLevel::Warning, "+new-epoch", name, text);

@@ -28,7 +28,7 @@ impl Sentinel {
         }))
     }
 
-    /// Follows a handover that has been sent.
+    /// Tracks a handover that has been sent.
     pub(super) fn watch_handover(&mut self, name: &str) {
         let Some(target) = self.masters[name].promoted.filter(|_| self.masters[name].is_handing_over())
         else {
@@ -50,12 +50,12 @@ impl Sentinel {
         }
     }
 
-    /// Asks the master to hand over. Its clients stay paused until [`Sentinel::release_clients`] disconnects them,
-    /// so they get no `READONLY` errors.
+    /// Asks the master to hand over. Its clients stay paused until [`Sentinel::release_clients`] disconnects
+    /// them, so they get no `READONLY` errors.
     pub(super) fn send_handover(&mut self, name: &str, target: Key) {
         let master = &self.masters[name];
-        // A pause also blocks the hellos of other sentinels, and the `PING`s behind them. After a longer pause
-        // they would consider the master down.
+        // A pause also blocks the hellos of other sentinels, and the `PING`s behind them. After a longer
+        // pause they would consider the master down.
         let timeout = master.settings.down_after.min(master.settings.failover_timeout).0.to_string();
         let (key, to) = (master.key, self.instance(target).at.clone());
         self.send(key, Asked::Nothing, &["MULTI"]);
@@ -89,7 +89,8 @@ impl Sentinel {
         }
     }
 
-    /// Makes an instance's new role durable, and disconnects its clients so that they ask for the master again.
+    /// Makes an instance's new role durable, and disconnects its clients so that they ask for the master
+    /// again.
     fn release_clients(&mut self, key: Key) {
         self.reconfigure(key, &[], &[&["CLIENT", "UNPAUSE"]]);
     }

@@ -7,11 +7,11 @@ use crate::layers::failover::{Attempt, Ballot, Failover, Reconfiguration, Stage}
 use crate::layers::safeguards::sentinel::{Dataset, Lineage, needs_fresh_info};
 use crate::layers::watching::{Contact, Kind, Opinions};
 
-/// Names one instance for as long as the sentinel runs.
+/// Identifies an instance for as long as the sentinel runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Key(pub(crate) u64);
 
-/// What an instance last said of its role.
+/// The role that an instance last reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     Master,
@@ -22,15 +22,15 @@ pub(crate) enum Role {
 #[derive(Debug)]
 pub(crate) struct Instance {
     pub(crate) kind: Kind,
-    /// The name of the master it belongs to; its own, if it is one.
+    /// The name of the monitored master that this instance belongs to, or is.
     pub(crate) master: String,
-    /// Where it is: the address or name that an operator or another sentinel has given.
+    /// The address or host name, as an operator or another sentinel gave it.
     pub(crate) at: Endpoint,
     pub(crate) run_id: Option<RunId>,
     pub(crate) contact: Contact,
-    /// For commands.
+    /// The command link.
     pub(crate) commands: Link,
-    /// For listening to hellos; a sentinel's is never opened.
+    /// The pub/sub link for hellos. It is never opened to a sentinel.
     pub(crate) hellos: Link,
     /// When connections were last opened.
     pub(crate) tried_at: Option<Millis>,
@@ -38,34 +38,34 @@ pub(crate) struct Instance {
     pub(crate) down_since: Option<Millis>,
     /// When it last went down, whether or not it still is.
     pub(crate) went_down_at: Option<Millis>,
-    /// Its last `INFO`, whole.
+    /// The full text of its last `INFO`.
     pub(crate) info: String,
     pub(crate) role: Role,
     pub(crate) role_since: Millis,
-    /// A master that restarted; `master-reboot-down-after-period` counts from here.
+    /// When a master restarted. `master-reboot-down-after-period` counts from here.
     pub(crate) rebooted_at: Option<Millis>,
-    /// Its data, by its last `INFO`.
+    /// Its data set, according to its last `INFO`.
     pub(crate) data: Dataset,
-    /// It was still loading them, so `data` is incomplete.
+    /// It was still loading, so `data` is incomplete.
     pub(crate) loading: bool,
-    /// It is in the middle of its own `FAILOVER`. `None` if it has not said, or has no such command.
+    /// Whether it is running its own `FAILOVER`. `None` if unknown or unsupported.
     pub(crate) failing_over: Option<bool>,
     /// A replica that has never held the group's data, or has been seen with other data since.
     pub(crate) foreign: bool,
-    // What a replica says of itself.
+    // Reported by a replica.
     pub(crate) its_master: Option<Endpoint>,
     pub(crate) its_master_since: Millis,
     pub(crate) link_up: bool,
-    /// For how many milliseconds its link to its master has been down; 0 if it is up, negative if it never was.
+    /// Milliseconds since its link to its master went down; 0 if it is up, negative if it never was.
     pub(crate) link_down: i64,
     pub(crate) priority: u32,
     pub(crate) offset: Offset,
     pub(crate) announced: bool,
-    // What a failover does with a replica.
-    pub(crate) rewire: Reconfiguration,
-    /// It has not followed the new master in time, and the failover does not wait for it any longer.
+    // A replica's state in a failover.
+    pub(crate) reconf: Reconfiguration,
+    /// Its reconfiguration has timed out, and the failover no longer waits for it.
     pub(crate) given_up: bool,
-    // What another sentinel said.
+    // Reported by another sentinel.
     pub(crate) greeted_at: Millis,
     pub(crate) vote: Option<(RunId, Epoch)>,
     pub(crate) asked_to_end_script: bool,
@@ -105,7 +105,7 @@ impl Instance {
             priority: 100,
             offset: Offset(0),
             announced: true,
-            rewire: Reconfiguration::Waiting,
+            reconf: Reconfiguration::Waiting,
             given_up: false,
             greeted_at: now,
             vote: None,
@@ -113,31 +113,31 @@ impl Instance {
         }
     }
 
-    /// Commands can be sent to it.
+    /// Whether the command link is up.
     pub(crate) fn connected(&self) -> bool {
         self.commands.up
     }
 
-    /// Its last `INFO` is known to come from the process that runs now.
+    /// Whether the last `INFO` is known to come from the current process.
     pub(crate) fn has_current_info(&self) -> bool {
         !needs_fresh_info(self.commands.informed, self.contact.info_at, None)
     }
 
-    /// For how long it has been without its master.
+    /// How long a replica's link to its master has been down.
     pub(crate) fn without_master(&self) -> Millis {
         Millis(self.link_down.max(0).unsigned_abs())
     }
 
-    /// The failover need not wait for it: it follows the new master, or will not.
-    pub(crate) fn is_rewired(&self) -> bool {
-        self.given_up || self.rewire == Reconfiguration::Done
+    /// Whether the replica's reconfiguration is done or has timed out.
+    pub(crate) fn is_reconfigured(&self) -> bool {
+        self.given_up || self.reconf == Reconfiguration::Done
     }
 
     pub(crate) fn is_down(&self) -> bool {
         self.down_since.is_some()
     }
 
-    /// An address whose port is 0 is one that another instance has now.
+    /// False if the port is 0, which marks an address that another instance has taken.
     pub(crate) fn has_address(&self) -> bool {
         self.at.port != 0
     }
@@ -177,7 +177,7 @@ impl Settings {
     }
 }
 
-/// How far a coordinated failover is.
+/// The stage of a coordinated failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HandoverStage {
     /// The sentinel has not contacted the master yet.
@@ -196,14 +196,14 @@ pub(crate) struct Master {
     pub(crate) key: Key,
     pub(crate) settings: Settings,
     pub(crate) replicas: Vec<Key>,
-    /// The others who watch it.
+    /// The other sentinels that monitor this master.
     pub(crate) sentinels: Vec<Key>,
-    /// The epoch of the failover that put it where it is.
+    /// The epoch of the failover that promoted the current master.
     pub(crate) config_epoch: Epoch,
     /// Objectively down, since this time.
     pub(crate) odown_since: Option<Millis>,
     pub(crate) opinions: Opinions,
-    /// Whom this sentinel has voted for. The current epoch in it is the sentinel's, copied in and out.
+    /// This sentinel's vote. Its current epoch is copied from and to the sentinel around each request.
     pub(crate) ballot: Ballot,
     pub(crate) failover: Option<Failover>,
     /// When that failover began.
@@ -213,7 +213,7 @@ pub(crate) struct Master {
     /// The replica chosen by the failover.
     pub(crate) promoted: Option<Key>,
     pub(crate) attempt: Attempt,
-    /// The attempt for which the log has said how long the next one waits.
+    /// The attempt for which the delay of the next one was logged.
     pub(crate) delay_logged: Option<Millis>,
     pub(crate) lineage: Lineage,
     /// The run ID of the master's process. After a failover it is the one that the promoted replica had.
@@ -245,7 +245,7 @@ impl Master {
         }
     }
 
-    /// The master has been asked to hand over, and the outcome is open.
+    /// Whether the master was asked to hand over, and the outcome is still unknown.
     pub(crate) fn is_handing_over(&self) -> bool {
         self.handover > Some(HandoverStage::Requested)
     }
@@ -256,7 +256,7 @@ impl Master {
         }
     }
 
-    /// The replica that is a master by now, although the configuration has not been replaced yet.
+    /// The promoted replica, between its promotion and the end of the failover.
     pub(crate) fn promoted_master(&self) -> Option<Key> {
         let failover = self.failover.as_ref()?;
         self.promoted.filter(|_| failover.stage >= Stage::Rewire)

@@ -1,4 +1,4 @@
-//! What a sentinel shows of itself, and what it is told about itself.
+//! The sentinel's own settings, its startup, and `INFO sentinel`.
 
 use core_types::{Args, Millis, Reply};
 
@@ -7,11 +7,11 @@ use crate::layers::wire::parse_integer;
 use crate::reply::ReplyExt;
 
 impl Sentinel {
-    /// Takes the lines of the file: first those that are about the sentinel itself, then its masters, then what
-    /// is known of them; the order in the file does not matter.
+    /// Loads the `sentinel` lines of the file, which may be in any order: global options first, then
+    /// `monitor` lines, then the rest.
     ///
     /// # Errors
-    /// The place of the first line that makes no sense, and what is wrong with it.
+    /// The index of the first invalid line, and the error message.
     pub(crate) fn load(&mut self, now: Millis, lines: &[Vec<String>]) -> Result<(), (usize, String)> {
         let pass = |line: &[String]| match line.first().map(|word| word.to_ascii_lowercase()).as_deref() {
             Some("monitor") => 1,
@@ -29,18 +29,18 @@ impl Sentinel {
             _ => 2,
         };
         for wanted in 0..3 {
-            for (place, line) in lines.iter().enumerate().filter(|(_, line)| pass(line) == wanted) {
+            for (index, line) in lines.iter().enumerate().filter(|(_, line)| pass(line) == wanted) {
                 let words: Vec<&str> = line.iter().map(String::as_str).collect();
-                self.configure(now, &words).map_err(|why| (place, why))?;
+                self.configure(now, &words).map_err(|why| (index, why))?;
             }
         }
         Ok(())
     }
 
-    /// It begins to watch: says so for each master, and writes down its own id, if that is new.
+    /// Starts monitoring: emits `+monitor` for each master, and saves the sentinel's ID if it is new.
     ///
-    /// As long as it watches nobody, nobody knows its id, and it leaves the file alone: that may be the file of a node with
-    /// data, given by mistake, which would not start again with a line `sentinel …` in it.
+    /// Without masters the file is left unchanged, since no peer knows the ID yet. It may be a data node's
+    /// file, given by mistake, and that node would not start with a `sentinel …` line in it.
     pub(crate) fn begin(&mut self) {
         let names: Vec<String> = self.masters.keys().cloned().collect();
         if !self.named && !names.is_empty() {
@@ -57,15 +57,15 @@ impl Sentinel {
         self.greeted(text);
     }
 
-    /// Something it has asked for since the last time must be saved.
+    /// Whether the pending outputs include a save.
     pub(crate) fn wants_to_save(&self) -> bool {
         self.out.contains(&Output::Save)
     }
 
-    /// The file was written, or could not be. As long as it is not, every vote asks for it again: what is only in
-    /// memory is not told.
-    pub(crate) fn saved(&mut self, well: bool) {
-        self.unsaved = !well;
+    /// Records the result of a save. After a failure every vote saves again, because a vote must be durable
+    /// before it is sent.
+    pub(crate) fn saved(&mut self, succeeded: bool) {
+        self.unsaved = !succeeded;
     }
 
     /// A random number below `bound`.
@@ -101,7 +101,7 @@ impl Sentinel {
             if !known.iter().any(|known| known.eq_ignore_ascii_case(&name)) {
                 return reply.error(&format!("ERR Invalid argument '{name}' to SENTINEL CONFIG SET"));
             }
-            if !is_value(&name.to_ascii_lowercase(), &args[at + 1]) {
+            if !is_valid_value(&name.to_ascii_lowercase(), &args[at + 1]) {
                 let value = text(at + 1);
                 return reply.error(&format!("ERR Invalid value '{value}' to SENTINEL CONFIG SET '{name}'"));
             }
@@ -124,9 +124,9 @@ impl Sentinel {
                 self.announce_port = text.and_then(|port| port.parse().ok()).filter(|port| *port != 0);
             }
             _ => {
-                let place =
+                let field =
                     if name == "sentinel-user" { &mut self.peer_user } else { &mut self.peer_password };
-                *place = text;
+                *field = text;
                 self.drop_peer_links();
             }
         }
@@ -170,8 +170,8 @@ impl Sentinel {
     }
 }
 
-/// Can this option have this value?
-fn is_value(name: &str, value: &[u8]) -> bool {
+/// Whether a value is valid for this option.
+fn is_valid_value(name: &str, value: &[u8]) -> bool {
     match name {
         "resolve-hostnames" | "announce-hostnames" => {
             [b"yes".as_slice(), b"no"].iter().any(|word| value.eq_ignore_ascii_case(word))

@@ -1,4 +1,4 @@
-//! Opinions: our own, those of the others, and votes.
+//! Subjective and objective down states, and votes.
 
 use core_types::{Endpoint, Epoch, Frame, LogLevel, Millis, RunId};
 
@@ -9,8 +9,8 @@ use crate::layers::failover::{Attempt, Vote, VoteAnswer};
 use crate::layers::watching::{Kind, Question, answer, objectively_down, subjectively_down, whom_to_ask};
 
 impl Sentinel {
-    /// Is this instance down, for us?
-    pub(super) fn judge(&mut self, key: Key) {
+    /// Updates an instance's subjectively down state.
+    pub(super) fn update_sdown(&mut self, key: Key) {
         let now = self.now;
         let instance = self.instance(key);
         let settings = &self.masters[&instance.master].settings;
@@ -50,8 +50,8 @@ impl Sentinel {
         }
     }
 
-    /// Do enough sentinels agree that the master is down?
-    pub(super) fn judge_together(&mut self, name: &str) {
+    /// Updates a master's objectively down state.
+    pub(super) fn update_odown(&mut self, name: &str) {
         let now = self.now;
         let master = &self.masters[name];
         let key = master.key;
@@ -71,7 +71,7 @@ impl Sentinel {
         }
     }
 
-    /// Asks the others what they think, and for their votes once we try to fail over.
+    /// Asks the other sentinels whether the master is down, and for their votes during a failover.
     pub(super) fn ask_others(&mut self, name: &str, at_once: bool) {
         let now = self.now;
         let Some(master) = self.masters.get(name) else { return };
@@ -91,16 +91,16 @@ impl Sentinel {
         let epoch = self.current_epoch.to_string();
         // A coordinated failover needs votes although the master is up.
         let asks = instance.is_down() || master.handover == Some(HandoverStage::Requested);
-        for place in whom_to_ask(now, asks, at_once, &questions, &self.periods) {
+        for index in whom_to_ask(now, asks, at_once, &questions, &self.periods) {
             self.send(
-                peers[place],
+                peers[index],
                 Asked::Opinion,
                 &["SENTINEL", "is-master-down-by-addr", &ip, &port, &epoch, &candidate],
             );
         }
     }
 
-    /// The answer: an opinion, and perhaps a vote.
+    /// Handles a reply to `is-master-down-by-addr`, which may include a vote.
     pub(super) fn opinion(&mut self, key: Key, frame: &Frame) {
         let now = self.now;
         let Frame::Array(parts) = frame else { return };
@@ -119,8 +119,8 @@ impl Sentinel {
         }
     }
 
-    /// `SENTINEL is-master-down-by-addr`: another asks for our opinion, and with a run id for our vote. The answer must
-    /// not leave before what it saves is on disk.
+    /// Answers `SENTINEL is-master-down-by-addr`. A `candidate` also asks for our vote. The reply must not be
+    /// sent before the vote is durable.
     pub(crate) fn give_opinion(
         &mut self,
         now: Millis,
@@ -140,7 +140,7 @@ impl Sentinel {
         (opinion, vote)
     }
 
-    /// A sentinel, perhaps this one itself, asks for this sentinel's vote.
+    /// Handles a vote request from another sentinel or from this one.
     pub(super) fn vote(&mut self, name: &str, vote: Vote) -> VoteAnswer {
         let current = self.current_epoch;
         let master = self.master_mut(name);
@@ -157,7 +157,7 @@ impl Sentinel {
             let text = format!("{} {}", vote.candidate, answer.leader_epoch);
             self.event_about(LogLevel::Warning, "+vote-for-leader", name, text);
             if vote.candidate != self.id {
-                // Its attempt is under way; ours would only disturb it.
+                // Delay our own attempt, which would only disturb the candidate's.
                 let attempt = Attempt::begins(self.now, &mut self.rng);
                 self.master_mut(name).attempt = attempt;
             }

@@ -1,4 +1,4 @@
-//! Connections to an instance: opened, probed, and given up.
+//! A sentinel's links to an instance: opening, probing and closing them.
 
 use std::collections::VecDeque;
 
@@ -8,17 +8,17 @@ use super::{Key, Output, Sentinel};
 use crate::layers::watching::schedule::INFO_PERIOD_IN_TROUBLE;
 use crate::layers::watching::{Kind, Probe, command_link_is_dead, due, hello_link_is_dead};
 
-/// The channel on which sentinels say hello.
+/// The channel for hello messages.
 pub(crate) const HELLO_CHANNEL: &str = "__sentinel__:hello";
 
-/// So many commands may wait for an answer; more are not sent (`SENTINEL_MAX_PENDING_COMMANDS`).
+/// The maximum number of commands awaiting a reply (`SENTINEL_MAX_PENDING_COMMANDS`).
 const MAX_PENDING: usize = 100;
 
-/// Names one connection that the sentinel opened. Never used again.
+/// Identifies a connection that the sentinel opened. IDs are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct LinkId(pub(crate) u64);
 
-/// What the next answer on a connection belongs to.
+/// The command that a pending reply belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
     Ping,
@@ -27,9 +27,9 @@ pub(crate) enum Asked {
     Opinion,
     /// The transaction with `FAILOVER`.
     Handover,
-    /// To hear the hellos. Without that the connection is of no use.
+    /// The `SUBSCRIBE` for hellos. The link is useless if it fails.
     Subscription,
-    /// The answer does not matter: the effect will show.
+    /// A command whose reply is ignored. A later `INFO` shows its effect.
     Nothing,
 }
 
@@ -37,13 +37,13 @@ pub(crate) enum Asked {
 #[derive(Debug, Default)]
 pub(crate) struct Link {
     pub(crate) id: Option<LinkId>,
-    /// It is established.
+    /// False while connecting.
     pub(crate) up: bool,
-    /// Since when; before that: since when it has been tried.
+    /// When the link was established, or when the attempt to connect began.
     pub(crate) since: Millis,
-    /// When something last came over it.
+    /// When data last arrived.
     pub(crate) heard_at: Millis,
-    /// An `INFO` has come over it, and the instance had finished loading its data.
+    /// An `INFO` has arrived on this link after the instance finished loading.
     pub(crate) informed: bool,
     /// The address of our own end.
     pub(crate) local_ip: String,
@@ -51,7 +51,7 @@ pub(crate) struct Link {
 }
 
 impl Sentinel {
-    /// Opens what is missing, at most once a second, and gives up what is dead.
+    /// Closes dead links, and opens missing ones at most once a second.
     pub(super) fn keep_links(&mut self, key: Key) {
         let now = self.now;
         let periods = self.periods;
@@ -64,8 +64,8 @@ impl Sentinel {
         if hellos.up && hello_link_is_dead(now, hellos.since, hellos.heard_at, &periods) {
             self.close_link(key, Which::Hellos);
         }
-        // An attempt without an answer is made again: TCP itself would try at ever longer intervals, and find out a
-        // minute late that the cable is repaired.
+        // Restart a connection attempt that hangs. TCP's own backoff could notice a healed network a minute
+        // late.
         for which in [Which::Commands, Which::Hellos] {
             let link = self.link_mut(key, which);
             if link.id.is_some() && !link.up && now.since(link.since) > periods.link_min_age {
@@ -75,8 +75,8 @@ impl Sentinel {
         let instance = self.instance(key);
         let wants_hellos = instance.kind != Kind::Sentinel;
         let missing = instance.commands.id.is_none() || (wants_hellos && instance.hellos.id.is_none());
-        let lately = instance.tried_at.is_some_and(|at| now.since(at) < periods.ping);
-        if !missing || lately || !instance.has_address() {
+        let tried_recently = instance.tried_at.is_some_and(|at| now.since(at) < periods.ping);
+        if !missing || tried_recently || !instance.has_address() {
             return;
         }
         self.instance_mut(key).tried_at = Some(now);
@@ -94,11 +94,11 @@ impl Sentinel {
         self.owners.insert(link, key);
         let to: Endpoint = self.instance(key).at.clone();
         let now = self.now;
-        let place = self.link_mut(key, which);
-        *place = Link { id: Some(link), since: now, ..Link::default() };
+        let state = self.link_mut(key, which);
+        *state = Link { id: Some(link), since: now, ..Link::default() };
         if which == Which::Commands {
-            // The `PING` that goes with every new connection counts from here: an instance that cannot be reached has its
-            // full time to come back, and none that is silent gets away with it.
+            // Count the new link's first `PING` from now. An unreachable instance then gets the full timeout,
+            // and is still detected as down.
             self.instance_mut(key).contact.pinged(now);
         }
         self.out.push(Output::Connect { link, to });
@@ -118,7 +118,7 @@ impl Sentinel {
         self.close_link(key, Which::Hellos);
     }
 
-    /// Closes the connections to all other sentinels: they log in anew, with another password.
+    /// Closes the links to all other sentinels, so that they authenticate with the new password.
     pub(crate) fn drop_peer_links(&mut self) {
         let peers: Vec<Key> = self.masters.values().flat_map(|master| master.sentinels.clone()).collect();
         for key in peers {
@@ -131,11 +131,11 @@ impl Sentinel {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
         self.found_at(key, peer_ip);
-        let place = self.link_mut(key, which);
-        place.up = true;
-        place.since = now;
-        place.heard_at = now;
-        place.local_ip = local_ip.to_string();
+        let state = self.link_mut(key, which);
+        state.up = true;
+        state.since = now;
+        state.heard_at = now;
+        state.local_ip = local_ip.to_string();
         self.log_in(key, which);
         let name = match which {
             Which::Commands => "cmd",
@@ -168,16 +168,16 @@ impl Sentinel {
         self.event(LogLevel::Debug, name, key, &format!(" #{why}"));
     }
 
-    /// An answer, or a message, has come.
+    /// Handles a reply or a pub/sub message.
     pub(crate) fn answered(&mut self, now: Millis, link: LinkId, frame: Frame) {
         self.now = now;
         let Some((key, which)) = self.owner(link) else { return };
         self.link_mut(key, which).heard_at = now;
         let asked = self.link_mut(key, which).asked.pop_front();
         let Some(asked) = asked else {
-            // A reply to no command is a message of a channel.
+            // A frame without a pending command is a pub/sub message.
             return if which == Which::Hellos {
-                self.heard_on_channel(frame);
+                self.receive_message(frame);
             };
         };
         match asked {
@@ -211,7 +211,7 @@ impl Sentinel {
         instance.contact.answered(now, frame);
         match frame {
             Frame::Simple(_) => instance.rebooted_at = None,
-            // A script that holds everything up is asked to end, once for each time the instance is down.
+            // Kill a script that blocks the instance, once each time the instance is down.
             Frame::Error(text)
                 if text.starts_with("BUSY") && instance.is_down() && !instance.asked_to_end_script =>
             {
@@ -222,7 +222,7 @@ impl Sentinel {
         }
     }
 
-    /// Sends what is due.
+    /// Sends the `INFO`, `PING` and hello that are due.
     pub(super) fn probe(&mut self, key: Key) {
         let now = self.now;
         let instance = self.instance(key);
@@ -245,7 +245,7 @@ impl Sentinel {
         }
     }
 
-    /// An `INFO` is needed before its period is over.
+    /// Whether an `INFO` is needed before its period is over.
     fn wants_info_early(&self, key: Key) -> bool {
         let instance = self.instance(key);
         if instance.kind == Kind::Sentinel || instance.commands.asked.contains(&Asked::Info) {
@@ -285,7 +285,7 @@ impl Sentinel {
         }
     }
 
-    /// Sends a command on the connection for commands.
+    /// Sends a command on the command link.
     pub(super) fn send(&mut self, key: Key, asked: Asked, command: &[&str]) {
         self.send_on(key, Which::Commands, asked, command);
     }
@@ -302,7 +302,7 @@ impl Sentinel {
         }
     }
 
-    /// The name under which the instances of this master know a command.
+    /// A command's name after `rename-command`.
     fn renamed(&self, key: Key, command: &str) -> String {
         let instance = self.instance(key);
         let renamed = &self.masters[&instance.master].settings.renamed;

@@ -1,60 +1,64 @@
-//! A sentinel: the node's other life, `--sentinel`.
+//! Sentinel mode (`--sentinel`).
 //!
-//! It holds no data. It keeps connections to masters, their replicas and other sentinels, forms opinions and acts on
-//! them. What is *decided* is in the layers of chapter 4 ([`crate::layers::watching`]) and chapter 5
-//! ([`crate::layers::failover`]); here is what the decisions are applied to.
+//! A sentinel holds no data. It monitors masters, their replicas and other sentinels, and runs failovers. The
+//! layers of chapter 4 ([`crate::layers::watching`]) and chapter 5 ([`crate::layers::failover`]) make the
+//! decisions, and this module applies them.
 //!
-//! The sentinel is a machine of its own inside the node: it is told of time, of its connections and of what arrives on
-//! them, and asks for everything else by an [`Output`], in order. The node carries them out. So all of it runs in the
-//! simulator.
+//! The sentinel is a state machine: ticks, connection events and replies go in, and [`Output`]s come out. The
+//! node executes them in order, so all of this also runs in the simulator.
 //!
 //! | file | |
 //! |---|---|
 //! | `instance` | one master, replica or sentinel, as this sentinel knows it |
-//! | `links` | connections: opening, probing, what an answer belongs to |
-//! | `report` | what an `INFO` changes |
-//! | `greeting` | hellos, sent and heard |
-//! | `names` | hosts that are known by a name |
-//! | `judge` | opinions: subjectively and objectively down, asking the others, votes |
+//! | `links` | opening and probing links, and matching replies to commands |
+//! | `report` | handling `INFO` replies |
+//! | `greeting` | sending and receiving hellos |
+//! | `names` | host names |
+//! | `judge` | subjectively and objectively down, and votes |
 //! | `act`, `choice`, `handover` | the failover, the replica that it promotes, and `COORDINATED` |
-//! | `events`, `scripts` | what is told to the log, to subscribers and to programs |
-//! | `commands`, `itself`, `show`, `settings` | what operators see and set, and the lines of the file |
+//! | `events`, `scripts` | events for the log, subscribers and scripts |
+//! | `commands`, `itself`, `show`, `settings` | the `SENTINEL` command and the configuration file |
 //!
-//! Its connections, its file and its clients are the node's part; see `node::sentinel`.
+//! The node handles the sockets, the file and the clients; see `node::sentinel`.
 //!
 //! # Differences from Redis
 //!
-//! - **Replicas are chosen by their history first.** A sentinel remembers the replication IDs of its masters, and compares
-//!   offsets only within one history. It does not promote a replica that has not synchronised with a master that has keys, or
-//!   that has restarted without its data; the log names each one. While the master is down, `SENTINEL FAILOVER` promotes such a replica
-//!   if there is no other. The IDs are not in the file, so a sentinel that starts while the master is down prefers the
-//!   replicas whose link was up last.
-//! - **A master that restarts and has lost data** is subjectively down for up to 30 seconds, while a replica still holds those
-//!   data. Lost means an RDB file that ends before the replica's offset, or fewer than half of the replica's keys. Writes that
-//!   the master takes between its restart and the failover are lost. An `ha-server` replica that sentinels watch refuses a
-//!   snapshot with fewer than half of its keys from that master for 10 seconds. A Redis replica is saved only if the failover is
-//!   faster than its synchronisation, which `repl-diskless-sync-delay` holds back for 5 seconds by default.
-//! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports `slave_priority:2147483647` while
-//!   a new master has not accepted its offset, and at least 100 while it has no offset at all.
-//! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`, `+client|pause` and
-//!   `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until the replica has caught up.
-//! - A sentinel asks for `INFO` on each new connection and at the start of a failover. If the chosen replica restarts before its
-//!   promotion, the leader chooses again. If it fails afterwards, the leader ends its failover, so that the next one can begin.
-//! - If two configurations have the same epoch, which `SENTINEL FAILOVER` can cause, the greater address wins. Sentinels of
-//!   Redis disagree until the next failover.
-//! - Redis shares the connection to a sentinel between all masters that both watch. Here each master has its own: one
-//!   connection more for each, and nothing to be disentangled when a master goes.
-//! - A name (`resolve-hostnames yes`) is looked up whenever a connection is made, by the driver, and shown as it is until
-//!   then. Redis looks it up when it reads it, too, and stands still meanwhile.
-//! - A sentinel that has promoted a replica, and hears of a newer configuration with the *old* master before its failover
-//!   has ended, gives its failover up and goes back. Redis goes on, and names its own master with the other's epoch: from then on
-//!   two sentinels disagree until the next failover. The simulator has found it (`solutions/sim`, family `sentinels`).
-//! - Directives about data are checked and have no effect. Redis obeys some: with `replicaof` in its file, its sentinel copies
-//!   the data of that master, and replaces the `dump.rdb` of its folder.
-//! - A sentinel that watches nobody leaves its file as it is. Redis writes its id into it at once. If that is the file of a node
-//!   with data, given by mistake, that node does not start again.
-//! - If the folder takes no new file, a sentinel writes over the old text of its file. Redis goes on without saving.
-//! - The small differences that remain in commands, files and hellos are listed at the heads of
+//! - **Replicas are chosen by their history first.** A sentinel remembers the replication IDs of its masters,
+//!   and compares offsets only within one history. It does not promote a replica that has not synchronised
+//!   with a master that has keys, or that has restarted without its data; the log names each one. While the
+//!   master is down, `SENTINEL FAILOVER` promotes such a replica if there is no other. The IDs are not in the
+//!   file, so a sentinel that starts while the master is down prefers the replicas whose link was up last.
+//! - **A master that restarts and has lost data** is subjectively down for up to 30 seconds, while a replica
+//!   still holds those data. Lost means an RDB file that ends before the replica's offset, or fewer than half
+//!   of the replica's keys. Writes that the master takes between its restart and the failover are lost. An
+//!   `ha-server` replica that sentinels watch refuses a snapshot with fewer than half of its keys from that
+//!   master for 10 seconds. A Redis replica is saved only if the failover is faster than its synchronisation,
+//!   which `repl-diskless-sync-delay` holds back for 5 seconds by default.
+//! - **Sentinels of Redis read no replication IDs.** For them, an `ha-server` replica reports
+//!   `slave_priority:2147483647` while a new master has not accepted its offset, and at least 100 while it
+//!   has no offset at all.
+//! - **`SENTINEL FAILOVER name COORDINATED`** exists, as in Valkey 9. The sentinels' user needs `+failover`,
+//!   `+client|pause` and `+client|unpause` for it. Writes wait for at most `down-after-milliseconds` until
+//!   the replica has caught up.
+//! - A sentinel asks for `INFO` on each new connection and at the start of a failover. If the chosen replica
+//!   restarts before its promotion, the leader chooses again. If it fails afterwards, the leader ends its
+//!   failover, so that the next one can begin.
+//! - If two configurations have the same epoch, which `SENTINEL FAILOVER` can cause, the greater address
+//!   wins. Sentinels of Redis disagree until the next failover.
+//! - Redis shares one connection to a sentinel among all masters that both monitor. Here each master has its
+//!   own, which costs more connections but makes removing a master simple.
+//! - With `resolve-hostnames yes`, the driver resolves a name on every connect, and the name is shown until
+//!   then. Redis also resolves it when reading it, and blocks meanwhile.
+//! - If a sentinel has promoted a replica and then receives a newer configuration with the *old* master, it
+//!   aborts its failover and switches back. Redis continues, and announces its own master with the other
+//!   epoch, so two sentinels disagree until the next failover (see `solutions/sim`, family `sentinels`).
+//! - Directives about data are checked and have no effect. Redis obeys some: with `replicaof` in its file,
+//!   its sentinel copies the data of that master, and replaces the `dump.rdb` of its folder.
+//! - A sentinel without masters leaves its file unchanged. Redis writes its ID at once, and a data node whose
+//!   file was given by mistake then no longer starts.
+//! - If no file can be created in the directory, a sentinel overwrites its file in place. Redis does not
+//!   save.
+//! - Smaller differences in commands, files and hellos are listed at the top of
 //!   `tests/system/tests/sentinels/sentinel_*.rs`.
 
 mod act;
@@ -90,25 +94,25 @@ pub(crate) use links::{HELLO_CHANNEL, LinkId};
 pub(crate) enum Output {
     /// Open a connection.
     Connect { link: LinkId, to: Endpoint },
-    /// Send a command on it.
+    /// Send a command on a connection.
     Send { link: LinkId, command: ArgsBuf },
-    /// Close it. Nothing that still arrives on it may be passed on.
+    /// Close a connection, and report nothing more from it.
     Close { link: LinkId },
-    /// Something happened: for the log, and for those who subscribe to the channel of that name.
+    /// Log an event, and publish it on the channel with its name.
     Event { level: LogLevel, name: &'static str, text: String },
     /// Write to the log only.
     Log { level: LogLevel, text: String },
-    /// The state has changed: write the configuration file. What follows in the outputs leaves after it is on disk.
+    /// Write the configuration file. Later outputs wait until it is durable.
     Save,
-    /// Run a program of the operator's.
+    /// Run a notification or reconfiguration script.
     Script { id: u64, path: String, args: Vec<String> },
-    /// It takes too long: end it.
+    /// Kill a script that has timed out.
     EndScript { id: u64 },
-    /// Stop at once, as if the power had gone (`SENTINEL SIMULATE-FAILURE`).
+    /// Crash at once (`SENTINEL SIMULATE-FAILURE`).
     Crash,
 }
 
-/// Times that are no period: what a new master gets, and how long scripts may take. `SENTINEL DEBUG` changes them.
+/// Default timeouts for new masters and for scripts. `SENTINEL DEBUG` changes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Defaults {
     down_after: Millis,
@@ -128,7 +132,7 @@ impl Default for Defaults {
     }
 }
 
-/// What makes a sentinel die on purpose.
+/// The crashes requested by `SENTINEL SIMULATE-FAILURE`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SimulatedFailures {
     after_election: bool,
@@ -138,33 +142,33 @@ pub(crate) struct SimulatedFailures {
 /// A sentinel without its sockets, its file and its clock.
 #[derive(Debug)]
 pub(crate) struct Sentinel {
-    /// Who it is: its name in every vote. It survives restarts.
+    /// The ID used in votes. It survives restarts.
     pub(crate) id: RunId,
-    /// It has its name from its file, not from a dice.
+    /// Whether the ID was read from the file rather than generated.
     pub(crate) named: bool,
-    /// The greatest epoch it has heard of.
+    /// The greatest epoch that this sentinel has seen.
     pub(crate) current_epoch: Epoch,
     pub(crate) periods: Periods,
-    /// By name.
+    /// The monitored masters, by name.
     pub(crate) masters: BTreeMap<String, Master>,
     pub(crate) instances: BTreeMap<Key, Instance>,
     pub(crate) tilt: Tilt,
-    /// What it tells others of its own address, where that is not what its sockets say.
+    /// The address to announce instead of the socket's own.
     pub(crate) announce_ip: Option<String>,
     announce_port: Option<u16>,
     /// The port it listens on.
     pub(crate) port: u16,
-    /// How it logs in at other sentinels: a user, and a password.
+    /// The credentials for other sentinels.
     peer_user: Option<String>,
     peer_password: Option<String>,
-    /// The password that its own clients must give. Without another it is good for the other sentinels, too.
+    /// The password for our own clients. It is also used for other sentinels if `peer_password` is unset.
     pub(crate) own_password: Option<String>,
-    /// Names are resolved when a connection is made; otherwise only addresses are taken.
+    /// Whether host names are accepted. They are resolved on every connect.
     resolve_hostnames: bool,
     announce_hostnames: bool,
-    /// The addresses to which names have led.
+    /// The IP address that each host name last resolved to.
     addresses: BTreeMap<String, String>,
-    /// Scripts cannot be set while it runs: a client that can send it commands must not be able to run programs.
+    /// Forbids setting scripts at run time, so that clients cannot run programs.
     deny_scripts_reconfig: bool,
     pub(crate) defaults: Defaults,
     pub(crate) failures: SimulatedFailures,
@@ -215,12 +219,12 @@ impl Sentinel {
         }
     }
 
-    /// What it has asked for since the last time, in order.
+    /// Takes the pending outputs, in order.
     pub(crate) fn take_outputs(&mut self) -> Vec<Output> {
         std::mem::take(&mut self.out)
     }
 
-    /// Ten times a second.
+    /// Runs ten times a second.
     pub(crate) fn tick(&mut self, now: Millis) {
         self.now = now;
         match self.tilt.tick(now, &self.periods) {
@@ -235,33 +239,33 @@ impl Sentinel {
         self.tick_scripts();
     }
 
-    /// One master with all that belongs to it. A failover that ends here may have replaced all of it.
+    /// Ticks one master's group. A failover that ends here may replace its instances.
     fn tick_master(&mut self, name: &str) {
         for key in self.family(name) {
             self.keep_links(key);
             self.probe(key);
             if !self.tilt.is_on() {
-                self.judge(key);
+                self.update_sdown(key);
             }
         }
         if self.tilt.is_on() {
             return;
         }
-        self.judge_together(name);
+        self.update_odown(name);
         let started = self.start_if_needed(name);
         if started {
             self.ask_others(name, true);
         }
         self.drive_failover(name);
         if started {
-            self.hurry_choice(name);
+            self.request_replica_info(name);
         }
         self.ask_others(name, false);
     }
 
-    /// A sentinel that needs no other's vote leads at once, and chooses a replica in the next tick. It takes only one with
-    /// a fresh `INFO`, so it must ask for that now.
-    fn hurry_choice(&mut self, name: &str) {
+    /// Requests `INFO` from the replicas now. A sentinel that needs no other vote chooses a replica in the
+    /// next tick, and accepts only one with a fresh `INFO`.
+    fn request_replica_info(&mut self, name: &str) {
         let master = &self.masters[name];
         if master.failover.as_ref().is_some_and(|failover| failover.stage == Stage::ChooseReplica) {
             for key in master.replicas.clone() {
@@ -281,7 +285,7 @@ impl Sentinel {
         keys
     }
 
-    /// Begins to watch a master. `Err` if one of that name is watched already.
+    /// Starts monitoring a master. Returns `Err` if the name is taken.
     pub(crate) fn monitor(
         &mut self,
         now: Millis,
@@ -298,7 +302,7 @@ impl Sentinel {
         Ok(())
     }
 
-    /// Adds a replica that was found, or that the file names. `None` if it is known.
+    /// Adds a discovered or configured replica. Returns `None` if it is already known.
     pub(crate) fn add_replica(&mut self, master: &str, at: Endpoint) -> Option<Key> {
         let known = &self.masters.get(master)?.replicas;
         if known.iter().any(|key| self.same(&self.instances[key].at, &at)) {
@@ -309,7 +313,7 @@ impl Sentinel {
         Some(key)
     }
 
-    /// Adds another sentinel that was heard, or that the file names.
+    /// Adds a discovered or configured sentinel.
     pub(crate) fn add_sentinel(&mut self, master: &str, at: Endpoint, id: RunId) -> Option<Key> {
         let key = self.add_instance(Kind::Sentinel, master, at, Some(id));
         self.masters.get_mut(master)?.sentinels.push(key);
@@ -337,7 +341,7 @@ impl Sentinel {
         }
     }
 
-    /// Puts a new instance in the place of a master, of which nothing is known but where it is.
+    /// Replaces a master's instance with a fresh one at this address.
     fn renew_master(&mut self, name: &str, at: Endpoint) -> Key {
         self.remove_instance(self.masters[name].key);
         let key = self.add_instance(Kind::Master, name, at, None);
@@ -352,8 +356,7 @@ impl Sentinel {
         key
     }
 
-    /// What others are told of the place of this master: during a failover, from the promotion on, it is that of the
-    /// promoted replica.
+    /// The master address that is announced. After a failover's promotion, it is the promoted replica's.
     pub(crate) fn master_address(&self, name: &str) -> Option<Endpoint> {
         let master = self.masters.get(name)?;
         let key = master.promoted_master().unwrap_or(master.key);

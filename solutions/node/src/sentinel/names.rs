@@ -1,7 +1,7 @@
-//! Hosts that are known by a name: where it has led to, and what others are told.
+//! Host names: what they resolve to, and which form is announced.
 //!
-//! The driver looks a name up whenever a connection is made. What it has found is kept here, for all instances at once,
-//! so that a master is recognised by any of its names.
+//! The driver resolves a name on every connect. The results are shared by all instances, so that a master is
+//! recognised by any of its names.
 
 use std::net::IpAddr;
 
@@ -10,24 +10,24 @@ use core_types::Endpoint;
 use super::{Key, Sentinel};
 
 impl Sentinel {
-    /// A place by its address, as far as that is known.
-    pub(super) fn place(&self, at: &Endpoint) -> Endpoint {
+    /// The endpoint with its host resolved, if the address is known.
+    pub(super) fn resolved(&self, at: &Endpoint) -> Endpoint {
         let host = self.addresses.get(&at.host).unwrap_or(&at.host);
         Endpoint::new(host.as_str(), at.port)
     }
 
-    /// Both lead to the same place.
+    /// Whether two endpoints resolve to the same address.
     pub(super) fn same(&self, one: &Endpoint, other: &Endpoint) -> bool {
-        let (one, other) = (self.place(one), self.place(other));
+        let (one, other) = (self.resolved(one), self.resolved(other));
         one.port == other.port && one.host.eq_ignore_ascii_case(&other.host)
     }
 
-    /// What others are told of a place: its name if `announce-hostnames` says so, or else its address.
+    /// The form of an endpoint to announce: its name with `announce-hostnames`, otherwise its address.
     pub(super) fn shown(&self, at: &Endpoint) -> Endpoint {
-        if self.announce_hostnames { at.clone() } else { self.place(at) }
+        if self.announce_hostnames { at.clone() } else { self.resolved(at) }
     }
 
-    /// A connection to this instance has led to this address.
+    /// Records the IP address that a connection to this instance has reached.
     pub(super) fn found_at(&mut self, key: Key, ip: &str) {
         let instance = self.instance(key);
         let (at, master) = (instance.at.clone(), instance.master.clone());
@@ -36,13 +36,14 @@ impl Sentinel {
             return;
         }
         self.addresses.insert(at.host.clone(), ip.to_owned());
-        // One that was known by its address already is the same one.
-        let is_double = |other: &Key| *other != key && self.same(&self.instance(*other).at, &at);
-        let doubles: Vec<Key> = self.masters[&master].replicas.iter().copied().filter(is_double).collect();
-        for double in doubles {
-            self.remove_instance(double);
+        // Remove replicas that now turn out to have the same address.
+        let is_duplicate = |other: &Key| *other != key && self.same(&self.instance(*other).at, &at);
+        let duplicates: Vec<Key> =
+            self.masters[&master].replicas.iter().copied().filter(is_duplicate).collect();
+        for duplicate in duplicates {
+            self.remove_instance(duplicate);
         }
-        // The file has addresses, too, unless names are announced.
+        // The file stores addresses, unless names are announced.
         self.save();
     }
 }

@@ -1,4 +1,4 @@
-//! What the `INFO` of a master or replica changes.
+//! Handles the `INFO` reply of a master or replica.
 
 use core_types::{Endpoint, History, LogLevel, Millis, Offset, Position, ReplId, RunId};
 
@@ -46,7 +46,7 @@ impl Report {
                 "master_port" => report.master_port = value.parse().ok(),
                 "master_link_status" => report.link_up = Some(value == "up"),
                 "master_link_down_since_seconds" => {
-                    // -1: it never was up.
+                    // -1 means that the link was never up.
                     report.link_down = value.parse().unwrap_or(0i64).saturating_mul(1000);
                 }
                 "slave_priority" => report.priority = value.parse().ok(),
@@ -94,7 +94,7 @@ fn replica_line(name: &str, value: &str) -> Option<Endpoint> {
 }
 
 impl Sentinel {
-    /// An `INFO` has come.
+    /// Handles an `INFO` reply.
     pub(super) fn informed(&mut self, key: Key, text: String) {
         let now = self.now;
         let report = Report::read(&text);
@@ -134,17 +134,18 @@ impl Sentinel {
         self.note_role(key, role);
         self.note_lineage(key);
         if self.tilt.is_on() || self.instance(key).kind != Kind::Replica {
-            // A master that calls itself a replica is down, after a while: see `judge`.
+            // A master that reports the replica role is flagged down later, by `update_sdown`.
             return;
         }
         if role == Role::Master && self.is_awaited(key) {
             return self.promoted(key);
         }
         self.correct(key, role);
-        self.follow_rewire(key, role);
+        self.track_reconfiguration(key, role);
     }
 
-    /// If the chosen replica restarts before it is announced, it may no longer have the data for which it was chosen.
+    /// If the chosen replica restarts before it is announced, it may no longer have the data for which it was
+    /// chosen.
     fn rebooted(&mut self, key: Key) {
         let name = self.instance(key).master.clone();
         let master = &self.masters[&name];
@@ -162,10 +163,10 @@ impl Sentinel {
 
     fn note_replica(&mut self, key: Key, report: &Report) {
         let now = self.now;
-        let said = report.master_host.clone().zip(report.master_port);
-        let said = said.map(|(host, port)| self.as_known(key, Endpoint::new(host, port)));
+        let reported = report.master_host.clone().zip(report.master_port);
+        let reported = reported.map(|(host, port)| self.as_known(key, Endpoint::new(host, port)));
         let instance = self.instance_mut(key);
-        if let Some(its_master) = said.filter(|said| instance.its_master.as_ref() != Some(said)) {
+        if let Some(its_master) = reported.filter(|reported| instance.its_master.as_ref() != Some(reported)) {
             instance.its_master = Some(its_master);
             instance.its_master_since = now;
         }
@@ -175,7 +176,7 @@ impl Sentinel {
         instance.announced = report.announced.unwrap_or(instance.announced);
     }
 
-    /// The master, or the replica that is being promoted, under the name by which it is known here.
+    /// Maps an address to our name for it, if it is the master or the replica being promoted.
     fn as_known(&self, key: Key, at: Endpoint) -> Endpoint {
         let master = &self.masters[&self.instance(key).master];
         let known = std::iter::once(master.key).chain(master.promoted).map(|key| self.instance(key));
@@ -195,18 +196,18 @@ impl Sentinel {
         }
         let as_configured = (instance.kind == Kind::Master) == (role == Role::Master);
         let name = if as_configured { "+role-change" } else { "-role-change" };
-        let word = if role == Role::Master { "master" } else { "slave" };
-        self.event(LogLevel::Verbose, name, key, &format!(" new reported role is {word}"));
+        let role_name = if role == Role::Master { "master" } else { "slave" };
+        self.event(LogLevel::Verbose, name, key, &format!(" new reported role is {role_name}"));
     }
 
-    /// This is the replica that the failover waits for.
+    /// Whether the failover is waiting for this replica's promotion.
     fn is_awaited(&self, key: Key) -> bool {
         let master = &self.masters[&self.instance(key).master];
         let waits = master.failover.as_ref().is_some_and(|failover| failover.stage == Stage::WaitPromotion);
         waits && master.promoted == Some(key) && master.handover.is_none()
     }
 
-    /// Does a replica live up to the configuration? If not for long enough, it is told.
+    /// Reconfigures a replica that has had the wrong role or master for long enough.
     fn correct(&mut self, key: Key, role: Role) {
         let now = self.now;
         let instance = self.instance(key);
@@ -237,7 +238,7 @@ impl Sentinel {
         }
     }
 
-    /// The master of the configuration is up, says that it is one, and has said so lately.
+    /// Whether the master is up, and has recently reported the master role.
     fn is_sane(&self, name: &str) -> bool {
         let master = &self.masters[name];
         let instance = self.instance(master.key);
@@ -248,19 +249,19 @@ impl Sentinel {
             && instance.contact.info_at.is_some_and(|at| self.now.since(at) < fresh)
     }
 
-    /// A replica that was told to follow the new master may show it.
-    fn follow_rewire(&mut self, key: Key, role: Role) {
+    /// Tracks the progress of a replica's reconfiguration during a failover.
+    fn track_reconfiguration(&mut self, key: Key, role: Role) {
         let master = &self.masters[&self.instance(key).master];
         let Some(promoted) = master.promoted.filter(|_| role == Role::Replica) else { return };
         let new = self.instance(promoted).at.clone();
         let instance = self.instance_mut(key);
-        let before = instance.rewire;
+        let before = instance.reconf;
         let info = ReconfigurationStep {
             follows_new: instance.its_master.as_ref() == Some(&new),
             link_up: instance.link_up,
         };
-        instance.rewire = rewired(before, info);
-        let after = instance.rewire;
+        instance.reconf = rewired(before, info);
+        let after = instance.reconf;
         if matches!(before, Reconfiguration::Sent(_)) && after > before {
             self.event(LogLevel::Notice, "+slave-reconf-inprog", key, "");
         }

@@ -1,7 +1,7 @@
-//! Programs of the operator's: notified of events, told of a new master.
+//! Notification and client reconfiguration scripts.
 //!
-//! They are run beside the sentinel and never waited for. What goes wrong is tried again, if the program asks for that
-//! by its exit code; what takes too long is ended.
+//! Scripts run in the background. One that fails is retried if its exit code asks for that, and one that
+//! times out is killed.
 
 use std::collections::VecDeque;
 
@@ -11,27 +11,27 @@ use super::{Output, Sentinel};
 use crate::effect::ProgramEnd;
 use crate::reply::ReplyExt;
 
-/// How many may wait and run (`SENTINEL_SCRIPT_MAX_QUEUE` in Redis's `sentinel.c`). With more, the oldest that
-/// wait are dropped.
-const MOST: usize = 256;
-/// How many may run at a time (`SENTINEL_SCRIPT_MAX_RUNNING`).
-const MOST_RUNNING: usize = 16;
-/// How often one is tried (`SENTINEL_SCRIPT_MAX_RETRY`).
-const TRIES: u32 = 10;
+/// The queue limit (`SENTINEL_SCRIPT_MAX_QUEUE` in Redis's `sentinel.c`). Beyond it, the oldest waiting
+/// script is dropped.
+const MAX_QUEUED: usize = 256;
+/// How many scripts may run at a time (`SENTINEL_SCRIPT_MAX_RUNNING`).
+const MAX_RUNNING: usize = 16;
+/// How often a script is tried (`SENTINEL_SCRIPT_MAX_RETRY`).
+const MAX_TRIES: u32 = 10;
 
-/// One run, or one to come.
+/// A running or scheduled script.
 #[derive(Debug)]
 struct Script {
     id: u64,
     path: String,
     args: Vec<String>,
     running_since: Option<Millis>,
-    /// Not before this time.
+    /// The earliest time for the next try.
     not_before: Millis,
     tries: u32,
 }
 
-/// All that run or wait, oldest first.
+/// The running and scheduled scripts, oldest first.
 #[derive(Debug, Default)]
 pub(crate) struct Scripts {
     list: VecDeque<Script>,
@@ -43,38 +43,39 @@ impl Scripts {
         self.list.iter().filter(|script| script.running_since.is_some()).count()
     }
 
-    /// How many run, and how many there are in all.
+    /// The number of running scripts, and the total.
     pub(super) fn counts(&self) -> (usize, usize) {
         (self.running(), self.list.len())
     }
 }
 
 impl Sentinel {
-    /// A program shall be run with these arguments.
+    /// Queues a script with these arguments.
     pub(super) fn schedule_script(&mut self, path: String, args: Vec<String>) {
         let scripts = &mut self.scripts;
         scripts.next_id += 1;
         let (id, not_before) = (scripts.next_id, Millis::ZERO);
         scripts.list.push_back(Script { id, path, args, running_since: None, not_before, tries: 0 });
-        if scripts.list.len() > MOST
+        if scripts.list.len() > MAX_QUEUED
             && let Some(oldest) = scripts.list.iter().position(|script| script.running_since.is_none())
         {
             scripts.list.remove(oldest);
         }
     }
 
-    /// Starts what is due, and ends what takes too long.
+    /// Starts the scripts that are due, and kills those that have timed out.
     pub(super) fn tick_scripts(&mut self) {
         let now = self.now;
-        let longest = self.defaults.script_max_runtime;
-        let late = |script: &&Script| script.running_since.is_some_and(|since| now.since(since) > longest);
+        let max_runtime = self.defaults.script_max_runtime;
+        let late =
+            |script: &&Script| script.running_since.is_some_and(|since| now.since(since) > max_runtime);
         let late: Vec<(u64, String)> =
             self.scripts.list.iter().filter(late).map(|script| (script.id, script.path.clone())).collect();
         for (id, path) in late {
             self.event_plain(LogLevel::Warning, "-script-timeout", path);
             self.out.push(Output::EndScript { id });
         }
-        while self.scripts.running() < MOST_RUNNING {
+        while self.scripts.running() < MAX_RUNNING {
             let due = |script: &&mut Script| script.running_since.is_none() && now >= script.not_before;
             let Some(script) = self.scripts.list.iter_mut().find(due) else { return };
             script.running_since = Some(now);
@@ -84,20 +85,19 @@ impl Sentinel {
         }
     }
 
-    /// A program has ended. Exit code 1 asks to be run again later, and so does a violent end; each time the wait is twice as
-    /// long.
+    /// Handles a script's exit. After exit code 1 or a signal it is retried, with a delay that doubles.
     pub(crate) fn script_ended(&mut self, now: Millis, id: u64, how: ProgramEnd) {
         self.now = now;
-        let Some(place) = self.scripts.list.iter().position(|script| script.id == id) else { return };
+        let Some(index) = self.scripts.list.iter().position(|script| script.id == id) else { return };
         let again = matches!(how, ProgramEnd::Signal(_) | ProgramEnd::Code(1));
-        let script = &mut self.scripts.list[place];
-        if again && script.tries < TRIES {
+        let script = &mut self.scripts.list[index];
+        if again && script.tries < MAX_TRIES {
             let factor = 1 << (script.tries - 1);
             script.running_since = None;
             script.not_before = now + Millis(self.defaults.script_retry_delay.0.saturating_mul(factor));
             return;
         }
-        let Some(script) = self.scripts.list.remove(place) else { return };
+        let Some(script) = self.scripts.list.remove(index) else { return };
         if how != ProgramEnd::Code(0) {
             let (signal, exit) = match how {
                 ProgramEnd::Code(code) => (0, code),
@@ -120,7 +120,7 @@ impl Sentinel {
             reply.bulk(b"argv");
             reply.list(&std::iter::once(&script.path).chain(&script.args).collect::<Vec<_>>());
             reply.field("flags", flags);
-            // Which number the system gave it is the driver's affair.
+            // Only the driver knows the process ID.
             reply.field("pid", "0");
             reply.field(name, time.0.to_string());
             reply.field("retry-num", script.tries.to_string());

@@ -1,5 +1,4 @@
-//! What an operator sets, by `SENTINEL SET`, `SENTINEL CONFIG` and the lines of the file; and the lines that keep the
-//! state over a restart.
+//! Sentinel settings: `SENTINEL SET`, and reading and writing the `sentinel` lines of the file.
 
 use core_types::{Args, Endpoint, Epoch, LogLevel, Millis, Reply, RunId, show_bytes};
 
@@ -8,18 +7,18 @@ use crate::layers::watching::Kind;
 use crate::quoted::quoted;
 use crate::reply::ReplyExt;
 
-/// What a line of the file can complain about; Redis's words.
-type Complaint = String;
+/// Redis's error message for an invalid line.
+type LineError = String;
 
 impl Sentinel {
-    /// Do these lines make sense? `Err`: the place of the first that does not, and why.
+    /// Validates the lines. The error has the index of the first invalid line, and the message.
     pub(crate) fn check(lines: &[Vec<String>]) -> Result<(), (usize, String)> {
-        let nobody = RunId::random(&mut core_types::Rng::new(0));
-        Sentinel::new(nobody, 0, 0, Millis::ZERO).load(Millis::ZERO, lines)
+        let dummy_id = RunId::random(&mut core_types::Rng::new(0));
+        Sentinel::new(dummy_id, 0, 0, Millis::ZERO).load(Millis::ZERO, lines)
     }
 
-    /// `SENTINEL SET name option value …`: all of it, up to the first option that is wrong.
-    pub(super) fn asked_to_set(
+    /// `SENTINEL SET name option value …`: applies the options up to the first invalid one.
+    pub(super) fn set_command(
         &mut self,
         args: Args<'_>,
         may_run: &dyn Fn(&str) -> bool,
@@ -67,7 +66,7 @@ impl Sentinel {
             let shown = if option == "auth-pass" { "******".into() } else { values.join(" ") };
             self.event(LogLevel::Warning, "+set", key, &format!(" {option} {shown}"));
             if option.starts_with("auth-") {
-                // They log in anew.
+                // Reconnect, to authenticate with the new credentials.
                 self.close_links(key);
                 for replica in self.masters[name].replicas.clone() {
                     self.close_links(replica);
@@ -78,14 +77,14 @@ impl Sentinel {
         Ok(())
     }
 
-    /// A line `sentinel …` of the file, without that first word.
+    /// Applies one `sentinel …` line, given without that first word.
     ///
     /// # Errors
-    /// What is wrong with it.
-    pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), Complaint> {
+    /// The message for an invalid line.
+    pub(crate) fn configure(&mut self, now: Millis, words: &[&str]) -> Result<(), LineError> {
         self.now = now;
         let no_master = || "No such master with specified name.".to_string();
-        // The bare word says nothing, and does nothing.
+        // A bare `sentinel` line is ignored.
         let Some((&name, rest)) = words.split_first() else { return Ok(()) };
         let name = name.to_ascii_lowercase();
         match (name.as_str(), rest) {
@@ -128,7 +127,7 @@ impl Sentinel {
                 let epoch = read_epoch(epoch);
                 if name == "config-epoch" {
                     master.config_epoch = epoch;
-                    // No epoch of a configuration is greater than the sentinel's own.
+                    // The current epoch is never less than a configuration epoch.
                     self.current_epoch = self.current_epoch.max(epoch);
                 } else {
                     master.ballot.leader_epoch = epoch;
@@ -139,7 +138,7 @@ impl Sentinel {
                 self.masters.get(*master).ok_or_else(no_master)?;
                 self.add_replica(master, at).ok_or("Duplicate hostname and port for replica.")?;
             }
-            // The old form, without an id, is of no use.
+            // The old form without an ID is ignored.
             ("known-sentinel", [_, _, _]) => {}
             ("known-sentinel", [master, host, port, id]) => {
                 let at = self.endpoint(host, port)?;
@@ -160,7 +159,7 @@ impl Sentinel {
         Ok(())
     }
 
-    /// All lines that make this sentinel go on where it is, each with the `sentinel` in front.
+    /// The `sentinel …` lines that restore this sentinel's state.
     pub(crate) fn lines(&self) -> Vec<String> {
         let mut lines = vec![format!("sentinel myid {}", self.id)];
         let mut globals = |name: &str, value: Option<String>| {
@@ -237,7 +236,7 @@ impl Sentinel {
         lines
     }
 
-    fn endpoint(&self, host: &str, port: &str) -> Result<Endpoint, Complaint> {
+    fn endpoint(&self, host: &str, port: &str) -> Result<Endpoint, LineError> {
         if !self.accepts_host(host) {
             return Err("Can't resolve instance hostname.".into());
         }
@@ -248,31 +247,31 @@ impl Sentinel {
     }
 }
 
-/// A number at the beginning of a text, as C reads it: 0 if there is none.
+/// Parses the leading integer of a text. Returns 0 if there is none, like C's `atoi`.
 fn read_number(text: &str) -> i64 {
     let sign = usize::from(text.starts_with(['-', '+']));
     let digits = text[sign..].bytes().take_while(u8::is_ascii_digit).count();
     text[..sign + digits].parse().unwrap_or(0)
 }
 
-/// Redis's words, in which one of the three is many.
+/// Redis's error message, which has a plural for one of the three options.
 fn yes_or_no(name: &str) -> String {
-    let many = if name == "deny-scripts-reconfig" { "s" } else { "" };
-    format!("Please specify yes or no for the {name} option{many}.")
+    let plural = if name == "deny-scripts-reconfig" { "s" } else { "" };
+    format!("Please specify yes or no for the {name} option{plural}.")
 }
 
-/// Can this option of a master be set by a line of the file? The quorum is part of another line.
+/// Whether a master option has its own line in the file. The quorum is part of the `monitor` line.
 fn is_line(option: &str) -> bool {
     is_option(option) && option != "quorum"
 }
 
-/// How many words an option of a master takes.
+/// The number of values that a master option takes.
 fn values_of(option: &str) -> usize {
     if option == "rename-command" { 2 } else { 1 }
 }
 
 /// Sets one option of a master by a line of the file. Lines are read less strictly than `SENTINEL SET`.
-fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result<(), Complaint> {
+fn set_by_line(settings: &mut Settings, option: &str, values: &[&str]) -> Result<(), LineError> {
     let value = values[0];
     match option {
         "parallel-syncs" => settings.parallel_syncs = usize::try_from(read_number(value)).unwrap_or(0),
@@ -316,7 +315,7 @@ fn is_option(name: &str) -> bool {
     .contains(&name)
 }
 
-/// Sets one option of a master. The error is the value that will not do.
+/// Sets one option of a master. The error is the invalid value.
 fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -> Result<(), &'v str> {
     let value = values[0].as_str();
     let number = value.parse::<u64>().ok();
@@ -340,7 +339,7 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
                 return Err(empty);
             }
             settings.renamed.retain(|(from, _)| !from.eq_ignore_ascii_case(value));
-            // Under its own name it is not renamed.
+            // Renaming a command to its own name removes the mapping.
             if !to.eq_ignore_ascii_case(value) {
                 settings.renamed.push((value.to_string(), to.clone()));
             }
@@ -350,6 +349,6 @@ fn set_option<'v>(settings: &mut Settings, option: &str, values: &'v [String]) -
     if done { Ok(()) } else { Err(value) }
 }
 
-fn set<T>(place: &mut T, value: Option<T>) -> bool {
-    value.map(|value| *place = value).is_some()
+fn set<T>(field: &mut T, value: Option<T>) -> bool {
+    value.map(|value| *field = value).is_some()
 }

@@ -1,4 +1,4 @@
-//! How instances look in replies: the fields of `SENTINEL MASTER`, `REPLICAS` and `SENTINELS`.
+//! The fields in the replies to `SENTINEL MASTER`, `REPLICAS` and `SENTINELS`.
 
 use core_types::{Millis, Reply};
 
@@ -31,7 +31,7 @@ impl Sentinel {
         ];
         let of_master = instance.kind == Kind::Master;
         if let Some(failover) = master.failover.as_ref().filter(|_| of_master) {
-            fields.push(("failover-state", stage_word(failover.stage).into()));
+            fields.push(("failover-state", stage_name(failover.stage).into()));
         }
         fields.extend([
             ("last-ping-sent", contact.unanswered_since.map_or("0".into(), since)),
@@ -95,7 +95,7 @@ impl Sentinel {
         let of_master = instance.kind == Kind::Master;
         let says_down = instance.run_id.is_some_and(|id| master.opinions.says_down(&id));
         let listens = instance.kind == Kind::Sentinel || instance.hellos.id.is_some();
-        let is = |stage: Reconfiguration| instance.rewire == stage;
+        let is = |stage: Reconfiguration| instance.reconf == stage;
         let flags = [
             ("s_down", instance.is_down()),
             ("o_down", of_master && master.odown_since.is_some()),
@@ -106,9 +106,9 @@ impl Sentinel {
             ("master_down", instance.kind == Kind::Sentinel && says_down),
             ("failover_in_progress", of_master && master.failover.is_some()),
             ("promoted", master.promoted == Some(key)),
-            ("reconf_sent", matches!(instance.rewire, Reconfiguration::Sent(_))),
+            ("reconf_sent", matches!(instance.reconf, Reconfiguration::Sent(_))),
             ("reconf_inprog", is(Reconfiguration::InProgress)),
-            ("reconf_done", instance.is_rewired()),
+            ("reconf_done", instance.is_reconfigured()),
             ("force_failover", of_master && master.failover.as_ref().is_some_and(|it| it.forced)),
             ("coordinated_failover", of_master && master.handover.is_some()),
             ("script_kill_sent", instance.asked_to_end_script),
@@ -118,7 +118,7 @@ impl Sentinel {
     }
 }
 
-fn stage_word(stage: Stage) -> &'static str {
+fn stage_name(stage: Stage) -> &'static str {
     match stage {
         Stage::WaitElection => "wait_start",
         Stage::ChooseReplica => "select_slave",

@@ -1,4 +1,4 @@
-//! A sentinel and one master, in virtual time: what it concludes from connections that break, and whom it tells.
+//! Tests of one sentinel against fake instances, in virtual time.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +12,19 @@ const DOWN_AFTER: Millis = Millis(1000);
 const MASTER: u16 = 7000;
 const REPLICA: u16 = 7001;
 
-/// A master whose process is there or not, replicas that are always there if they are known, and a sentinel that watches.
+/// A sentinel, a fake master that can be killed, and fake replicas that are always up.
 struct Bench {
     sentinel: Sentinel,
     now: Millis,
     rng: Rng,
     alive: bool,
-    /// It refuses to tell of hellos.
-    mute: bool,
+    /// Whether instances refuse `SUBSCRIBE`.
+    refuses_subscribe: bool,
     /// The master of each replica, by port; a replica that was promoted has none.
     masters: BTreeMap<u16, Option<u16>>,
-    /// A replica that keeps its master, whatever it is told.
+    /// The port of a replica that ignores `SLAVEOF`.
     stubborn: Option<u16>,
-    /// What replicas say of the link to their master.
+    /// The link status lines in the replicas' `INFO`.
     link_status: &'static str,
     /// How often replicas were asked for their `INFO`.
     infos: usize,
@@ -52,7 +52,7 @@ impl Bench {
             now,
             rng,
             alive: true,
-            mute: false,
+            refuses_subscribe: false,
             masters: BTreeMap::new(),
             stubborn: None,
             link_status: "master_link_status:up\r\n",
@@ -63,7 +63,7 @@ impl Bench {
         }
     }
 
-    /// Time passes, with a tick every 50 to 100 ms, as in the node.
+    /// Advances time, with a tick every 50 to 100 ms, as in the node.
     fn run(&mut self, time: Millis) {
         let end = self.now + time;
         loop {
@@ -78,7 +78,7 @@ impl Bench {
         }
     }
 
-    /// What the sentinel asks for happens at once.
+    /// Executes the sentinel's outputs, without any delay.
     fn serve(&mut self) {
         let now = self.now;
         loop {
@@ -130,12 +130,12 @@ impl Bench {
                 self.masters.insert(port, its_master);
                 Frame::Simple("OK".into())
             }
-            b"SUBSCRIBE" if self.mute => Frame::Error("NOPERM".into()),
+            b"SUBSCRIBE" if self.refuses_subscribe => Frame::Error("NOPERM".into()),
             _ => Frame::Simple("OK".into()),
         }
     }
 
-    /// `kill -9`: the system closes all connections.
+    /// Kills the master, which closes all its connections.
     fn kill(&mut self) {
         self.alive = false;
         let is_lost = |_: &LinkId, port: &mut u16| *port == MASTER;
@@ -160,27 +160,27 @@ impl Bench {
 }
 
 #[test]
-fn a_killed_master_has_its_full_time_whenever_it_dies() {
-    let mut dice = Rng::new(1);
+fn a_killed_master_is_down_only_after_the_full_timeout() {
+    let mut rng = Rng::new(1);
     for seed in 0..20 {
         let mut bench = Bench::new(seed);
-        bench.run(Millis(5000 + dice.below(1000)));
+        bench.run(Millis(5000 + rng.below(1000)));
         let killed = bench.now;
         bench.kill();
         bench.run(Millis::from_secs(3));
         let took = bench.first("+sdown").expect("it is down").since(killed);
-        // One tick until the connection is tried again, and one that looks at the clock when the time is up.
+        // Allow one tick to retry the connection, and one to notice the timeout.
         assert!((DOWN_AFTER..=DOWN_AFTER + Millis(200)).contains(&took), "seed {seed}: after {took:?}");
     }
 }
 
 #[test]
-fn a_sentinel_without_others_fails_over_at_once_however_old_its_news_is() {
-    let mut dice = Rng::new(1);
+fn a_lone_sentinel_fails_over_at_once_even_with_stale_info() {
+    let mut rng = Rng::new(1);
     for seed in 0..20 {
         let mut bench = Bench::new(seed);
         bench.sentinel.add_replica(NAME, Endpoint::new("localhost", REPLICA)).expect("it is new");
-        bench.run(Millis(20_000 + dice.below(10_000)));
+        bench.run(Millis(20_000 + rng.below(10_000)));
         bench.kill();
         bench.run(Millis::from_secs(3));
         assert!(bench.first("+selected-slave").is_some(), "seed {seed}: {:?}", bench.events);
@@ -188,7 +188,7 @@ fn a_sentinel_without_others_fails_over_at_once_however_old_its_news_is() {
 }
 
 #[test]
-fn a_sentinel_without_others_does_not_give_up_while_its_vote_is_written() {
+fn a_lone_sentinel_does_not_abort_while_its_vote_is_saved() {
     let mut bench = Bench::new(1);
     bench.sentinel.add_replica(NAME, Endpoint::new("localhost", REPLICA)).expect("it is new");
     bench.run(Millis::from_secs(26));
@@ -199,7 +199,7 @@ fn a_sentinel_without_others_does_not_give_up_while_its_vote_is_written() {
         bench.sentinel.tick(bench.now);
     }
     assert!(bench.sentinel.choose_replica(NAME, false).is_none(), "the replica's INFO is too old");
-    // The disk takes three ticks, in which nothing leaves the sentinel.
+    // The write takes three ticks, during which no output is executed.
     for _ in 0..3 {
         bench.now += Millis(100);
         bench.sentinel.tick(bench.now);
@@ -208,7 +208,8 @@ fn a_sentinel_without_others_does_not_give_up_while_its_vote_is_written() {
     assert!(bench.first("+selected-slave").is_some(), "{:?}", bench.events);
 }
 
-/// How long a failover goes on behind the promotion if one of three replicas does not follow, and what is said of that one.
+/// Runs a failover in which one of three replicas ignores `SLAVEOF`. Returns the time from the promotion to
+/// the switch, and the timeout events.
 fn failover_with_a_stubborn_replica(parallel: usize) -> (Millis, Vec<&'static str>) {
     let mut bench = Bench::new(1);
     let settings = &mut bench.sentinel.masters.get_mut(NAME).expect("it is watched").settings;
@@ -227,7 +228,7 @@ fn failover_with_a_stubborn_replica(parallel: usize) -> (Millis, Vec<&'static st
 }
 
 #[test]
-fn a_replica_that_does_not_follow_holds_a_failover_up_only_if_it_takes_the_only_place() {
+fn an_unresponsive_replica_stalls_a_failover_only_with_parallel_syncs_1() {
     let (took, reported) = failover_with_a_stubborn_replica(2);
     assert!((Millis(10_000)..Millis(12_000)).contains(&took), "{took:?}");
     assert_eq!(reported, ["-slave-reconf-sent-timeout"], "it counts as done, once");
@@ -238,7 +239,7 @@ fn a_replica_that_does_not_follow_holds_a_failover_up_only_if_it_takes_the_only_
 }
 
 #[test]
-fn a_replica_whose_link_is_down_is_asked_every_second_even_if_it_never_was_up() {
+fn a_replica_whose_link_is_down_or_was_never_up_gets_info_every_second() {
     let asked = |link_status| {
         let mut bench = Bench::new(1);
         bench.link_status = link_status;
@@ -254,12 +255,12 @@ fn a_replica_whose_link_is_down_is_asked_every_second_even_if_it_never_was_up() 
 }
 
 #[test]
-fn a_master_that_is_back_in_time_was_never_down() {
+fn a_master_that_returns_within_the_timeout_is_not_flagged_down() {
     for seed in 0..20 {
         let mut bench = Bench::new(seed);
         bench.run(Millis(5000 + 50 * seed));
         bench.kill();
-        // Its next connection is made a second after the last try, at the earliest: too late for a full second.
+        // The reconnect can take a second, so the timeout is raised to 1.5 seconds below.
         bench.run(Millis(200));
         bench.alive = true;
         bench.sentinel.masters.get_mut(NAME).expect("it is watched").settings.down_after = Millis(1500);
@@ -269,7 +270,7 @@ fn a_master_that_is_back_in_time_was_never_down() {
 }
 
 #[test]
-fn programs_hear_of_every_warning_about_their_master() {
+fn the_notification_script_runs_for_every_warning() {
     let mut bench = Bench::new(1);
     bench.run(Millis(100));
     let candidate = RunId::random(&mut Rng::new(7));
@@ -277,9 +278,9 @@ fn programs_hear_of_every_warning_about_their_master() {
     let hello = format!("127.0.0.1,26380,{candidate},3,{NAME},127.0.0.1,7001,3");
     bench.sentinel.hear(bench.now, &hello);
     bench.run(Millis(100));
-    let heard: Vec<String> = bench.scripts.iter().map(|args| args.join(" ")).collect();
+    let notifications: Vec<String> = bench.scripts.iter().map(|args| args.join(" ")).collect();
     assert_eq!(
-        heard,
+        notifications,
         [
             "+new-epoch 3".to_owned(),
             format!("+vote-for-leader {candidate} 3"),
@@ -290,18 +291,18 @@ fn programs_hear_of_every_warning_about_their_master() {
 }
 
 #[test]
-fn a_connection_that_may_not_listen_is_none() {
+fn a_refused_subscription_flags_the_instance_as_disconnected() {
     let mut bench = Bench::new(1);
     bench.run(Millis(100));
     assert!(bench.flags().contains(&"master".into()), "{:?}", bench.flags());
     bench.kill();
-    (bench.alive, bench.mute) = (true, true);
+    (bench.alive, bench.refuses_subscribe) = (true, true);
     bench.run(Millis::from_secs(2));
     assert!(bench.flags().contains(&"master,disconnected".into()), "{:?}", bench.flags());
 }
 
 #[test]
-fn a_name_is_shown_or_its_address_as_the_operator_likes() {
+fn announce_hostnames_selects_the_name_or_the_address() {
     let mut bench = Bench::new(1);
     bench.run(Millis(100));
     let shown = |bench: &Bench| bench.sentinel.master_address(NAME).expect("it is watched").host;

@@ -5,7 +5,7 @@ use node::Peer;
 use crate::harness::Process;
 
 #[test]
-fn commands_cut_anywhere_are_answered_once_and_in_order() {
+fn commands_split_at_any_byte_are_answered_once_and_in_order() {
     let script = b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n*2\r\n$3\r\nGET\r\n$1\r\nk\r\nPING\r\n";
     for cut in 0..script.len() {
         let mut process = Process::with("");
@@ -19,7 +19,7 @@ fn commands_cut_anywhere_are_answered_once_and_in_order() {
 }
 
 #[test]
-fn nonsense_is_answered_and_the_connection_closed() {
+fn a_protocol_error_is_reported_and_closes_the_connection() {
     let mut process = Process::with("");
     let conn = process.client();
     process.tell(conn, "*1\r\n+PING\r\nPING");
@@ -29,7 +29,7 @@ fn nonsense_is_answered_and_the_connection_closed() {
 }
 
 #[test]
-fn unknown_commands_and_wrong_counts_get_redis_s_words() {
+fn unknown_commands_and_wrong_arity_get_redis_errors() {
     let mut process = Process::with("");
     let conn = process.client();
     assert_eq!(
@@ -51,7 +51,7 @@ fn without_the_password_nothing_but_auth_is_served() {
 }
 
 #[test]
-fn one_client_too_many_is_told_so_and_closed() {
+fn a_client_beyond_maxclients_gets_an_error_and_is_closed() {
     let mut process = Process::with("maxclients 1");
     process.client();
     let second = process.client();
@@ -60,7 +60,7 @@ fn one_client_too_many_is_told_so_and_closed() {
 }
 
 #[test]
-fn protected_mode_lets_in_only_this_machine() {
+fn protected_mode_refuses_remote_clients() {
     let mut process = Process::with("");
     let peer = Peer { addr: "192.0.2.7:40000".into(), local_addr: "192.0.2.1:6379".into(), loopback: false };
     let stranger = process.node.accept(process.now, peer);
@@ -69,7 +69,7 @@ fn protected_mode_lets_in_only_this_machine() {
 }
 
 #[test]
-fn a_client_that_never_reads_is_not_served_for_ever() {
+fn input_pauses_while_a_client_does_not_read_its_replies() {
     let mut process = Process::with("");
     let conn = process.client();
     let value = "x".repeat(1 << 20);

@@ -1,11 +1,11 @@
-//! Two nodes joined by nothing but this test's loop: what one has to say, the other hears at once.
+//! Replication between nodes on an in-memory network.
 
 use core_types::Millis;
 
 use crate::harness::{Network, follow};
 
 /// A master on 7000 and its replica on 7001.
-pub(crate) fn in_step() -> Network {
+pub(crate) fn synced_pair() -> Network {
     let mut net = Network::default();
     net.start(7000, |_| {});
     net.start(7001, follow(7000));
@@ -14,7 +14,7 @@ pub(crate) fn in_step() -> Network {
 }
 
 #[test]
-fn a_replica_gets_what_was_there_and_what_comes() {
+fn a_replica_gets_existing_data_and_later_writes() {
     for diskless in [false, true] {
         let mut net = Network::default();
         net.start(7000, |config| config.repl_diskless_sync = diskless);
@@ -34,8 +34,8 @@ fn a_replica_gets_what_was_there_and_what_comes() {
 }
 
 #[test]
-fn databases_are_told_apart_and_expiry_travels_as_a_point_in_time() {
-    let mut net = in_step();
+fn databases_and_expiry_times_are_replicated() {
+    let mut net = synced_pair();
     net.send(7000, "SELECT 3\r\nSET k v EX 1\r\nSELECT 0\r\nSET k w");
     assert!(net.equal(7000, 7001));
     net.pass(1_500);
@@ -59,7 +59,7 @@ fn a_replica_refuses_writes_and_keeps_its_data_when_promoted() {
 
 #[test]
 fn a_chain_passes_the_masters_bytes_on_unchanged() {
-    let mut net = in_step();
+    let mut net = synced_pair();
     let conn = net.send(7000, "SELECT 5\r\nSET five 5");
     net.start(7002, follow(7001));
     net.pass(300);
@@ -85,7 +85,7 @@ fn a_wrong_password_is_tried_again_until_it_is_right() {
     assert!(net.run(7001, "INFO replication").contains("master_link_status:up"));
 }
 
-/// A master with 20 keys that takes its time for a snapshot: 10 ms a key.
+/// A master with 20 keys, whose snapshots take 10 ms per key.
 fn slow_master() -> Network {
     let mut net = Network::default();
     net.start(7000, |_| {});
@@ -101,7 +101,7 @@ fn loading(net: &mut Network) -> [String; 2] {
 }
 
 #[test]
-fn a_replica_tells_that_it_reads_a_snapshot_and_serves_what_it_has() {
+fn a_replica_reports_loading_and_serves_its_old_data() {
     for how in ["disabled", "swapdb"] {
         let mut net = slow_master();
         net.start(7001, |_| {});
@@ -122,7 +122,7 @@ fn a_replica_tells_that_it_reads_a_snapshot_and_serves_what_it_has() {
 }
 
 #[test]
-fn a_replica_that_reads_newer_data_of_its_own_history_stays_what_it_is_until_they_are_there() {
+fn async_loading_serves_reads_and_refuses_role_changes() {
     let mut net = slow_master();
     net.start(7001, follow(7000));
     net.pass(10_000);
@@ -162,14 +162,14 @@ fn a_slow_snapshot_does_not_end_early_when_its_keys_are_overwritten() {
 }
 
 #[test]
-fn a_replica_that_hangs_in_a_snapshot_takes_no_other_with_it() {
+fn a_replica_that_stalls_in_a_snapshot_does_not_disconnect_others() {
     let mut net = Network::default();
     net.start(7000, |config| {
         config.repl_diskless_sync_max_replicas = 2;
         config.repl_diskless_sync_delay = Millis::from_secs(60);
         config.repl_timeout = Millis::from_secs(5);
     });
-    // Each of them is more than may wait for one connection.
+    // Each value is larger than the snapshot buffer of a connection.
     net.run(7000, "DEBUG POPULATE 2 key 1100000");
     net.start(7001, follow(7000));
     net.hold(7000, 7001);
@@ -187,7 +187,7 @@ fn a_replica_that_hangs_in_a_snapshot_takes_no_other_with_it() {
 }
 
 #[test]
-fn a_master_whose_stream_is_empty_owes_nothing_when_it_ends() {
+fn a_master_with_an_empty_stream_shuts_down_at_once() {
     let mut net = slow_master();
     net.start(7001, follow(7000));
     net.pass(100);
@@ -197,7 +197,7 @@ fn a_master_whose_stream_is_empty_owes_nothing_when_it_ends() {
 }
 
 #[test]
-fn a_replica_that_asks_for_something_is_sent_away_with_a_word_in_the_log() {
+fn a_replica_that_reads_a_key_is_disconnected_and_logged() {
     let mut net = Network::default();
     net.start(7000, |_| {});
     net.send(7000, "PSYNC ? -1\r\nGET k");
@@ -225,7 +225,7 @@ fn renamed_commands_reach_a_replica_under_either_name() {
     });
     net.pass(300);
     assert_eq!(net.run(7000, "WRITE typed 1"), "+OK\r\n");
-    // The master itself writes `SET … PXAT` and, when the time has come, `DEL`.
+    // The master propagates `SET … PXAT`, and `DEL` when the key expires.
     assert_eq!(net.run(7000, "WRITE rewritten 1 PX 500"), "+OK\r\n");
     assert!(net.run(7001, "GET rewritten").ends_with("1\r\n"), "{:#?}", net.log);
     net.pass(1_000);

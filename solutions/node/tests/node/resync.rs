@@ -1,18 +1,17 @@
-//! Partial resynchronisation, promotion, `WAIT`, the write gate, `FAILOVER` and shutting down, with two or
-//! three nodes joined by nothing but a loop.
+//! Partial resynchronisation, promotion, `WAIT`, the write gate, `FAILOVER` and shutdown.
 
 use crate::harness::{Network, follow};
-use crate::replication::in_step;
+use crate::replication::synced_pair;
 
-/// A master on 7000 and a replica on 7001, in step, with a write or two behind them.
+/// A master on 7000 and a synchronised replica on 7001, with one key.
 fn two() -> Network {
-    let mut net = in_step();
+    let mut net = synced_pair();
     net.run(7000, "SET k v");
     net
 }
 
 #[test]
-fn a_broken_link_is_continued_and_costs_only_what_was_missed() {
+fn a_broken_link_resyncs_partially() {
     let mut net = two();
     net.cut(7001, 7000);
     net.run(7000, "INCR n");
@@ -24,7 +23,7 @@ fn a_broken_link_is_continued_and_costs_only_what_was_missed() {
 }
 
 #[test]
-fn what_is_missed_beyond_the_backlog_costs_everything() {
+fn a_gap_beyond_the_backlog_needs_a_full_resync() {
     let mut net = two();
     net.run(7000, "CONFIG SET repl-backlog-size 16384");
     net.cut(7001, 7000);
@@ -40,7 +39,7 @@ fn what_is_missed_beyond_the_backlog_costs_everything() {
 }
 
 #[test]
-fn a_promoted_replica_continues_its_sibling_and_its_old_master() {
+fn the_sibling_and_the_old_master_resync_partially_from_a_promoted_replica() {
     let mut net = two();
     net.start(7002, follow(7000));
     net.pass(300);
@@ -58,13 +57,13 @@ fn a_promoted_replica_continues_its_sibling_and_its_old_master() {
 }
 
 #[test]
-fn a_middle_node_that_learns_a_new_name_makes_its_leaf_learn_it() {
+fn a_new_replication_id_propagates_down_a_chain() {
     let mut net = two();
     net.start(7002, follow(7001));
     net.start(7003, follow(7000));
     net.pass(500);
     net.run(7000, "SET more 1");
-    // The sibling is promoted, and the middle node with its leaf goes on under it.
+    // Promote the sibling, and point the middle node, with its own replica, at it.
     net.run(7003, "REPLICAOF NO ONE");
     net.run(7001, "REPLICAOF 127.0.0.1 7003");
     net.pass(2_000);
@@ -76,7 +75,7 @@ fn a_middle_node_that_learns_a_new_name_makes_its_leaf_learn_it() {
 }
 
 #[test]
-fn a_transaction_that_was_cut_is_asked_for_again_as_a_whole() {
+fn an_interrupted_transaction_is_sent_again_in_full() {
     let mut net = two();
     let before = net.node(7001).replication_offset();
     // The bytes of the transaction up to the middle of it reach the replica, and then the link breaks.
@@ -90,7 +89,7 @@ fn a_transaction_that_was_cut_is_asked_for_again_as_a_whole() {
 }
 
 #[test]
-fn wait_is_answered_when_enough_have_it_or_its_time_is_up() {
+fn wait_returns_on_enough_acks_or_on_timeout() {
     let mut net = two();
     let conn = net.send(7000, "SET a 1\r\nWAIT 1 1000");
     assert_eq!(net.take(7000, conn), "+OK\r\n:1\r\n");
@@ -98,8 +97,8 @@ fn wait_is_answered_when_enough_have_it_or_its_time_is_up() {
     assert_eq!(net.take(7000, conn), "+OK\r\n");
     net.pass(600);
     assert_eq!(net.take(7000, conn), ":1\r\n+PONG\r\n");
-    // In a transaction nobody waits. (The question for the WAIT before counts in the offset, and is not
-    // acknowledged before the next beat.)
+    // `WAIT` does not block in a transaction. First let the replica acknowledge the `GETACK` of the previous
+    // `WAIT`, which counts in the offset.
     net.pass(1_100);
     net.tell(7000, conn, "MULTI\r\nSET a 3\r\nWAIT 1 0\r\nEXEC");
     assert_eq!(net.take(7000, conn), "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:1\r\n");
@@ -122,7 +121,7 @@ fn a_wait_for_more_replicas_does_not_hold_up_the_others() {
 }
 
 #[test]
-fn the_gate_closes_when_replicas_fall_silent() {
+fn writes_are_refused_with_too_few_good_replicas() {
     let mut net = two();
     net.run(7000, "CONFIG SET min-slaves-to-write 1 min-replicas-max-lag 2");
     assert_eq!(net.info(7000, "min_slaves_good_slaves"), "1");
@@ -148,7 +147,7 @@ fn a_failover_hands_over_and_loses_nothing() {
 }
 
 #[test]
-fn a_shutdown_waits_for_the_replicas_and_can_be_called_off() {
+fn shutdown_waits_for_replicas_and_can_be_aborted() {
     let mut net = two();
     net.hold(7000, 7001);
     net.run(7000, "SET k w");
@@ -165,21 +164,21 @@ fn a_shutdown_waits_for_the_replicas_and_can_be_called_off() {
     assert_eq!(net.run(7001, "GET k"), "$1\r\nw\r\n");
 }
 
-/// The lines that say so.
-fn ends(net: &Network) -> Vec<&String> {
+/// The log lines that report a halted link.
+fn halts(net: &Network) -> Vec<&String> {
     net.log.iter().filter(|line| line.contains("cannot apply")).collect()
 }
 
 #[test]
-fn what_a_replica_does_not_have_ends_its_link_until_it_is_told_to_copy_anew() {
+fn an_unknown_command_halts_the_link_until_replicaof() {
     let mut net = two();
-    let stands_at = net.node(7001).replication_offset();
+    let offset = net.node(7001).replication_offset();
     net.run(7000, "DEBUG REPLICATE PFADD visitors ann");
     net.run(7000, "SET k w");
     net.pass(5_000);
-    assert_eq!(ends(&net).len(), 1, "{:#?}", net.log);
-    assert!(ends(&net)[0].contains("'PFADD'") && ends(&net)[0].contains("REPLICAOF 127.0.0.1 7000"));
-    assert_eq!(net.node(7001).replication_offset(), stands_at);
+    assert_eq!(halts(&net).len(), 1, "{:#?}", net.log);
+    assert!(halts(&net)[0].contains("'PFADD'") && halts(&net)[0].contains("REPLICAOF 127.0.0.1 7000"));
+    assert_eq!(net.node(7001).replication_offset(), offset);
     assert_eq!(net.run(7001, "GET k"), "$1\r\nv\r\n");
     assert_eq!(net.info(7001, "master_link_status"), "down");
     assert_eq!(net.info(7001, "slave_priority"), "0");
@@ -198,33 +197,33 @@ fn a_transaction_with_an_unknown_command_is_not_applied_at_all() {
     let mut net = two();
     net.start(7002, follow(7001));
     net.pass(300);
-    let stands_at = net.node(7001).replication_offset();
+    let offset = net.node(7001).replication_offset();
     for command in ["MULTI", "SET k half", "XADD log * a 1", "EXEC"] {
         net.run(7000, &format!("DEBUG REPLICATE {command}"));
     }
     net.pass(2_000);
-    assert_eq!(ends(&net).len(), 1, "{:#?}", net.log);
+    assert_eq!(halts(&net).len(), 1, "{:#?}", net.log);
     for port in [7001, 7002] {
         assert_eq!(net.run(port, "GET k"), "$1\r\nv\r\n");
-        assert_eq!(net.node(port).replication_offset(), stands_at);
+        assert_eq!(net.node(port).replication_offset(), offset);
     }
 }
 
 #[test]
-fn a_value_of_a_type_that_does_not_exist_here_ends_the_link() {
+fn a_value_of_an_unsupported_type_halts_the_link() {
     let mut net = two();
-    let stands_at = net.node(7001).replication_offset();
-    // As `DUMP` gives it: the type, what belongs to it, the version, and the checksum of all that.
+    let offset = net.node(7001).replication_offset();
+    // A `DUMP` payload: type, value, RDB version and checksum.
     let mut value = vec![15, 0, 10, 0];
     value.extend(keyspace::rdb::crc64(&value).to_le_bytes());
     let value: String = value.iter().map(|byte| format!("\\x{byte:02x}")).collect();
     net.run(7000, &format!("DEBUG REPLICATE RESTORE log 0 \"{value}\""));
-    assert_eq!(ends(&net).len(), 1, "{:#?}", net.log);
-    assert!(ends(&net)[0].contains("its value is a stream"), "{:#?}", net.log);
-    assert_eq!(net.node(7001).replication_offset(), stands_at);
+    assert_eq!(halts(&net).len(), 1, "{:#?}", net.log);
+    assert!(halts(&net)[0].contains("its value is a stream"), "{:#?}", net.log);
+    assert_eq!(net.node(7001).replication_offset(), offset);
 }
 
-/// Redis 8 moves slots with all their keys at once, and sends libraries of functions before: data follow, libraries do not exist.
+/// For atomic slot migration, Redis 8 sends `TRIMSLOTS`, which is applied, and functions, which are skipped.
 #[test]
 fn commands_that_only_newer_masters_send_are_followed() {
     let mut net = two();
@@ -239,25 +238,25 @@ fn commands_that_only_newer_masters_send_are_followed() {
     net.run(7000, "SET after 1");
     assert_eq!(net.run(7001, "GET after"), "$1\r\n1\r\n", "{:#?}", net.log);
     assert_eq!(net.info(7001, "master_link_status"), "up");
-    // Not in these words: then it is nothing that we know.
+    // A malformed `TRIMSLOTS` halts the link.
     net.run(7000, "DEBUG REPLICATE TRIMSLOTS RANGES 2 0 10");
-    assert!(ends(&net)[0].contains("the command 'TRIMSLOTS'"), "{:#?}", net.log);
+    assert!(halts(&net)[0].contains("the command 'TRIMSLOTS'"), "{:#?}", net.log);
 }
 
 #[test]
-fn a_write_to_a_database_that_a_replica_does_not_have_ends_its_link() {
+fn a_write_to_a_missing_database_halts_the_link() {
     let mut net = Network::default();
     net.start(7000, |config| config.databases = 20);
     net.start(7001, follow(7000));
     net.pass(300);
     net.send(7000, "SELECT 17\r\nSET k v");
     net.pass(300);
-    assert!(ends(&net)[0].contains("a write to database 17 ('databases' is 16 here)"), "{:#?}", net.log);
-    // The snapshot has it as well.
+    assert!(halts(&net)[0].contains("a write to database 17 ('databases' is 16 here)"), "{:#?}", net.log);
+    // The snapshot also contains database 17.
     net.run(7001, "REPLICAOF 127.0.0.1 7000");
     net.pass(5_000);
-    assert_eq!(ends(&net).len(), 2, "{:#?}", net.log);
-    assert!(ends(&net)[1].contains("the snapshot (database 17"), "{:#?}", net.log);
+    assert_eq!(halts(&net).len(), 2, "{:#?}", net.log);
+    assert!(halts(&net)[1].contains("the snapshot (database 17"), "{:#?}", net.log);
     assert_eq!(net.info(7001, "master_link_status"), "down");
 }
 
@@ -269,14 +268,14 @@ fn assert_halts(mut net: Network, commands: &[&str], reason: &str) {
         net.run(7000, &format!("DEBUG REPLICATE {command}"));
     }
     net.pass(2_000);
-    assert!(matches!(ends(&net)[..], [line] if line.contains(reason)), "{commands:?}: {:#?}", net.log);
+    assert!(matches!(halts(&net)[..], [line] if line.contains(reason)), "{commands:?}: {:#?}", net.log);
     assert_eq!(net.node(7001).replication_offset(), offset, "{commands:?}");
     assert!(*net.node(7001).keyspace() == data, "{commands:?}");
     assert_eq!(net.info(7001, "slave_priority"), "0");
     assert_eq!(net.info(7000, "connected_slaves"), "0");
 }
 
-/// Commands that fail whatever the data are, and what the log says.
+/// Commands that fail on any data, each with the text that is logged.
 const UNSUPPORTED: [(&str, &str); 13] = [
     ("SET k new IFGT old", "(SET k new IFGT old), which fails here with 'ERR syntax error'"),
     ("BITOP NAND k a b", "'BITOP'"),
@@ -306,7 +305,7 @@ fn a_command_that_cannot_be_applied_halts_the_replica() {
 }
 
 #[test]
-fn a_transaction_that_cannot_be_taken_back_is_checked_before_it_runs() {
+fn a_transaction_that_cannot_be_rolled_back_is_checked_before_it_runs() {
     for (command, reason) in UNSUPPORTED {
         for first in ["RPOP large", "FLUSHALL"] {
             let mut net = two();
@@ -314,7 +313,7 @@ fn a_transaction_that_cannot_be_taken_back_is_checked_before_it_runs() {
             assert_halts(net, &["MULTI", first, command, "EXEC"], reason);
         }
     }
-    // These would fail without the data.
+    // These commands depend on existing keys, so the check must not reject them.
     let mut net = two();
     net.run(7000, &format!("RPUSH large{}", " x".repeat(200)));
     net.send(
@@ -326,7 +325,7 @@ fn a_transaction_that_cannot_be_taken_back_is_checked_before_it_runs() {
 }
 
 #[test]
-fn subscribers_hear_nothing_of_a_transaction_that_is_taken_back() {
+fn a_rolled_back_transaction_publishes_nothing() {
     let mut net = two();
     net.run(7001, "CONFIG SET notify-keyspace-events AKE");
     let subscriber = net.send(7001, "PSUBSCRIBE *");
@@ -351,7 +350,7 @@ fn newer_forms_of_supported_commands_are_applied() {
         net.run(7000, &format!("DEBUG REPLICATE {command}"));
         assert_eq!(net.run(7001, question), answer, "{command}: {:#?}", net.log);
     }
-    // Redis 7.0 could not follow a master that took these from its clients.
+    // Clients may not use these forms, because a Redis 7.0 replica could not apply them.
     for command in ["SET k x IFEQ v", "BITOP DIFF d k k", "ZUNIONSTORE z 1 y AGGREGATE COUNT"] {
         assert_eq!(net.run(7000, command), "-ERR syntax error\r\n", "{command}");
     }
@@ -371,14 +370,14 @@ fn replicas_stay_connected_when_their_master_follows_another() {
 }
 
 #[test]
-fn while_a_replica_is_paused_its_masters_writes_wait() {
+fn a_paused_replica_delays_its_masters_writes() {
     let mut net = two();
-    let stands_at = net.node(7001).replication_offset();
+    let offset = net.node(7001).replication_offset();
     net.run(7001, "CLIENT PAUSE 100000 WRITE");
     net.run(7000, "SET k w");
     net.run(7000, "SET k x");
     assert_eq!(net.run(7001, "GET k"), "$1\r\nv\r\n");
-    assert_eq!(net.node(7001).replication_offset(), stands_at);
+    assert_eq!(net.node(7001).replication_offset(), offset);
     let read = net.info(7001, "slave_read_repl_offset");
     assert_eq!(read, net.info(7000, "master_repl_offset"));
     net.run(7001, "CLIENT UNPAUSE");

@@ -1,4 +1,4 @@
-//! A sentinel in its node: what must be on the disk before it is told, and what it must never touch.
+//! A sentinel inside a node: votes are durable before they are sent, and data files are never touched.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +40,8 @@ fn name_in(effect: &FileEffect) -> Option<&str> {
     }
 }
 
-/// A file with every directive there is. A node with data would save all the time, evict, join a cluster and follow another.
+/// A file with every directive. It would make a data node save constantly, evict, join a cluster and
+/// replicate.
 fn file_of_a_busy_node() -> String {
     const BUSY: [(&str, &str); 11] = [
         ("appendonly", "yes"),
@@ -61,7 +62,7 @@ fn file_of_a_busy_node() -> String {
     usual.chain(BUSY).map(|(name, value)| format!("{name} \"{value}\"\n")).collect()
 }
 
-/// All commands and subcommands of a node with data, as words.
+/// The names of all commands and subcommands of a data node.
 fn commands_of_a_node() -> Vec<String> {
     let reply = Process::with("").run("COMMAND LIST");
     let names = reply.split("\r\n").filter(|line| !line.is_empty() && !line.starts_with(['*', '$']));
@@ -69,7 +70,7 @@ fn commands_of_a_node() -> Vec<String> {
 }
 
 #[test]
-fn a_sentinel_touches_no_file_but_its_own_and_follows_nobody_whatever_happens_to_it() {
+fn a_sentinel_writes_only_its_own_file_and_never_replicates() {
     let file = file_of_a_busy_node() + MONITOR;
     let commands = commands_of_a_node();
     assert!(commands.len() > 200 && commands.contains(&"debug".into()), "{commands:?}");
@@ -88,7 +89,7 @@ fn a_sentinel_touches_no_file_but_its_own_and_follows_nobody_whatever_happens_to
         }
         process.pass(20_000);
         assert_eq!(process.exit, Some(0), "{end}");
-        // The file itself, and the one beside it that takes its place.
+        // The configuration file, and the temporary file that replaces it.
         let files: BTreeSet<&str> = process.disk.history.iter().filter_map(name_in).collect();
         assert_eq!(files.len(), 2, "{end}: {files:?}");
         assert!(files.iter().all(|name| name.contains("sentinel.conf")), "{end}: {files:?}");
@@ -97,9 +98,9 @@ fn a_sentinel_touches_no_file_but_its_own_and_follows_nobody_whatever_happens_to
     }
 }
 
-/// A node with data does not start from a file with lines of a sentinel.
+/// A data node would not start from a file with `sentinel` lines.
 #[test]
-fn a_sentinel_that_is_given_the_file_of_a_node_leaves_it_as_it_is() {
+fn a_sentinel_leaves_the_file_of_a_data_node_unchanged() {
     let mut process = sentinel(&file_of_a_busy_node());
     process.pass(60_000);
     process.run("SHUTDOWN");
@@ -119,11 +120,11 @@ fn of_two_failovers_in_one_epoch_the_greater_address_wins() {
 }
 
 #[test]
-fn a_vote_is_told_when_it_is_on_the_disk_and_not_before() {
+fn a_vote_is_sent_only_once_it_is_durable() {
     let mut process = sentinel(MONITOR);
     let (one, other) = (process.client(), process.client());
     assert_eq!(ask_for_vote(&mut process, one, 1, FIRST), "");
-    // The vote is given. It is told to nobody as long as a crash could take it back.
+    // The vote is cast, but no reply reveals it before it is durable.
     assert_eq!(ask_for_vote(&mut process, other, 1, SECOND), "");
     assert_eq!(process.take(one), "");
     process.work();
@@ -137,7 +138,7 @@ fn a_vote_that_comes_while_the_file_is_written_waits_for_the_next_write() {
     let (one, other) = (process.client(), process.client());
     ask_for_vote(&mut process, one, 1, FIRST);
     assert_eq!(ask_for_vote(&mut process, other, 2, SECOND), "");
-    // The first write knows nothing of the second vote.
+    // The first write does not contain the second vote.
     while process.take(one).is_empty() {
         assert!(process.step());
     }
@@ -147,7 +148,7 @@ fn a_vote_that_comes_while_the_file_is_written_waits_for_the_next_write() {
 }
 
 #[test]
-fn a_vote_that_cannot_be_saved_is_not_told_and_not_when_it_is_asked_for_again() {
+fn an_unsaved_vote_is_not_sent_until_a_save_succeeds() {
     let mut process = sentinel(MONITOR);
     let (one, other) = (process.client(), process.client());
     process.disk.refuses = Some((Operation::Commit, ""));
@@ -160,9 +161,9 @@ fn a_vote_that_cannot_be_saved_is_not_told_and_not_when_it_is_asked_for_again() 
     assert!(process.take(other).contains(FIRST));
 }
 
-/// As with a file that is mounted into a container by itself, or a folder that belongs to somebody else.
+/// This happens with a file that is bind-mounted into a container, or in a directory of another user.
 #[test]
-fn a_vote_is_written_over_the_old_text_if_the_folder_takes_no_new_file() {
+fn a_vote_is_saved_in_place_if_no_file_can_be_created() {
     let mut process = sentinel(MONITOR);
     process.disk.refuses = Some((Operation::Create, ""));
     let client = process.client();

@@ -1,4 +1,4 @@
-//! Transactions, waiting and messages, as clients see them.
+//! Transactions, blocking commands and pub/sub, as clients see them.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -25,7 +25,7 @@ fn a_transaction_runs_as_one_or_not_at_all() {
 }
 
 #[test]
-fn a_watched_key_that_is_written_calls_the_transaction_off() {
+fn writing_a_watched_key_aborts_the_transaction() {
     let mut process = Process::with("");
     let (one, other) = (process.client(), process.client());
     process.send(one, "WATCH k");
@@ -34,7 +34,7 @@ fn a_watched_key_that_is_written_calls_the_transaction_off() {
     process.send(other, "SET k theirs");
     assert_eq!(process.send(one, "EXEC"), "*-1\r\n");
     assert_eq!(process.send(one, "GET k"), "$6\r\ntheirs\r\n");
-    // A key that merely ran out has changed as well.
+    // A key that has expired also counts as changed.
     process.send(other, "SET k short PX 100");
     process.send(one, "WATCH k");
     process.pass(200);
@@ -43,20 +43,20 @@ fn a_watched_key_that_is_written_calls_the_transaction_off() {
 }
 
 #[test]
-fn clients_that_wait_are_served_in_the_order_in_which_they_came() {
+fn blocked_clients_are_served_in_arrival_order() {
     let mut process = Process::with("");
-    let (first, second, giver) = (process.client(), process.client(), process.client());
+    let (first, second, pusher) = (process.client(), process.client(), process.client());
     assert_eq!(process.send(first, "BLPOP list 0"), "");
     assert_eq!(process.send(second, "BLPOP list 0"), "");
-    assert_eq!(process.send(giver, "RPUSH list a"), ":1\r\n");
+    assert_eq!(process.send(pusher, "RPUSH list a"), ":1\r\n");
     assert_eq!(process.take(first), "*2\r\n$4\r\nlist\r\n$1\r\na\r\n");
     assert_eq!(process.take(second), "");
-    process.send(giver, "RPUSH list b");
+    process.send(pusher, "RPUSH list b");
     assert_eq!(process.take(second), "*2\r\n$4\r\nlist\r\n$1\r\nb\r\n");
 }
 
 #[test]
-fn a_wait_ends_at_its_deadline_and_what_was_sent_meanwhile_goes_on() {
+fn a_blocking_command_times_out_and_the_pipeline_continues() {
     let mut process = Process::with("");
     let conn = process.client();
     assert_eq!(process.send(conn, "BLPOP list 0.5\r\nPING"), "");
@@ -67,7 +67,7 @@ fn a_wait_ends_at_its_deadline_and_what_was_sent_meanwhile_goes_on() {
 }
 
 #[test]
-fn a_client_that_is_served_or_gone_leaves_no_deadline_and_no_place_in_a_queue() {
+fn a_served_or_closed_client_leaves_no_deadline_or_queue_entry() {
     let mut process = Process::with("");
     let [served, gone, sorted, late] = [(); 4].map(|()| process.client());
     process.send(sorted, "BZPOPMIN list 0");
@@ -106,7 +106,7 @@ fn messages_reach_channels_and_patterns() {
 }
 
 #[test]
-fn a_watched_key_has_changed_only_if_it_has() {
+fn a_write_that_changes_nothing_does_not_trigger_watch() {
     let mut process = Process::with("");
     let (one, other) = (process.client(), process.client());
     process.send(other, "SADD from a b");
@@ -116,7 +116,7 @@ fn a_watched_key_has_changed_only_if_it_has() {
     for (watched, write, runs) in [
         ("to", "SMOVE from to a", true),
         ("to", "SMOVE from to b", false),
-        // Nothing was there, and nothing is.
+        // The key is missing both before and after.
         ("none", "FLUSHALL", true),
         ("none", "SWAPDB 0 1", true),
         ("stale", "EXISTS stale", true),
@@ -127,7 +127,7 @@ fn a_watched_key_has_changed_only_if_it_has() {
         let answer = if runs { "*0\r\n" } else { "*-1\r\n" };
         assert_eq!(process.send(one, "EXEC"), answer, "{write} while {watched} is watched");
     }
-    // The same for a write of one's own.
+    // The same rules apply to the watching client's own writes.
     process.send(one, "WATCH none");
     process.send(one, "FLUSHALL");
     process.send(one, "MULTI");
@@ -147,7 +147,7 @@ fn a_transaction_runs_whole_even_if_a_command_of_it_changes_the_role() {
     }
     assert_eq!(process.send(conn, "EXEC"), "*2\r\n+OK\r\n+OK\r\n");
     assert!(process.send(conn, "SET k w").starts_with("-READONLY"));
-    // What was queued while it was allowed is refused as a whole if it is not any more.
+    // A transaction is refused as a whole if its queued writes are no longer allowed.
     process.send(conn, "REPLICAOF NO ONE");
     process.send(conn, "MULTI");
     process.send(conn, "INCR counter");
@@ -159,7 +159,7 @@ fn a_transaction_runs_whole_even_if_a_command_of_it_changes_the_role() {
 }
 
 #[test]
-fn events_of_keys_reach_listeners_that_want_no_replies() {
+fn keyspace_events_reach_subscribers_with_client_reply_off() {
     let mut process = Process::with("notify-keyspace-events KEA");
     let (listener, other) = (process.client(), process.client());
     assert_eq!(process.send(listener, "CLIENT REPLY OFF"), "");
@@ -178,7 +178,7 @@ fn events_of_keys_reach_listeners_that_want_no_replies() {
 }
 
 #[test]
-fn a_replica_expires_what_its_own_clients_have_written() {
+fn a_writable_replica_expires_its_own_keys() {
     let mut process = Process::with("replicaof 127.0.0.1 1\nreplica-read-only no");
     let conn = process.client();
     process.send(conn, "SET k v PX 50");
@@ -188,7 +188,7 @@ fn a_replica_expires_what_its_own_clients_have_written() {
 }
 
 #[test]
-fn what_a_client_queues_watches_and_listens_to_counts_as_its_memory() {
+fn queued_commands_watches_and_subscriptions_count_as_client_memory() {
     for (first, command) in [
         ("MULTI", "SET key 0123456789012345678901234567890123456789"),
         ("PING", "WATCH NUMBER"),
@@ -200,10 +200,11 @@ fn what_a_client_queues_watches_and_listens_to_counts_as_its_memory() {
         let conn = process.client();
         process.send(conn, first);
         let say = |number: u32| process.send(conn, &command.replace("NUMBER", &number.to_string()));
-        let heard = (0..10_000).map(say).take_while(|reply| !reply.is_empty()).count();
-        assert!((500..5_000).contains(&heard), "{command}: closed after {heard}");
+        let replies = (0..10_000).map(say).take_while(|reply| !reply.is_empty()).count();
+        assert!((500..5_000).contains(&replies), "{command}: closed after {replies}");
     }
-    // What is over counts no more, but for the room that the buffer for replies keeps.
+    // Finished transactions, watches and subscriptions no longer count. Only the reply buffer's capacity
+    // remains.
     let mut process = Process::with("");
     let conn = process.client();
     let name = "x".repeat(5_000);
@@ -225,7 +226,7 @@ fn what_a_client_queues_watches_and_listens_to_counts_as_its_memory() {
 }
 
 #[test]
-fn the_system_hears_how_dear_a_master_and_a_replica_are() {
+fn the_oom_score_follows_the_role() {
     struct Recorder(Rc<RefCell<Vec<Option<OomScore>>>>);
     impl Host for Recorder {
         fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {
@@ -252,7 +253,7 @@ fn the_system_hears_how_dear_a_master_and_a_replica_are() {
 }
 
 #[test]
-fn a_payload_that_does_not_hold_together_is_named_in_the_log() {
+fn a_corrupt_restore_payload_is_logged() {
     let mut process = Process::with("enable-debug-command yes");
     let conn = process.client();
     let payload = r#""\r\x01x\n\x00\x00\x00\x00\x00\x00\x00\x00\x00""#;
@@ -264,7 +265,7 @@ fn a_payload_that_does_not_hold_together_is_named_in_the_log() {
 }
 
 #[test]
-fn what_takes_long_is_kept_for_latency() {
+fn the_latency_monitor_records_slow_commands() {
     let mut process = Process::with("latency-monitor-threshold 100\nenable-debug-command yes");
     let conn = process.client();
     assert_eq!(process.send(conn, "LATENCY LATEST"), "*0\r\n");
@@ -272,7 +273,7 @@ fn what_takes_long_is_kept_for_latency() {
         process.send(conn, &format!("DEBUG SLEEP {seconds}"));
         process.pass(1_000);
     }
-    // 1,000 s at the start, and what has passed since.
+    // The clock starts at 1,000 s.
     assert_eq!(
         process.send(conn, "LATENCY HISTORY command"),
         "*2\r\n*2\r\n:1001\r\n:300\r\n*2\r\n:1002\r\n:200\r\n"
@@ -297,7 +298,7 @@ fn what_takes_long_is_kept_for_latency() {
 }
 
 #[test]
-fn clients_whose_buffers_take_too_much_together_are_closed_the_largest_first() {
+fn maxmemory_clients_evicts_the_largest_client_first() {
     let mut process = Process::with("maxmemory-clients 1mb");
     let (writer, small, large) = (process.client(), process.client(), process.client());
     process.send(writer, "SETRANGE k 299999 x");

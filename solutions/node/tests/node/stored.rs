@@ -1,4 +1,5 @@
-//! What a node of every release has stored opens whole: the fixtures in `tests/releases/COMMIT/stored` are its own files.
+//! Files from every release still load. Each release wrote its own fixtures in
+//! `tests/releases/COMMIT/stored`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -21,7 +22,7 @@ fn text(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// A node with this line of configuration. It starts with these files, which lie in its folder by these names.
+/// Starts a node with this configuration line, and with the named files from `folder`.
 fn started(folder: &Path, names: &[String], line: &str) -> Process {
     let mut disk = Disk::default();
     for name in names {
@@ -64,16 +65,16 @@ fn an_append_only_file_of_every_release_has_all_its_data() {
 }
 
 #[test]
-fn a_member_of_a_cluster_of_every_release_knows_what_it_knew() {
+fn the_nodes_conf_of_every_release_is_restored() {
     for folder in stored() {
         let file = text(&folder.join("nodes.conf"));
         let mut process = started(&folder, &["nodes.conf".into()], "cluster-enabled yes");
         let nodes = process.run("CLUSTER NODES");
         for line in file.lines().filter(|line| !line.starts_with("vars")) {
-            let words: Vec<&str> = line.split(' ').collect();
-            let same = nodes.lines().find(|other| other.starts_with(words[0])).expect("it is still known");
-            // Id, master, and the slots with those that move.
-            assert!(same.contains(words[3]) && same.ends_with(&words[8..].join(" ")), "{same}\n{line}");
+            let fields: Vec<&str> = line.split(' ').collect();
+            let same = nodes.lines().find(|other| other.starts_with(fields[0])).expect("it is still known");
+            // Compare the ID, the master, and the slots, including open migrations.
+            assert!(same.contains(fields[3]) && same.ends_with(&fields[8..].join(" ")), "{same}\n{line}");
         }
         let epoch =
             file.split_once("currentEpoch ").expect("an epoch").1.split(' ').next().expect("a number");
@@ -82,25 +83,25 @@ fn a_member_of_a_cluster_of_every_release_knows_what_it_knew() {
 }
 
 #[test]
-fn a_sentinel_of_every_release_knows_what_it_knew() {
+fn the_sentinel_conf_of_every_release_is_restored() {
     for folder in stored() {
         let file = text(&folder.join("sentinel.conf"));
         let read = &mut |_: node::config::Source<'_>| Ok(file.clone().into_bytes());
         let config = Config::from_args(&["sentinel.conf", "--sentinel"], read).expect("a sound file");
         let mut process = Process::start(config, Disk::default());
-        let word = |before: &str| {
+        let after = |before: &str| {
             let rest = file.split_once(before).unwrap_or_else(|| panic!("no {before:?} in the file")).1;
             rest.split_whitespace().next().expect("a word").to_string()
         };
-        assert!(process.run("SENTINEL MYID").contains(&word("sentinel myid ")));
+        assert!(process.run("SENTINEL MYID").contains(&after("sentinel myid ")));
         let master = process.run("SENTINEL MASTER mymaster");
-        assert!(master.contains(&word("sentinel monitor mymaster 127.0.0.1 ")), "{master}");
+        assert!(master.contains(&after("sentinel monitor mymaster 127.0.0.1 ")), "{master}");
         assert!(
-            master.contains(&format!("config-epoch\r\n$1\r\n{}\r\n", word("config-epoch mymaster "))),
+            master.contains(&format!("config-epoch\r\n$1\r\n{}\r\n", after("config-epoch mymaster "))),
             "{master}"
         );
         assert!(
-            process.run("SENTINEL REPLICAS mymaster").contains(&word("known-replica mymaster 127.0.0.1 "))
+            process.run("SENTINEL REPLICAS mymaster").contains(&after("known-replica mymaster 127.0.0.1 "))
         );
     }
 }

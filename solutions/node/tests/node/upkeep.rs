@@ -1,25 +1,25 @@
-//! Work that has piled up is done soon, and in small steps: in virtual time, where a node is woken when it wants to be.
+//! Background work is done promptly and in small steps. In virtual time, the node is woken at each deadline.
 
 use core_types::Millis;
 use node::{Effect, Node};
 
 use crate::harness::Process;
 
-/// One slice may delete about so many keys. Twenty are looked at in one step, which may be the last.
+/// The most keys that one slice may delete: 2,000, plus a last batch of 20.
 const SLICE: usize = 2_020;
 
 /// Lets time pass while the disk does nothing, and looks at the node after each event.
-fn watch(process: &mut Process, millis: u64, mut look: impl FnMut(&mut Node)) {
+fn watch(process: &mut Process, millis: u64, mut inspect: impl FnMut(&mut Node)) {
     let end = process.now + Millis(millis);
     while let Some(deadline) = process.node.next_deadline().filter(|deadline| *deadline <= end) {
         process.now = deadline.max(process.now);
         process.node.tick(process.now);
-        look(&mut process.node);
+        inspect(&mut process.node);
     }
     process.now = end;
 }
 
-/// Writes keys that all live for 100 ms, and follows their number while they go.
+/// Writes keys that expire after 100 ms, and checks how fast they are deleted.
 fn expire_together(process: &mut Process, keys: usize) {
     let client = process.client();
     for number in 0..keys {
@@ -35,12 +35,12 @@ fn expire_together(process: &mut Process, keys: usize) {
 }
 
 #[test]
-fn keys_whose_time_ends_together_are_gone_soon_after_in_small_steps() {
+fn keys_that_expire_together_are_deleted_promptly_in_small_steps() {
     expire_together(&mut Process::with(""), 30_000);
 }
 
 #[test]
-fn so_are_keys_that_clients_have_written_to_a_replica() {
+fn a_writable_replica_expires_its_own_keys_in_small_steps() {
     let mut process = Process::with("replicaof 127.0.0.1 1\nreplica-read-only no");
     expire_together(&mut process, 30_000);
     assert!(process.node.keyspace().is_empty());
@@ -51,7 +51,7 @@ fn keys_expire_while_a_snapshot_is_made() {
     let mut process = Process::with("");
     let client = process.client();
     process.send(client, "SET stays v");
-    // Far more than may wait for the disk, which never answers: the snapshot stays in progress.
+    // More data than the disk queue takes. The disk never answers, so the snapshot stays in progress.
     let value = "x".repeat(1_000);
     for number in 0..10_000 {
         process.send(client, &format!("SET key:{number} {value} PX 100"));
@@ -63,7 +63,7 @@ fn keys_expire_while_a_snapshot_is_made() {
 }
 
 #[test]
-fn what_was_deleted_is_freed_in_small_steps() {
+fn flushed_keys_are_freed_in_small_steps() {
     let mut process = Process::with("");
     let client = process.client();
     for number in 0..10_000 {

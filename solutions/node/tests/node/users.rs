@@ -1,4 +1,4 @@
-//! Users: who may do what, from the first `ACL SETUSER` to the last connection that is sent away.
+//! ACL users: rules, permissions, and disconnecting clients that lose them.
 
 use crate::harness::Process;
 
@@ -46,7 +46,7 @@ fn each_kind_of_permission_is_enforced() {
 }
 
 #[test]
-fn rules_are_told_in_the_words_that_give_them_again() {
+fn acl_list_prints_rules_that_recreate_the_user() {
     let mut process = Process::with("");
     let admin = process.client();
     process.send(admin, "ACL SETUSER bob on >x ~a* %R~b &c +get +@hash -hget +script|kill (+set ~z)");
@@ -103,7 +103,7 @@ fn a_transaction_is_checked_again_when_it_runs() {
 }
 
 #[test]
-fn nobody_comes_in_as_a_default_user_who_is_off() {
+fn a_disabled_default_user_requires_authentication() {
     let mut process = Process::with("");
     let admin = process.client();
     process.send(admin, "ACL SETUSER root on >secret ~* &* +@all");
@@ -116,7 +116,7 @@ fn nobody_comes_in_as_a_default_user_who_is_off() {
 }
 
 #[test]
-fn users_of_the_file_are_there_from_the_start() {
+fn users_in_the_configuration_file_exist_at_startup() {
     let text = "requirepass old\nuser default on >new ~* &* +@all -flushdb\nuser sentinel on >secret allchannels +ping\n";
     let mut process = Process::with(text);
     let conn = process.client();
@@ -147,7 +147,7 @@ fn reading_and_writing_are_different_permissions() {
         "SINTERCARD 2 read read",
         "SUNIONSTORE write read read",
         "MIGRATE host 1 \"\" 0 50 AUTH KEYS KEYS rw",
-        // They tell nothing of the value.
+        // These commands do not reveal the value, so either permission is enough.
         "EXISTS write",
         "STRLEN write",
         "TYPE read",

@@ -1,4 +1,4 @@
-//! When a node crashes on a Mac, AirPlay answers on its port: the log of a node that connects there says so.
+//! When a node crashes on a Mac, AirPlay answers on its port. A node that connects there logs this.
 
 use node::config::Config;
 
@@ -9,7 +9,7 @@ const AIRPLAY: &[u8] =
 
 /// Answers what the node asks first on each connection that it opens, for three seconds. Returns its log.
 fn log_of(args: &[&str], command: &str, answer: &[u8]) -> Vec<String> {
-    // With an id it has nothing to write down first.
+    // With an ID in the file, the sentinel has nothing to save before it connects.
     let watched = format!("sentinel myid {}\nsentinel monitor watched 127.0.0.1 7000 2\n", "a".repeat(40));
     let mut config = Config::from_args(args, &mut |_| Ok(watched.clone().into())).expect("good arguments");
     config.file = "sentinel.conf".into();
@@ -27,7 +27,7 @@ fn log_of(args: &[&str], command: &str, answer: &[u8]) -> Vec<String> {
 }
 
 #[test]
-fn a_node_that_connects_and_gets_a_web_server_says_so_once() {
+fn an_http_reply_from_a_peer_is_logged_once() {
     for (args, command) in [
         (&["--replicaof", "127.0.0.1 7000"][..], "PING"),
         (&["sentinel.conf", "--sentinel"], "PING"),

@@ -1,8 +1,8 @@
 //! Which replicas hold the group's data.
 //!
-//! An offset counts bytes of one replication stream. A replica that was just moved from another master, or that
-//! followed an old master through a partition, can have the greatest offset and still lack the data. So a
-//! sentinel remembers the replication IDs of its masters, and compares offsets only within one of them.
+//! An offset counts bytes of one replication stream. A replica that was just moved from another master, or
+//! that followed an old master through a partition, can have the greatest offset and still lack the data. So
+//! a sentinel remembers the replication IDs of its masters, and compares offsets only within one of them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ impl Lineage {
     /// A node that is more than this many failovers and restarts behind counts as unknown.
     const MAX_IDS: usize = 32;
 
-    /// The master itself has reported these data.
+    /// Records the data that the master has reported.
     pub fn master_reported(&mut self, data: &Dataset) {
         // An old master that is promoted again keeps its ID, which becomes the newest again.
         self.ids.retain(|id| data.history.is_none_or(|history| history.id != *id));
@@ -41,7 +41,7 @@ impl Lineage {
         self.keys = data.keys;
     }
 
-    /// A replica has these data from the master.
+    /// Records the data of a replica that has synchronised with the master.
     pub fn replica_synced(&mut self, data: &Dataset) {
         let Some(history) = data.history.filter(|history| !self.ids.contains(&history.id)) else { return };
         let parent = history.earlier.map(|parent| parent.id).filter(|id| !self.ids.contains(id));
@@ -49,7 +49,8 @@ impl Lineage {
         self.ids.drain(..self.ids.len().saturating_sub(Lineage::MAX_IDS));
     }
 
-    /// The newest history of the group that these data share: its index, and up to which offset they share it.
+    /// The newest history of the group that these data share: its index, and up to which offset they share
+    /// it.
     pub fn locate(&self, data: &Dataset) -> Option<(usize, Offset)> {
         let index = |id| self.ids.iter().position(|known| *known == id);
         let history = data.history?;
@@ -99,22 +100,24 @@ impl fmt::Display for Ineligible {
 /// The replicas, by index, sorted by the data that they hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Shortlist {
-    /// One group for each history, the best first. The offset orders the replicas within their group, and has no
-    /// other meaning.
+    /// One group for each history, the best first. The offset orders the replicas within their group, and has
+    /// no other meaning.
     pub groups: Vec<Vec<(usize, Offset)>>,
     /// The replicas that are in no group.
     pub ineligible: Vec<(usize, Ineligible)>,
 }
 
-/// Groups the replicas by history. The sentinel promotes a replica of the first group that has a suitable one.
+/// Groups the replicas by history. The sentinel promotes a replica of the first group that has a suitable
+/// one.
 ///
-/// 1. Histories of the lineage come first, the newest first. A replica that has branched off one of them, such as
-///    a restarted master, counts up to the branch point.
-/// 2. Other histories follow, because the sentinel may have missed a change of ID. The one whose link was up last
-///    comes first, and then the one with the most keys.
+/// 1. Histories of the lineage come first, the newest first. A replica that has branched off one of them,
+///    such as a restarted master, counts up to the branch point.
+/// 2. Other histories follow, because the sentinel may have missed a change of ID. The one whose link was up
+///    last comes first, and then the one with the most keys.
 ///
-/// A `foreign` replica outside the lineage is ineligible, unless the master has reported that it has no keys. Any
-/// other one is ineligible if it has fewer than half of the master's keys, or is empty and has never been linked.
+/// A `foreign` replica outside the lineage is ineligible, unless the master has reported that it has no keys.
+/// Any other one is ineligible if it has fewer than half of the master's keys, or is empty and has never been
+/// linked.
 pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
     // <exercise 11.7 shortlist>
     let mut known: BTreeMap<Reverse<usize>, Vec<_>> = BTreeMap::new();
@@ -134,7 +137,7 @@ pub fn shortlist(lineage: &Lineage, replicas: &[Replica]) -> Shortlist {
             unknown.entry(data.history.map(|history| history.id)).or_default().push((index, data.offset));
         }
     }
-    // Between replicas that share equally much, what they have added since then decides.
+    // Replicas with the same shared offset are ordered by their own offset.
     let ranked = known.values().map(|group| {
         let behind = |progress| group.iter().filter(|(_, other)| other < progress).count() as u64;
         group.iter().map(|(index, progress)| (*index, Offset(behind(progress)))).collect()
@@ -163,12 +166,12 @@ pub enum SyncState {
 /// The worst priority that Redis can read.
 pub const NOT_ACCEPTED_PRIORITY: u32 = i32::MAX.unsigned_abs();
 
-/// The `slave_priority` that a replica reports in `INFO`. Sentinels of Redis look at no replication ID, so this
-/// is the only way to make them prefer the other replicas.
+/// The `slave_priority` that a replica reports in `INFO`. Sentinels of Redis look at no replication ID, so
+/// this is the only way to make them prefer the other replicas.
 ///
 /// A replica without a position reports offset 1, which ranks it last unless its priority is better than the
-/// default of 100. So it reports at least 100. A replica whose position was not accepted may have any offset, so it
-/// reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always stays 0.
+/// default of 100. So it reports at least 100. A replica whose position was not accepted may have any offset,
+/// so it reports [`NOT_ACCEPTED_PRIORITY`]. Priority 0 always stays 0.
 pub fn advertised_priority(configured: u32, state: SyncState) -> u32 {
     // <exercise 11.7 advertised_priority>
     match state {

@@ -3,7 +3,7 @@
 //! | file | what is decided there |
 //! |---|---|
 //! | [`lineage`] | which replicas hold the group's data, and whose offsets can be compared |
-//! | [`restart`] | what a restart invalidates, and what to do about a master that comes back without its data |
+//! | [`restart`] | what a restart invalidates, and how to handle a master that has lost its data |
 //! | [`switchover`] | replacing a healthy master without losing writes, and finishing a failover |
 
 pub mod lineage;

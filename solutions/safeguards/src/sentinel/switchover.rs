@@ -1,8 +1,8 @@
 //! Replacing a healthy master, and finishing a failover.
 //!
-//! `SENTINEL FAILOVER` promotes a replica while the master still takes writes, and those writes are lost. With
-//! `COORDINATED` the sentinel wins an election, and then sends `FAILOVER` to the master. The master holds writes
-//! back until the replica has caught up, and then the two swap roles.
+//! `SENTINEL FAILOVER` promotes a replica while the master still takes writes, and those writes are lost.
+//! With `COORDINATED` the sentinel wins an election, and then sends `FAILOVER` to the master. The master
+//! holds writes back until the replica has caught up, and then the two swap roles.
 
 use core_types::{Endpoint, Epoch, Offset};
 
@@ -40,11 +40,13 @@ pub enum HandoverStep {
 
 /// Decides the next step of a coordinated failover.
 ///
-/// The target's word that it is a master is not enough. Until the old master has seen the target's reply, it may
-/// abort and take writes again, which the target would lack. Once it follows the target, the handover cannot be
-/// undone, so even a target that is down is announced: the next failover can then promote the old master.
+/// It is not enough that the target reports the master role. Until the old master has seen the target's
+/// reply, it may abort and accept writes that the target would lack. Once it follows the target, the handover
+/// cannot be undone, so even a target that is down is announced: the next failover can then promote the old
+/// master.
 ///
-/// If the master is down, the leader does not wait for it: it has been elected, and can finish the failover alone.
+/// If the master is down, the leader does not wait for it: it has been elected, and can finish the failover
+/// alone.
 pub fn handover_step(handover: &Handover) -> HandoverStep {
     // <exercise 11.9 handover_step>
     match *handover {
@@ -62,11 +64,12 @@ pub fn handover_step(handover: &Handover) -> HandoverStep {
     // </exercise>
 }
 
-/// Tells whether a replica at offset `own` takes over when its master, at offset `offered`, sends `PSYNC … FAILOVER`.
+/// Tells whether a replica at offset `own` takes over when its master, at offset `offered`, sends
+/// `PSYNC … FAILOVER`.
 ///
 /// The master has waited for this replica's acknowledgement, but the replica may have restarted from an older
-/// snapshot since. So it refuses if it is behind and has not `synced` with this master since its start. A replica
-/// that has synced is behind only after `FAILOVER … FORCE`, and accepts.
+/// snapshot since. So it refuses if it is behind and has not `synced` with this master since its start. A
+/// replica that has synced is behind only after `FAILOVER … FORCE`, and accepts.
 pub fn accepts_handover(synced: bool, own: Offset, offered: Offset) -> bool {
     // <exercise 11.9 accepts_handover>
     synced || own >= offered
@@ -75,8 +78,8 @@ pub fn accepts_handover(synced: bool, own: Offset, offered: Offset) -> bool {
 
 /// Tells whether a leader ends its failover without reconfiguring the remaining replicas.
 ///
-/// It does if the promoted replica is down. Until the failover ends, the leader watches the old master, so it can
-/// neither start the next failover nor agree that the new master is down.
+/// It does if the promoted replica is down. Until the failover ends, the leader watches the old master, so it
+/// can neither start the next failover nor agree that the new master is down.
 pub fn ends_early(reconfiguring: bool, promoted_down: bool) -> bool {
     // <exercise 11.9 ends_early>
     reconfiguring && promoted_down
@@ -85,9 +88,9 @@ pub fn ends_early(reconfiguring: bool, promoted_down: bool) -> bool {
 
 /// Tells whether another sentinel's configuration replaces ours although it is not newer.
 ///
-/// `SENTINEL FAILOVER` takes an epoch without an election, so two failovers can have the same one. Then the greater
-/// address wins, or the sentinels would disagree until the next failover. Epoch 0 is what operators have
-/// configured, and is left alone.
+/// `SENTINEL FAILOVER` takes an epoch without an election, so two failovers can have the same one. Then the
+/// greater address wins, or the sentinels would disagree until the next failover. Epoch 0 is what operators
+/// have configured, and is left alone.
 pub fn wins_tie(ours: (&Endpoint, Epoch), theirs: (&Endpoint, Epoch)) -> bool {
     // <exercise 11.9 wins_tie>
     let ((our, our_epoch), (their, their_epoch)) = (ours, theirs);

@@ -1,4 +1,4 @@
-//! Ten times a second: are the connections there, which members need a ping, which are silent for too long?
+//! The bus cron, ten times a second: opens missing links, sends pings, and detects timeouts.
 
 use core_types::{Millis, NodeId};
 
@@ -11,13 +11,13 @@ use crate::layers::safeguards::identity::repeats_meet;
 const MEET_TIME: Millis = Millis(1000);
 
 impl Context<'_> {
-    /// The node has its state, and begins to talk.
+    /// Schedules the first tick, once the node has loaded its cluster state.
     pub(crate) fn start_bus(&mut self) {
         self.cluster.bus.next_tick = self.now + LOOK_AROUND;
     }
 
-    /// While the data set is being loaded we call no other node, as we accept none: an answer could make us a replica, and
-    /// what that replica then receives would be mixed with what is still to come from our files.
+    /// Runs the cron. While the data set is loading, the node neither opens nor accepts links: a reply could
+    /// make it a replica, and the master's data would be mixed with the rest of the file.
     pub(crate) fn tick_bus(&mut self) {
         self.cluster.bus.next_tick = self.now + LOOK_AROUND;
         if self.data.is_loading {
@@ -33,7 +33,7 @@ impl Context<'_> {
         self.ping_silent_members();
     }
 
-    /// Forgets nodes that have not told their id in time.
+    /// Removes the nodes whose handshake has timed out.
     fn end_late_handshakes(&mut self) {
         let (now, patience) = (self.now, patience(self.config.cluster_node_timeout));
         let is_late =
@@ -42,7 +42,7 @@ impl Context<'_> {
         late.into_iter().for_each(|id| self.remove_member(id));
     }
 
-    /// Forgets a member, and closes its connections.
+    /// Removes a member and closes its links.
     pub(in crate::cluster) fn remove_member(&mut self, id: NodeId) {
         if let Some(member) = self.cluster.remove(&id) {
             for link in member.link.iter().chain(&member.inbound) {
@@ -51,8 +51,8 @@ impl Context<'_> {
         }
     }
 
-    /// An operator's command needs the connections before the first tick has opened them. Redis has connected to all members
-    /// before it hears its first client.
+    /// Opens the links early, for a command that arrives before the first tick. Redis connects to all members
+    /// before it serves its first client.
     pub(in crate::cluster) fn connect_before_first_tick(&mut self) {
         if self.cluster.bus.ticks == 0 && !self.data.is_loading {
             self.open_missing_links();
@@ -73,18 +73,18 @@ impl Context<'_> {
 
     fn ping_one_more(&mut self) {
         let members: Vec<&Member> = self.cluster.members().collect();
-        let chosen = extra_ping(self.rng, members.len(), |place| {
-            let member = members[place];
+        let chosen = extra_ping(self.rng, members.len(), |index| {
+            let member = members[index];
             let ready = member.link.is_some() && member.ping_sent.0 == 0;
             let fit = !member.is_myself() && !member.flags.has(Flag::Handshake);
             (ready && fit).then_some(member.pong_received)
         });
-        if let Some(id) = chosen.map(|place| members[place].id) {
+        if let Some(id) = chosen.map(|index| members[index].id) {
             self.send_heartbeat_to(id, bus::Kind::Ping);
         }
     }
 
-    /// Our `MEET` may have been lost, or the handshake that it began at the other node.
+    /// Sends `MEET` again, in case it was lost or the other node's handshake failed.
     fn repeat_meets(&mut self) {
         let is_due =
             |member: &&Member| repeats_meet(!member.is_invited) && self.now.since(member.since) > MEET_TIME;
@@ -98,8 +98,8 @@ impl Context<'_> {
             .cluster
             .members()
             .filter(|member| member.is_watched())
-            // While our packets to a member wait for our own disk, it has not been asked, and is not silent. To close its
-            // connection would lose those packets, votes among them. Redis stands still meanwhile, and sends before it looks.
+            // Skip a member whose packets still wait for our own disk: it has not been pinged yet, and
+            // closing its link would lose those packets, including votes. Redis blocks on the disk instead.
             .filter(|member| member.link.is_none_or(|link| !(self.is_waiting)(link.id)))
             .map(|member| (member.id, due(now, &contact(member), timeout)))
             .filter(|(_, due)| *due != Due::default())
@@ -121,7 +121,7 @@ impl Context<'_> {
 fn contact(member: &Member) -> Contact {
     Contact {
         linked: member.link.map(|link| link.created),
-        // A member without an address cannot be pinged, and has owed an answer since its last packet.
+        // A member without an address cannot be pinged, so its timeout counts from its last packet.
         ping_sent: match member.flags.has(Flag::NoAddress) && member.ping_sent == Millis::ZERO {
             true => member.data_received.max(member.since),
             false => member.ping_sent,

@@ -1,5 +1,5 @@
-//! The messages of elections and manual failovers: asking for votes, giving one, asking a master to pause. They have no
-//! body; the header says everything.
+//! The messages of elections and manual failovers: vote request, vote, and pause request. They consist of a
+//! header only.
 
 use bus::{Header, Kind, encode, message_flag};
 use core_types::NodeId;
@@ -9,7 +9,7 @@ use crate::layers::election::votes::Request;
 use crate::layers::sharding::from_wire;
 
 impl Context<'_> {
-    /// A message of an election, from a member.
+    /// Handles an election message from a member.
     pub(super) fn receive_election(&mut self, link: LinkId, kind: Kind, sender: NodeId, header: &Header<'_>) {
         match kind {
             Kind::AuthRequest => {
@@ -32,7 +32,7 @@ impl Context<'_> {
         }
     }
 
-    /// What the header of any packet tells of a manual failover.
+    /// Handles the `PAUSED` flag, which any packet can carry during a manual failover.
     pub(super) fn note_pause(&mut self, sender: NodeId, header: &Header<'_>) {
         if header.message_flags & message_flag::PAUSED != 0 {
             self.receive_pause(sender, header.offset);
@@ -50,12 +50,12 @@ impl Context<'_> {
         }
     }
 
-    /// Our vote. Like every packet it leaves when the disk has what it tells: the promise to give no other one.
+    /// Sends our vote. Like every packet it waits until `nodes.conf` is durable, so we never vote twice.
     pub(in crate::cluster) fn send_vote(&mut self, to: NodeId) {
         self.send_plain(to, Kind::AuthAck);
     }
 
-    /// Asks our master to hold its clients' writes back.
+    /// Asks our master to pause client writes.
     pub(in crate::cluster) fn request_pause(&mut self, master: NodeId) {
         self.send_plain(master, Kind::FailoverStart);
     }
@@ -66,7 +66,7 @@ impl Context<'_> {
         }
     }
 
-    /// The other replicas of our master are to hear of our offset now, and our own replicas.
+    /// Sends our offset to the other replicas of our master, and to our own replicas.
     pub(in crate::cluster) fn broadcast_to_siblings(&mut self) {
         let (me, master) = (self.cluster.me(), self.cluster.myself().master);
         let is_near = |member: &Member| {

@@ -1,13 +1,11 @@
-//! Which members are down: from one node's `PFAIL` to the cluster's `FAIL`, and back.
+//! Failure detection: setting and clearing `PFAIL` and `FAIL`.
 //!
-//! | a member is | since | it ends with |
-//! |---|---|---|
-//! | well | | silence for the node timeout |
-//! | `PFAIL` | it owes us an answer for that long | its answer; or a majority of the masters that say the same |
-//! | `FAIL` | a majority has said so, or another node has told us of that | its answer, if by then no other node serves its slots |
+//! - `PFAIL` is set when a ping is unanswered for the node timeout. A pong clears it.
+//! - `FAIL` replaces it when a majority of the masters agree, or when a `FAIL` message arrives. A pong clears
+//!   it: at once if the member has no slots, or else if no replica has taken them in two node timeouts.
 //!
-//! `PFAIL` flags travel with the gossip of every heartbeat, and every node counts those that it receives. The first node that
-//! has counted a majority tells all the others at once. A replica may do that, too: it only passes on what masters have said.
+//! `PFAIL` flags travel in the gossip of every heartbeat, and every node counts them. The first node to count
+//! a majority broadcasts `FAIL`. A replica may do so too, since it only relays the masters' reports.
 
 use core_types::{LogLevel, Millis, NodeId};
 
@@ -15,7 +13,7 @@ use crate::cluster::{Context, Flag, LinkId, Member};
 use crate::layers::gossip::failure::{Opinion, agreed, lifted};
 
 impl Context<'_> {
-    /// The member has been silent for too long. That is our opinion alone, and the others hear of it by gossip.
+    /// Flags a member that has timed out as `PFAIL`. Other nodes learn of the flag by gossip.
     pub(super) fn suspect(&mut self, id: NodeId) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&id) else { return };
@@ -26,7 +24,7 @@ impl Context<'_> {
         }
     }
 
-    /// A master says whether a member fails.
+    /// Records or removes a master's failure report about a member.
     pub(super) fn receive_report(&mut self, sender: NodeId, about: NodeId, failing: bool) {
         let now = self.now;
         let Some(member) = self.cluster.member_mut(&about) else { return };
@@ -38,12 +36,12 @@ impl Context<'_> {
             self.log(LogLevel::Verbose, format!("Node {sender} reported node {about} {news}"));
         }
         if failing {
-            self.judge(about);
+            self.mark_failed_if_agreed(about);
         }
     }
 
-    /// Do enough masters say that it fails? (`markNodeAsFailingIfNeeded`)
-    fn judge(&mut self, about: NodeId) {
+    /// Flags a member as `FAIL` if enough masters report it. (`markNodeAsFailingIfNeeded`)
+    fn mark_failed_if_agreed(&mut self, about: NodeId) {
         let (now, timeout) = (self.now, self.config.cluster_node_timeout);
         let cluster = &mut *self.cluster;
         let (voters, i_vote) = (cluster.voters().count(), cluster.myself().is_voter());
@@ -62,10 +60,10 @@ impl Context<'_> {
         }
     }
 
-    /// Another node tells us that a majority has agreed.
+    /// Handles a `FAIL` message.
     pub(super) fn receive_failure(&mut self, sender: NodeId, about: NodeId) {
         let member = self.cluster.member(&about);
-        // We know better than any other node whether we are down.
+        // A node never flags itself as failed.
         if member.is_some_and(|member| !member.is_myself() && !member.has_failed()) {
             self.log(LogLevel::Notice, format!("FAIL message received from {sender} about {about}"));
             self.mark_failed(about);
@@ -84,7 +82,7 @@ impl Context<'_> {
         cluster.must_save();
     }
 
-    /// A member has answered our ping.
+    /// Handles a pong: clears `PFAIL`, and `FAIL` if that is allowed.
     pub(super) fn note_answer(&mut self, link: LinkId) {
         let (now, timeout) = (self.now, self.config.cluster_node_timeout);
         let Some(id) = self.cluster.member_of_link(link).map(|member| member.id) else { return };
@@ -97,7 +95,7 @@ impl Context<'_> {
             member.flags.clear(Flag::MaybeFail);
         } else if member.has_failed() && lifted(owns_slots, now.since(member.failed_at), timeout) {
             member.flags.clear(Flag::Fail);
-            let text = format!("Clear FAIL state for node {id}: {}", why_lifted(member, owns_slots));
+            let text = format!("Clear FAIL state for node {id}: {}", clear_reason(member, owns_slots));
             self.log(LogLevel::Notice, text);
         } else {
             return;
@@ -107,7 +105,7 @@ impl Context<'_> {
     }
 }
 
-fn why_lifted(member: &Member, owns_slots: bool) -> &'static str {
+fn clear_reason(member: &Member, owns_slots: bool) -> &'static str {
     match (owns_slots, member.is_master()) {
         (true, _) => "is reachable again and nobody is serving its slots after some time.",
         (false, true) => "master without slots is reachable again.",

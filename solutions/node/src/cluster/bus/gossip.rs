@@ -1,4 +1,4 @@
-//! Gossip entries: what a member tells of other members.
+//! Handles gossip entries: what a member reports about other members.
 
 use std::net::IpAddr;
 
@@ -9,9 +9,8 @@ use crate::cluster::{Context, Flag, Flags, Member};
 use crate::layers::gossip::handshake::worth_meeting;
 use crate::layers::gossip::rumour::{Belief, GossipEntry, Known, merge};
 
-/// The flags that we take over for a member that we hear of for the first time. The others concern the sender's own contact
-/// with it.
-const TAKEN_OVER: u16 = node_flag::MASTER
+/// The flags that a new member gets from its gossip entry. The others describe the sender's link to it.
+const COPIED_FLAGS: u16 = node_flag::MASTER
     | node_flag::REPLICA
     | node_flag::MAYBE_FAIL
     | node_flag::FAIL
@@ -19,8 +18,8 @@ const TAKEN_OVER: u16 = node_flag::MASTER
     | node_flag::NO_FAILOVER;
 
 impl Context<'_> {
-    /// The gossip of a heartbeat. `sender` is the member that sends it; `None` for a node that asks to be taken in by `MEET`,
-    /// whose entries are believed, too.
+    /// Handles the gossip of a heartbeat. `sender` is `None` for an unknown node that has sent `MEET`; its
+    /// entries are trusted too.
     pub(super) fn receive_gossip(&mut self, gossip: &GossipList<'_>, sender: Option<NodeId>) {
         let votes = sender.and_then(|id| self.cluster.member(&id)).is_some_and(Member::is_voter);
         for entry in gossip.iter() {
@@ -36,21 +35,21 @@ impl Context<'_> {
         };
         let known = known_of(member, now, timeout);
         let failing = entry.flags & (node_flag::FAIL | node_flag::MAYBE_FAIL) != 0;
-        let rumour = GossipEntry {
+        let reported = GossipEntry {
             failing,
-            // This is asked of a thousand entries, and matters for those that we do not reach.
+            // Compare addresses only for failing members, since a packet can have a thousand entries.
             no_address: known.failing && has_no_address(entry),
             same_address: !known.failing || same_address(member, entry),
             pong_received: Millis::from_secs(u64::from(entry.pong_received)),
         };
-        let mut belief = merge(now, &rumour, &known, votes);
-        // The report itself counts before what follows from it.
+        let mut belief = merge(now, &reported, &known, votes);
+        // Record the report first, because it can change the rest of the merge.
         if let Some((sender, failing)) = sender.zip(belief.report)
             && (failing || known.reported)
         {
             self.receive_report(sender, entry.id, failing);
             let Some(member) = self.cluster.member_mut(&entry.id) else { return };
-            belief = merge(now, &rumour, &known_of(member, now, timeout), votes);
+            belief = merge(now, &reported, &known_of(member, now, timeout), votes);
         }
         let Belief { heard, take_address, .. } = belief;
         if heard.is_none() && !take_address {
@@ -70,8 +69,8 @@ impl Context<'_> {
         }
     }
 
-    /// A member of the cluster that we have not heard of before. Its id is known, so there is no need of a handshake; and
-    /// one could end with another node that has this address by now.
+    /// Adds an unknown member. Its ID is known, so no handshake is needed. A handshake could also reach a
+    /// different node that has the address by now.
     fn add_from_gossip(&mut self, entry: &Gossip<'_>, sender: Option<NodeId>) {
         let now = self.now;
         let cluster = &mut *self.cluster;
@@ -80,7 +79,7 @@ impl Context<'_> {
             return;
         }
         let mut member = Member::new(entry.id, now);
-        member.flags = Flags::from_bits(entry.flags & TAKEN_OVER);
+        member.flags = Flags::from_bits(entry.flags & COPIED_FLAGS);
         member.ip = entry.ip.to_string();
         (member.port, member.bus_port) = (entry.port, entry.bus_port);
         cluster.add(member);
@@ -88,8 +87,8 @@ impl Context<'_> {
         cluster.must_save();
     }
 
-    /// Begins a handshake with the node at this address. `meet`: it should take us in, too. Nothing happens if that is no
-    /// address, or if a handshake with it is under way.
+    /// Starts a handshake with the node at this address, by `MEET` if `meet` is set. Does nothing if the
+    /// address is invalid, or if a handshake with it is in progress.
     pub(crate) fn start_handshake(&mut self, ip: &str, port: u16, bus_port: u16, meet: bool) {
         let now = self.now;
         let Ok(address) = ip.parse::<IpAddr>() else { return };
@@ -123,7 +122,7 @@ fn known_of(member: &mut Member, now: Millis, timeout: Millis) -> Known {
     }
 }
 
-/// The sender does not know where it is, or says what cannot be an address.
+/// Whether the entry's address is missing or invalid.
 fn has_no_address(entry: &Gossip<'_>) -> bool {
     entry.flags & node_flag::NO_ADDRESS != 0 || entry.ip.parse::<IpAddr>().is_err() || entry.bus_port == 0
 }

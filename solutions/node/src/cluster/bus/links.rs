@@ -1,45 +1,44 @@
-//! Connections of the bus: one that we open to each member, and one that each member opens to us.
+//! Bus links: one outbound and one inbound connection per member.
 
 use core_types::{Endpoint, Epoch, LogLevel, Millis, NodeId};
 
 use crate::cluster::{Cluster, Context, Flag, Link, LinkId, Member, Output};
 use crate::layers::gossip::heartbeat::LOOK_AROUND;
 
-/// What is known of a connection.
 #[derive(Debug)]
 pub(crate) struct BusLink {
-    /// The member at the other end. Of a connection that we opened it is always known, if only under the random id that it
-    /// has during the handshake; of one that we accepted, from the first packet of a member on.
+    /// The member at the other end. An outbound link always has one, under a random ID during the handshake.
+    /// An inbound link gets one with the first packet from a member.
     pub(crate) member: Option<NodeId>,
-    /// The other node has opened it.
+    /// Whether the other node opened the link.
     pub(super) inbound: bool,
     created: Millis,
     /// The greatest configuration epoch in the packets that have arrived on it.
     pub(super) config_epoch: Epoch,
-    /// The addresses of its two ends, as the connection has them.
+    /// The IP addresses of the two ends of the socket.
     pub(super) our_ip: String,
-    pub(super) its_ip: String,
+    pub(super) peer_ip: String,
 }
 
 impl Context<'_> {
-    /// Another node has connected to our bus port.
-    pub(crate) fn accept(&mut self, its_ip: &str, our_ip: &str) -> LinkId {
-        self.add_link(None, true, [our_ip, its_ip])
+    /// Registers an inbound link.
+    pub(crate) fn accept(&mut self, peer_ip: &str, our_ip: &str) -> LinkId {
+        self.add_link(None, true, [our_ip, peer_ip])
     }
 
-    fn add_link(&mut self, member: Option<NodeId>, inbound: bool, [our_ip, its_ip]: [&str; 2]) -> LinkId {
+    fn add_link(&mut self, member: Option<NodeId>, inbound: bool, [our_ip, peer_ip]: [&str; 2]) -> LinkId {
         let bus = &mut self.cluster.bus;
         bus.last_link += 1;
         let id = LinkId(bus.last_link);
-        let (our_ip, its_ip) = (our_ip.to_string(), its_ip.to_string());
+        let (our_ip, peer_ip) = (our_ip.to_string(), peer_ip.to_string());
         bus.links.insert(
             id,
-            BusLink { member, inbound, created: self.now, config_epoch: Epoch(0), our_ip, its_ip },
+            BusLink { member, inbound, created: self.now, config_epoch: Epoch(0), our_ip, peer_ip },
         );
         id
     }
 
-    /// Opens the connection on which we talk to a member.
+    /// Opens the outbound link to a member.
     pub(super) fn open_link(&mut self, member: NodeId) {
         let Some(known) = self.cluster.member(&member) else { return };
         let to = Endpoint::new(known.ip.clone(), known.bus_port);
@@ -50,10 +49,10 @@ impl Context<'_> {
         self.ask(Output::Connect { link: id, to });
     }
 
-    /// A connection that we asked for is established: ping the member, or ask it to take us in.
-    pub(crate) fn connected(&mut self, id: LinkId, its_ip: &str, our_ip: &str) {
+    /// Handles an established outbound link: sends `PING` or `MEET`.
+    pub(crate) fn connected(&mut self, id: LinkId, peer_ip: &str, our_ip: &str) {
         let Some(link) = self.cluster.bus.links.get_mut(&id) else { return };
-        (link.our_ip, link.its_ip) = (our_ip.to_string(), its_ip.to_string());
+        (link.our_ip, link.peer_ip) = (our_ip.to_string(), peer_ip.to_string());
         let Some(member) = link.member else { return };
         let Some(known) = self.cluster.member_mut(&member) else { return };
         let Some(link) = known.link.as_mut().filter(|link| link.id == id) else { return };
@@ -62,21 +61,21 @@ impl Context<'_> {
             true => bus::Kind::Meet,
             false => bus::Kind::Ping,
         };
-        // The member still owes us the answer to a ping on an earlier connection: the node may be down, and not the
-        // connection.
-        let owed = known.ping_sent;
+        // Keep the time of an unanswered ping from an earlier link, so that reconnecting does not restart the
+        // failure timeout.
+        let pending_ping = known.ping_sent;
         known.flags.clear(Flag::Meet);
-        // Packets that were sent while the connection was being made come first: on a connection our epochs never go back.
-        // A MEET has nothing before it, for a node in handshake is sent nothing else.
+        // Packets queued while connecting go first, so epochs never decrease on a link. Nothing precedes a
+        // MEET, because a node in handshake is sent nothing else.
         self.send_heartbeat(id, kind);
-        if owed != Millis::ZERO
+        if pending_ping != Millis::ZERO
             && let Some(known) = self.cluster.member_mut(&member)
         {
-            known.ping_sent = owed;
+            known.ping_sent = pending_ping;
         }
     }
 
-    /// A connection that we asked for could not be made.
+    /// Handles a failed attempt to connect.
     pub(crate) fn connect_failed(&mut self, id: LinkId, why: &str) {
         let member = self.cluster.bus.links.remove(&id).and_then(|link| link.member);
         let Some(member) = member.and_then(|member| self.cluster.member_mut(&member)) else { return };
@@ -93,26 +92,26 @@ impl Context<'_> {
         }
     }
 
-    /// A member sends on a connection that it has opened: this is the one on which it talks to us.
-    pub(super) fn note_speaker(&mut self, id: LinkId, speaker: NodeId) {
+    /// Records that an inbound link belongs to `sender`.
+    pub(super) fn bind_inbound_link(&mut self, id: LinkId, sender: NodeId) {
         let links = &mut self.cluster.bus.links;
-        let link = links.get_mut(&id).filter(|link| link.inbound && link.member != Some(speaker));
+        let link = links.get_mut(&id).filter(|link| link.inbound && link.member != Some(sender));
         let Some(link) = link else { return };
-        let before = link.member.replace(speaker);
+        let before = link.member.replace(sender);
         let created = link.created;
         if let Some(before) = before.and_then(|id| self.cluster.member_mut(&id)) {
             before.inbound.take_if(|link| link.id == id);
         }
-        let Some(member) = self.cluster.member_mut(&speaker) else { return };
+        let Some(member) = self.cluster.member_mut(&sender) else { return };
         member.is_invited = false;
         let older = member.inbound.replace(Link { id, created, connected: true });
-        // The member has connected anew, and sends nothing more on the old connection.
+        // The member has reconnected, and no longer uses the old link.
         if let Some(older) = older {
             self.close(older.id);
         }
     }
 
-    /// The member has got its true id: its connections lead to that.
+    /// Points a member's links at its real ID, after the handshake.
     pub(super) fn relabel_links(&mut self, member: NodeId) {
         let Some(known) = self.cluster.member(&member) else { return };
         let ids = [known.link, known.inbound].map(|link| link.map(|link| link.id));
@@ -123,14 +122,14 @@ impl Context<'_> {
         }
     }
 
-    /// Closes the connection on which we talk to a member. The next cron tick opens it anew.
+    /// Closes the outbound link to a member. The next cron tick reopens it.
     pub(super) fn reconnect(&mut self, member: NodeId) {
         if let Some(link) = self.cluster.member(&member).and_then(|member| member.link) {
             self.close(link.id);
         }
     }
 
-    /// Too much waits on a connection: the member at its other end does not read.
+    /// Closes a link whose send buffer is over the limit, because the peer is not reading.
     pub(crate) fn close_full_link(&mut self, id: LinkId, limit: u64) {
         let member = self.cluster.bus.links.get(&id).and_then(|link| link.member);
         let text = format!(
@@ -144,7 +143,7 @@ impl Context<'_> {
 }
 
 impl Cluster {
-    /// Forgets a connection that is gone. False if it was gone before.
+    /// Removes a closed link. Returns false if it was already removed.
     pub(crate) fn lose_link(&mut self, id: LinkId) -> bool {
         let Some(link) = self.bus.links.remove(&id) else { return false };
         if let Some(member) = link.member.and_then(|member| self.member_mut(&member)) {
@@ -154,12 +153,11 @@ impl Cluster {
         true
     }
 
-    /// Is `tick_bus` due? A clock that jumped back must not silence the node until it has caught up.
+    /// Whether `tick_bus` is due. It also is after the clock has jumped back, or the node would go silent.
     pub(crate) fn is_tick_due(&self, now: Millis) -> bool {
         now >= self.bus.next_tick || now + LOOK_AROUND < self.bus.next_tick
     }
 
-    /// When `tick_bus` is wanted next.
     pub(crate) fn next_tick(&self) -> Millis {
         self.bus.next_tick
     }
@@ -169,8 +167,7 @@ impl Cluster {
         self.member(&self.bus.links.get(&id)?.member?)
     }
 
-    /// How many connections there are when everything is well: one to each member and one from it
-    /// (`getClusterConnectionsCount`).
+    /// The number of links in a healthy cluster: two per other member (`getClusterConnectionsCount`).
     pub(crate) fn wanted_links(&self) -> usize {
         (self.known() - 1) * 2
     }

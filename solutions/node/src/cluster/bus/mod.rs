@@ -1,65 +1,64 @@
-//! The cluster bus: what the nodes of a cluster say to one another.
+//! The cluster bus: the protocol between the nodes of a cluster.
 //!
-//! Every node keeps one connection to each member that it knows, and speaks on it; the others do the same, so that there
-//! are two connections between any two. What is asked on a connection is answered on the same one. What is *decided* is
-//! in the layers of chapters 7 and 9 ([`crate::layers`]); here is what the decisions are applied to:
+//! Every node opens one link to each member, so any two nodes share two links. A reply uses the link of its
+//! request. The layers of chapters 7 and 9 ([`crate::layers`]) make the decisions, and this module applies
+//! them:
 //!
 //! | file | |
 //! |---|---|
-//! | `links` | connections: opened, accepted, closed |
-//! | `send` | packets: their header, their gossip, to which members they go |
-//! | `receive` | a packet arrives: which member has sent it, and what follows |
-//! | `gossip` | the gossip entries in it, and new members |
-//! | `failures` | which members are down: `PFAIL`, reports, `FAIL` |
-//! | `roles` | which members are masters, whose replicas the others are, whose the slots are |
+//! | `links` | opening, accepting and closing links |
+//! | `send` | building packets and choosing their receivers |
+//! | `receive` | identifying a packet's sender, and dispatching the packet |
+//! | `gossip` | gossip entries and new members |
+//! | `failures` | `PFAIL`, failure reports, `FAIL` |
+//! | `roles` | roles and slot ownership |
 //! | `election` | the messages of elections and manual failovers |
-//! | `cron` | ten times a second: connections, pings, silent members |
+//! | `cron` | ten times a second: links, pings, timeouts |
 //!
-//! # What is said
+//! # Packets
 //!
-//! | packet | said when | heard |
+//! | packet | sent when | carries |
 //! |---|---|---|
-//! | PING, PONG, MEET | by the clock; as an answer; to all when our slots change | who the sender is, its slots, news of others |
-//! | FAIL | we have counted a majority | that member has failed |
-//! | UPDATE | a node claims slots that another one owns in a greater epoch | the owner and its epoch |
-//! | PUBLISH, PUBLISHSHARD | a client says so | by subscribers here |
+//! | PING, PONG, MEET | periodically, as a reply, or when our slots change | role, slots, gossip |
+//! | FAIL | we have counted a majority | the failed member |
+//! | UPDATE | a node claims slots that have an owner with a greater epoch | the owner and its epoch |
+//! | PUBLISH, PUBLISHSHARD | a client publishes | the message |
 //! | AUTH_REQUEST, AUTH_ACK, MFSTART | see `election` | |
 //!
-//! Nodes that are no members are answered; nothing else that they send counts. Of the extensions of a heartbeat two are read:
-//! the sender's host name, and the nodes that it was made to forget, which nodes since Redis 7.2 tell one another.
+//! An unknown node gets replies to its heartbeats; its other packets are ignored. Two heartbeat extensions
+//! are read: the sender's host name, and its forgotten nodes (since Redis 7.2).
 //!
-//! # On disk before it leaves
+//! # Durable before it is sent
 //!
-//! An epoch that was told and then forgotten could be used for two configurations. So once something has changed that a
-//! restart must not undo ([`must_sync`](super::Cluster::must_sync)), packets wait on their connections until the file is
-//! on the disk.
+//! An epoch that is announced and then lost in a crash could be used for two configurations. So after a
+//! change that must survive a restart ([`must_sync`](super::Cluster::must_sync)), packets wait until
+//! `nodes.conf` is durable.
 //!
 //! # Differences from Redis
 //!
-//! - A packet with this node's own id changes nothing. A node of Redis takes it for its own, and may become a replica by it.
-//! - Only masters with slots are heard about failures, as in Valkey since version 8: it is their majority that counts. To
-//!   Redis 7.0 the word of any master counts towards it.
-//! - The majority is counted when it is asked for. In its first two seconds a master of Redis takes itself for the only
-//!   one.
-//! - A node that calls itself its own master is a master. Redis 7.0 follows such a chain round and round.
-//! - Of a member that we hear of for the first time, the flags are taken that any member can see in it. Redis
-//!   takes all of them, `myself` included.
-//! - The sender of a packet is who its header says. Redis 7.0 takes a connection's first sender for all later ones.
-//! - Heartbeats say that extensions are understood, as those of Redis 7.2 do: newer nodes tell theirs to no others. A
-//!   member that a newer node was made to forget is forgotten here, too, as in Redis 7.2; to Redis 7.0 that is unknown.
-//!   `CLUSTER FORGET` at a node of ours concerns this node alone, as in Redis 7.0.
-//! - Heartbeats that are due while a connection is being made are not queued: the ping that follows when it stands says
-//!   the same. Everything else is, and comes before that ping.
-//! - A member whose address now belongs to another node is flagged `PFAIL` and `FAIL` like any silent member. Redis 7.0 stops
-//!   watching it, so a master that comes back with a new ID is never replaced.
-//! - A replica begins to synchronise only after its master has answered on the bus, and follows a new address that it learns
-//!   from gossip. A replica of Redis copies whichever node listens at the old address.
+//! - A packet with this node's own ID changes nothing. Redis applies it to itself, and may become a replica.
+//! - Only failure reports from masters with slots count, as in Valkey 8 and later. Redis 7.0 counts any
+//!   master.
+//! - The size of the majority is computed on demand. For its first two seconds, a Redis master assumes that
+//!   it is the only one.
+//! - A node that names itself as its master is a master. Redis 7.0 loops on such a chain.
+//! - A member learned from gossip gets only the flags that any node can observe. Redis copies all of them,
+//!   including `myself`.
+//! - The header identifies a packet's sender. Redis 7.0 attributes all packets on a link to its first sender.
+//! - Heartbeats announce support for extensions, as in Redis 7.2; otherwise newer nodes would send none. A
+//!   member that a newer node has forgotten is forgotten here too, which Redis 7.0 does not do. Our own
+//!   `CLUSTER FORGET` affects only this node, as in Redis 7.0.
+//! - Heartbeats are not queued while a link is connecting, because its first ping carries the same data. All
+//!   other packets are queued, and precede that ping.
+//! - A member whose address now belongs to another node is flagged `PFAIL` and `FAIL` like any silent member.
+//!   Redis 7.0 stops watching it, so a master that comes back with a new ID is never replaced.
+//! - A replica synchronises only after its master has answered on the bus, and follows a new address that it
+//!   learns from gossip. A Redis replica copies whichever node listens at the old address.
 //! - `MEET` is repeated until the other node has connected. Redis sends it once.
-//! - A packet that was overtaken by a newer one does not change its sender's role or slots. In Redis 7.0 it can undo a
-//!   promotion.
-//! - When a master says that it now follows its successor, its slots pass to the successor. In Redis 7.0 they have no owner
-//!   until the successor's own heartbeat arrives.
-//! - A replica tells all members at once when it follows another master, and does not stay a replica of a replica.
+//! - A stale packet does not change its sender's role or slots. In Redis 7.0 it can undo a promotion.
+//! - When a master announces that it now replicates its successor, its slots pass to the successor. In Redis
+//!   7.0 they have no owner until the successor's own heartbeat arrives.
+//! - A replica broadcasts a change of master at once, and does not stay a replica of a replica.
 
 mod cron;
 mod election;
@@ -78,15 +77,14 @@ use core_types::Millis;
 pub(crate) use self::links::BusLink;
 use super::LinkId;
 
-/// What the bus keeps besides the members themselves.
+/// The state of the bus, apart from the members.
 #[derive(Debug, Default)]
 pub(crate) struct Bus {
-    /// Open connections.
     pub(super) links: BTreeMap<LinkId, BusLink>,
     last_link: u64,
     pub(super) next_tick: Millis,
-    /// How many ticks there have been.
+    /// The number of cron ticks so far.
     ticks: u64,
-    /// Packets are put together here; kept to reuse its memory.
+    /// The buffer in which packets are built, kept to reuse its memory.
     scratch: BytesMut,
 }

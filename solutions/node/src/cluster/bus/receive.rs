@@ -1,4 +1,4 @@
-//! A packet arrives: which member has sent it, and what follows from it.
+//! Identifies the sender of a packet, and dispatches the packet.
 
 use bus::{Beat, Body, Extension, Header, Kind, Packet, node_flag};
 use core_types::{LogLevel, Millis, NodeId};
@@ -8,17 +8,17 @@ use crate::layers::gossip::handshake::{Expected, Greeting, Introduction, introdu
 use crate::layers::safeguards::roles::{Epochs, Known, is_stale};
 
 impl Context<'_> {
-    /// The member that has sent a packet: one whose id we know, and not this node itself.
+    /// Returns the packet's sender, if it is a known member other than this node.
     pub(crate) fn sender_of(&mut self, link: LinkId, packet: &Packet<'_>) -> Option<NodeId> {
         let member = self.cluster.member(&packet.header.sender)?;
         let sender = (!member.is_myself() && !member.flags.has(Flag::Handshake)).then_some(member.id)?;
-        self.note_speaker(link, sender);
+        self.bind_inbound_link(link, sender);
         Some(sender)
     }
 
-    /// A whole packet, whose lengths and ids make sense. A client's message in it is the node's to deliver.
+    /// Handles a decoded packet. The caller delivers a published message to subscribers.
     pub(crate) fn receive(&mut self, link: LinkId, packet: &Packet<'_>, sender: Option<NodeId>) {
-        let is_current = sender.is_none_or(|sender| !self.is_overtaken(link, sender, &packet.header));
+        let is_current = sender.is_none_or(|sender| !self.is_stale_packet(link, sender, &packet.header));
         if let Some(sender) = sender {
             self.note_header(sender, &packet.header, is_current);
             self.note_pause(sender, &packet.header);
@@ -39,13 +39,13 @@ impl Context<'_> {
             (kind, Body::Nothing, Some(sender)) => {
                 self.receive_election(link, kind, sender, &packet.header);
             }
-            // Of nodes that are no members, nothing else counts.
+            // Other packets from unknown nodes are ignored.
             (_, Body::Publish { .. } | Body::Update { .. } | Body::Nothing, _) => {}
         }
     }
 
-    /// Do we know something newer about the sender than this packet says?
-    fn is_overtaken(&mut self, link: LinkId, sender: NodeId, header: &Header<'_>) -> bool {
+    /// Whether the packet is older than what we already know about its sender.
+    fn is_stale_packet(&mut self, link: LinkId, sender: NodeId, header: &Header<'_>) -> bool {
         let Some((epoch, since)) = self.cluster.member(&sender).map(|member| member.role_epoch) else {
             return false;
         };
@@ -60,7 +60,7 @@ impl Context<'_> {
         )
     }
 
-    /// What any packet tells of its sender.
+    /// Applies the epochs and the offset that every packet carries.
     fn note_header(&mut self, sender: NodeId, header: &Header<'_>, is_current: bool) {
         let now = self.now;
         let cluster = &mut *self.cluster;
@@ -72,7 +72,8 @@ impl Context<'_> {
         }
         member.offset = header.offset;
         member.offset_at = now;
-        // A replica sends its master's epoch, which must not defend slots that we still list as the sender's.
+        // A replica sends its master's epoch. That epoch must not apply to slots that we still list as its
+        // own.
         let is_demoted = header.master.is_some_and(|master| master != sender) && member.is_voter();
         if header.config_epoch > member.config_epoch && !is_demoted {
             member.config_epoch = header.config_epoch;
@@ -113,8 +114,7 @@ impl Context<'_> {
             return;
         }
         let is_answer = !inbound && kind == Kind::Pong;
-        // A handshake that has just ended turns the sender into a member. Redis, too, reads the rest of the packet only if
-        // the sender was one before.
+        // As in Redis, the rest of the packet is read only if the sender was a member before this handshake.
         let Some(sender) = sender else {
             if is_answer {
                 self.note_answer(link);
@@ -146,8 +146,8 @@ impl Context<'_> {
         self.receive_extensions(sender, beat);
     }
 
-    /// The other nodes know our address better than we do: it is where their packets arrive. A node may have several; the
-    /// one at which an operator had another node meet us counts.
+    /// Learns our own IP address from the local end of a link. If there are several, the one that an operator
+    /// gave to `CLUSTER MEET` wins.
     fn learn_own_address(&mut self, link: LinkId, kind: Kind) {
         if self.config.cluster_announce_ip.is_some() {
             return;
@@ -161,16 +161,16 @@ impl Context<'_> {
         }
     }
 
-    /// Where the sender is: at the address that it announces, or where its packets come from.
+    /// The sender's IP address: the announced one, or else the link's peer address.
     fn address_of(&self, link: LinkId, header: &Header<'_>) -> String {
         match header.ip {
-            "" => self.cluster.bus.links.get(&link).map_or(String::new(), |link| link.its_ip.clone()),
+            "" => self.cluster.bus.links.get(&link).map_or(String::new(), |link| link.peer_ip.clone()),
             announced => announced.to_string(),
         }
     }
 
-    /// A node answers on a connection that we have opened. False if it is not the member that we wanted to reach, and the
-    /// connection is closed.
+    /// Checks who has answered on an outbound link. If it is not the expected member, closes the link and
+    /// returns false.
     fn check_identity(&mut self, link: LinkId, header: &Header<'_>) -> bool {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_of_link(link) else { return true };
@@ -220,12 +220,12 @@ impl Context<'_> {
         }
     }
 
-    /// A member sends from another address than the one that we have: from now on we connect to that.
+    /// Updates a member's address if its packet comes from a different one, and reconnects.
     fn update_address(&mut self, link: LinkId, id: NodeId, header: &Header<'_>) {
         let ip = self.address_of(link, header);
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&id) else { return };
-        // On the connection that we opened, it answers from where we called it.
+        // A packet on our outbound link comes from the address that we already have.
         let ours = member.link.is_some_and(|known| known.id == link);
         let same = (&member.ip, member.port, member.bus_port) == (&ip, header.port, header.bus_port);
         if ours || same || ip.is_empty() || member.is_myself() {
@@ -254,7 +254,7 @@ impl Context<'_> {
     }
 
     fn receive_extensions(&mut self, sender: NodeId, beat: &Beat<'_>) {
-        // A name that is not told any more is gone.
+        // A heartbeat without the extension clears the host name.
         let mut hostname = "";
         for extension in beat.extensions.iter() {
             match extension {
@@ -262,7 +262,7 @@ impl Context<'_> {
                 Extension::ForgottenNode(id, left) => {
                     self.receive_forgotten(sender, id, Millis::from_secs(left));
                 }
-                // What Redis 7.0 does not show either.
+                // Redis 7.0 does not show these either.
                 Extension::HumanName(_) | Extension::ShardId(_) | Extension::Other(_) => {}
             }
         }
@@ -274,7 +274,7 @@ impl Context<'_> {
     }
 }
 
-/// It is written to our file, where a space would begin another word.
+/// Validates a host name. It is written to `nodes.conf`, where a space would start another field.
 fn is_hostname(name: &str) -> bool {
     name.len() < 256 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.'))
 }

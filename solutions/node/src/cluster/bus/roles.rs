@@ -1,4 +1,4 @@
-//! Which members are masters, whose replicas the others are, and which master owns which slots.
+//! Updates the members' roles and the owners of slots from received packets.
 
 use bus::{Bitmap, Header};
 use core_types::{Epoch, LogLevel, NodeId, Slot, SlotSet};
@@ -10,7 +10,7 @@ use crate::layers::safeguards::roles::slots_follow_demotion;
 use crate::layers::sharding::from_wire;
 
 impl Context<'_> {
-    /// A member says what it is.
+    /// Applies the role that a member announces.
     pub(super) fn receive_role(&mut self, sender: NodeId, header: &Header<'_>) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&sender) else { return };
@@ -44,8 +44,8 @@ impl Context<'_> {
         self.cluster.join_shard(sender);
     }
 
-    /// A member with slots says that it follows `master`, whose own claim we have not heard. The header repeats that
-    /// claim. Only the sender's slots change their owner: for the rest, a replica's view may be out of date.
+    /// Handles a slot owner that now replicates `master`, before `master`'s own claim has arrived. The header
+    /// repeats that claim. Only the sender's slots change owner, since its view of the rest may be stale.
     fn pass_slots_on(&mut self, sender: NodeId, master: NodeId, header: &Header<'_>) {
         let epoch = header.config_epoch;
         let Some(old) = self.cluster.member(&sender).filter(|old| old.is_voter()) else { return };
@@ -58,7 +58,7 @@ impl Context<'_> {
         }
     }
 
-    /// A member lists its slots, or its master's, and the epoch they are from.
+    /// Applies the slots and the epoch in a header. A replica sends those of its master.
     pub(super) fn receive_slots(&mut self, sender: NodeId, header: &Header<'_>) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member(&sender) else { return };
@@ -69,7 +69,7 @@ impl Context<'_> {
             self.follow_importing_successor(sender, header.config_epoch);
         }
         let Some(known) = self.cluster.member_mut(&head).map(|head| head.bitmap()) else { return };
-        // Nearly always it is what we know already; and otherwise only what is new can change anything.
+        // The slots are almost always unchanged. Otherwise only newly claimed slots matter.
         if *known != *header.slots {
             let mut fresh = *header.slots;
             if is_master {
@@ -93,7 +93,7 @@ impl Context<'_> {
         }
     }
 
-    /// Another node tells us that we are behind.
+    /// Handles an `UPDATE`: our slot configuration is out of date.
     pub(super) fn receive_update(&mut self, epoch: Epoch, owner: NodeId, slots: &Bitmap) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&owner).filter(|member| member.config_epoch < epoch) else {
@@ -101,14 +101,15 @@ impl Context<'_> {
         };
         if member.is_myself() {
             member.config_epoch = epoch;
-            // Our file has lost this epoch, or the sender lies. It must not be used for anything else.
+            // Our file has lost this epoch, or the sender is wrong. Either way, the epoch must not be reused.
             cluster.must_sync();
             return self.log(LogLevel::Warning, "Discarding UPDATE message about myself.");
         }
         self.take_relayed_claim(owner, epoch, slots, &from_wire(slots));
     }
 
-    /// Another node says that `owner` is a master with this epoch and these `slots`. Of those it may win the `claimed`.
+    /// Applies a relayed claim: `owner` is a master with `epoch` and `slots`. It can win only those in
+    /// `claimed`.
     fn take_relayed_claim(&mut self, owner: NodeId, epoch: Epoch, slots: &Bitmap, claimed: &SlotSet) {
         let cluster = &mut *self.cluster;
         let Some(member) = cluster.member_mut(&owner) else { return };
@@ -121,9 +122,9 @@ impl Context<'_> {
         self.take_claim(owner, epoch, claimed, count(slots));
     }
 
-    /// Gives a master the slots that its claim wins, and draws the consequences if they were ours. `claimed` may leave out
-    /// what is its already; `in_all` counts that, too. (`clusterUpdateSlotsConfigWith`)
-    fn take_claim(&mut self, claimant: NodeId, epoch: Epoch, claimed: &SlotSet, in_all: usize) {
+    /// Gives a master the slots that its claim wins, and reacts if they were ours. `claimed` may omit slots
+    /// that it already owns; `total` counts them too. (`clusterUpdateSlotsConfigWith`)
+    fn take_claim(&mut self, claimant: NodeId, epoch: Epoch, claimed: &SlotSet, total: usize) {
         let cluster = &mut *self.cluster;
         let (me, head) = (cluster.me(), cluster.head_of(cluster.myself()).id);
         let importing = |slot: Slot| cluster.importing.contains_key(&slot);
@@ -132,7 +133,7 @@ impl Context<'_> {
             cluster.todo.update_health = true;
             cluster.must_sync();
         }
-        // Of the slots that we serve, as a master or as its replica.
+        // The slots that our shard loses.
         let mut lost = SlotSet::new();
         for slot in won {
             if cluster.owner(slot) == Some(head) {
@@ -142,7 +143,7 @@ impl Context<'_> {
         }
         let left = cluster.member(&head).map_or(0, |head| head.slots().len());
         let sub_replica_of = cluster.masters_master();
-        let loss = Loss { lost: lost.len(), left, claimed: in_all };
+        let loss = Loss { lost: lost.len(), left, claimed: total };
         if !lost.is_empty() {
             self.ask(Output::DropChannels(lost.clone()));
         }
@@ -151,12 +152,12 @@ impl Context<'_> {
         } else if let Some(top) = sub_replica_of {
             self.follow_top(top);
         } else if head == me && !lost.is_empty() {
-            // We go on without these slots, and so without their keys. A replica loses those with its master.
+            // Delete the keys of the lost slots. Replicas get the deletions from their master.
             self.ask(Output::DeleteKeys(lost));
         }
     }
 
-    /// Two masters with one epoch: one of the two takes another.
+    /// Resolves an epoch collision between two masters: one of them takes a new epoch.
     fn resolve_collision(&mut self, sender: NodeId, epoch: Epoch) {
         let cluster = &mut *self.cluster;
         let myself = cluster.myself();
@@ -172,7 +173,7 @@ impl Context<'_> {
     }
 }
 
-/// How many slots there are in a bitmap.
+/// Counts the slots in a bitmap.
 fn count(slots: &Bitmap) -> usize {
     slots.iter().map(|byte| byte.count_ones() as usize).sum()
 }
@@ -187,7 +188,7 @@ impl Cluster {
         Some((owner.id, owner.config_epoch))
     }
 
-    /// A member is a master. (`clusterSetNodeAsMaster`)
+    /// Records that a member is a master. (`clusterSetNodeAsMaster`)
     fn set_as_master(&mut self, id: NodeId) {
         let Some(member) = self.member_mut(&id) else { return };
         if member.is_master() {
@@ -204,7 +205,7 @@ impl Cluster {
         self.must_save();
     }
 
-    /// A member follows this master, if we know it.
+    /// Records that a member replicates `master`, if `master` is known.
     fn set_master_of(&mut self, id: NodeId, master: NodeId) {
         let known = self.member(&master).is_some();
         let Some(member) = self.member_mut(&id).filter(|member| known && member.master != Some(master))
@@ -217,8 +218,8 @@ impl Cluster {
         self.must_save();
     }
 
-    /// A master with replicas is one that spare replicas of others may come to when it has lost them; one that never had
-    /// any is not.
+    /// Updates a master's `MigrateTo` flag. Only a master that has had replicas is a target for replica
+    /// migration.
     pub(in crate::cluster) fn note_replicas_of(&mut self, master: Option<NodeId>) {
         let Some(id) = master else { return };
         let any = self.replicas_of(id).next().is_some();
@@ -230,7 +231,7 @@ impl Cluster {
         }
     }
 
-    /// The master of our master, if that has become a replica itself.
+    /// Our master's master, if our master has become a replica.
     fn masters_master(&self) -> Option<NodeId> {
         let master = self.member(&self.myself().master?)?;
         master.master.filter(|top| *top != self.me() && !master.is_master() && !self.myself().is_master())

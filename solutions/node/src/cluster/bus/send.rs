@@ -1,4 +1,4 @@
-//! What this node sends: packets, and to which members they go.
+//! Builds packets and chooses their receivers.
 
 use bus::{Bitmap, Extension, Gossip, Header, Kind, encode, message_flag};
 use bytes::BytesMut;
@@ -9,8 +9,8 @@ use crate::layers::gossip::rumour::{Candidate, choose};
 use crate::layers::sharding::to_wire;
 
 impl Context<'_> {
-    /// Sends a heartbeat on the connection on which we talk to a member, if there is one. One that is still being made
-    /// counts for a ping: its first packet will be one, and silence from now on is silence.
+    /// Sends a heartbeat on a member's outbound link, if there is one. If the link is still connecting, a
+    /// ping counts as sent: the link will start with one, and the timeout runs from now.
     pub(in crate::cluster) fn send_heartbeat_to(&mut self, member: NodeId, kind: Kind) {
         let Some(known) = self.cluster.member_mut(&member) else { return };
         match known.link {
@@ -20,14 +20,14 @@ impl Context<'_> {
         }
     }
 
-    /// Pings a member now, unless it still owes us an answer.
+    /// Pings a member now, unless a ping is already pending.
     pub(in crate::cluster) fn probe(&mut self, id: NodeId) {
         if self.cluster.member(&id).is_some_and(|member| member.ping_sent == Millis::ZERO) {
             self.send_heartbeat_to(id, Kind::Ping);
         }
     }
 
-    /// Sends a heartbeat on a connection: who we are, and what we know of some other members.
+    /// Sends a heartbeat on a link: our own state, and gossip about some other members.
     pub(in crate::cluster) fn send_heartbeat(&mut self, link: LinkId, kind: Kind) {
         let candidates = self.cluster.members().map(|member| (member.id, candidate(member)));
         let chosen = choose(self.rng, candidates);
@@ -39,25 +39,25 @@ impl Context<'_> {
         let hostname = self.config.cluster_announce_hostname.as_deref().map(Extension::Hostname);
         self.send_packet(link, kind, |cluster, header, out| {
             let entries = chosen.iter().filter_map(|id| cluster.member(id)).map(gossip_of);
-            // Newer nodes send extensions only to nodes that say that they understand some.
+            // Newer nodes send extensions only to nodes that set this flag.
             let header = Header { message_flags: header.message_flags | message_flag::EXTENSIONS, ..*header };
             encode::beat(out, kind, &header, entries, hostname.as_slice());
         });
     }
 
-    /// Every member is to hear of our slots and our epoch now (`PONG` to all).
-    pub(crate) fn tell_all(&mut self) {
-        let members = self.cluster.members().filter(|member| is_addressed(member));
+    /// Broadcasts our slots and our epoch in a `PONG`.
+    pub(crate) fn broadcast_pong(&mut self) {
+        let members = self.cluster.members().filter(|member| gets_broadcasts(member));
         let members: Vec<NodeId> = members.map(|member| member.id).collect();
         members.into_iter().for_each(|id| self.send_heartbeat_to(id, Kind::Pong));
     }
 
-    /// Tells a member that it is behind, or a member that it lists the slots of: these slots are another's by now.
+    /// Sends `to` an `UPDATE` with the slots and the epoch of the member `about`.
     pub(in crate::cluster) fn send_update(&mut self, to: NodeId, about: NodeId) {
         let Some(link) = self.cluster.member(&to).and_then(|member| member.link) else { return };
         self.send_packet(link.id, Kind::Update, |cluster, header, out| {
             if let Some(owner) = cluster.member(&about) {
-                // Slots that their owner does not list itself are not ours to list.
+                // Omit the slots that their owner no longer claims.
                 let listed: SlotSet =
                     owner.slots().iter().filter(|slot| !cluster.is_orphaned(*slot)).collect();
                 encode::update(out, header, owner.config_epoch, owner.id, &to_wire(&listed));
@@ -65,8 +65,8 @@ impl Context<'_> {
         });
     }
 
-    /// Hands a message to the other nodes, whose clients may have subscribed: to all of them, or of a shard's channel to
-    /// those that serve the same slots. (`clusterPropagatePublish`)
+    /// Forwards a published message to all nodes, or for a shard channel to the nodes of our shard.
+    /// (`clusterPropagatePublish`)
     pub(crate) fn publish(&mut self, sharded: bool, channel: &[u8], message: &[u8]) {
         let head = self.cluster.head_of(self.cluster.myself()).id;
         let links = self.links_to(|cluster, member| !sharded || cluster.head_of(member).id == head);
@@ -79,21 +79,22 @@ impl Context<'_> {
         }
     }
 
-    /// The connections on which we talk to these members. One that is still being made keeps what is sent on it.
+    /// The outbound links to the `wanted` members. A link that is still connecting queues its packets.
     pub(super) fn links_to(&self, wanted: impl Fn(&Cluster, &Member) -> bool) -> Vec<LinkId> {
-        let members = self.cluster.members().filter(|member| is_addressed(member));
+        let members = self.cluster.members().filter(|member| gets_broadcasts(member));
         let wanted = members.filter(|member| wanted(self.cluster, member));
         wanted.filter_map(|member| Some(member.link?.id)).collect()
     }
 
-    /// Tells every member that this one is down. (`clusterSendFail`)
+    /// Broadcasts `FAIL` for a member. (`clusterSendFail`)
     pub(super) fn send_failure_to_all(&mut self, about: NodeId) {
         for link in self.links_to(|_, _| true) {
             self.send_packet(link, Kind::Fail, |_, header, out| encode::fail(out, header, about));
         }
     }
 
-    /// Builds a packet and sends it, if there is anything in it. All that it tells of must be on the disk before it leaves.
+    /// Builds a packet and sends it, unless it is empty. It waits until the state that it announces is
+    /// durable.
     pub(super) fn send_packet(
         &mut self,
         link: LinkId,
@@ -107,7 +108,7 @@ impl Context<'_> {
         let slots = *self.cluster.member_mut(&head).expect("it was found among the members").bitmap();
         let mut out = std::mem::take(&mut self.cluster.bus.scratch);
         build(self.cluster, &self.header(&slots), &mut out);
-        // The part that is split off is given back when it was written.
+        // The buffer reuses the split-off memory once the packet is written.
         let packet = out.split();
         self.cluster.bus.scratch = out;
         if !packet.is_empty() {
@@ -117,7 +118,7 @@ impl Context<'_> {
         }
     }
 
-    /// Who we are.
+    /// The header that describes this node.
     fn header<'a>(&'a self, slots: &'a Bitmap) -> Header<'a> {
         let myself = self.cluster.myself();
         Header {
@@ -138,8 +139,8 @@ impl Context<'_> {
     }
 }
 
-/// A member that broadcasts are for. A connection that is still being made keeps them until it is established.
-fn is_addressed(member: &Member) -> bool {
+/// Whether a member gets broadcasts. A link that is still connecting queues them.
+fn gets_broadcasts(member: &Member) -> bool {
     member.link.is_some() && !member.is_myself() && !member.flags.has(Flag::Handshake)
 }
 
@@ -147,7 +148,7 @@ fn candidate(member: &Member) -> Candidate {
     Candidate {
         myself: member.is_myself(),
         handshake: member.flags.has(Flag::Handshake),
-        // Reports on a member without an address must travel, too, or they never make a majority.
+        // Gossip must include a failing member without an address, or its reports never reach a majority.
         no_address: member.flags.has(Flag::NoAddress) && !(member.is_failing() && member.is_watched()),
         suspected: member.may_have_failed(),
         linked: member.link.is_some(),

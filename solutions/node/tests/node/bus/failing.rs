@@ -1,96 +1,96 @@
-//! Who is down: a doubt, reports that fade, the word of a majority, and how it is taken back.
+//! Failure detection: `PFAIL`, failure reports and their expiry, and setting and clearing `FAIL`.
 
 use bus::{Body, Kind, node_flag};
 use core_types::NodeId;
 
-use super::word::{self, id};
+use super::fake::{self, id};
 use crate::harness::Process;
 
-const DOUBT: u16 = node_flag::MASTER | node_flag::MAYBE_FAIL;
+const PFAIL: u16 = node_flag::MASTER | node_flag::MAYBE_FAIL;
 
-/// Slots of the members, and of the node itself, so that all of them together are all slots.
+/// The slot ranges of the node and of three other masters. Together they cover all slots.
 const SHARES: [std::ops::Range<usize>; 4] = [0..4000, 4000..8000, 8000..12000, 12000..16384];
 
 /// A node that owns the first share, three other masters with slots, and one without.
-struct Table {
-    lone: Process,
+struct Fixture {
+    node: Process,
     one: NodeId,
     other: NodeId,
     victim: NodeId,
     idle: NodeId,
 }
 
-impl Table {
-    fn new() -> Table {
-        let mut lone = Process::member();
-        let names = [1, 2, 3, 4].map(|number| lone.befriend(number, &format!("10.0.0.{number}1")));
-        lone.ok("CLUSTER ADDSLOTSRANGE 0 3999");
-        let mut table = Table { lone, one: names[0], other: names[1], victim: names[2], idle: names[3] };
+impl Fixture {
+    fn new() -> Fixture {
+        let mut node = Process::member();
+        let names = [1, 2, 3, 4].map(|number| node.add_peer(number, &format!("10.0.0.{number}1")));
+        node.ok("CLUSTER ADDSLOTSRANGE 0 3999");
+        let mut table = Fixture { node, one: names[0], other: names[1], victim: names[2], idle: names[3] };
         table.pass(3_000, &names);
-        assert!(table.lone.text("CLUSTER INFO").starts_with("cluster_state:ok"));
+        assert!(table.node.text("CLUSTER INFO").starts_with("cluster_state:ok"));
         table
     }
 
     fn share(&self, member: NodeId) -> Option<std::ops::Range<usize>> {
-        let place = [self.one, self.other, self.victim].iter().position(|name| *name == member)?;
-        Some(SHARES[place + 1].clone())
+        let index = [self.one, self.other, self.victim].iter().position(|name| *name == member)?;
+        Some(SHARES[index + 1].clone())
     }
 
-    /// What a member says when it answers.
-    fn word(&self, member: NodeId) -> word::Word {
+    /// A member's usual pong.
+    fn packet(&self, member: NodeId) -> fake::FakePacket {
         let epoch = 10 + [self.one, self.other, self.victim].iter().filter(|name| **name < member).count();
         match self.share(member) {
-            Some(share) => word::pong(member).owning(share, epoch as u64),
-            None => word::pong(member),
+            Some(share) => fake::pong(member).owning(share, epoch as u64),
+            None => fake::pong(member),
         }
     }
 
     /// Lets time pass; these members answer, the others do not.
     fn pass(&mut self, millis: u64, alive: &[NodeId]) {
         for _ in 0..millis / 100 {
-            self.lone.pass(100);
+            self.node.pass(100);
             for member in alive {
-                let link = self.lone.link(*member);
-                let word = self.word(*member);
-                self.lone.hear(link, &word);
+                let link = self.node.link(*member);
+                let packet = self.packet(*member);
+                self.node.recv(link, &packet);
             }
         }
     }
 
-    /// A member says what it thinks of the victim.
-    fn report(&mut self, teller: NodeId, flags: u16) {
-        let link = self.lone.link(teller);
-        let word = self.word(teller).telling_flags(self.victim, "10.0.0.31", flags);
-        self.lone.hear(link, &word);
+    /// Delivers a member's gossip about the victim, with these flags.
+    fn report(&mut self, sender: NodeId, flags: u16) {
+        let link = self.node.link(sender);
+        let packet = self.packet(sender).gossip_flags(self.victim, "10.0.0.31", flags);
+        self.node.recv(link, &packet);
     }
 
     /// The victim is silent for longer than the node timeout.
-    fn doubt(&mut self) {
+    fn time_out_victim(&mut self) {
         let alive = [self.one, self.other, self.idle];
         self.pass(4_000, &alive);
-        assert!(self.is("master,fail?"), "{:?}", self.lone.story());
+        assert!(self.is("master,fail?"), "{:?}", self.node.nodes());
     }
 
     fn is(&mut self, flags: &str) -> bool {
         let victim = self.victim;
-        self.lone.story()[&victim].contains(&format!(" {flags} "))
+        self.node.nodes()[&victim].contains(&format!(" {flags} "))
     }
 
     fn reports(&mut self) -> String {
         let victim = self.victim;
-        self.lone.run(&format!("CLUSTER COUNT-FAILURE-REPORTS {victim}"))
+        self.node.run(&format!("CLUSTER COUNT-FAILURE-REPORTS {victim}"))
     }
 
     fn state(&mut self) -> String {
-        self.lone.text("CLUSTER INFO").lines().next().unwrap_or_default().to_string()
+        self.node.text("CLUSTER INFO").lines().next().unwrap_or_default().to_string()
     }
 
-    /// Who has been told of a failure since the last time.
-    fn told_of_failure(&mut self) -> Vec<NodeId> {
+    /// The members that were sent a `FAIL` since the last call.
+    fn fail_receivers(&mut self) -> Vec<NodeId> {
         let mut informed = Vec::new();
         for member in [self.one, self.other, self.victim, self.idle] {
-            let said = self.lone.said_to(member);
-            for packet in said.packets() {
+            let sent = self.node.sent_to(member);
+            for packet in sent.packets() {
                 if let Body::Fail(about) = packet.body {
                     assert_eq!((packet.kind, about), (Kind::Fail, self.victim));
                     informed.push(member);
@@ -102,184 +102,184 @@ impl Table {
 }
 
 #[test]
-fn the_word_of_a_majority_of_the_masters_with_slots_makes_it_so_and_everybody_is_told() {
-    let mut table = Table::new();
+fn reports_from_a_majority_of_masters_set_and_broadcast_fail() {
+    let mut table = Fixture::new();
     let (one, other, idle) = (table.one, table.other, table.idle);
-    table.doubt();
+    table.time_out_victim();
     assert_eq!(table.state(), "cluster_state:ok", "a doubt stops nobody");
-    table.told_of_failure();
-    // Who has no slots has no say, and one of four is not enough with us.
-    table.report(idle, DOUBT);
+    table.fail_receivers();
+    // A master without slots does not count, and two of four are not a majority.
+    table.report(idle, PFAIL);
     assert_eq!(table.reports(), ":0\r\n");
-    table.report(one, DOUBT);
+    table.report(one, PFAIL);
     assert_eq!(table.reports(), ":1\r\n");
-    assert!(table.is("master,fail?") && table.told_of_failure().is_empty());
-    table.report(other, DOUBT);
-    assert!(table.is("master,fail"), "{:?}", table.lone.story());
-    let everybody = [one, other, table.victim, idle];
-    assert_eq!(table.told_of_failure(), everybody, "also the one that is down: it may be back");
+    assert!(table.is("master,fail?") && table.fail_receivers().is_empty());
+    table.report(other, PFAIL);
+    assert!(table.is("master,fail"), "{:?}", table.node.nodes());
+    let all = [one, other, table.victim, idle];
+    assert_eq!(table.fail_receivers(), all, "also the one that is down: it may be back");
     assert_eq!(table.state(), "cluster_state:fail", "nobody serves its slots");
-    // Told once.
-    table.report(one, DOUBT);
-    assert!(table.told_of_failure().is_empty());
+    // `FAIL` is broadcast only once.
+    table.report(one, PFAIL);
+    assert!(table.fail_receivers().is_empty());
 }
 
 #[test]
-fn reports_of_others_without_a_doubt_of_our_own_do_nothing() {
-    let mut table = Table::new();
-    let everybody = [table.one, table.other, table.victim, table.idle];
-    table.report(everybody[0], DOUBT);
-    table.report(everybody[1], node_flag::MASTER | node_flag::FAIL);
+fn reports_do_not_set_fail_without_our_own_pfail() {
+    let mut table = Fixture::new();
+    let all = [table.one, table.other, table.victim, table.idle];
+    table.report(all[0], PFAIL);
+    table.report(all[1], node_flag::MASTER | node_flag::FAIL);
     assert_eq!(table.reports(), ":2\r\n");
-    table.pass(1_000, &everybody);
+    table.pass(1_000, &all);
     assert!(table.is("master"), "we have its answer");
 }
 
 #[test]
-fn a_report_that_is_not_repeated_fades_away() {
-    let mut table = Table::new();
+fn a_report_expires_unless_it_is_repeated() {
+    let mut table = Fixture::new();
     let alive = [table.one, table.other, table.idle];
-    table.doubt();
-    table.report(alive[0], DOUBT);
-    // Twice the node timeout, and a little.
+    table.time_out_victim();
+    table.report(alive[0], PFAIL);
+    // Wait a little longer than twice the node timeout.
     table.pass(4_100, &alive);
     assert_eq!(table.reports(), ":0\r\n");
-    table.report(alive[1], DOUBT);
+    table.report(alive[1], PFAIL);
     assert!(table.is("master,fail?"), "two masters have said so, but not at the same time");
-    table.report(alive[0], DOUBT);
+    table.report(alive[0], PFAIL);
     assert!(table.is("master,fail"));
 }
 
 #[test]
-fn a_report_is_withdrawn_and_goes_with_its_teller() {
-    let mut table = Table::new();
+fn a_report_is_removed_when_withdrawn_or_when_its_sender_is_forgotten() {
+    let mut table = Fixture::new();
     let (one, other) = (table.one, table.other);
-    table.doubt();
-    table.report(one, DOUBT);
+    table.time_out_victim();
+    table.report(one, PFAIL);
     table.report(one, node_flag::MASTER);
     assert_eq!(table.reports(), ":0\r\n");
-    table.report(one, DOUBT);
-    table.lone.ok(&format!("CLUSTER FORGET {one}"));
+    table.report(one, PFAIL);
+    table.node.ok(&format!("CLUSTER FORGET {one}"));
     assert_eq!(table.reports(), ":0\r\n");
-    // Three voters are left, the victim included: we and the other are two.
-    table.report(other, DOUBT);
+    // Three voters are left, including the victim, so two are a majority.
+    table.report(other, PFAIL);
     assert!(table.is("master,fail"));
 }
 
 #[test]
-fn a_replica_has_no_vote_and_still_passes_on_what_masters_have_said() {
-    let mut table = Table::new();
+fn a_replica_does_not_count_itself_but_broadcasts_fail() {
+    let mut table = Fixture::new();
     let (one, other, idle) = (table.one, table.other, table.idle);
-    table.lone.ok("CLUSTER FLUSHSLOTS");
-    table.lone.ok(&format!("CLUSTER REPLICATE {one}"));
-    table.doubt();
-    table.told_of_failure();
-    table.report(one, DOUBT);
+    table.node.ok("CLUSTER FLUSHSLOTS");
+    table.node.ok(&format!("CLUSTER REPLICATE {one}"));
+    table.time_out_victim();
+    table.fail_receivers();
+    table.report(one, PFAIL);
     assert!(table.is("master,fail?"), "one of three masters");
-    table.report(other, DOUBT);
-    assert!(table.is("master,fail"), "{:?}", table.lone.story());
-    assert_eq!(table.told_of_failure(), [one, other, table.victim, idle]);
+    table.report(other, PFAIL);
+    assert!(table.is("master,fail"), "{:?}", table.node.nodes());
+    assert_eq!(table.fail_receivers(), [one, other, table.victim, idle]);
 }
 
 #[test]
-fn the_last_voters_word_is_a_majority_of_one() {
-    let mut lone = Process::member();
-    let (idle, gone) = (lone.befriend(1, "10.0.0.11"), lone.befriend(2, "10.0.0.21"));
-    lone.ok("CLUSTER ADDSLOTSRANGE 0 16383");
-    lone.pass(4_000);
-    // Nobody with a vote can tell us, and so nothing is ever agreed: as in Redis 7.0, a report starts the counting.
-    lone.hear_from(idle, &word::pong(idle).telling_flags(gone, "10.0.0.21", DOUBT));
-    assert!(lone.story()[&gone].contains(" master,fail? "), "{:?}", lone.story());
+fn a_sole_voter_never_turns_pfail_into_fail() {
+    let mut node = Process::member();
+    let (idle, gone) = (node.add_peer(1, "10.0.0.11"), node.add_peer(2, "10.0.0.21"));
+    node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
+    node.pass(4_000);
+    // No other voter can report, so `FAIL` is never set: as in Redis 7.0, only a report triggers the count.
+    node.recv_from(idle, &fake::pong(idle).gossip_flags(gone, "10.0.0.21", PFAIL));
+    assert!(node.nodes()[&gone].contains(" master,fail? "), "{:?}", node.nodes());
 }
 
 #[test]
-fn a_master_that_answers_is_let_back_when_nobody_has_taken_its_slots_for_two_timeouts() {
-    let mut table = Table::new();
-    let everybody = [table.one, table.other, table.victim, table.idle];
-    table.doubt();
-    table.lone.hear_from(everybody[0], &word::failure(everybody[0], table.victim));
+fn fail_is_cleared_for_a_slot_owner_after_two_node_timeouts() {
+    let mut table = Fixture::new();
+    let all = [table.one, table.other, table.victim, table.idle];
+    table.time_out_victim();
+    table.node.recv_from(all[0], &fake::failure(all[0], table.victim));
     assert!(table.is("master,fail"));
-    table.pass(4_000, &everybody);
+    table.pass(4_000, &all);
     assert!(table.is("master,fail"), "its replicas may be electing a successor");
     assert_eq!(table.state(), "cluster_state:fail");
-    table.pass(200, &everybody);
-    assert!(table.is("master"), "{:?}", table.lone.story());
+    table.pass(200, &all);
+    assert!(table.is("master"), "{:?}", table.node.nodes());
     assert_eq!(table.state(), "cluster_state:ok");
 }
 
 #[test]
-fn whoever_has_no_slots_is_let_back_at_once() {
-    let mut table = Table::new();
+fn fail_is_cleared_at_once_for_a_node_without_slots() {
+    let mut table = Fixture::new();
     let (one, other, idle) = (table.one, table.other, table.idle);
-    for word in [word::pong(idle), word::pong(idle).following(other)] {
-        table.lone.hear_from(one, &word::failure(one, idle));
-        assert!(table.lone.story()[&idle].contains(",fail "));
-        table.lone.hear_from(idle, &word);
-        assert!(!table.lone.story()[&idle].contains("fail"), "{:?}", table.lone.story());
+    for packet in [fake::pong(idle), fake::pong(idle).following(other)] {
+        table.node.recv_from(one, &fake::failure(one, idle));
+        assert!(table.node.nodes()[&idle].contains(",fail "));
+        table.node.recv_from(idle, &packet);
+        assert!(!table.node.nodes()[&idle].contains("fail"), "{:?}", table.node.nodes());
     }
 }
 
 #[test]
-fn nobody_can_tell_us_that_we_are_down_and_strangers_tell_nothing() {
-    let mut table = Table::new();
-    let (one, other, me) = (table.one, table.other, table.lone.me());
-    let link = table.lone.link(one);
-    let before = table.lone.story();
-    table.lone.hear(link, &word::failure(one, me));
-    table.lone.hear(link, &word::failure(id(99), other));
-    table.lone.hear(link, &word::failure(one, id(99)));
-    let about_us = table.word(one).telling_flags(me, "10.0.0.1", DOUBT);
-    table.lone.hear(link, &about_us);
-    let about_us = table.word(other).telling_flags(me, "10.0.0.1", DOUBT);
-    table.lone.hear_from(other, &about_us);
-    assert_eq!(table.lone.story(), before);
-    assert_eq!(table.lone.run(&format!("CLUSTER COUNT-FAILURE-REPORTS {me}")), ":0\r\n");
+fn fail_about_ourselves_or_from_an_unknown_node_is_ignored() {
+    let mut table = Fixture::new();
+    let (one, other, me) = (table.one, table.other, table.node.me());
+    let link = table.node.link(one);
+    let before = table.node.nodes();
+    table.node.recv(link, &fake::failure(one, me));
+    table.node.recv(link, &fake::failure(id(99), other));
+    table.node.recv(link, &fake::failure(one, id(99)));
+    let about_us = table.packet(one).gossip_flags(me, "10.0.0.1", PFAIL);
+    table.node.recv(link, &about_us);
+    let about_us = table.packet(other).gossip_flags(me, "10.0.0.1", PFAIL);
+    table.node.recv_from(other, &about_us);
+    assert_eq!(table.node.nodes(), before);
+    assert_eq!(table.node.run(&format!("CLUSTER COUNT-FAILURE-REPORTS {me}")), ":0\r\n");
 }
 
 #[test]
-fn a_minority_stops_and_a_master_that_comes_back_waits_before_it_serves() {
-    let mut table = Table::new();
-    let everybody = [table.one, table.other, table.victim, table.idle];
+fn a_master_stops_serving_in_a_minority_and_waits_after_rejoining() {
+    let mut table = Fixture::new();
+    let all = [table.one, table.other, table.victim, table.idle];
     table.pass(4_000, &[table.one]);
     assert_eq!(table.state(), "cluster_state:fail", "two of four are no majority");
-    assert_eq!(table.lone.run("SET {a}1 v"), "-CLUSTERDOWN The cluster is down\r\n");
-    table.lone.ok("CONFIG SET cluster-allow-reads-when-down yes");
+    assert_eq!(table.node.run("SET {a}1 v"), "-CLUSTERDOWN The cluster is down\r\n");
+    table.node.ok("CONFIG SET cluster-allow-reads-when-down yes");
     // `{06S}` is in slot 0, which is ours.
-    assert_eq!(table.lone.run("GET {06S}"), "$-1\r\n");
+    assert_eq!(table.node.run("GET {06S}"), "$-1\r\n");
     assert_eq!(
-        table.lone.run("SET {06S} v"),
+        table.node.run("SET {06S} v"),
         "-CLUSTERDOWN The cluster is down and only accepts read commands\r\n"
     );
-    table.pass(100, &everybody);
-    table.pass(1_800, &everybody);
+    table.pass(100, &all);
+    table.pass(1_800, &all);
     assert_eq!(table.state(), "cluster_state:fail", "it may have been replaced meanwhile");
-    table.pass(300, &everybody);
+    table.pass(300, &all);
     assert_eq!(table.state(), "cluster_state:ok", "after one node timeout");
 }
 
 #[test]
-fn without_full_coverage_the_rest_is_served() {
-    let mut table = Table::new();
-    table.doubt();
+fn without_full_coverage_the_other_slots_are_served() {
+    let mut table = Fixture::new();
+    table.time_out_victim();
     let (one, other) = (table.one, table.other);
-    table.report(one, DOUBT);
-    table.report(other, DOUBT);
+    table.report(one, PFAIL);
+    table.report(other, PFAIL);
     assert_eq!(table.state(), "cluster_state:fail");
-    table.lone.ok("CONFIG SET cluster-require-full-coverage no");
+    table.node.ok("CONFIG SET cluster-require-full-coverage no");
     table.pass(100, &[one, other]);
     assert_eq!(table.state(), "cluster_state:ok");
-    table.lone.ok("SET {06S} v");
+    table.node.ok("SET {06S} v");
 }
 
 #[test]
-fn a_node_timeout_that_is_changed_holds_at_once() {
-    let mut table = Table::new();
+fn a_changed_node_timeout_applies_at_once() {
+    let mut table = Fixture::new();
     let alive = [table.one, table.other, table.idle];
-    table.lone.ok("CONFIG SET cluster-node-timeout 60000");
+    table.node.ok("CONFIG SET cluster-node-timeout 60000");
     table.pass(5_000, &alive);
-    assert!(table.is("master"), "{:?}", table.lone.story());
-    // Half of the time is for a ping that is overdue by now, the other for its answer.
-    table.lone.ok("CONFIG SET cluster-node-timeout 1000");
+    assert!(table.is("master"), "{:?}", table.node.nodes());
+    // Allow one timeout for the overdue ping to be sent, and one for its pong.
+    table.node.ok("CONFIG SET cluster-node-timeout 1000");
     table.pass(2_000, &alive);
-    assert!(table.is("master,fail?"), "{:?}", table.lone.story());
+    assert!(table.is("master,fail?"), "{:?}", table.node.nodes());
 }

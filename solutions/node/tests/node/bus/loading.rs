@@ -1,42 +1,42 @@
-//! A node that is still reading its own files when the cluster is there already.
+//! A cluster node that is still loading its data set.
 
-use super::word::{id, pong};
+use super::fake::{id, pong};
 use crate::harness::{Disk, Process};
 
-/// Ourselves with all slots, and a member of the cluster.
+/// A disk whose `nodes.conf` has this node with all slots, and one other member.
 fn disk() -> Disk {
-    let (me, friend) = (id(0), id(1));
+    let (me, peer) = (id(0), id(1));
     let file = format!(
         "{me} 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-16383\n\
-         {friend} 10.0.0.7:7000@17001 master - 0 0 2 connected\n\
+         {peer} 10.0.0.7:7000@17001 master - 0 0 2 connected\n\
          vars currentEpoch 2 lastVoteEpoch 0\n"
     );
     Disk::with(&[("nodes.conf", file.as_bytes())])
 }
 
-/// Who hears that it was replaced, follows its heir; what it then receives must not meet what its files still hold.
+/// A replaced master follows its successor, whose data must not be mixed with the rest of the file.
 #[test]
-fn it_talks_to_nobody_before_its_data_are_there() {
-    let mut lone = Process::loading_member(disk());
-    lone.pass(5_000);
-    assert!(lone.connects().is_empty(), "it calls {:?}", lone.connects());
-    let inbound = lone.called_from("10.0.0.7");
-    assert!(lone.closed(inbound), "nor does it listen");
-    lone.resume_disk();
-    lone.pass(100);
-    let link = lone.connected_to("10.0.0.7:17001");
-    lone.hear(link, &pong(id(1)).owning(0..16384, 3));
-    assert!(lone.story()[&id(0)].contains(" slave "), "{:?}", lone.story());
+fn a_loading_node_opens_and_accepts_no_links() {
+    let mut node = Process::loading_member(disk());
+    node.pass(5_000);
+    assert!(node.connects().is_empty(), "it calls {:?}", node.connects());
+    let inbound = node.accept_from("10.0.0.7");
+    assert!(node.closed(inbound), "nor does it listen");
+    node.resume_disk();
+    node.pass(100);
+    let link = node.connected_to("10.0.0.7:17001");
+    node.recv(link, &pong(id(1)).owning(0..16384, 3));
+    assert!(node.nodes()[&id(0)].contains(" slave "), "{:?}", node.nodes());
 }
 
-/// The two seconds before a master serves are there for it to hear of its heir, and it hears nothing while it loads.
+/// The two-second delay lets a master learn that it was replaced, which it cannot do while loading.
 #[test]
-fn its_quiet_time_begins_when_its_data_are_there() {
-    let mut lone = Process::loading_member(disk());
-    lone.pass(5_000);
-    lone.resume_disk();
-    lone.pass(1_900);
-    assert!(lone.text("CLUSTER INFO").contains("cluster_state:fail"));
-    lone.pass(100);
-    assert!(lone.text("CLUSTER INFO").contains("cluster_state:ok"));
+fn the_startup_delay_begins_after_loading() {
+    let mut node = Process::loading_member(disk());
+    node.pass(5_000);
+    node.resume_disk();
+    node.pass(1_900);
+    assert!(node.text("CLUSTER INFO").contains("cluster_state:fail"));
+    node.pass(100);
+    assert!(node.text("CLUSTER INFO").contains("cluster_state:ok"));
 }

@@ -1,310 +1,309 @@
-//! One node of a cluster, and a test that plays all the others: what it says to whom, what it believes, and what it
-//! makes of lies.
+//! The cluster bus, tested on one node whose peers are faked.
 
-mod ballots;
 mod claims;
+mod debug;
+mod elections;
 mod failing;
-mod lies;
+mod fake;
+mod helpers;
+mod hostile;
 mod loading;
-mod lone;
-mod steering;
 mod storing;
-mod word;
 
 use bus::{Body, Kind, message_flag, node_flag};
 use core_types::{Epoch, NodeId};
 
-use word::{bits, id};
+use fake::{bits, id};
 
 use crate::harness::Process;
 
 #[test]
-fn a_meeting_ends_with_a_name_and_gossip_brings_the_rest() {
-    let mut lone = Process::member();
-    let (friend, third) = (id(1), id(2));
-    lone.ok("CLUSTER MEET 10.0.0.7 7000 17007");
-    lone.pass(100);
-    let link = lone.connected_to("10.0.0.7:17007");
-    assert_eq!(lone.said(link).kinds(), [Kind::Meet], "it asks to be taken in");
-    // The answer tells the name. It comes from where our own address is seen, and tells of somebody else.
-    lone.hear(link, &word::pong(friend).telling(third, "10.0.0.9"));
-    let story = lone.story();
-    assert!(story[&friend].starts_with("10.0.0.7:7000@17007 master -"), "{story:?}");
-    assert!(!story.contains_key(&third), "whoever has just told its name is believed from the next word on");
-    lone.hear(link, &word::pong(friend).telling(third, "10.0.0.9"));
-    assert!(lone.story()[&third].starts_with("10.0.0.9:7100@17100 master -"));
-    // It is called at once, as a member: with a ping.
-    lone.pass(100);
-    let link = lone.connected_to("10.0.0.9:17100");
-    assert_eq!(lone.said(link).kinds(), [Kind::Ping]);
+fn meet_learns_the_peers_id_and_gossip_adds_other_nodes() {
+    let mut node = Process::member();
+    let (peer, third) = (id(1), id(2));
+    node.ok("CLUSTER MEET 10.0.0.7 7000 17007");
+    node.pass(100);
+    let link = node.connected_to("10.0.0.7:17007");
+    assert_eq!(node.sent(link).kinds(), [Kind::Meet], "it asks to be taken in");
+    // The pong carries the peer's real ID, and gossip about a third node.
+    node.recv(link, &fake::pong(peer).gossip(third, "10.0.0.9"));
+    let nodes = node.nodes();
+    assert!(nodes[&peer].starts_with("10.0.0.7:7000@17007 master -"), "{nodes:?}");
+    assert!(!nodes.contains_key(&third), "whoever has just told its name is believed from the next word on");
+    node.recv(link, &fake::pong(peer).gossip(third, "10.0.0.9"));
+    assert!(node.nodes()[&third].starts_with("10.0.0.9:7100@17100 master -"));
+    // The third node is already a member, so it gets a PING instead of a MEET.
+    node.pass(100);
+    let link = node.connected_to("10.0.0.9:17100");
+    assert_eq!(node.sent(link).kinds(), [Kind::Ping]);
 }
 
 #[test]
-fn a_handshake_without_an_answer_is_given_up() {
-    let mut lone = Process::member();
-    lone.ok("CLUSTER MEET 10.0.0.7 7000");
-    lone.ok("CLUSTER MEET 10.0.0.7 7000");
-    assert_eq!(lone.lines("handshake"), 1, "one handshake at a time with one address");
-    lone.pass(2_000);
-    assert_eq!(lone.lines("handshake"), 1);
-    lone.pass(100);
-    assert_eq!(lone.lines("handshake"), 0, "after the node timeout");
+fn an_unanswered_handshake_times_out() {
+    let mut node = Process::member();
+    node.ok("CLUSTER MEET 10.0.0.7 7000");
+    node.ok("CLUSTER MEET 10.0.0.7 7000");
+    assert_eq!(node.lines("handshake"), 1, "one handshake at a time with one address");
+    node.pass(2_000);
+    assert_eq!(node.lines("handshake"), 1);
+    node.pass(100);
+    assert_eq!(node.lines("handshake"), 0, "after the node timeout");
 }
 
 #[test]
-fn meeting_oneself_or_somebody_known_changes_nothing() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let me = lone.me();
-    for (name, address) in [(me, "10.0.0.1"), (friend, "10.0.0.7")] {
-        let before = lone.story();
-        lone.ok(&format!("CLUSTER MEET {address} 7000 17001"));
-        lone.pass(100);
-        let link = lone.connected_to(&format!("{address}:17001"));
-        assert_eq!(lone.said(link).kinds(), [Kind::Meet]);
-        lone.hear(link, &word::pong(name));
-        assert_eq!(lone.lines("handshake"), 0);
-        assert_eq!(lone.story().keys().collect::<Vec<_>>(), before.keys().collect::<Vec<_>>());
-        assert!(lone.closed(link), "the connection of the handshake is of no more use");
+fn meeting_oneself_or_a_known_node_changes_nothing() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let me = node.me();
+    for (name, address) in [(me, "10.0.0.1"), (peer, "10.0.0.7")] {
+        let before = node.nodes();
+        node.ok(&format!("CLUSTER MEET {address} 7000 17001"));
+        node.pass(100);
+        let link = node.connected_to(&format!("{address}:17001"));
+        assert_eq!(node.sent(link).kinds(), [Kind::Meet]);
+        node.recv(link, &fake::pong(name));
+        assert_eq!(node.lines("handshake"), 0);
+        assert_eq!(node.nodes().keys().collect::<Vec<_>>(), before.keys().collect::<Vec<_>>());
+        assert!(node.closed(link), "the connection of the handshake is of no more use");
     }
 }
 
 #[test]
-fn whoever_lives_at_a_members_address_is_not_taken_for_it() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let link = lone.link(friend);
-    lone.hear(link, &word::pong(id(9)));
-    assert!(lone.story()[&friend].starts_with(":0@0 master,noaddr -"), "{:?}", lone.story());
-    assert!(lone.closed(link));
-    lone.pass(1_000);
-    assert_eq!(lone.story()[&id(1)].split(' ').nth(1), Some("master,noaddr"), "nobody knows where it is");
-    // It tells where it is when it calls us itself.
-    let inbound = lone.called_from("10.0.0.8");
-    lone.hear(inbound, &word::ping(friend).at(7008, 17008));
-    assert!(lone.story()[&friend].starts_with("10.0.0.8:7008@17008 master -"), "{:?}", lone.story());
+fn another_node_at_a_members_address_sets_noaddr() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let link = node.link(peer);
+    node.recv(link, &fake::pong(id(9)));
+    assert!(node.nodes()[&peer].starts_with(":0@0 master,noaddr -"), "{:?}", node.nodes());
+    assert!(node.closed(link));
+    node.pass(1_000);
+    assert_eq!(node.nodes()[&id(1)].split(' ').nth(1), Some("master,noaddr"), "nobody knows where it is");
+    // The member's own ping gives us its new address.
+    let inbound = node.accept_from("10.0.0.8");
+    node.recv(inbound, &fake::ping(peer).at(7008, 17008));
+    assert!(node.nodes()[&peer].starts_with("10.0.0.8:7008@17008 master -"), "{:?}", node.nodes());
 }
 
 #[test]
-fn pings_are_answered_on_the_same_connection_and_strangers_stay_strangers() {
-    let mut lone = Process::member();
-    let inbound = lone.called_from("10.0.0.7");
-    lone.hear(inbound, &word::ping(id(1)).telling(id(2), "10.0.0.8"));
-    assert_eq!(lone.said(inbound).kinds(), [Kind::Pong]);
-    assert_eq!(lone.story().len(), 1);
-    // Whoever asks to be taken in is called back first.
-    lone.hear(inbound, &word::meet(id(1)).at(7007, 17007));
-    assert_eq!(lone.said(inbound).kinds(), [Kind::Pong]);
-    assert_eq!(lone.lines("handshake"), 1);
-    lone.pass(100);
-    let link = lone.connected_to("10.0.0.7:17007");
-    assert_eq!(lone.said(link).kinds(), [Kind::Ping], "it knows us already");
-    lone.hear(link, &word::pong(id(1)).at(7007, 17007));
-    assert!(lone.story()[&id(1)].starts_with("10.0.0.7:7007@17007 master -"));
+fn ping_is_answered_but_only_meet_adds_an_unknown_node() {
+    let mut node = Process::member();
+    let inbound = node.accept_from("10.0.0.7");
+    node.recv(inbound, &fake::ping(id(1)).gossip(id(2), "10.0.0.8"));
+    assert_eq!(node.sent(inbound).kinds(), [Kind::Pong]);
+    assert_eq!(node.nodes().len(), 1);
+    // A MEET starts a handshake in the other direction.
+    node.recv(inbound, &fake::meet(id(1)).at(7007, 17007));
+    assert_eq!(node.sent(inbound).kinds(), [Kind::Pong]);
+    assert_eq!(node.lines("handshake"), 1);
+    node.pass(100);
+    let link = node.connected_to("10.0.0.7:17007");
+    assert_eq!(node.sent(link).kinds(), [Kind::Ping], "it knows us already");
+    node.recv(link, &fake::pong(id(1)).at(7007, 17007));
+    assert!(node.nodes()[&id(1)].starts_with("10.0.0.7:7007@17007 master -"));
 }
 
 #[test]
-fn silence_is_a_ping_then_a_new_connection_then_a_doubt_and_an_answer_ends_it() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let first = lone.link(friend);
-    lone.said(first);
-    lone.pass(1_100);
-    assert!(lone.said(first).kinds().contains(&Kind::Ping), "half a timeout of silence");
-    lone.pass(1_100);
-    assert!(lone.closed(first), "the connection may be at fault");
-    let second = lone.connected_to("10.0.0.7:17001");
-    assert_eq!(lone.said(second).kinds(), [Kind::Ping]);
-    assert!(!lone.story()[&friend].contains("fail"));
-    lone.pass(1_100);
-    assert!(lone.story()[&friend].contains(" master,fail? "), "{:?}", lone.story());
-    lone.hear(second, &word::pong(friend));
-    assert!(lone.story()[&friend].contains(" master "), "{:?}", lone.story());
+fn a_silent_member_is_pinged_reconnected_and_flagged_pfail_until_it_answers() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let first = node.link(peer);
+    node.sent(first);
+    node.pass(1_100);
+    assert!(node.sent(first).kinds().contains(&Kind::Ping), "half a timeout of silence");
+    node.pass(1_100);
+    assert!(node.closed(first), "the connection may be at fault");
+    let second = node.connected_to("10.0.0.7:17001");
+    assert_eq!(node.sent(second).kinds(), [Kind::Ping]);
+    assert!(!node.nodes()[&peer].contains("fail"));
+    node.pass(1_100);
+    assert!(node.nodes()[&peer].contains(" master,fail? "), "{:?}", node.nodes());
+    node.recv(second, &fake::pong(peer));
+    assert!(node.nodes()[&peer].contains(" master "), "{:?}", node.nodes());
 }
 
 #[test]
-fn an_address_that_changes_is_followed() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let old = lone.link(friend);
-    lone.ok(&format!("CLUSTER REPLICATE {friend}"));
-    let inbound = lone.called_from("10.0.0.77");
-    lone.hear(inbound, &word::ping(friend));
-    assert!(lone.story()[&friend].starts_with("10.0.0.77:7000@17001 "), "{:?}", lone.story());
-    assert!(lone.closed(old));
-    lone.pass(200);
-    lone.connected_to("10.0.0.77:17001");
-    assert!(lone.connects().iter().any(|to| *to == "10.0.0.77:7000"), "and its replica follows it there");
+fn a_node_reconnects_to_a_members_new_address() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let old = node.link(peer);
+    node.ok(&format!("CLUSTER REPLICATE {peer}"));
+    let inbound = node.accept_from("10.0.0.77");
+    node.recv(inbound, &fake::ping(peer));
+    assert!(node.nodes()[&peer].starts_with("10.0.0.77:7000@17001 "), "{:?}", node.nodes());
+    assert!(node.closed(old));
+    node.pass(200);
+    node.connected_to("10.0.0.77:17001");
+    assert!(node.connects().iter().any(|to| *to == "10.0.0.77:7000"), "and its replica follows it there");
 }
 
 #[test]
-fn a_greater_epoch_takes_slots_and_whoever_is_behind_is_told() {
-    let mut lone = Process::member();
-    let (one, other) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.8"));
-    let (first, second) = (lone.link(one), lone.link(other));
-    lone.hear(first, &word::pong(one).owning(0..100, 5));
-    lone.hear(second, &word::pong(other).owning(50..60, 4));
-    assert!(lone.story()[&one].ends_with(" 0-99"));
-    assert!(!lone.story()[&other].contains("50"));
-    let said = lone.said(second);
-    let update = said.packets().into_iter().find(|packet| packet.kind == Kind::Update).expect("it is told");
-    let Body::Update { config_epoch, node, slots } = update.body else { panic!("an update") };
-    assert_eq!((config_epoch, node, *slots), (Epoch(5), one, bits(0..100)));
-    lone.hear(second, &word::pong(other).owning(50..60, 6));
-    assert!(lone.story()[&one].ends_with(" 0-49 60-99") && lone.story()[&other].ends_with(" 50-59"));
-    // An update about others is believed by its epoch alone.
-    lone.hear(second, &word::update(other, one, 0..10, 5));
-    assert!(lone.story()[&one].ends_with(" 0-49 60-99"), "no newer than what is known");
-    lone.hear(second, &word::update(other, one, 0..60, 7));
-    assert!(lone.story()[&one].ends_with(" 0-99") && !lone.story()[&other].contains("50"));
+fn a_greater_epoch_wins_slots_and_a_stale_claim_gets_an_update() {
+    let mut node = Process::member();
+    let (one, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
+    let (first, second) = (node.link(one), node.link(other));
+    node.recv(first, &fake::pong(one).owning(0..100, 5));
+    node.recv(second, &fake::pong(other).owning(50..60, 4));
+    assert!(node.nodes()[&one].ends_with(" 0-99"));
+    assert!(!node.nodes()[&other].contains("50"));
+    let sent = node.sent(second);
+    let update = sent.packets().into_iter().find(|packet| packet.kind == Kind::Update).expect("it is told");
+    let Body::Update { config_epoch, node: owner, slots } = update.body else { panic!("an update") };
+    assert_eq!((config_epoch, owner, *slots), (Epoch(5), one, bits(0..100)));
+    node.recv(second, &fake::pong(other).owning(50..60, 6));
+    assert!(node.nodes()[&one].ends_with(" 0-49 60-99") && node.nodes()[&other].ends_with(" 50-59"));
+    // An UPDATE about another node applies only if its epoch is greater.
+    node.recv(second, &fake::update(other, one, 0..10, 5));
+    assert!(node.nodes()[&one].ends_with(" 0-49 60-99"), "no newer than what is known");
+    node.recv(second, &fake::update(other, one, 0..60, 7));
+    assert!(node.nodes()[&one].ends_with(" 0-99") && !node.nodes()[&other].contains("50"));
 }
 
 #[test]
-fn slots_that_are_lost_lose_their_keys_and_the_last_one_makes_a_replica() {
-    let mut lone = Process::member();
-    let winner = lone.befriend(1, "10.0.0.7");
-    lone.ok("CLUSTER ADDSLOTSRANGE 0 16383");
-    lone.pass(6_000);
-    let link = lone.link(winner);
-    lone.hear(link, &word::pong(winner));
-    lone.pass(100);
+fn a_master_deletes_the_keys_of_lost_slots_and_becomes_a_replica_without_slots() {
+    let mut node = Process::member();
+    let winner = node.add_peer(1, "10.0.0.7");
+    node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
+    node.pass(6_000);
+    let link = node.link(winner);
+    node.recv(link, &fake::pong(winner));
+    node.pass(100);
     for key in ["foo", "bar", "{foo}2"] {
-        lone.ok(&format!("SET {key} value"));
+        node.ok(&format!("SET {key} value"));
     }
     // foo is in slot 12182, bar in 5061.
-    lone.hear(link, &word::pong(winner).owning(12182..12183, 50));
-    assert_eq!(lone.run("DBSIZE"), ":1\r\n");
-    assert!(lone.story()[&lone.me()].contains(" master - "));
-    lone.hear(link, &word::pong(winner).owning(0..16384, 51));
-    let me = lone.me();
-    assert!(lone.story()[&me].contains(&format!(" slave {winner} ")), "{:?}", lone.story());
-    assert!(lone.connects().iter().any(|to| *to == "10.0.0.7:7000"));
+    node.recv(link, &fake::pong(winner).owning(12182..12183, 50));
+    assert_eq!(node.run("DBSIZE"), ":1\r\n");
+    assert!(node.nodes()[&node.me()].contains(" master - "));
+    node.recv(link, &fake::pong(winner).owning(0..16384, 51));
+    let me = node.me();
+    assert!(node.nodes()[&me].contains(&format!(" slave {winner} ")), "{:?}", node.nodes());
+    assert!(node.connects().iter().any(|to| *to == "10.0.0.7:7000"));
 }
 
 #[test]
-fn of_two_with_one_epoch_the_smaller_name_takes_another() {
+fn in_an_epoch_collision_the_smaller_id_takes_a_new_epoch() {
     for seed in 0..8 {
-        let mut lone = Process::member();
-        let friend = lone.befriend(seed, "10.0.0.7");
-        let me = lone.me();
-        let link = lone.link(friend);
-        // Both began with nothing, and have resolved that already.
-        let settled = lone.epoch(me);
-        lone.hear(link, &word::pong(friend).owning(0..1, settled.0.max(3)));
-        let mine = lone.epoch(me);
-        lone.hear(link, &word::pong(friend).owning(0..1, mine.0));
-        let (mine, its) = (lone.epoch(me), lone.epoch(friend));
-        assert!(me > friend || mine != its, "{me} yields to {friend}");
-        assert!(me < friend || mine == settled, "{me} waits for {friend}");
+        let mut node = Process::member();
+        let peer = node.add_peer(seed, "10.0.0.7");
+        let me = node.me();
+        let link = node.link(peer);
+        // Both started with epoch 0, and have already resolved that collision.
+        let settled = node.epoch(me);
+        node.recv(link, &fake::pong(peer).owning(0..1, settled.0.max(3)));
+        let mine = node.epoch(me);
+        node.recv(link, &fake::pong(peer).owning(0..1, mine.0));
+        let (mine, its) = (node.epoch(me), node.epoch(peer));
+        assert!(me > peer || mine != its, "{me} yields to {peer}");
+        assert!(me < peer || mine == settled, "{me} waits for {peer}");
     }
 }
 
 #[test]
 fn a_master_that_becomes_a_replica_gives_up_its_slots() {
-    let mut lone = Process::member();
-    let (one, other) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.8"));
-    let link = lone.link(one);
-    lone.hear(link, &word::pong(one).owning(0..100, 5));
-    lone.hear(link, &word::pong(one).following(other));
-    let story = lone.story();
+    let mut node = Process::member();
+    let (one, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
+    let link = node.link(one);
+    node.recv(link, &fake::pong(one).owning(0..100, 5));
+    node.recv(link, &fake::pong(one).following(other));
+    let nodes = node.nodes();
     assert!(
-        story[&one].contains(&format!(" slave {other} ")) && story[&one].ends_with("connected"),
-        "{story:?}"
+        nodes[&one].contains(&format!(" slave {other} ")) && nodes[&one].ends_with("connected"),
+        "{nodes:?}"
     );
-    lone.hear(link, &word::pong(one));
-    assert!(lone.story()[&one].contains(" master - "));
+    node.recv(link, &fake::pong(one));
+    assert!(node.nodes()[&one].contains(" master - "));
 }
 
 #[test]
-fn a_peer_that_does_not_read_is_cut_off() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    lone.ok("CONFIG SET cluster-link-sendbuf-limit 100000");
-    let inbound = lone.called_from("10.0.0.7");
+fn a_member_that_does_not_read_is_disconnected() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    node.ok("CONFIG SET cluster-link-sendbuf-limit 100000");
+    let inbound = node.accept_from("10.0.0.7");
     for _ in 0..60 {
-        lone.hear(inbound, &word::ping(friend));
+        node.recv(inbound, &fake::ping(peer));
     }
-    assert!(!lone.closed(inbound));
-    lone.pass(100);
-    assert!(lone.closed(inbound));
-    assert!(lone.text("CLUSTER INFO").contains("total_cluster_links_buffer_limit_exceeded:1"));
+    assert!(!node.closed(inbound));
+    node.pass(100);
+    assert!(node.closed(inbound));
+    assert!(node.text("CLUSTER INFO").contains("total_cluster_links_buffer_limit_exceeded:1"));
 }
 
 #[test]
-fn a_name_is_learned_and_forgotten_again() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let link = lone.link(friend);
-    lone.hear(link, &word::pong(friend).named("one.example.org"));
-    assert!(lone.story()[&friend].starts_with("10.0.0.7:7000@17001,one.example.org "));
-    lone.hear(link, &word::pong(friend).named("no name\nof anybody"));
-    assert!(lone.story()[&friend].contains(",one.example.org "), "that would spoil our file");
-    lone.hear(link, &word::pong(friend));
-    assert!(lone.story()[&friend].starts_with("10.0.0.7:7000@17001 "));
+fn a_host_name_is_learned_and_cleared_by_heartbeats() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let link = node.link(peer);
+    node.recv(link, &fake::pong(peer).named("one.example.org"));
+    assert!(node.nodes()[&peer].starts_with("10.0.0.7:7000@17001,one.example.org "));
+    node.recv(link, &fake::pong(peer).named("no name\nof anybody"));
+    assert!(node.nodes()[&peer].contains(",one.example.org "), "that would spoil our file");
+    node.recv(link, &fake::pong(peer));
+    assert!(node.nodes()[&peer].starts_with("10.0.0.7:7000@17001 "));
 }
 
-/// As since Redis 7.2, where an operator says it to one node, and that tells the others for as long as it holds.
+/// Since Redis 7.2, the node that gets `CLUSTER FORGET` relays it for as long as the ban lasts.
 #[test]
-fn whom_another_node_was_made_to_forget_is_forgotten_here() {
-    let mut lone = Process::member();
-    let (friend, gone) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.9"));
-    let (link, lost) = (lone.link(friend), lone.link(gone));
-    lone.hear(lost, &word::pong(gone).owning(0..10, 3));
-    let forgetting = || word::pong(friend).forgetting(gone, 20);
-    lone.hear(link, &forgetting());
-    assert!(!lone.story().contains_key(&gone));
-    assert!(lone.closed(lost));
-    assert!(lone.text("CLUSTER INFO").contains("cluster_slots_assigned:0"), "its slots are nobody's");
-    // Who still knows it talks of it in vain, until the time is over.
-    lone.hear(link, &word::pong(friend).telling(gone, "10.0.0.9"));
-    assert!(!lone.story().contains_key(&gone));
-    // The operator says it to everybody, us included; of somebody else we know nothing.
-    lone.ok(&format!("CLUSTER FORGET {gone}"));
-    assert!(lone.run(&format!("CLUSTER FORGET {}", id(77))).starts_with("-ERR Unknown node"));
-    lone.pass(20_000);
-    lone.hear_from(friend, &word::pong(friend).telling(gone, "10.0.0.9"));
-    assert!(lone.story().contains_key(&gone));
-    assert_eq!(lone.run(&format!("CLUSTER FORGET {gone}")), "+OK\r\n");
-    let again = lone.run(&format!("CLUSTER FORGET {gone}"));
+fn a_relayed_forget_removes_and_bans_the_node() {
+    let mut node = Process::member();
+    let (peer, gone) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
+    let (link, lost) = (node.link(peer), node.link(gone));
+    node.recv(lost, &fake::pong(gone).owning(0..10, 3));
+    let forgetting = || fake::pong(peer).forgetting(gone, 20);
+    node.recv(link, &forgetting());
+    assert!(!node.nodes().contains_key(&gone));
+    assert!(node.closed(lost));
+    assert!(node.text("CLUSTER INFO").contains("cluster_slots_assigned:0"), "its slots are nobody's");
+    // Gossip cannot re-add the node until the ban ends.
+    node.recv(link, &fake::pong(peer).gossip(gone, "10.0.0.9"));
+    assert!(!node.nodes().contains_key(&gone));
+    // The operator's own `CLUSTER FORGET` still succeeds here, but fails for a node that was never known.
+    node.ok(&format!("CLUSTER FORGET {gone}"));
+    assert!(node.run(&format!("CLUSTER FORGET {}", id(77))).starts_with("-ERR Unknown node"));
+    node.pass(20_000);
+    node.recv_from(peer, &fake::pong(peer).gossip(gone, "10.0.0.9"));
+    assert!(node.nodes().contains_key(&gone));
+    assert_eq!(node.run(&format!("CLUSTER FORGET {gone}")), "+OK\r\n");
+    let again = node.run(&format!("CLUSTER FORGET {gone}"));
     assert!(again.starts_with("-ERR Unknown node"), "said to us it is said once, as in Redis 7.0: {again}");
 }
 
 #[test]
-fn words_of_forgetting_that_have_no_effect() {
-    let mut lone = Process::member();
-    let (friend, master) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.9"));
-    let link = lone.link(friend);
-    lone.hear(link, &word::pong(friend));
-    lone.ok(&format!("CLUSTER REPLICATE {master}"));
-    let me = lone.me();
-    // Ourselves, our master, the teller, somebody unknown, and a time that is over.
-    for (whom, seconds) in [(me, 60), (master, 60), (friend, 60), (id(77), 60)] {
-        lone.hear(link, &word::pong(friend).forgetting(whom, seconds));
+fn an_invalid_relayed_forget_is_ignored_and_its_ban_is_capped() {
+    let mut node = Process::member();
+    let (peer, master) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.9"));
+    let link = node.link(peer);
+    node.recv(link, &fake::pong(peer));
+    node.ok(&format!("CLUSTER REPLICATE {master}"));
+    let me = node.me();
+    // Ignored for this node, its master, the sender, an unknown node, and an expired ban.
+    for (whom, seconds) in [(me, 60), (master, 60), (peer, 60), (id(77), 60)] {
+        node.recv(link, &fake::pong(peer).forgetting(whom, seconds));
     }
-    let third = lone.befriend(3, "10.0.0.10");
-    lone.hear(link, &word::pong(friend).forgetting(third, 0));
-    // A stranger has no say.
-    let inbound = lone.called_from("10.0.0.11");
-    lone.hear(inbound, &word::ping(id(78)).forgetting(third, 60));
-    assert_eq!(lone.story().len(), 4, "{:?}", lone.story());
-    // However long somebody wants it: a minute is what an operator could have of us.
-    lone.hear(link, &word::pong(friend).forgetting(third, u64::MAX));
-    assert_eq!(lone.story().len(), 3);
-    lone.pass(60_000);
-    lone.hear_from(friend, &word::pong(friend).telling(third, "10.0.0.10"));
-    assert_eq!(lone.story().len(), 4);
+    let third = node.add_peer(3, "10.0.0.10");
+    node.recv(link, &fake::pong(peer).forgetting(third, 0));
+    // Ignored if the sender is unknown.
+    let inbound = node.accept_from("10.0.0.11");
+    node.recv(inbound, &fake::ping(id(78)).forgetting(third, 60));
+    assert_eq!(node.nodes().len(), 4, "{:?}", node.nodes());
+    // A relayed ban lasts at most a minute, like our own.
+    node.recv(link, &fake::pong(peer).forgetting(third, u64::MAX));
+    assert_eq!(node.nodes().len(), 3);
+    node.pass(60_000);
+    node.recv_from(peer, &fake::pong(peer).gossip(third, "10.0.0.10"));
+    assert_eq!(node.nodes().len(), 4);
 }
 
 #[test]
-fn every_heartbeat_says_that_we_understand_extensions() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let link = lone.link(friend);
-    lone.hear(link, &word::ping(friend));
-    lone.pass(2_000);
-    let said = lone.said(link);
-    let packets = said.packets();
-    assert!(packets.iter().any(|packet| packet.kind == Kind::Ping), "{:?}", said.kinds());
+fn every_heartbeat_announces_support_for_extensions() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let link = node.link(peer);
+    node.recv(link, &fake::ping(peer));
+    node.pass(2_000);
+    let sent = node.sent(link);
+    let packets = sent.packets();
+    assert!(packets.iter().any(|packet| packet.kind == Kind::Ping), "{:?}", sent.kinds());
     for packet in packets {
         assert_eq!(packet.header.message_flags, message_flag::EXTENSIONS, "{:?}", packet.kind);
     }
@@ -312,91 +311,91 @@ fn every_heartbeat_says_that_we_understand_extensions() {
 
 #[test]
 fn a_message_reaches_the_subscribers_of_this_node() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let client = lone.client();
-    lone.say(client, "SUBSCRIBE news");
-    let link = lone.link(friend);
-    lone.hear(link, &word::message(friend, "news", "hello"));
-    assert_eq!(lone.take(client), "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n");
-    lone.hear(link, &word::message(id(77), "news", "from a stranger"));
-    assert_eq!(lone.take(client), "");
-    lone.said(link);
-    lone.run("PUBLISH news back");
-    let said = lone.said(link);
-    let bodies: Vec<Body<'_>> = said.packets().iter().map(|packet| packet.body).collect();
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let client = node.client();
+    node.say(client, "SUBSCRIBE news");
+    let link = node.link(peer);
+    node.recv(link, &fake::message(peer, "news", "hello"));
+    assert_eq!(node.take(client), "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n");
+    node.recv(link, &fake::message(id(77), "news", "from a stranger"));
+    assert_eq!(node.take(client), "");
+    node.sent(link);
+    node.run("PUBLISH news back");
+    let sent = node.sent(link);
+    let bodies: Vec<Body<'_>> = sent.packets().iter().map(|packet| packet.body).collect();
     assert_eq!(bodies, [Body::Publish { channel: b"news", message: b"back" }]);
 }
 
 #[test]
-fn what_is_said_while_a_connection_is_made_comes_before_its_ping() {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let old = lone.link(friend);
-    lone.hold_calls();
-    // Half a node timeout until it is pinged, and half of one for the answer.
-    lone.pass(2_300);
-    assert!(lone.closed(old), "the connection is made anew");
-    lone.run("PUBLISH news one");
-    lone.run("PUBLISH news other");
-    let link = lone.link(friend);
-    assert!(lone.said(link).kinds().is_empty(), "it does not stand yet");
-    lone.take_calls();
-    // The ping is as new as can be: behind it, on the same connection, they would tell older epochs.
-    assert_eq!(lone.said(link).kinds(), [Kind::Publish, Kind::Publish, Kind::Ping]);
-    lone.run("PUBLISH news more");
-    assert_eq!(lone.said(link).kinds(), [Kind::Publish]);
+fn packets_queued_while_connecting_precede_the_first_ping() {
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let old = node.link(peer);
+    node.hold_connects();
+    // Half a node timeout passes until the ping, and another half until the reconnect.
+    node.pass(2_300);
+    assert!(node.closed(old), "the connection is made anew");
+    node.run("PUBLISH news one");
+    node.run("PUBLISH news other");
+    let link = node.link(peer);
+    assert!(node.sent(link).kinds().is_empty(), "it does not stand yet");
+    node.finish_connects();
+    // The ping has the newest epochs, so it must come last, or epochs would decrease on the link.
+    assert_eq!(node.sent(link).kinds(), [Kind::Publish, Kind::Publish, Kind::Ping]);
+    node.run("PUBLISH news more");
+    assert_eq!(node.sent(link).kinds(), [Kind::Publish]);
 }
 
 #[test]
-fn who_gives_a_slot_away_is_told_that_it_does_not_listen_any_more() {
-    let mut lone = Process::member();
-    lone.ok("CLUSTER ADDSLOTSRANGE 0 16383");
-    lone.pass(3_000);
-    let client = lone.client();
+fn a_client_that_deletes_slots_is_unsubscribed_from_their_shard_channels() {
+    let mut node = Process::member();
+    node.ok("CLUSTER ADDSLOTSRANGE 0 16383");
+    node.pass(3_000);
+    let client = node.client();
     for command in ["HELLO 3", "SSUBSCRIBE foo", "SSUBSCRIBE bar"] {
-        lone.tell(client, command);
+        node.tell(client, command);
     }
-    lone.take(client);
-    let reply = lone.say(client, "CLUSTER DELSLOTS 12182 5061");
+    node.take(client);
+    let reply = node.say(client, "CLUSTER DELSLOTS 12182 5061");
     let of = |name: &str, left: u32| format!(">3\r\n$12\r\nsunsubscribe\r\n$3\r\n{name}\r\n:{left}\r\n");
     assert_eq!(reply, of("bar", 1) + &of("foo", 0) + "+OK\r\n");
 }
 
 #[test]
-fn a_replica_loses_its_listeners_with_its_masters_slots() {
-    let mut lone = Process::member();
-    let (master, other) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.8"));
-    let (link, elsewhere) = (lone.link(master), lone.link(other));
-    lone.hear(link, &word::pong(master).owning(0..16384, 5));
-    lone.ok(&format!("CLUSTER REPLICATE {master}"));
-    lone.pass(200);
-    let client = lone.client();
+fn a_replica_unsubscribes_clients_when_its_master_loses_slots() {
+    let mut node = Process::member();
+    let (master, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
+    let (link, elsewhere) = (node.link(master), node.link(other));
+    node.recv(link, &fake::pong(master).owning(0..16384, 5));
+    node.ok(&format!("CLUSTER REPLICATE {master}"));
+    node.pass(200);
+    let client = node.client();
     for command in ["HELLO 3", "SSUBSCRIBE foo", "SSUBSCRIBE bar"] {
-        lone.tell(client, command);
+        node.tell(client, command);
     }
-    let reply = lone.take(client);
+    let reply = node.take(client);
     assert!(reply.ends_with("$3\r\nbar\r\n:2\r\n"), "{reply}");
     // foo is in slot 12182, bar in 5061.
-    lone.hear(elsewhere, &word::pong(other).owning(12000..13000, 6));
-    assert_eq!(lone.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nfoo\r\n:1\r\n");
+    node.recv(elsewhere, &fake::pong(other).owning(12000..13000, 6));
+    assert_eq!(node.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nfoo\r\n:1\r\n");
     // Its master becomes a replica, and has no slots any more.
-    lone.hear(link, &word::pong(master).following(other));
-    assert_eq!(lone.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nbar\r\n:0\r\n");
+    node.recv(link, &fake::pong(master).following(other));
+    assert_eq!(node.take(client), ">3\r\n$12\r\nsunsubscribe\r\n$3\r\nbar\r\n:0\r\n");
 }
 
 #[test]
-fn everything_that_is_told_is_ours_to_tell() {
-    let mut lone = Process::member();
-    let (one, other) = (lone.befriend(1, "10.0.0.7"), lone.befriend(2, "10.0.0.8"));
-    lone.ok("CLUSTER ADDSLOTSRANGE 7 20");
-    lone.said_to(one);
-    let inbound = lone.called_from("10.0.0.7");
-    lone.hear(inbound, &word::ping(one));
-    let said = lone.said(inbound);
-    let [pong] = said.packets()[..] else { panic!("one answer") };
+fn a_pong_describes_this_node_and_gossips_about_others() {
+    let mut node = Process::member();
+    let (one, other) = (node.add_peer(1, "10.0.0.7"), node.add_peer(2, "10.0.0.8"));
+    node.ok("CLUSTER ADDSLOTSRANGE 7 20");
+    node.sent_to(one);
+    let inbound = node.accept_from("10.0.0.7");
+    node.recv(inbound, &fake::ping(one));
+    let sent = node.sent(inbound);
+    let [pong] = sent.packets()[..] else { panic!("one answer") };
     let header = pong.header;
-    assert_eq!((header.sender, header.port, header.bus_port), (lone.me(), 7000, 17000));
+    assert_eq!((header.sender, header.port, header.bus_port), (node.me(), 7000, 17000));
     assert_eq!((*header.slots, header.ip, header.master), (bits(7..21), "", None));
     assert_eq!(header.flags, node_flag::MASTER | node_flag::MYSELF);
     assert!(header.down, "slots are missing");
@@ -407,5 +406,5 @@ fn everything_that_is_told_is_ours_to_tell() {
         "one of three, and not ourselves"
     );
     // The node has learned its own address from the connection that others opened.
-    assert!(lone.story()[&lone.me()].starts_with("10.0.0.1:7000@17000"));
+    assert!(node.nodes()[&node.me()].starts_with("10.0.0.1:7000@17000"));
 }

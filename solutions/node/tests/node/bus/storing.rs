@@ -1,28 +1,28 @@
-//! What must not be forgotten, and a disk that takes its time: the node keeps silent until it is safe, and no longer.
+//! `nodes.conf` on a slow disk: packets wait until a change is durable, and no longer.
 
 use core_types::{Epoch, NodeId, Rng};
 use node::{ConnId, FileEffect};
 
-use super::word::{self};
+use super::fake;
 use crate::harness::Process;
 
-/// One node with a friend that calls it, whose disk stands still.
+/// A node with a stopped disk, and an inbound link from one member.
 fn with_a_slow_disk() -> (Process, NodeId, ConnId) {
-    let mut lone = Process::member();
-    let friend = lone.befriend(1, "10.0.0.7");
-    let inbound = lone.called_from("10.0.0.7");
-    lone.hear(inbound, &word::ping(friend));
-    lone.said(inbound);
-    lone.stop_disk();
-    (lone, friend, inbound)
+    let mut node = Process::member();
+    let peer = node.add_peer(1, "10.0.0.7");
+    let inbound = node.accept_from("10.0.0.7");
+    node.recv(inbound, &fake::ping(peer));
+    node.sent(inbound);
+    node.stop_disk();
+    (node, peer, inbound)
 }
 
-/// The node takes an epoch that nobody has had. Its answer waits for the disk.
-fn bump(lone: &mut Process, friend: NodeId, inbound: ConnId, greatest: u64) {
-    lone.hear(inbound, &word::ping(friend).in_epoch(greatest));
-    // What it may say before.
-    lone.said(inbound);
-    assert_eq!(lone.run("CLUSTER BUMPEPOCH"), "");
+/// Makes the node take a new epoch. The command's reply waits for the disk.
+fn bump(node: &mut Process, peer: NodeId, inbound: ConnId, greatest: u64) {
+    node.recv(inbound, &fake::ping(peer).in_epoch(greatest));
+    // Discard the packets from before the bump.
+    node.sent(inbound);
+    assert_eq!(node.run("CLUSTER BUMPEPOCH"), "");
 }
 
 fn is_write(effect: &FileEffect) -> bool {
@@ -34,66 +34,66 @@ fn is_sync(effect: &FileEffect) -> bool {
 }
 
 #[test]
-fn a_sync_that_ends_before_a_newer_write_does_not_count_for_that() {
-    let (mut lone, friend, inbound) = with_a_slow_disk();
-    bump(&mut lone, friend, inbound, 50);
-    assert!(matches!(&lone.queue[..], [write] if is_write(write)), "{:?}", lone.queue);
-    lone.disk_does(0);
-    assert!(matches!(&lone.queue[..], [sync] if is_sync(sync)), "{:?}", lone.queue);
-    bump(&mut lone, friend, inbound, 60);
-    // Its answer tells of the second epoch.
-    lone.hear(inbound, &word::ping(friend));
-    assert!(matches!(&lone.queue[..], [sync, write] if is_sync(sync) && is_write(write)), "{:?}", lone.queue);
+fn a_sync_does_not_cover_a_newer_write() {
+    let (mut node, peer, inbound) = with_a_slow_disk();
+    bump(&mut node, peer, inbound, 50);
+    assert!(matches!(&node.queue[..], [write] if is_write(write)), "{:?}", node.queue);
+    node.run_disk_op(0);
+    assert!(matches!(&node.queue[..], [sync] if is_sync(sync)), "{:?}", node.queue);
+    bump(&mut node, peer, inbound, 60);
+    // The pong to this ping carries the second epoch.
+    node.recv(inbound, &fake::ping(peer));
+    assert!(matches!(&node.queue[..], [sync, write] if is_sync(sync) && is_write(write)), "{:?}", node.queue);
     // The sync of the first epoch ends before the second one is written.
-    lone.disk_does(0);
-    assert_eq!(lone.said(inbound).epochs(), [Epoch(51)], "the second epoch is not even written");
-    lone.disk_does(0);
-    assert!(matches!(&lone.queue[..], [sync] if is_sync(sync)), "it is owed a sync: {:?}", lone.queue);
-    assert_eq!(lone.said(inbound).epochs(), [], "it is written, but not synced");
-    lone.disk_does(0);
-    assert_eq!(lone.said(inbound).epochs(), [Epoch(61)], "it speaks again");
+    node.run_disk_op(0);
+    assert_eq!(node.sent(inbound).epochs(), [Epoch(51)], "the second epoch is not even written");
+    node.run_disk_op(0);
+    assert!(matches!(&node.queue[..], [sync] if is_sync(sync)), "it is owed a sync: {:?}", node.queue);
+    assert_eq!(node.sent(inbound).epochs(), [], "it is written, but not synced");
+    node.run_disk_op(0);
+    assert_eq!(node.sent(inbound).epochs(), [Epoch(61)], "it speaks again");
 }
 
-/// Writes and syncs that are under way together may end in any order.
+/// Concurrent writes and syncs may finish in any order.
 #[test]
-fn however_the_disk_dawdles_the_node_speaks_in_the_end() {
+fn packets_are_eventually_sent_in_any_order_of_disk_operations() {
     for seed in 0..200 {
         let mut rng = Rng::new(seed);
-        let (mut lone, friend, inbound) = with_a_slow_disk();
+        let (mut node, peer, inbound) = with_a_slow_disk();
         let mut greatest = 50;
         for _ in 0..40 {
-            let waiting = lone.queue.len() as u64;
+            let waiting = node.queue.len() as u64;
             assert!(waiting <= 2, "a write and a sync at a time, seed {seed}");
             match rng.below(3) {
                 0 => {
-                    bump(&mut lone, friend, inbound, greatest);
+                    bump(&mut node, peer, inbound, greatest);
                     greatest += 10;
                 }
-                // Saved is enough for this one.
-                1 if rng.chance(50) => drop(lone.run(&format!("CLUSTER ADDSLOTS {}", rng.below(16384)))),
-                _ if waiting > 0 => lone.disk_does(rng.below(waiting) as usize),
+                // This change needs a save but no sync.
+                1 if rng.chance(50) => drop(node.run(&format!("CLUSTER ADDSLOTS {}", rng.below(16384)))),
+                _ if waiting > 0 => node.run_disk_op(rng.below(waiting) as usize),
                 _ => {}
             }
         }
-        while !lone.queue.is_empty() {
-            lone.disk_does(0);
+        while !node.queue.is_empty() {
+            node.run_disk_op(0);
         }
-        lone.said(inbound);
-        lone.hear(inbound, &word::ping(friend));
-        let me = lone.me();
-        let (said, epoch) = (lone.said(inbound), lone.epoch(me));
-        assert!(!said.kinds().is_empty(), "silent for ever, seed {seed}");
-        assert!(said.packets().iter().all(|packet| packet.header.config_epoch == epoch), "seed {seed}");
+        node.sent(inbound);
+        node.recv(inbound, &fake::ping(peer));
+        let me = node.me();
+        let (sent, epoch) = (node.sent(inbound), node.epoch(me));
+        assert!(!sent.kinds().is_empty(), "silent for ever, seed {seed}");
+        assert!(sent.packets().iter().all(|packet| packet.header.config_epoch == epoch), "seed {seed}");
     }
 }
 
-/// An operator looks at a node whose disk stands still.
+/// An operator can inspect a node whose disk has stalled.
 #[test]
-fn a_slow_disk_keeps_nobody_waiting_who_only_asks() {
-    let (mut lone, friend, inbound) = with_a_slow_disk();
-    // One write is under way, and another has to wait for its end.
-    bump(&mut lone, friend, inbound, 50);
-    assert_eq!(lone.run("CLUSTER ADDSLOTS 1"), "", "who gives a slot waits until it is written");
+fn a_slow_disk_does_not_block_read_only_cluster_commands() {
+    let (mut node, peer, inbound) = with_a_slow_disk();
+    // One write is in progress, and the next has to wait for it.
+    bump(&mut node, peer, inbound, 50);
+    assert_eq!(node.run("CLUSTER ADDSLOTS 1"), "", "who gives a slot waits until it is written");
     for asks in [
         "INFO",
         "NODES",
@@ -104,17 +104,17 @@ fn a_slow_disk_keeps_nobody_waiting_who_only_asks() {
         "KEYSLOT a",
         "COUNTKEYSINSLOT 1",
         "GETKEYSINSLOT 1 1",
-        &format!("COUNT-FAILURE-REPORTS {friend}"),
-        &format!("REPLICAS {friend}"),
+        &format!("COUNT-FAILURE-REPORTS {peer}"),
+        &format!("REPLICAS {peer}"),
     ] {
-        let answer = lone.run(&format!("CLUSTER {asks}"));
+        let answer = node.run(&format!("CLUSTER {asks}"));
         assert!(!answer.is_empty() && !answer.starts_with('-'), "{asks}: {answer:?}");
     }
     for changes in ["ADDSLOTS 1", "SETSLOT 1 STABLE", "SAVECONFIG"] {
-        assert_eq!(lone.run(&format!("CLUSTER {changes}")), "", "{changes}");
+        assert_eq!(node.run(&format!("CLUSTER {changes}")), "", "{changes}");
     }
-    let asked = lone.run("CLUSTER LINKS");
-    lone.hear(inbound, &word::ping(friend));
-    assert!(lone.said(inbound).kinds().is_empty(), "packets wait");
-    assert_ne!(lone.run("CLUSTER LINKS"), asked, "and their bytes are counted");
+    let asked = node.run("CLUSTER LINKS");
+    node.recv(inbound, &fake::ping(peer));
+    assert!(node.sent(inbound).kinds().is_empty(), "packets wait");
+    assert_ne!(node.run("CLUSTER LINKS"), asked, "and their bytes are counted");
 }

@@ -1,17 +1,16 @@
-//! Several nodes of a cluster, without sockets: a replica takes its master's place, by election and by hand, and nothing
-//! is lost that need not be.
+//! Automatic and manual failovers in a cluster of several nodes, without sockets.
 
 use super::{THIRDS, cluster, id};
 use crate::harness::Network;
 
-/// What one node says of another: flags, master, and so on.
+/// The `CLUSTER NODES` line that node `by` has for node `of`, without the ID.
 fn line_of(net: &mut Network, by: u16, of: u16) -> String {
     let text = net.run(by, "CLUSTER NODES");
     let line = text.lines().find(|line| line.contains(&format!(":{of}@"))).expect("a member");
     line.split_once(' ').expect("a line").1.to_string()
 }
 
-/// Lets time pass until this holds; at most a minute.
+/// Advances time until the condition holds, for at most a minute.
 fn pass_until(net: &mut Network, what: &str, mut holds: impl FnMut(&mut Network) -> bool) {
     for _ in 0..600 {
         if holds(net) {
@@ -29,7 +28,7 @@ fn is_master(net: &mut Network, port: u16) -> bool {
 // bar is in slot 5061, of the first master.
 
 #[test]
-fn the_replica_of_a_dead_master_takes_over_and_the_dead_one_comes_back_as_its_replica() {
+fn a_replica_replaces_its_dead_master_which_rejoins_as_a_replica() {
     let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
     assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
     net.pass(1_000);
@@ -76,7 +75,7 @@ fn of_two_replicas_the_one_with_more_data_wins() {
 }
 
 #[test]
-fn a_failover_by_hand_loses_nothing() {
+fn a_manual_failover_loses_no_write() {
     let mut net = cluster(THIRDS, &[7000]);
     // The replica is behind when the operator asks for it.
     net.hold(7000, 7003);
@@ -102,7 +101,7 @@ fn a_failover_by_hand_loses_nothing() {
         assert_eq!(net.take(7000, conn), "-MOVED 5061 127.0.0.1:7003\r\n");
     }
     assert_eq!(net.run(7003, "DBSIZE"), ":100\r\n");
-    // The old master goes on where it was.
+    // The old master continues with a partial resynchronisation.
     net.pass(3_000);
     assert!(net.equal(7000, 7003));
     assert_eq!(net.node(7003).sync_counts().0, 0, "no full synchronisation");
@@ -110,13 +109,13 @@ fn a_failover_by_hand_loses_nothing() {
 }
 
 #[test]
-fn a_failover_by_hand_that_comes_to_nothing_lets_clients_write_again() {
+fn writes_resume_when_a_manual_failover_times_out() {
     let mut net = cluster(THIRDS, &[7000]);
     net.hold(7000, 7003);
     assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n");
     let conn = net.send(7000, "SET bar 1");
     assert_eq!(net.take(7000, conn), "");
-    // The replica hears nothing of its master, and gives up; so does the master.
+    // The replica never gets the pause offset, so both sides time out.
     net.pass(6_000);
     assert_eq!(net.take(7000, conn), "+OK\r\n");
     for port in [7000, 7003] {
@@ -126,13 +125,13 @@ fn a_failover_by_hand_that_comes_to_nothing_lets_clients_write_again() {
 }
 
 #[test]
-fn while_a_master_hands_over_its_stream_stands_still() {
+fn the_offset_does_not_advance_during_a_manual_failover() {
     let mut net = cluster(THIRDS, &[7000]);
     assert_eq!(net.run(7000, "SET bar 1 PX 200"), "+OK\r\n");
     net.hold(7000, 7003);
     assert_eq!(net.run(7003, "CLUSTER FAILOVER"), "+OK\r\n");
     let before = net.node(7000).replication_offset();
-    // Neither a ping of the stream, nor the end of a key, by time or because somebody looks at it.
+    // Neither replication pings nor active or lazy expiry may advance the offset.
     net.pass(1_000);
     assert_eq!(net.run(7000, "GET bar"), "$-1\r\n");
     net.pass(3_000);
@@ -143,7 +142,7 @@ fn while_a_master_hands_over_its_stream_stands_still() {
 }
 
 #[test]
-fn a_replica_to_spare_moves_to_a_master_that_has_lost_its_own() {
+fn a_spare_replica_migrates_to_an_orphaned_master() {
     for (barrier, allowed, moves) in [(1, true, true), (2, true, false), (1, false, false)] {
         let mut net = cluster(THIRDS, &[7000, 7000, 7001, 7002]);
         for port in 7000..7007 {
@@ -152,7 +151,7 @@ fn a_replica_to_spare_moves_to_a_master_that_has_lost_its_own() {
             net.run(port, &format!("CONFIG SET cluster-allow-replica-migration {allowed}"));
         }
         let (rich, poor) = (id(&mut net, 7000), id(&mut net, 7001));
-        // Of the replicas that could go, the one with the smaller name does.
+        // Of the spare replicas, the one with the smaller ID migrates.
         let [one, other] = [7003, 7004].map(|port| (id(&mut net, port), port));
         let (goes, stays) = (one.clone().min(other.clone()).1, one.max(other).1);
         net.kill(7005);
@@ -167,10 +166,9 @@ fn a_replica_to_spare_moves_to_a_master_that_has_lost_its_own() {
     }
 }
 
-/// What is deleted for a key that has left belongs before the offset at which a master pauses: otherwise the key would be
-/// on both sides, though nobody has failed.
+/// The `DEL` of a migrated key must precede the pause offset, or the key would end up in both shards.
 #[test]
-fn a_replica_that_wants_the_place_waits_for_the_keys_under_way() {
+fn a_manual_failover_waits_for_an_in_flight_migrate() {
     let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
     assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
     let [from, to] = [7000, 7001].map(|port| id(&mut net, port));
@@ -184,7 +182,7 @@ fn a_replica_that_wants_the_place_waits_for_the_keys_under_way() {
     let asked =
         |net: &Network| net.log.iter().any(|line| line.starts_with("7000: Manual failover requested"));
     assert!(!asked(&net), "it waits");
-    // Others have to wait for that, so that it comes to an end.
+    // New `MIGRATE` commands wait, so that the pause can begin.
     let next = net.send(7000, "MIGRATE 127.0.0.1 7001 baz 0 5000\r\nPING");
     assert_eq!(net.take(7000, next), "");
     net.release(7001, 7000);
@@ -219,7 +217,7 @@ fn a_shard_that_imports_its_first_slot_survives_its_master() {
 }
 
 #[test]
-fn who_has_just_come_back_can_be_told_to_take_over_at_once() {
+fn a_restarted_replica_accepts_cluster_failover_at_once() {
     let mut net = cluster(THIRDS, &[7000, 7001, 7002]);
     assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
     net.pass(500);
@@ -231,14 +229,14 @@ fn who_has_just_come_back_can_be_told_to_take_over_at_once() {
 }
 
 #[test]
-fn a_replica_that_restarts_goes_on_where_it_was_and_keeps_keys_until_its_master_deletes_them() {
+fn a_restarted_replica_resyncs_partially_and_keeps_expired_keys() {
     let mut net = cluster(THIRDS, &[7000]);
     net.run(7000, "SET bar 1 PX 2000");
     let before = net.node(7000).sync_counts();
     net.run(7003, "SAVE");
     net.pass(500);
     net.kill(7003);
-    // The master still has the key when its time is up: nobody asks for it.
+    // Keep the expired key on the master: without active expiry, nothing deletes it.
     net.run(7000, "DEBUG SET-ACTIVE-EXPIRE 0");
     net.pass(3_000);
     net.start_in_cluster(7003);
@@ -249,7 +247,7 @@ fn a_replica_that_restarts_goes_on_where_it_was_and_keeps_keys_until_its_master_
 }
 
 #[test]
-fn a_replica_that_lacks_something_does_not_stand_for_election() {
+fn a_replica_with_incomplete_data_is_not_elected() {
     let mut net = cluster(THIRDS, &[7000, 7000]);
     net.run(7000, "DEBUG REPLICATE PFADD visitors ann");
     net.pass(1_000);

@@ -1,4 +1,4 @@
-//! `MIGRATE` without sockets: what happens while keys are under way, and when it goes wrong.
+//! `MIGRATE` without sockets: in-flight keys, and failures.
 
 use node::ConnectError;
 
@@ -27,7 +27,7 @@ fn a_key_moves_with_its_value_and_its_time_to_live() {
 }
 
 #[test]
-fn of_several_keys_those_that_are_refused_stay() {
+fn keys_that_the_target_refuses_stay_on_the_source() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 2 c 3");
     net.run(7001, "SET b other");
@@ -51,10 +51,10 @@ fn all_keys_stay_if_the_target_lacks_the_database() {
 }
 
 #[test]
-fn an_unknown_host_is_an_error_of_connecting() {
+fn an_unknown_host_is_a_connect_error() {
     let mut process = Process::with("");
     let client = process.client();
-    process.hold_calls();
+    process.hold_connects();
     process.say(client, "SET a 1\r\nMIGRATE nowhere.invalid 7001 a 0 1000");
     let (conn, _) = process.opened.pop().expect("a connection");
     process.node.not_connected(process.now, conn, ConnectError::UnknownHost, "Name or service not known");
@@ -62,7 +62,7 @@ fn an_unknown_host_is_an_error_of_connecting() {
 }
 
 #[test]
-fn a_password_is_given_and_a_wrong_one_told() {
+fn migrate_authenticates_and_reports_a_wrong_password() {
     let mut net = Network::default();
     net.start(7000, |_| {});
     net.start(7001, |config| config.requirepass = Some("secret".into()));
@@ -76,7 +76,7 @@ fn a_password_is_given_and_a_wrong_one_told() {
 }
 
 #[test]
-fn while_a_key_is_under_way_it_is_read_and_its_writers_wait() {
+fn an_in_flight_key_can_be_read_but_writes_to_it_wait() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 1");
     net.hold(7001, 7000);
@@ -103,7 +103,7 @@ fn while_a_key_is_under_way_it_is_read_and_its_writers_wait() {
 }
 
 #[test]
-fn a_waiting_client_is_not_served_into_a_key_under_way() {
+fn a_blocked_move_into_an_in_flight_key_waits() {
     let mut net = two();
     net.run(7000, "RPUSH a 1");
     let waiting = net.send(7000, "BLMOVE q a LEFT RIGHT 0");
@@ -119,7 +119,7 @@ fn a_waiting_client_is_not_served_into_a_key_under_way() {
 }
 
 #[test]
-fn a_target_that_is_silent_gone_or_refuses_leaves_the_key_here() {
+fn the_key_stays_if_the_target_times_out_or_is_unreachable() {
     let mut net = two();
     net.run(7000, "SET a 1");
     net.hold(7001, 7000);
@@ -144,7 +144,7 @@ fn a_target_that_is_silent_gone_or_refuses_leaves_the_key_here() {
 }
 
 #[test]
-fn a_link_that_breaks_half_way_leaves_what_was_not_acknowledged() {
+fn unacknowledged_keys_stay_when_the_link_breaks() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 2 c 3 d 4");
     // SELECT and two keys are answered by `+OK`.
@@ -158,7 +158,7 @@ fn a_link_that_breaks_half_way_leaves_what_was_not_acknowledged() {
 }
 
 #[test]
-fn a_connection_is_kept_and_one_that_ended_meanwhile_is_made_anew() {
+fn a_connection_is_cached_and_reopened_if_it_was_closed() {
     let mut net = two();
     net.run(7000, "MSET a 1 b 2 c 3");
     assert_eq!(net.run(7000, MOVE_A), "+OK\r\n");
@@ -178,7 +178,7 @@ fn a_connection_is_kept_and_one_that_ended_meanwhile_is_made_anew() {
 }
 
 #[test]
-fn what_it_cannot_mean_is_refused() {
+fn invalid_migrate_arguments_are_rejected() {
     let mut net = two();
     net.run(7000, "SET a 1");
     for (command, answer) in [
@@ -197,13 +197,14 @@ fn what_it_cannot_mean_is_refused() {
 }
 
 #[test]
-fn a_transaction_waits_for_its_keys_and_nobody_comes_in_between() {
+fn a_transaction_with_migrate_blocks_other_clients_until_it_ends() {
     let mut net = two();
     net.start(7002, follow(7000));
     net.pass(2_000);
     net.run(7000, "MSET a 1 b 1 c 1 d 1");
     net.hold(7001, 7000);
-    // Another client's key is under way already; it comes home after the transaction, though it arrives before.
+    // Another client's key is already in flight. Its reply arrives first, but is handled after the
+    // transaction.
     let other = net.send(7000, "MIGRATE 127.0.0.1 7001 d 0 10000");
     let all = format!(
         "MULTI\r\nINCR b\r\n{MOVE_A}\r\nGET b\r\nEXISTS a d\r\nMIGRATE 127.0.0.1 7001 b 0 1000\r\nEXISTS b"
@@ -234,7 +235,7 @@ fn a_transaction_waits_for_its_keys_and_nobody_comes_in_between() {
 }
 
 #[test]
-fn a_transaction_goes_on_when_its_keys_cannot_leave_or_its_client_has_left() {
+fn a_transaction_finishes_after_a_migrate_timeout_or_a_disconnect() {
     let mut net = two();
     net.run(7000, "SET a 1");
     net.hold(7001, 7000);
@@ -260,7 +261,7 @@ fn no_replica_gets_half_a_transaction() {
     net.run(7000, "MSET a 1 b 1");
     net.hold(7001, 7000);
     let mover = net.send(7000, &format!("MULTI\r\nINCR b\r\n{MOVE_A}\r\nINCR b\r\nEXEC"));
-    // It asks for the data in the middle of it.
+    // A replica asks for a snapshot in the middle of the transaction.
     net.start(7002, follow(7000));
     net.pass(500);
     net.release(7001, 7000);
@@ -271,7 +272,7 @@ fn no_replica_gets_half_a_transaction() {
 }
 
 #[test]
-fn what_concerns_all_data_waits_for_the_keys_under_way() {
+fn swapdb_and_replicaof_wait_for_in_flight_keys() {
     let mut net = two();
     net.run(7000, "SET a 1");
     net.run(7000, "COPY a a DB 1");
@@ -288,7 +289,7 @@ fn what_concerns_all_data_waits_for_the_keys_under_way() {
 }
 
 #[test]
-fn a_replica_that_may_write_sends_its_own_keys_away() {
+fn a_writable_replica_can_migrate_its_own_keys() {
     let mut net = two();
     net.start(7002, |config| {
         config.replica_read_only = false;

@@ -1,4 +1,4 @@
-//! Nodes of a cluster, without sockets: what they keep, where they send clients, what becomes of those who wait.
+//! Cluster nodes without sockets: saved state, redirections, and blocked clients.
 
 mod failover;
 mod migrate;
@@ -11,8 +11,8 @@ const ALL: &[&str] = &["0 16383"];
 const HALVES: &[&str] = &["0 8191", "8192 16383"];
 const THIRDS: &[&str] = &["0 5460", "5461 10922", "10923 16383"];
 
-/// Masters with these ranges of slots, from port 7000 on, and after them a replica of each master in `replicas_of`. All know
-/// each other, and serve.
+/// Starts a healthy cluster: masters with these slot ranges from port 7000 on, then one replica for each
+/// master port in `replicas_of`.
 fn cluster(shares: &[&str], replicas_of: &[u16]) -> Network {
     let mut net = Network::default();
     let ports = 7000..7000 + (shares.len() + replicas_of.len()) as u16;
@@ -45,7 +45,7 @@ fn id(net: &mut Network, port: u16) -> String {
 // foo is in slot 12182, bar in 5061.
 
 #[test]
-fn a_restart_keeps_the_name_the_epochs_and_the_slots() {
+fn a_restart_keeps_the_id_the_epochs_and_the_slots() {
     let mut net = cluster(HALVES, &[]);
     let (me, other) = (id(&mut net, 7000), id(&mut net, 7001));
     assert_eq!(net.run(7000, &format!("CLUSTER SETSLOT 5061 MIGRATING {other}")), "+OK\r\n");
@@ -68,7 +68,7 @@ fn a_restart_keeps_the_name_the_epochs_and_the_slots() {
 }
 
 #[test]
-fn a_torn_or_foreign_nodes_file_ends_the_process() {
+fn a_corrupt_nodes_file_ends_the_process() {
     let config = Config { cluster_enabled: true, ..Config::default() };
     let start = |file: &str| Process::start(config.clone(), Disk::with(&[("nodes.conf", file.as_bytes())]));
     for bad in ["hello\n", "vars currentEpoch 1 lastVoteEpoch 0\n", "\"\n"] {
@@ -84,7 +84,7 @@ fn a_torn_or_foreign_nodes_file_ends_the_process() {
 }
 
 #[test]
-fn commands_are_served_where_their_slot_is() {
+fn commands_are_redirected_to_the_owner_of_their_slot() {
     let mut net = cluster(HALVES, &[]);
     assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
     assert_eq!(net.run(7000, "SET foo 1"), "-MOVED 12182 127.0.0.1:7001\r\n");
@@ -100,7 +100,7 @@ fn commands_are_served_where_their_slot_is() {
 }
 
 #[test]
-fn a_slot_on_the_move_is_served_on_both_sides() {
+fn a_migrating_slot_is_served_by_source_and_target() {
     let mut net = cluster(HALVES, &[]);
     let (source, target) = (id(&mut net, 7000), id(&mut net, 7001));
     net.run(7000, "SET {bar}1 a");
@@ -131,7 +131,7 @@ fn a_slot_on_the_move_is_served_on_both_sides() {
 }
 
 #[test]
-fn who_waits_for_a_key_is_sent_after_it() {
+fn a_blocked_client_is_redirected_when_its_slot_moves() {
     let mut net = cluster(HALVES, &[]);
     let (source, target) = (id(&mut net, 7000), id(&mut net, 7001));
     let waiting = net.send(7000, "BLPOP bar 0");
@@ -145,7 +145,7 @@ fn who_waits_for_a_key_is_sent_after_it() {
 }
 
 #[test]
-fn who_listens_to_a_shard_channel_hears_that_it_went() {
+fn a_shard_subscriber_is_unsubscribed_when_its_slot_is_deleted() {
     let mut net = cluster(ALL, &[]);
     let listener = net.send(7000, "SSUBSCRIBE bar");
     assert_eq!(net.take(7000, listener), "*3\r\n$10\r\nssubscribe\r\n$3\r\nbar\r\n:1\r\n");
@@ -173,7 +173,7 @@ fn a_master_takes_the_slots_of_the_keys_that_it_has_loaded() {
 }
 
 #[test]
-fn a_replica_reads_for_those_who_ask_it_to() {
+fn a_replica_serves_reads_after_readonly() {
     let mut net = cluster(ALL, &[]);
     net.run(7000, "SET bar 1");
     let master = id(&mut net, 7000);
@@ -186,9 +186,9 @@ fn a_replica_reads_for_those_who_ask_it_to() {
     let conn = net.send(7002, "READONLY\r\nGET bar\r\nSET bar 2\r\nREADWRITE\r\nGET bar");
     let moved = "-MOVED 5061 127.0.0.1:7000\r\n";
     assert_eq!(net.take(7002, conn), format!("+OK\r\n$1\r\n1\r\n{moved}+OK\r\n{moved}"));
-    // Its copy has the index of slots, too.
+    // The replica also has the index of keys by slot.
     assert_eq!(net.run(7002, "CLUSTER COUNTKEYSINSLOT 5061"), ":1\r\n");
-    // A copy that has nothing of the stream yet is not told to clients.
+    // `CLUSTER SLOTS` omits a replica at offset 0, so write something first.
     assert_eq!(net.run(7000, "SET bar 1"), "+OK\r\n");
     net.pass(3_000);
     let slots = net.run(7000, "CLUSTER SLOTS");
@@ -199,7 +199,7 @@ fn a_replica_reads_for_those_who_ask_it_to() {
 }
 
 #[test]
-fn without_a_cluster_its_commands_say_so() {
+fn cluster_commands_fail_when_cluster_mode_is_off() {
     let mut process = Process::with("");
     for command in ["CLUSTER NODES", "ASKING", "READONLY", "READWRITE"] {
         assert_eq!(process.run(command), "-ERR This instance has cluster support disabled\r\n", "{command}");

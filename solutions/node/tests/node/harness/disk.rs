@@ -1,4 +1,4 @@
-//! A disk that is a map. It can be full, and it loses what was not synced when the power fails.
+//! An in-memory disk. It can be full, and it loses unsynced data in a power failure.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    /// These files are there, and safe.
+    /// A disk with these files, already synced.
     pub(crate) fn with(files: &[(&str, &[u8])]) -> Disk {
         Disk::holding(files.iter().map(|(name, bytes)| (name.to_string(), bytes.to_vec())).collect())
     }
@@ -51,7 +51,7 @@ impl Disk {
         String::from_utf8_lossy(&self.files[name]).into_owned()
     }
 
-    /// Carries out an effect, and gives its events to `answer`.
+    /// Executes an effect, and passes its events to `answer`.
     pub(crate) fn carry_out(&mut self, effect: FileEffect, mut answer: impl FnMut(FileId, FileEvent<'_>)) {
         self.history.push(effect.clone());
         if let Some(file) = self.refused(&effect) {

@@ -1,4 +1,5 @@
-//! A driver without sockets, files and a clock. A [`Process`] is one node on a [`Disk`], and a [`Network`] connects several.
+//! A driver without real I/O or time. A [`Process`] is one node on a [`Disk`]; a [`Network`] connects
+//! several.
 
 mod disk;
 mod network;

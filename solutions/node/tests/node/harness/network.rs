@@ -1,4 +1,4 @@
-//! Nodes joined by nothing but a loop: what one sends, the other receives at once.
+//! An in-memory network that delivers bytes between nodes without delay.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,22 +8,22 @@ use node::{ConnId, Effect, Node, Peer};
 
 use super::{Disk, Process, START};
 
-/// One end of a connection: the port of its node, and its name there.
+/// One end of a connection: its node's port, and its connection ID on that node.
 type End = (u16, ConnId);
 
 /// Nodes by port. The port of a node's cluster bus is 10,000 higher.
 #[derive(Default)]
 pub(crate) struct Network {
     processes: BTreeMap<u16, Process>,
-    /// What killed nodes have left.
+    /// The disks of killed nodes.
     pub(crate) disks: BTreeMap<u16, Disk>,
     /// Both directions of every connection.
     wires: BTreeMap<End, End>,
-    /// Ports between which no connection can be made, and none lives.
+    /// Pairs of ports that are partitioned from each other.
     cut: BTreeSet<(u16, u16)>,
-    /// From one port to another: so many bytes more, and then that is cut.
+    /// For a direction: how many more bytes are delivered before the link is cut.
     budget: BTreeMap<(u16, u16), usize>,
-    /// From one port to another nothing is carried for now.
+    /// The directions in which delivery is suspended.
     held: BTreeSet<(u16, u16)>,
     elapsed: Millis,
     /// The logs of all nodes, with the port in front of each line.
@@ -50,7 +50,7 @@ impl Network {
         self.start(port, |config| config.cluster_enabled = true);
     }
 
-    /// The node is gone, and all that was not in its files.
+    /// Kills a node. Only its files remain.
     pub(crate) fn kill(&mut self, port: u16) {
         self.disks.insert(port, self.processes[&port].disk.after_kill());
         self.disconnect(|from, _| from.0 == port);
@@ -82,12 +82,12 @@ impl Network {
         self.settle();
     }
 
-    /// Reads what waits for a client.
+    /// Reads a client's pending replies.
     pub(crate) fn take(&mut self, port: u16, client: ConnId) -> String {
         self.process(port).take(client)
     }
 
-    /// Commands on a connection of their own, and their replies.
+    /// Runs commands on a new connection, and returns their replies.
     pub(crate) fn run(&mut self, port: u16, commands: &str) -> String {
         let client = self.send(port, commands);
         let reply = self.take(port, client);
@@ -101,7 +101,7 @@ impl Network {
         self.node(port).closed(now, conn);
     }
 
-    /// What `INFO` says in this field; nothing if there is none.
+    /// The value of an `INFO` field; empty if it is missing.
     pub(crate) fn info(&mut self, port: u16, field: &str) -> String {
         let text = self.run(port, "INFO everything");
         let value = text.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'));
@@ -132,22 +132,22 @@ impl Network {
         self.settle();
     }
 
-    /// The same, when so many more bytes have gone from one to the other.
+    /// Like `cut`, after this many more bytes have been delivered in one direction.
     pub(crate) fn cut_after(&mut self, from: u16, to: u16, bytes: usize) {
         self.budget.insert((from, to), bytes);
     }
 
-    /// Lets them connect again.
+    /// Heals the partition between two nodes.
     pub(crate) fn join(&mut self, a: u16, b: u16) {
         self.cut.remove(&(a.min(b), a.max(b)));
     }
 
-    /// Carries nothing from one to the other.
+    /// Suspends delivery in one direction.
     pub(crate) fn hold(&mut self, from: u16, to: u16) {
         self.held.insert((from, to));
     }
 
-    /// Carries it again, and what was held back.
+    /// Resumes delivery, starting with the bytes that were held back.
     pub(crate) fn release(&mut self, from: u16, to: u16) {
         self.held.remove(&(from, to));
         for (at, peer) in self.wires.clone() {
@@ -158,13 +158,13 @@ impl Network {
         self.settle();
     }
 
-    /// Carries out effects and carries bytes until no node has anything left to do.
+    /// Executes effects and delivers bytes until all nodes are idle.
     fn settle(&mut self) {
         let ports: Vec<u16> = self.processes.keys().copied().collect();
         while ports.iter().filter(|port| self.serve(**port)).count() > 0 {}
     }
 
-    /// Does what one node asks for. False if that is nothing.
+    /// Executes one node's effects. Returns false if there were none.
     fn serve(&mut self, port: u16) -> bool {
         let mut is_busy = false;
         loop {
@@ -213,7 +213,7 @@ impl Network {
         }
     }
 
-    /// Carries what waits on a connection to its other end. False if that is nothing.
+    /// Delivers a connection's pending bytes. Returns false if there were none.
     fn carry(&mut self, port: u16, conn: ConnId) -> bool {
         let now = self.now();
         let Some(&(to, theirs)) = self.wires.get(&(port, conn)) else { return false };

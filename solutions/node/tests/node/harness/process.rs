@@ -14,7 +14,7 @@ pub(crate) struct Process {
     pub(crate) node: Node,
     pub(crate) now: Millis,
     pub(crate) disk: Disk,
-    /// What the disk still has to do.
+    /// The pending disk operations.
     pub(crate) queue: Vec<FileEffect>,
     /// The connections that the node has asked for, in order.
     pub(crate) opened: Vec<(ConnId, Endpoint)>,
@@ -22,8 +22,8 @@ pub(crate) struct Process {
     pub(crate) exit: Option<i32>,
     closed: BTreeSet<ConnId>,
     is_disk_stopped: bool,
-    /// While connections take their time: those that are being made.
-    calls: Option<Vec<ConnId>>,
+    /// The connections still being made, after `hold_connects`.
+    connecting: Option<Vec<ConnId>>,
 }
 
 impl Process {
@@ -37,14 +37,14 @@ impl Process {
     }
 
     pub(crate) fn start_at(config: Config, disk: Disk, now: Millis) -> Process {
-        // A node that finds files draws other IDs than the one that has written them.
+        // Vary the seed, so that a restarted node generates different IDs.
         let seed = disk.files.len() as u64;
         let mut process = Process::new(config, disk, seed, now);
         process.work();
         process
     }
 
-    /// The node has not read its files yet.
+    /// Creates a node that has not read its files yet.
     pub(crate) fn new(config: Config, disk: Disk, seed: u64, now: Millis) -> Process {
         Process {
             node: Node::with_files(config, seed, now),
@@ -56,7 +56,7 @@ impl Process {
             exit: None,
             closed: BTreeSet::new(),
             is_disk_stopped: false,
-            calls: None,
+            connecting: None,
         }
     }
 
@@ -78,8 +78,8 @@ impl Process {
             match effect {
                 Effect::Connect { conn, to } => {
                     self.opened.push((conn, to));
-                    match &mut self.calls {
-                        Some(calls) => calls.push(conn),
+                    match &mut self.connecting {
+                        Some(connecting) => connecting.push(conn),
                         None => self.node.connected(self.now, conn, "10.0.0.1:40000"),
                     }
                 }
@@ -93,30 +93,30 @@ impl Process {
         while self.node.wants_write().is_some() {}
     }
 
-    pub(super) fn carry_out(&mut self, place: usize) {
-        let effect = self.queue.remove(place);
+    pub(super) fn carry_out(&mut self, index: usize) {
+        let effect = self.queue.remove(index);
         self.disk.carry_out(effect, |file, event| self.node.file_event(self.now, file, event));
         self.node.check_invariants().expect("an invariant of the node");
     }
 
-    /// The disk does what is at this place of the queue, even if it is stopped.
-    pub(crate) fn disk_does(&mut self, place: usize) {
+    /// Executes the queued disk operation at `index`, even if the disk is stopped.
+    pub(crate) fn run_disk_op(&mut self, index: usize) {
         self.collect();
-        self.carry_out(place);
+        self.carry_out(index);
         self.collect();
     }
 
-    /// The disk does one thing. False if it has nothing to do, or is stopped.
+    /// Executes one disk operation. Returns false if there is none, or if the disk is stopped.
     pub(crate) fn step(&mut self) -> bool {
         self.collect();
         let works = !self.is_disk_stopped && !self.queue.is_empty();
         if works {
-            self.disk_does(0);
+            self.run_disk_op(0);
         }
         works
     }
 
-    /// The disk and the node do all that is due now.
+    /// Runs the disk and the node until nothing more is due.
     pub(crate) fn work(&mut self) {
         loop {
             while self.step() {}
@@ -147,14 +147,14 @@ impl Process {
         self.work();
     }
 
-    /// From now on, connections take their time.
-    pub(crate) fn hold_calls(&mut self) {
-        self.calls = Some(Vec::new());
+    /// Keeps new connections pending until `finish_connects`.
+    pub(crate) fn hold_connects(&mut self) {
+        self.connecting = Some(Vec::new());
     }
 
-    /// All of them are made now.
-    pub(crate) fn take_calls(&mut self) {
-        for conn in self.calls.take().unwrap_or_default() {
+    /// Establishes all pending connections.
+    pub(crate) fn finish_connects(&mut self) {
+        for conn in self.connecting.take().unwrap_or_default() {
             self.node.connected(self.now, conn, "10.0.0.1:40000");
         }
         self.work();
@@ -176,7 +176,7 @@ impl Process {
         self.node.receive(self.now, client, format!("{commands}\r\n").as_bytes());
     }
 
-    /// Reads what waits for a client.
+    /// Reads a client's pending replies.
     pub(crate) fn take(&mut self, client: ConnId) -> String {
         let pending = self.node.pending(client);
         let (text, length) = (String::from_utf8_lossy(pending).into_owned(), pending.len());
@@ -200,7 +200,7 @@ impl Process {
         early + &self.take(client)
     }
 
-    /// The same, on a connection of its own.
+    /// Like `say`, on a new connection.
     pub(crate) fn run(&mut self, commands: &str) -> String {
         let client = self.client();
         let reply = self.say(client, commands);

@@ -1,5 +1,5 @@
-//! Expiries are written, extended and removed, the append-only file is rewritten at random moments, and the process dies
-//! at others. A key is there as long as its latest expiry says, and not longer.
+//! Random changes of expiry times, with AOF rewrites and kills at random moments. A key must exist exactly
+//! until its latest expiry time.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use node::config::{Config, Fsync};
 use super::append_only;
 use crate::harness::{Disk, Process, START};
 
-/// What a client that was never cut off would find: numbers, and until when.
+/// The model of the data: each key's value and expiry time.
 #[derive(Default)]
 struct Expected {
     keys: BTreeMap<String, (i64, Option<Millis>)>,
@@ -30,7 +30,7 @@ impl Expected {
         let (number, span) = (rng.below(100) as i64, rng.between(1, 3000));
         let until = now + Millis(span);
         let found = self.live(&key, now).copied();
-        let there = i64::from(found.is_some());
+        let exists = i64::from(found.is_some());
         let mut put = |value| {
             self.keys.insert(key.clone(), value);
         };
@@ -54,7 +54,7 @@ impl Expected {
             }
             6 => {
                 found.into_iter().for_each(|(value, _)| put((value, Some(until))));
-                (format!("PEXPIRE {key} {span}"), format!(":{there}"))
+                (format!("PEXPIRE {key} {span}"), format!(":{exists}"))
             }
             7 => {
                 found.into_iter().for_each(|(value, _)| put((value, None)));
@@ -63,13 +63,13 @@ impl Expected {
             }
             _ => {
                 self.keys.remove(&key);
-                (format!("DEL {key}"), format!(":{there}"))
+                (format!("DEL {key}"), format!(":{exists}"))
             }
         }
     }
 }
 
-/// The disk does no more than the reply needs: what else it was asked for stays undone if the process dies now.
+/// Runs the disk only until the reply arrives, so that other operations are lost if the process dies now.
 fn acknowledged(process: &mut Process, client: ConnId, command: &str) -> String {
     let mut reply = process.send(client, command);
     while reply.is_empty() {
@@ -80,7 +80,7 @@ fn acknowledged(process: &mut Process, client: ConnId, command: &str) -> String 
 }
 
 #[test]
-fn whenever_the_process_dies_keys_live_as_long_as_their_latest_expiry_says() {
+fn expiry_times_survive_a_kill_at_any_moment() {
     let mut rewritten = 0;
     for seed in 0..300 {
         let mut rng = Rng::new(seed);

@@ -1,4 +1,4 @@
-//! Files that others have left: older versions of Redis, servers with more types and commands, crashes.
+//! Loading files from other Redis versions, from servers with more types and commands, and after crashes.
 
 use core_types::Millis;
 use keyspace::rdb::crc64;
@@ -15,7 +15,7 @@ fn command(words: &[&str]) -> String {
     format!("*{}\r\n{}", words.len(), words.collect::<String>())
 }
 
-/// An RDB file of this version with `body` between its first bytes and its end.
+/// An RDB file of this version, with `body` between its header and its EOF marker.
 fn rdb(version: u32, body: &[u8]) -> Vec<u8> {
     let mut file = [format!("REDIS{version:04}").as_bytes(), body, &[255]].concat();
     if version >= 5 {
@@ -24,14 +24,14 @@ fn rdb(version: u32, body: &[u8]) -> Vec<u8> {
     file
 }
 
-/// The one line with which a start has ended.
-fn last_words(process: &Process) -> &str {
+/// The last log line of a failed startup.
+fn fatal_error(process: &Process) -> &str {
     assert_eq!(process.exit, Some(1), "{:#?}", process.log);
     process.log.last().expect("a reason")
 }
 
 #[test]
-fn the_one_file_of_redis_6_becomes_the_base() {
+fn a_single_file_aof_of_redis_6_becomes_the_base() {
     let commands = command(&["SELECT", "0"]) + &command(&["SET", "a", "1"]);
     let mixed = [&rdb(9, b"\xfe\x00\x00\x01b\x012")[..], commands.as_bytes()].concat();
     for (file, keys) in [(commands.as_bytes(), ":1\r\n"), (&mixed, ":2\r\n")] {
@@ -50,7 +50,7 @@ fn the_one_file_of_redis_6_becomes_the_base() {
 }
 
 #[test]
-fn its_move_is_finished_after_a_crash_in_the_middle() {
+fn the_aof_upgrade_survives_a_crash_at_any_step() {
     let file = command(&["SET", "a", "1"]);
     let whole = Disk::with(&[("appendonly.aof", file.as_bytes())]);
     for moment in 0.. {
@@ -66,7 +66,7 @@ fn its_move_is_finished_after_a_crash_in_the_middle() {
 }
 
 #[test]
-fn the_tail_of_an_old_file_is_cut_off_where_it_is() {
+fn the_torn_tail_of_a_single_file_aof_is_truncated() {
     let preamble = rdb(9, b"\xfe\x00\x00\x01b\x012");
     let file = [&preamble[..], command(&["SET", "a", "1"]).as_bytes(), b"*3\r\n$3\r\nSE"].concat();
     let mut process = Process::start(append_only(), Disk::with(&[("appendonly.aof", &file)]));
@@ -76,7 +76,7 @@ fn the_tail_of_an_old_file_is_cut_off_where_it_is() {
 }
 
 #[test]
-fn what_does_not_exist_here_is_named_with_its_place() {
+fn unsupported_data_is_reported_with_its_location() {
     let before = command(&["SET", "a", "1"]);
     let cut = command(&["MULTI"]) + &command(&["XADD", "s", "*", "f", "v"]);
     let stream = [&b"\x0f\x00\x0a\x00"[..], &[0; 8]].concat();
@@ -106,7 +106,7 @@ fn what_does_not_exist_here_is_named_with_its_place() {
         let file = [before.as_bytes(), &tail].concat();
         let names = b"file appendonly.aof.1.incr.aof seq 1 type i\n";
         let process = Process::start(append_only(), Disk::with(&[(MANIFEST, names), (INCREMENT, &file)]));
-        let text = last_words(&process);
+        let text = fatal_error(&process);
         assert!(text.starts_with(named), "{text}");
         assert!(
             text.contains("appendonly.aof.1.incr.aof, at byte ") && text.contains("BGREWRITEAOF"),
@@ -116,9 +116,9 @@ fn what_does_not_exist_here_is_named_with_its_place() {
     }
     let file = rdb(10, b"\xfe\x02\x0f\x03log\x00");
     let process = Process::start(plain(), Disk::with(&[("dump.rdb", &file)]));
-    let text = last_words(&process);
+    let text = fatal_error(&process);
     assert!(text.contains("dump.rdb: key \"log\" in database 2 is a stream"), "{text}");
-    // What newer servers write, behind a key that could be loaded and in front of another.
+    // Types from newer servers, between two keys that could be loaded.
     for (version, value, named) in [
         (12, &b"\x18\x03odd"[..], "key \"odd\" in database 0 is a hash with fields that expire"),
         (14, b"\x1b\x03odd", "key \"odd\" in database 0 is a stream"),
@@ -126,20 +126,20 @@ fn what_does_not_exist_here_is_named_with_its_place() {
     ] {
         let file = rdb(version, &[b"\xfe\x00\x00\x01k\x01v", value, b"\x00\x01l\x01v"].concat());
         let process = Process::start(plain(), Disk::with(&[("dump.rdb", &file)]));
-        assert!(last_words(&process).contains(&format!("dump.rdb: {named}")), "{:#?}", process.log);
+        assert!(fatal_error(&process).contains(&format!("dump.rdb: {named}")), "{:#?}", process.log);
         let names =
             b"file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n";
         let parts = [(MANIFEST, &names[..]), (BASE, &file), (INCREMENT, before.as_bytes())];
         let process = Process::start(append_only(), Disk::with(&parts));
-        assert!(last_words(&process).contains(&format!("base.rdb: {named}")), "{:#?}", process.log);
+        assert!(fatal_error(&process).contains(&format!("base.rdb: {named}")), "{:#?}", process.log);
         assert_eq!(process.disk.files[BASE], file, "nothing was touched");
     }
-    // Redis says in a field that slots were being imported, and Valkey with an opcode.
+    // Redis marks an unfinished slot import with an aux field, and Valkey with an opcode.
     let halves = rdb(14, b"\xfa\x10cluster-asm-task\x04task\xfe\x00\x00\x01k\x01v");
     let process = Process::start(plain(), Disk::with(&[("dump.rdb", &halves)]));
-    assert!(last_words(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
+    assert!(fatal_error(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
     let process = Process::start(plain(), Disk::with(&[("dump.rdb", b"VALKEY080\xf3")]));
-    assert!(last_words(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
+    assert!(fatal_error(&process).contains("slots whose migration was not complete"), "{:#?}", process.log);
 }
 
 #[test]
@@ -170,7 +170,7 @@ fn a_write_over_an_expired_key_of_another_type_is_loaded() {
 }
 
 #[test]
-fn snapshots_of_every_version_are_read_and_what_follows_their_end_is_not() {
+fn every_rdb_version_loads_and_trailing_bytes_are_ignored() {
     for version in 1..=15 {
         let mut file = rdb(version, b"\xfe\x00\x00\x01k\x01v");
         file.extend_from_slice(&[0; 512]);
@@ -178,12 +178,12 @@ fn snapshots_of_every_version_are_read_and_what_follows_their_end_is_not() {
         assert_eq!(process.run("GET k"), "$1\r\nv\r\n", "version {version}: {:#?}", process.log);
         assert_eq!(process.run("OBJECT IDLETIME k"), ":0\r\n");
         let process = Process::start(plain(), Disk::with(&[("dump.rdb", &file[..12])]));
-        assert!(last_words(&process).contains("unexpected end"), "{:#?}", process.log);
+        assert!(fatal_error(&process).contains("unexpected end"), "{:#?}", process.log);
     }
 }
 
 #[test]
-fn the_use_of_keys_survives_a_restart() {
+fn lru_and_lfu_data_survive_a_restart() {
     for (policy, ask, reply) in [("allkeys-lru", "IDLETIME", ":70\r\n"), ("allkeys-lfu", "FREQ", ":6\r\n")] {
         let text = format!("maxmemory-policy {policy}\nlfu-decay-time 0\nlfu-log-factor 0");
         let config = Config::from_text(&text).expect("a good configuration");
@@ -199,7 +199,7 @@ fn the_use_of_keys_survives_a_restart() {
 }
 
 #[test]
-fn long_strings_of_our_own_files_are_read_whatever_the_limit_is_now() {
+fn loading_an_aof_ignores_proto_max_bulk_len() {
     let long = Config { proto_max_bulk_len: 4 << 20, ..append_only() };
     let mut process = Process::start(long.clone(), Disk::default());
     process.run(&format!("SET k {}", "x".repeat(3000)));

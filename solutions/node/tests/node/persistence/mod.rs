@@ -1,4 +1,4 @@
-//! Files: what a node writes, and what it makes of what it finds.
+//! Persistence: writing and loading RDB and append-only files.
 
 mod expiries;
 mod foreign;
@@ -22,7 +22,7 @@ fn append_only() -> Config {
 }
 
 #[test]
-fn what_was_saved_is_there_after_a_restart() {
+fn saved_data_survive_a_restart() {
     let mut process = Process::with("");
     process.run("MSET a 1 b 2");
     process.run("RPUSH list x y");
@@ -38,7 +38,7 @@ fn what_was_saved_is_there_after_a_restart() {
 }
 
 #[test]
-fn a_save_holds_the_moment_at_which_it_began() {
+fn bgsave_saves_the_data_as_of_its_start() {
     let mut process = Process::with("");
     let client = process.client();
     for number in 0..5_000 {
@@ -57,7 +57,7 @@ fn a_save_holds_the_moment_at_which_it_began() {
 }
 
 #[test]
-fn clients_are_told_that_files_are_loading() {
+fn clients_get_a_loading_error_during_startup() {
     let mut process = Process::with("");
     process.run("SET a 1");
     process.run("SAVE");
@@ -70,7 +70,7 @@ fn clients_are_told_that_files_are_loading() {
 }
 
 #[test]
-fn save_points_and_a_full_disk() {
+fn a_failed_automatic_save_blocks_writes_until_one_succeeds() {
     let mut process = Process::start(Config { save: vec![(60, 2)], ..plain() }, Disk::default());
     process.run("MSET a 1 b 2");
     process.pass(30_000);
@@ -106,7 +106,7 @@ fn shutting_down_saves_if_there_are_save_points() {
 }
 
 #[test]
-fn who_insists_on_the_end_gets_it_without_the_last_save() {
+fn a_second_sigint_exits_without_finishing_the_save() {
     let config = Config { save: vec![(60, 2)], rdb_key_save_delay: 100_000, ..plain() };
     let mut process = Process::start(config, Disk::default());
     (0..20).for_each(|key| drop(process.run(&format!("SET key:{key} 1"))));
@@ -134,7 +134,7 @@ fn a_reply_waits_until_its_write_is_on_the_disk() {
 }
 
 #[test]
-fn one_sync_serves_all_who_came_during_the_one_before() {
+fn one_fsync_covers_all_writes_that_arrived_during_the_previous_one() {
     let mut process = Process::start(append_only(), Disk::default());
     let clients: Vec<ConnId> = (0..10).map(|_| process.client()).collect();
     for (number, client) in clients.iter().enumerate() {
@@ -150,7 +150,7 @@ fn one_sync_serves_all_who_came_during_the_one_before() {
 }
 
 #[test]
-fn the_parts_have_the_names_and_the_content_that_redis_expects() {
+fn aof_files_have_the_names_and_content_that_redis_expects() {
     let mut process = Process::start(append_only(), Disk::default());
     process.run("SET a 1");
     assert_eq!(
@@ -169,13 +169,13 @@ fn the_parts_have_the_names_and_the_content_that_redis_expects() {
     assert_eq!(process.disk.files.len(), 3, "{:?}", process.disk.files.keys());
 }
 
-/// The power fails.
+/// Simulates a power failure.
 #[test]
 fn a_crash_at_any_moment_loses_nothing_acknowledged() {
     end_at_any_moment(Fsync::Always, Disk::after_crash);
 }
 
-/// The process is killed, and the machine goes on.
+/// Simulates a killed process, whose unsynced writes survive.
 #[test]
 fn a_kill_at_any_moment_loses_nothing_acknowledged_whatever_the_policy() {
     for policy in [Fsync::Always, Fsync::EverySec, Fsync::No] {
@@ -183,8 +183,8 @@ fn a_kill_at_any_moment_loses_nothing_acknowledged_whatever_the_policy() {
     }
 }
 
-/// Writes and rewrites, with an end after each single thing the disk does: whatever had been acknowledged by then is
-/// there afterwards.
+/// Runs writes and rewrites, and stops the process after each disk operation in turn. Every acknowledged
+/// write must survive.
 fn end_at_any_moment(policy: Fsync, end: fn(&Disk) -> Disk) {
     let mut crashes = 0;
     for moment in 0.. {
@@ -250,7 +250,7 @@ fn a_torn_tail_is_cut_off_and_a_torn_middle_refused() {
 }
 
 #[test]
-fn it_can_be_switched_on_and_off_while_the_node_runs() {
+fn appendonly_can_be_switched_on_and_off_at_run_time() {
     let mut process = Process::start(Config { appendfsync: Fsync::Always, ..plain() }, Disk::default());
     process.run("SET before 1");
     assert_eq!(process.run("CONFIG SET appendonly yes"), "+OK\r\n");
@@ -264,7 +264,7 @@ fn it_can_be_switched_on_and_off_while_the_node_runs() {
 }
 
 #[test]
-fn transactions_and_databases_are_found_again() {
+fn transactions_and_databases_are_restored_from_the_aof() {
     let mut process = Process::start(append_only(), Disk::default());
     let client = process.client();
     for command in [
@@ -284,9 +284,9 @@ fn transactions_and_databases_are_found_again() {
 }
 
 #[test]
-fn offset_and_history_are_taken_over() {
+fn the_replication_id_and_offset_are_restored_from_an_rdb_file() {
     let mut process = Process::with("");
-    // A replica has asked, so there is a backlog, and a place in a history to tell.
+    // `PSYNC` creates a backlog, so the file gets a replication ID and offset.
     process.run("PSYNC ? -1");
     process.run("SELECT 3");
     process.run("SET a 1");
@@ -304,7 +304,7 @@ fn offset_and_history_are_taken_over() {
 }
 
 #[test]
-fn a_node_that_nobody_could_follow_saves_no_place_in_a_history() {
+fn a_node_without_a_backlog_saves_no_replication_id() {
     let mut process = Process::with("");
     process.run("SET a 1");
     process.run("SAVE");
@@ -314,7 +314,7 @@ fn a_node_that_nobody_could_follow_saves_no_place_in_a_history() {
 }
 
 #[test]
-fn keys_that_expired_meanwhile_are_deletes_in_a_restarted_masters_backlog() {
+fn a_restarted_master_writes_del_to_its_backlog_for_expired_keys() {
     let mut process = Process::with("");
     process.run("PSYNC ? -1");
     process.run("SET gone 1 PX 5");

@@ -1,4 +1,4 @@
-//! What a node does when its disk refuses a write: it keeps what it could not write, and says so.
+//! Failed disk writes: the node keeps the unwritten data, and reports the error.
 
 use node::config::{Config, Fsync};
 
@@ -16,7 +16,7 @@ fn counter(process: &mut Process) -> String {
 }
 
 #[test]
-fn what_was_refused_is_written_when_there_is_room_and_written_once() {
+fn a_failed_append_is_retried_and_written_exactly_once() {
     let mut process = Process::start(every_second(), Disk::default());
     let client = process.client();
     assert_eq!(process.say(client, "SELECT 3\r\nINCR n"), "+OK\r\n:1\r\n");
@@ -38,7 +38,7 @@ fn what_was_refused_is_written_when_there_is_room_and_written_once() {
 }
 
 #[test]
-fn what_an_increment_lacks_at_its_end_begins_the_next() {
+fn unwritten_commands_go_into_the_next_incremental_file() {
     let mut process = Process::start(every_second(), Disk::default());
     let client = process.client();
     process.say(client, "SELECT 3\r\nINCR n");
@@ -58,7 +58,7 @@ fn what_an_increment_lacks_at_its_end_begins_the_next() {
 }
 
 #[test]
-fn a_manifest_that_was_refused_is_written_later() {
+fn a_failed_manifest_write_is_retried() {
     let mut process = Process::start(every_second(), Disk::default());
     process.run("INCR n");
     process.disk.refuses = Some((Operation::Append, "manifest"));
@@ -74,7 +74,7 @@ fn a_manifest_that_was_refused_is_written_later() {
 }
 
 #[test]
-fn nothing_is_left_of_a_file_that_could_not_be_written() {
+fn a_failed_write_leaves_no_temporary_file() {
     let text = "enable-debug-command yes\nsave 3600 1\naclfile users.acl";
     let read = &mut |source: node::config::Source<'_>| match source {
         node::config::Source::File("users.acl") => Ok(Vec::new()),
@@ -92,7 +92,7 @@ fn nothing_is_left_of_a_file_that_could_not_be_written() {
 }
 
 #[test]
-fn a_save_waits_for_a_rewrite_and_others_do_not_hear_of_it() {
+fn save_waits_for_a_rewrite_and_does_not_make_other_commands_fail() {
     let mut process = Process::with("");
     process.run("SET a 1");
     let clients: Vec<_> = (0..4).map(|_| process.client()).collect();
@@ -101,7 +101,7 @@ fn a_save_waits_for_a_rewrite_and_others_do_not_hear_of_it() {
     process.work();
     process.pass(100);
     assert_eq!(process.take(clients[1]), "+OK\r\n");
-    // Redis serves nobody during a SAVE: all of this would come after it.
+    // Redis blocks during a SAVE, so there all these commands would run after it.
     assert_eq!(process.send(clients[1], "SAVE"), "");
     assert_eq!(process.send(clients[2], "SAVE"), "");
     assert_eq!(process.send(clients[3], "BGSAVE"), "+Background saving started\r\n");
@@ -118,7 +118,7 @@ fn a_save_waits_for_a_rewrite_and_others_do_not_hear_of_it() {
 }
 
 #[test]
-fn an_append_only_file_that_is_begun_during_a_rewrite_has_all_that_was_written() {
+fn enabling_the_aof_during_a_rewrite_loses_no_write() {
     let mut process = Process::with("");
     let client = process.client();
     process.send(client, "SET a 1\r\nBGREWRITEAOF\r\nSET b 1\r\nCONFIG SET appendonly yes");

@@ -1,4 +1,4 @@
-//! The parts of the append-only file: in which form, how long they are kept, and what a restart makes of them.
+//! AOF rewrites: the format of the files, how long they are kept, and loading them.
 
 use core_types::Millis;
 use node::config::Config;
@@ -7,7 +7,7 @@ use super::{MANIFEST, append_only, plain};
 use crate::harness::{Disk, Operation, Process, START};
 
 #[test]
-fn a_key_that_got_more_time_after_the_base_was_written_is_there() {
+fn an_expiry_extended_after_a_rewrite_survives_a_restart() {
     let mut process = Process::start(append_only(), Disk::default());
     for key in ["kept", "longer", "counter", "gone"] {
         process.run(&format!("SET {key} 1 PX 2500"));
@@ -24,7 +24,7 @@ fn a_key_that_got_more_time_after_the_base_was_written_is_there() {
 }
 
 #[test]
-fn while_files_are_read_no_key_expires() {
+fn no_key_expires_during_loading() {
     let mut process = Process::start(append_only(), Disk::default());
     process.run("SET kept 1 PX 2500");
     process.run("BGREWRITEAOF");
@@ -40,7 +40,7 @@ fn while_files_are_read_no_key_expires() {
 }
 
 #[test]
-fn the_base_may_be_commands_with_the_time_in_front() {
+fn the_base_can_be_commands_with_a_timestamp() {
     let config = Config { aof_use_rdb_preamble: false, aof_timestamp_enabled: true, ..append_only() };
     let mut process = Process::start(config.clone(), Disk::default());
     for command in ["RPUSH l a b", "HSET h f v", "ZADD z 1.5 m", "SADD s x", "SELECT 1", "SET k v PX 100000"]
@@ -60,7 +60,7 @@ fn the_base_may_be_commands_with_the_time_in_front() {
 }
 
 #[test]
-fn replaced_parts_are_kept_as_long_as_nobody_may_delete_them() {
+fn replaced_files_are_kept_while_auto_gc_is_disabled() {
     let config = Config { aof_disable_auto_gc: true, ..append_only() };
     let mut process = Process::start(config, Disk::default());
     process.run("BGREWRITEAOF");
@@ -79,7 +79,7 @@ fn replaced_parts_are_kept_as_long_as_nobody_may_delete_them() {
 }
 
 #[test]
-fn rewrites_that_fail_again_and_again_wait_longer_and_longer() {
+fn failing_rewrites_back_off() {
     let config = Config { auto_aof_rewrite_min_size: 1, auto_aof_rewrite_percentage: 1, ..append_only() };
     let mut process = Process::start(config, Disk::default());
     process.disk.refuses = Some((Operation::Create, "temp-rewriteaof"));
@@ -96,7 +96,7 @@ fn rewrites_that_fail_again_and_again_wait_longer_and_longer() {
 }
 
 #[test]
-fn debug_loadaof_replaces_the_data_by_what_is_in_the_file() {
+fn debug_loadaof_reloads_the_data_from_the_aof() {
     let text = "appendonly yes\nappendfsync always\nenable-debug-command yes";
     let config = Config::from_text(text).expect("a good configuration");
     let mut process = Process::start(config, Disk::default());
@@ -113,7 +113,7 @@ fn debug_loadaof_replaces_the_data_by_what_is_in_the_file() {
 }
 
 #[test]
-fn what_flushall_has_deleted_does_not_come_back_after_a_restart() {
+fn flushed_keys_do_not_return_after_a_restart() {
     let config = Config { save: vec![(3600, 1)], ..plain() };
     let mut process = Process::start(config.clone(), Disk::default());
     process.run("SET a 1");

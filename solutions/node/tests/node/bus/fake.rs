@@ -6,21 +6,21 @@ use bus::{Bitmap, Extension, Gossip, Header, Kind, encode, message_flag, node_fl
 use bytes::BytesMut;
 use core_types::{Epoch, NodeId, Offset, Rng};
 
-/// The name of the others by number.
+/// The ID of the fake member with this number.
 pub(crate) fn id(number: u64) -> NodeId {
     NodeId::random(&mut Rng::new(1000 + number))
 }
 
-/// Slots as they travel, without the help of what is tested.
+/// Builds a slot bitmap, independently of the code under test.
 pub(crate) fn bits(slots: Range<usize>) -> Bitmap {
     let mut bits = [0; 2048];
     slots.for_each(|slot| bits[slot / 8] |= 1 << (slot % 8));
     bits
 }
 
-/// A packet that somebody sends us. Ports are 7000 and 17001 unless it says otherwise.
+/// A packet from a fake member. The ports default to 7000 and 17001.
 #[derive(Clone)]
-pub(crate) struct Word {
+pub(crate) struct FakePacket {
     kind: Kind,
     sender: NodeId,
     slots: Bitmap,
@@ -31,25 +31,25 @@ pub(crate) struct Word {
     ports: (u16, u16),
     gossiped: Option<(NodeId, String, u16)>,
     name: Option<String>,
-    /// Somebody that it was made to forget, and for how many more seconds.
+    /// A forgotten node, and the remaining seconds of its ban.
     forgotten: Option<(NodeId, u64)>,
     offset: Offset,
-    /// Of the message itself: paused, with force.
+    /// The message flags: `PAUSED` and `FORCE_ACK`.
     flags: u8,
-    body: Option<What>,
+    body: Option<Body>,
 }
 
 #[derive(Clone)]
-enum What {
+enum Body {
     Fail(NodeId),
     Update(NodeId, Box<Bitmap>, Epoch),
     Message(String, String),
     Nothing,
 }
 
-fn word(kind: Kind, sender: NodeId) -> Word {
+fn packet(kind: Kind, sender: NodeId) -> FakePacket {
     let (slots, epoch) = ([0; 2048], Epoch(0));
-    Word {
+    FakePacket {
         kind,
         sender,
         slots,
@@ -66,102 +66,102 @@ fn word(kind: Kind, sender: NodeId) -> Word {
     }
 }
 
-pub(crate) fn ping(sender: NodeId) -> Word {
-    word(Kind::Ping, sender)
+pub(crate) fn ping(sender: NodeId) -> FakePacket {
+    packet(Kind::Ping, sender)
 }
 
-pub(crate) fn pong(sender: NodeId) -> Word {
-    word(Kind::Pong, sender)
+pub(crate) fn pong(sender: NodeId) -> FakePacket {
+    packet(Kind::Pong, sender)
 }
 
-pub(crate) fn meet(sender: NodeId) -> Word {
-    word(Kind::Meet, sender)
+pub(crate) fn meet(sender: NodeId) -> FakePacket {
+    packet(Kind::Meet, sender)
 }
 
-pub(crate) fn failure(sender: NodeId, about: NodeId) -> Word {
-    Word { body: Some(What::Fail(about)), ..word(Kind::Fail, sender) }
+pub(crate) fn failure(sender: NodeId, about: NodeId) -> FakePacket {
+    FakePacket { body: Some(Body::Fail(about)), ..packet(Kind::Fail, sender) }
 }
 
-pub(crate) fn update(sender: NodeId, about: NodeId, slots: Range<usize>, epoch: u64) -> Word {
-    Word {
-        body: Some(What::Update(about, Box::new(bits(slots)), Epoch(epoch))),
-        ..word(Kind::Update, sender)
+pub(crate) fn update(sender: NodeId, about: NodeId, slots: Range<usize>, epoch: u64) -> FakePacket {
+    FakePacket {
+        body: Some(Body::Update(about, Box::new(bits(slots)), Epoch(epoch))),
+        ..packet(Kind::Update, sender)
     }
 }
 
-pub(crate) fn message(sender: NodeId, channel: &str, message: &str) -> Word {
-    Word { body: Some(What::Message(channel.into(), message.into())), ..word(Kind::Publish, sender) }
+pub(crate) fn message(sender: NodeId, channel: &str, message: &str) -> FakePacket {
+    FakePacket { body: Some(Body::Message(channel.into(), message.into())), ..packet(Kind::Publish, sender) }
 }
 
 /// A replica asks for a vote in this epoch.
-pub(crate) fn request(sender: NodeId, epoch: u64) -> Word {
-    Word { body: Some(What::Nothing), ..word(Kind::AuthRequest, sender) }.in_epoch(epoch)
+pub(crate) fn request(sender: NodeId, epoch: u64) -> FakePacket {
+    FakePacket { body: Some(Body::Nothing), ..packet(Kind::AuthRequest, sender) }.in_epoch(epoch)
 }
 
-pub(crate) fn vote(sender: NodeId, epoch: u64) -> Word {
-    Word { body: Some(What::Nothing), ..word(Kind::AuthAck, sender) }.in_epoch(epoch)
+pub(crate) fn vote(sender: NodeId, epoch: u64) -> FakePacket {
+    FakePacket { body: Some(Body::Nothing), ..packet(Kind::AuthAck, sender) }.in_epoch(epoch)
 }
 
 /// A replica asks its master to pause.
-pub(crate) fn pause(sender: NodeId) -> Word {
-    Word { body: Some(What::Nothing), ..word(Kind::FailoverStart, sender) }
+pub(crate) fn pause(sender: NodeId) -> FakePacket {
+    FakePacket { body: Some(Body::Nothing), ..packet(Kind::FailoverStart, sender) }
 }
 
-pub(crate) fn shard_message(sender: NodeId, channel: &str, message: &str) -> Word {
-    Word { kind: Kind::PublishShard, ..self::message(sender, channel, message) }
+pub(crate) fn shard_message(sender: NodeId, channel: &str, message: &str) -> FakePacket {
+    FakePacket { kind: Kind::PublishShard, ..self::message(sender, channel, message) }
 }
 
-impl Word {
-    pub(crate) fn in_epoch(mut self, current: u64) -> Word {
+impl FakePacket {
+    pub(crate) fn in_epoch(mut self, current: u64) -> FakePacket {
         self.current = Some(Epoch(current));
         self
     }
 
-    pub(crate) fn forced(mut self) -> Word {
+    pub(crate) fn forced(mut self) -> FakePacket {
         self.flags |= message_flag::FORCE_ACK;
         self
     }
 
-    pub(crate) fn paused_at(mut self, offset: u64) -> Word {
+    pub(crate) fn paused_at(mut self, offset: u64) -> FakePacket {
         (self.flags, self.offset) = (self.flags | message_flag::PAUSED, Offset(offset));
         self
     }
 
-    pub(crate) fn with_offset(mut self, offset: u64) -> Word {
+    pub(crate) fn with_offset(mut self, offset: u64) -> FakePacket {
         self.offset = Offset(offset);
         self
     }
 
-    pub(crate) fn at(mut self, port: u16, bus_port: u16) -> Word {
+    pub(crate) fn at(mut self, port: u16, bus_port: u16) -> FakePacket {
         self.ports = (port, bus_port);
         self
     }
 
-    pub(crate) fn owning(mut self, slots: Range<usize>, epoch: u64) -> Word {
+    pub(crate) fn owning(mut self, slots: Range<usize>, epoch: u64) -> FakePacket {
         (self.slots, self.epoch) = (bits(slots), Epoch(epoch));
         self
     }
 
-    pub(crate) fn following(mut self, master: NodeId) -> Word {
+    pub(crate) fn following(mut self, master: NodeId) -> FakePacket {
         self.master = Some(master);
         self
     }
 
-    pub(crate) fn named(mut self, name: &str) -> Word {
+    pub(crate) fn named(mut self, name: &str) -> FakePacket {
         self.name = Some(name.into());
         self
     }
 
-    pub(crate) fn forgetting(mut self, whom: NodeId, seconds: u64) -> Word {
-        self.forgotten = Some((whom, seconds));
+    pub(crate) fn forgetting(mut self, id: NodeId, seconds: u64) -> FakePacket {
+        self.forgotten = Some((id, seconds));
         self
     }
 
-    pub(crate) fn telling(self, of: NodeId, ip: &str) -> Word {
-        self.telling_flags(of, ip, node_flag::MASTER)
+    pub(crate) fn gossip(self, of: NodeId, ip: &str) -> FakePacket {
+        self.gossip_flags(of, ip, node_flag::MASTER)
     }
 
-    pub(crate) fn telling_flags(mut self, of: NodeId, ip: &str, flags: u16) -> Word {
+    pub(crate) fn gossip_flags(mut self, of: NodeId, ip: &str, flags: u16) -> FakePacket {
         self.gossiped = Some((of, ip.into(), flags));
         self
     }
@@ -185,15 +185,15 @@ impl Word {
         };
         let mut out = BytesMut::new();
         match &self.body {
-            Some(What::Fail(about)) => encode::fail(&mut out, &header, *about),
-            Some(What::Update(about, slots, epoch)) => {
+            Some(Body::Fail(about)) => encode::fail(&mut out, &header, *about),
+            Some(Body::Update(about, slots, epoch)) => {
                 encode::update(&mut out, &header, *epoch, *about, slots);
             }
-            Some(What::Message(channel, message)) => {
+            Some(Body::Message(channel, message)) => {
                 let (channel, message) = (channel.as_bytes(), message.as_bytes());
                 assert!(encode::publish(&mut out, self.kind, &header, channel, message));
             }
-            Some(What::Nothing) => encode::plain(&mut out, self.kind, &header),
+            Some(Body::Nothing) => encode::plain(&mut out, self.kind, &header),
             None => {
                 let gossiped = self.gossiped.iter().map(|(id, ip, flags)| Gossip {
                     id: *id,
