@@ -1,12 +1,12 @@
-//! Bandwidth and detection of failures against the size of the cluster: runs all of it, and writes what came out to
-//! `solutions/sim/data/gossip-size.txt`, from where the book takes it.
+//! Measures gossip bandwidth and failure detection time for several cluster sizes. Writes the results to
+//! `solutions/sim/data/gossip-size.txt`, which the book reads.
 //!
 //! ```sh
 //! cargo run --release -p sim --features nodes --example gossip_size
 //! ```
 //!
-//! It takes about a quarter of an hour, six minutes of that for the deaths among 200 whole nodes, which also need more than a
-//! gigabyte of memory. With a word, only the lines that hold it are run, and shown: `… --example gossip_size -- "200 on 20"`.
+//! It takes about 15 minutes. The failures among 200 whole nodes take six of them, and over 1 GB of memory.
+//! An argument such as `-- "200 on 20"` runs and prints only the lines that contain it.
 
 use std::io::Write;
 

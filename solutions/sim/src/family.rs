@@ -1,13 +1,13 @@
-//! Many seeds of one scenario: search for a seed that breaks a rule, and replay it with a trace.
+//! Runs a scenario with many seeds (a *family*), and replays the first failing seed with a trace.
 //!
-//! The environment widens or narrows the search: `SIM_SEEDS=10000` runs so many seeds, `SIM_FIRST=5000` begins with that one
-//! and not with 0, `SIM_SEED=17` runs only that one, and `SIM_TRACE=run.txt` writes the whole trace of a failure to that file. A
-//! family of long runs plays a fixed share of `SIM_SEEDS`, and has a variable of its own for more ([`check_share`]).
+//! Environment variables control the search:
+//! - `SIM_SEEDS=10000` sets the number of seeds. Slow families run only a share of it ([`check_share`]).
+//! - `SIM_FIRST=5000` sets the first seed, and `SIM_SEED=17` runs a single seed.
+//! - `SIM_TRACE=run.txt` writes the whole trace of a failure to that file.
+//! - `SIM_SURVEY=1` continues after a failure, and lists all failing seeds by rule. With `--features switch`
+//!   and `HA_MISTAKES=9.3/votes-twice`, this shows how often that wrong answer is caught.
 //!
-//! `SIM_SURVEY=1` goes on after a failure, and lists all failing seeds by their rule. That helps after a change of a rule or of
-//! the nodes. With `--features switch` and `HA_MISTAKES=9.3/votes-twice`, it shows how often that wrong answer is caught.
-//!
-//! The seeds in `kept.rs`, which have once failed, are played first.
+//! The regression seeds in `kept.rs` run first.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,7 +20,7 @@ use core_types::Broken;
 use crate::kept::KEPT;
 use crate::{Tally, Trace};
 
-/// Plays the run of one seed, into a trace if there is one, and returns what it has shown.
+/// Runs one seed and returns its statistics. Records the run if it is given a trace.
 pub trait Play: Fn(u64, Option<&mut Trace>) -> Result<Tally, Broken> + Sync {}
 
 impl<F: Fn(u64, Option<&mut Trace>) -> Result<Tally, Broken> + Sync> Play for F {}
@@ -32,7 +32,7 @@ pub struct Failure {
     pub seed: u64,
     /// The rule, and what was seen instead.
     pub broken: Broken,
-    /// The run up to there.
+    /// The trace up to the failure.
     pub trace: Trace,
 }
 
@@ -44,7 +44,7 @@ impl fmt::Display for Failure {
         writeln!(f, "seed {} breaks a rule of \"{}\"", self.seed, self.trace.title)?;
         writeln!(f, "  rule:   {}", self.broken.rule)?;
         writeln!(f, "  but:    {}", self.broken.detail)?;
-        // The test's thread has its name, unless there is only one thread.
+        // The thread is named after the test, unless tests run on a single thread.
         let thread = std::thread::current();
         let test = thread.name().filter(|name| *name != "main").unwrap_or("");
         writeln!(f, "  replay: SIM_SEED={} cargo test --release -p sim {test}", self.seed)?;
@@ -57,27 +57,27 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// What a family has shown.
+/// The statistics of a family.
 #[derive(Debug)]
 pub struct Report {
-    /// All runs together.
+    /// The sum over all runs.
     pub tally: Tally,
-    /// The family's usual seeds are among those that were played. Only they are known to show enough.
+    /// Whether the default seeds were included. The minimum counts apply only then.
     has_usual_seeds: bool,
 }
 
 impl Report {
-    /// A family in which nothing happens proves nothing.
+    /// Requires a minimum count of an event, so that a family cannot pass by doing nothing.
     ///
     /// # Panics
-    /// If this has happened fewer than `least` times.
+    /// If `what` was counted fewer than `least` times.
     pub fn require(&self, what: &str, least: u64) {
         let count = self.tally.get(what);
         assert!(count >= least || !self.has_usual_seeds, "{what}: {count}, not {least}\n{}", self.tally);
     }
 }
 
-/// Plays seeds on all processors. A panic breaks the rule that nothing panics.
+/// Runs seeds on all processors. A panic counts as a broken rule.
 ///
 /// # Errors
 /// The lowest failing seed, replayed with a trace.
@@ -93,7 +93,7 @@ pub fn search(title: &str, seeds: Range<u64>, play: impl Play) -> Result<Tally, 
                 while let Some(seed) = next_seed() {
                     let outcome = guarded(|| play(seed, None));
                     if outcome.is_err() && !is_survey {
-                        // Seeds are handed out in order, so all lower ones have begun.
+                        // Seeds are handed out in order, so all lower ones have already started.
                         *seeds_left() = 0..0;
                     }
                     outcomes.lock().unwrap_or_else(PoisonError::into_inner).insert(seed, outcome);
@@ -124,7 +124,7 @@ pub fn search(title: &str, seeds: Range<u64>, play: impl Play) -> Result<Tally, 
     Err(Box::new(Failure { seed, broken, trace }))
 }
 
-/// [`search`] as a test: plays `seeds` seeds, or what the environment says, and prints what they have shown.
+/// Runs [`search`] as a test and prints the statistics. The environment can override `seeds`.
 ///
 /// # Panics
 /// With the lowest failing seed and the end of its trace.
@@ -132,8 +132,8 @@ pub fn check(title: &str, seeds: u64, play: impl Play) -> Report {
     check_count(title, seeds, number("SIM_SEEDS"), play)
 }
 
-/// As [`check`], for a family whose runs take long: of `SIM_SEEDS` it plays one in `one_in`, but no fewer than `seeds`. The
-/// environment variable `own` says otherwise.
+/// Like [`check`], for a slow family: runs `SIM_SEEDS / one_in` seeds, but at least `seeds`. The environment
+/// variable named by `own` overrides that number.
 ///
 /// # Panics
 /// As [`check`] does.
@@ -142,11 +142,10 @@ pub fn check_share(title: &str, seeds: u64, (one_in, own): (u64, &str), play: im
     check_count(title, seeds, number(own).or(share), play)
 }
 
-/// A family proves something only if it catches nodes that are wrong. Searches for a seed with which hosts that make these
-/// `mistakes` break a rule.
+/// Checks that a family catches faulty nodes: with these `mistakes`, some seed must break a rule.
 ///
 /// # Panics
-/// If there is none, or the lowest one breaks none of these `rules`.
+/// If no seed fails, or the lowest failing seed breaks a rule that is not in `rules`.
 #[cfg(feature = "switch")]
 pub fn check_caught(mistakes: &[&str], seeds: Range<u64>, rules: &[&str], play: impl Play) {
     let set = switch::Mistakes::named(mistakes).expect("known wrong answers");
@@ -157,7 +156,7 @@ pub fn check_caught(mistakes: &[&str], seeds: Range<u64>, rules: &[&str], play: 
     assert!(failure.trace.lines().len() > 10, "{failure}");
 }
 
-/// What the environment says.
+/// Reads a number from an environment variable.
 fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.parse().ok()
 }

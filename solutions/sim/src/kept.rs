@@ -1,23 +1,22 @@
-//! Seeds that have once broken a rule, with what each has shown. [`family`](crate::family) plays them before any others, so that
-//! what was found once by chance is looked for always.
+//! Regression seeds: each once broke a rule. [`family`](crate::family) runs them before all others.
 //!
-//! The family is the title that its test gives to `family::check`. Each seed is a whole run, and what it plays may shift when a node
-//! sends a packet more: what it has shown has a scenario of its own as well, with the name that is given here.
+//! A family is identified by the title passed to `family::check`. One extra packet can change what a seed
+//! does, so each entry also names a scripted test of the same situation.
 
-/// Family, seed, and the test that shows the same on purpose.
+/// Family, seed, and the scripted test that reproduces the situation.
 pub(crate) const KEPT: [(&str, u64, &str); 7] = [
     // Two halves of a cluster, each with a majority of the masters that it knows.
-    ("clusters", 5787, "each_half_elects_after_a_takeover_that_the_other_has_not_heard_of"),
-    // A replica died as a master before its disk had that; its old master came back without data.
-    ("clusters", 2816, "a_takeover_that_dies_with_its_machine_has_never_been"),
-    // The request for a manual failover arrived after the repair, and the master's pause outlasted `repl-timeout`.
+    ("clusters", 5787, "both_sides_elect_in_one_epoch_if_one_side_missed_a_takeover"),
+    // A promoted replica crashed before it saved the promotion; its old master restarted without data.
+    ("clusters", 2816, "a_crash_undoes_a_takeover_that_is_not_durable"),
+    // A manual failover request arrived after the repair, and the master's pause exceeded `repl-timeout`.
     ("clusters", 3_000_032, "a_master_that_waits_for_a_manual_failover_has_not_settled"),
-    // A replica timed out, and the rest of its snapshot left as the connection was closed.
-    ("topologies", 18_000_098, "a_dropped_replica_does_not_count_when_its_snapshot_leaves"),
-    // Two replicas follow each other, and the one loads an older snapshot from the other.
-    ("replicas ordered about", 16196, "a_replica_in_a_ring_goes_back_and_ends_its_replicas_links"),
-    ("replicas ordered about", 44146, "a_replica_in_a_ring_goes_back_and_ends_its_replicas_links"),
-    ("replicas ordered about", 50503, "a_replica_in_a_ring_goes_back_and_ends_its_replicas_links"),
+    // A replica timed out, and the rest of its snapshot was sent while the connection closed.
+    ("topologies", 18_000_098, "a_dropped_replica_does_not_count_after_its_snapshot_is_sent"),
+    // Two replicas follow each other, and one loads an older snapshot from the other.
+    ("replicas ordered about", 16196, "a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas"),
+    ("replicas ordered about", 44146, "a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas"),
+    ("replicas ordered about", 50503, "a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas"),
 ];
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! A deterministic simulator: virtual time, byte streams, faults, traces.
 //!
 //! - [`trace`] records what happened, and shows it as text, as a space-time diagram or as JSON.
-//! - [`world`] runs whole hosts with connections between them, and breaks things.
-//! - [`family`] runs a scenario with many seeds and replays the one that fails; a [`Tally`] counts what the runs have shown.
+//! - [`world`] runs hosts and their connections, and injects faults.
+//! - [`family`] runs a scenario with many seeds and replays a failing one. A [`Tally`] holds the statistics.
 //! - [`resp`] names the messages in a byte stream, for the trace.
 //! - `nodes` (behind the feature of that name) puts whole nodes into the world.
 

@@ -1,14 +1,12 @@
-//! Whole nodes in the world, unchanged: `node::Node` is driven here as `server` drives it on real sockets.
+//! Runs an unmodified `node::Node` in the simulator, as `server` runs it on real sockets.
 //!
-//! - [`NodeHost`] is the driver; [`Client`] is somebody who talks to nodes, [`WaitClient`] somebody who writes and
-//!   waits for replicas, [`load`] what a busy client says.
-//! - [`rules`] are what must hold between a master and its replicas; [`Ledger`] is what must hold in a whole
-//!   tree, [`resync`] when a partial resynchronisation is due.
-//! - [`sentinels`] are what must hold among sentinels and what they watch; a [`SentinelClient`] is a client that asks
-//!   sentinels where the master is.
-//! - [`clusters`] are what must hold among the nodes of a cluster; a [`ClusterClient`](clusters::ClusterClient) is its client.
-//! - [`tamper`] makes known-bad nodes, to see that the rules notice.
-//! - A [`Group`] is a few hosts that a script drives, as the [`experiments`] do; [`drills`] play a learner's schedule.
+//! - [`NodeHost`] is the driver. [`Client`] and [`WaitClient`] are clients; [`load`] generates commands.
+//! - [`rules`] has the invariants of a master and its replicas, and [`Ledger`] those of a whole tree.
+//! - [`resync`] checks when a partial resynchronisation must happen.
+//! - [`sentinels`] has the invariants of Sentinel. [`SentinelClient`] is a Sentinel-aware client.
+//! - [`clusters`] has the invariants of a cluster, and a cluster client.
+//! - [`tamper`] makes faulty nodes, to test that the rules catch them.
+//! - [`Group`] runs scripts such as the [`experiments`]. [`drills`] play a learner's schedule.
 
 mod client;
 pub mod clusters;
@@ -19,7 +17,7 @@ pub mod drills;
 pub mod experiments;
 mod group;
 mod ledger;
-mod line;
+mod link;
 pub mod load;
 pub mod resync;
 pub mod rules;
@@ -54,47 +52,47 @@ use tamper::{Passing, Tampered, Way};
 /// A node on a host of the simulated world.
 pub struct NodeHost {
     node: Node,
-    /// Log lines from this level on are shown in the trace; `None` shows none.
+    /// The lowest log level that the trace shows; `None` shows no log lines.
     log: Option<LogLevel>,
     tampered: Option<Tampered>,
     drive: Drive,
-    /// A file that is on the disk before the process starts, and its content.
+    /// The name and content of a file to write before the process starts.
     installed: Option<(String, String)>,
-    /// Orders that an operator gives at each start.
+    /// Commands to run at each start.
     orders: Vec<String>,
-    /// The node's own invariants are not looked at.
+    /// Skips the node's own invariant checks.
     unchecked: bool,
-    /// What a sentinel has told.
+    /// The events and votes that a sentinel has sent.
     sentinel_tap: Option<SentinelTap>,
-    /// What a node of a cluster has told the others, if somebody listens.
+    /// The packets sent on the cluster bus, if they are recorded.
     wiretap: Option<Wiretap>,
     to_world: BTreeMap<ConnId, Conn>,
     to_node: BTreeMap<Conn, ConnId>,
-    /// Connections that the node has opened itself, to its master. Those to other nodes of its cluster don't count.
+    /// Connections that the node opened to its master. Excludes cluster bus links.
     links: BTreeSet<ConnId>,
-    /// Requests for synchronisation that it made, and answers that it gave, in order.
+    /// The `PSYNC` requests and replies that the node has sent, in order.
     syncs: Vec<Sync>,
-    /// What it had when it decided about a request; a snapshot is announced only when it begins.
+    /// The node's state when it handled each `PSYNC`. `+FULLRESYNC` is only sent when the snapshot starts.
     decided: BTreeMap<Conn, SyncState>,
 }
 
 impl NodeHost {
-    /// Starts a node that does not look at its files. The configuration's port must be one the host listens on.
+    /// Starts a node that ignores its files. The host must listen on the configured port.
     pub fn new(config: Config, boot: &Boot) -> NodeHost {
         NodeHost::around(Node::new(config, boot.seed, boot.now))
     }
 
-    /// As [`new`](NodeHost::new), but first it loads the files that an earlier run has left on the host's disk.
+    /// As [`new`](NodeHost::new), but first it loads the files that an earlier run has left on the host's
+    /// disk.
     pub fn with_files(config: Config, boot: &Boot) -> NodeHost {
         NodeHost::around(Node::with_files(config, boot.seed, boot.now))
     }
 
-    /// As [`with_files`](NodeHost::with_files), with the configuration that is in `file` on the host's disk; if there
-    /// is no such file yet, `first` is put there. The node keeps its configuration in it. `sentinel`: it was started with
-    /// `--sentinel`.
+    /// Like [`with_files`](NodeHost::with_files), but reads the configuration from `file` on the host's disk.
+    /// If the file is missing, it is created with the text `first`. `sentinel` adds `--sentinel`.
     ///
     /// # Panics
-    /// If it is no sound configuration: then a node has written something that it cannot read.
+    /// If the configuration is invalid, which means that a node wrote a file that it cannot read.
     pub fn configured(boot: &Boot, file: &str, first: &str, sentinel: bool) -> NodeHost {
         let kept = boot.disk.read(file).map(|bytes| String::from_utf8_lossy(bytes).into_owned());
         let text = kept.unwrap_or_else(|| first.to_string());
@@ -133,15 +131,15 @@ impl NodeHost {
         self
     }
 
-    /// Gives the host a disk that takes so long for each thing it is asked for, at least and at most. Without this
-    /// everything is done at once, and a crash never finds anything half done.
+    /// Delays each disk request by a random time within `pace`. By default, requests complete at once, so a
+    /// crash never interrupts one.
     #[must_use]
     pub fn with_slow_disk(mut self, pace: (Millis, Millis), seed: u64) -> NodeHost {
         self.drive.pace = Some(Delay { span: pace, rng: Rng::new(seed) });
         self
     }
 
-    /// As [`with_slow_disk`](NodeHost::with_slow_disk), but the disk says at once that all is done: a known-bad one.
+    /// Gives the host a faulty disk that reports a sync at once, but performs it after `delay`.
     #[must_use]
     pub fn with_lying_disk(mut self, delay: (Millis, Millis), seed: u64) -> NodeHost {
         let delay = Delay { span: delay, rng: Rng::new(seed) };
@@ -149,56 +147,55 @@ impl NodeHost {
         self
     }
 
-    /// From now on the disk takes so long to have on itself what the system has (`fsync`), each time. What is only written goes
-    /// into the system's memory at once. A process that is started again has a good disk.
+    /// Makes each `fsync` take this long, until the next restart. Plain writes still complete at once.
     pub fn slow_syncs(&mut self, each: Millis) {
         self.drive.sync = each;
     }
 
-    /// From now on there is no room on the disk; or there is again. What is written over needs none.
+    /// Makes the disk full, or frees it again. Overwriting existing bytes needs no space.
     pub fn fill_disk(&mut self, full: bool) {
         self.limit_disk(full.then_some(0));
     }
 
-    /// From now on all files on the disk together may have so many bytes. Of a write that does not fit, nothing stays.
-    pub fn limit_disk(&mut self, room: Option<usize>) {
-        self.drive.room = room;
+    /// Limits the total size of all files, in bytes. A write that does not fit writes nothing.
+    pub fn limit_disk(&mut self, capacity: Option<usize>) {
+        self.drive.capacity = capacity;
     }
 
-    /// From now on the disk can only be read; or it can be written again.
+    /// Makes the disk read-only, or writable again.
     pub fn protect_disk(&mut self, read_only: bool) {
         self.drive.read_only = read_only;
     }
 
-    /// This file is on the host's disk before the process starts, whatever was there.
+    /// Writes this file to the host's disk before the process starts, replacing any existing one.
     #[must_use]
     pub fn with_file(mut self, name: &str, text: &str) -> NodeHost {
         self.installed = Some((name.into(), text.into()));
         self
     }
 
-    /// Leaves the node's own invariants out, for runs that measure: in a large cluster they take longer than all else.
+    /// Skips the node's own invariant checks, which dominate the run time of a large cluster.
     #[must_use]
     pub fn without_checks(mut self) -> NodeHost {
         self.unchecked = true;
         self
     }
 
-    /// An operator gives this order whenever the process has started: for what is in no file.
+    /// Runs this command at each start. Useful for settings that no file can hold.
     #[must_use]
     pub fn with_order(mut self, command: &str) -> NodeHost {
         self.orders.push(command.into());
         self
     }
 
-    /// Changes, swallows or adds bytes on their way in and out of the node. See [`tamper`].
+    /// Changes, drops or adds bytes that the node receives or sends. See [`tamper`].
     #[must_use]
     pub fn with_tampering(mut self, tamper: impl FnMut(Passing<'_>) + 'static) -> NodeHost {
         self.tampered = Some(Tampered { tamper: Box::new(tamper), unsent: BTreeMap::new() });
         self
     }
 
-    /// The node, to look at.
+    /// The node.
     pub fn node(&self) -> &Node {
         &self.node
     }
@@ -208,24 +205,24 @@ impl NodeHost {
         self.links.first().and_then(|id| self.to_world.get(id)).copied()
     }
 
-    /// What this process has told, if it is a sentinel.
+    /// The events and votes that this process has sent, if it is a sentinel.
     pub fn sentinel_tap(&self) -> Option<&SentinelTap> {
         self.sentinel_tap.as_ref()
     }
 
-    /// Listens to what it tells the other nodes of its cluster.
+    /// Records the packets that the node sends on the cluster bus.
     #[must_use]
     pub fn with_wiretap(mut self) -> NodeHost {
         self.wiretap = Some(Wiretap::default());
         self
     }
 
-    /// Requests for synchronisation that this process has made, and answers that it has given, in order.
+    /// The `PSYNC` requests and replies that this process has sent, in order.
     pub fn syncs(&self) -> &[Sync] {
         &self.syncs
     }
 
-    /// Does what the node asks for, until it asks for nothing more.
+    /// Performs the node's effects and writes until none are left.
     fn serve(&mut self, io: &mut Io<'_, '_>) {
         let now = io.now();
         loop {
@@ -264,10 +261,10 @@ impl NodeHost {
                     io.note(text);
                 }
             }
-            // The world stops processes by itself.
+            // The simulator pauses processes with its own faults.
             Effect::Stall { .. } => {}
             Effect::File(effect) => self.drive.ask(&mut self.node, effect, io),
-            // There are no programs here; whatever it was, it went well.
+            // The simulator runs no scripts, and reports each as successful.
             Effect::Run { id, .. } => self.node.run_ended(now, id, ProgramEnd::Code(0)),
             // The simulator has partitions of its own.
             Effect::EndRun { .. } | Effect::Partition => {}
@@ -280,20 +277,20 @@ impl NodeHost {
         if self.tampered.is_some() {
             return self.write_tampered(now, id, conn, io);
         }
-        // Sending can make more to send: a snapshot that is out is followed by the stream.
+        // Sending can produce more output: the replication stream follows a finished snapshot.
         loop {
             let pending = self.node.pending(id);
             let (len, taken) = (pending.len(), io.write(conn, pending));
             if taken > 0 {
                 if let Some(wiretap) = self.wiretap.as_mut().filter(|_| self.node.is_bus(id)) {
-                    wiretap.said(conn, &pending[..taken]);
+                    wiretap.note_sent(conn, &pending[..taken]);
                 }
                 let decided = &mut self.decided;
                 match &mut self.sentinel_tap {
-                    Some(sentinel_tap) => sentinel_tap.said(pending),
+                    Some(sentinel_tap) => sentinel_tap.note_sent(pending),
                     None => {
                         let to_master = self.links.contains(&id);
-                        self.syncs.extend(Sync::spoken(&self.node, decided, conn, to_master, pending));
+                        self.syncs.extend(Sync::parse(&self.node, decided, conn, to_master, pending));
                     }
                 }
                 self.node.sent(now, id, taken);
@@ -304,7 +301,7 @@ impl NodeHost {
         }
     }
 
-    /// The same past somebody who changes what is said. The node believes that all of it has left.
+    /// Like `write`, but through the tampering hook. The node counts all of its output as sent.
     fn write_tampered(&mut self, now: Millis, id: ConnId, conn: Conn, io: &mut Io<'_, '_>) {
         let Some(tampered) = &mut self.tampered else { return };
         let to_master = self.links.contains(&id);
@@ -317,16 +314,16 @@ impl NodeHost {
             let way = Way::Out;
             (tampered.tamper)(Passing { node: &self.node, conn, to_master, way, bytes: &mut bytes });
             if let Some(sentinel_tap) = &mut self.sentinel_tap {
-                sentinel_tap.said(&bytes);
+                sentinel_tap.note_sent(&bytes);
             }
-            self.syncs.extend(Sync::spoken(&self.node, &mut self.decided, conn, to_master, &bytes));
+            self.syncs.extend(Sync::parse(&self.node, &mut self.decided, conn, to_master, &bytes));
             tampered.unsent.entry(conn).or_default().extend_from_slice(&bytes);
         }
         let unsent = tampered.unsent.entry(conn).or_default();
         let taken = io.write(conn, unsent);
         let sent = unsent.split_to(taken);
         if let Some(wiretap) = self.wiretap.as_mut().filter(|_| self.node.is_bus(id)) {
-            wiretap.said(conn, &sent);
+            wiretap.note_sent(conn, &sent);
         }
     }
 
@@ -365,7 +362,7 @@ impl Host for NodeHost {
             }
             Input::Accepted { conn, port, peer } => {
                 let peer = Peer { addr: peer.into(), local_addr: io.local_address(conn), loopback: true };
-                // A host of a cluster has a second port, for the other nodes.
+                // A cluster node has a second port, for the cluster bus.
                 let id = match port == self.node.config().port {
                     true => self.node.accept(now, peer),
                     false => self.node.accept_bus(now, peer),

@@ -1,16 +1,16 @@
-//! What a byte stream between two nodes says, for the trace: commands, replies and snapshots, each as one line.
+//! Labels the commands, replies and snapshots in a byte stream for the trace, one line each.
 //!
-//! This is no decoder to build on (that is chapter 0's exercise): it reads whatever it is given, and what it
-//! cannot make sense of it calls by its length. It never fails.
+//! This is not a general decoder (that is chapter 0's exercise). It never fails: it labels unknown bytes with
+//! their length.
 
 use core_types::{show_bytes, show_command};
 
 /// A value longer than this is cut short in a label.
 const SHOWN: usize = 40;
-/// Nesting beyond this is no reply anybody sends.
+/// The maximum nesting depth of a reply.
 const DEPTH: usize = 16;
-/// A message that is not complete within so many bytes is not waited for.
-const MOST_BUFFERED: usize = 1 << 20;
+/// An incomplete message longer than this is treated as unknown bytes.
+const MAX_BUFFERED: usize = 1 << 20;
 
 /// Reads one direction of a connection piece by piece and names each message once its last byte is there.
 #[derive(Debug, Default)]
@@ -24,19 +24,19 @@ enum Mode {
     /// Commands or replies.
     #[default]
     Messages,
-    /// Behind `+FULLRESYNC`: line breaks that keep the link alive, then the snapshot's header.
+    /// After `+FULLRESYNC`: keepalive newlines, then the snapshot's header.
     Header,
-    /// A snapshot whose length was told in advance.
+    /// A snapshot with a length prefix.
     Counted { len: usize, left: usize },
     /// A snapshot that ends with this mark.
     Marked { mark: Vec<u8>, seen: usize },
-    /// Something else: every piece is told by its length.
+    /// Unknown bytes: each piece is labelled with its length.
     Opaque,
 }
 
-/// How the front of the buffer reads.
+/// The result of parsing the front of the buffer.
 enum Read {
-    /// One message, of so many bytes. No label: not worth a line.
+    /// A message of this length. Without a label, it is not shown.
     Message(usize, Option<String>),
     /// It is not complete yet.
     More,
@@ -45,8 +45,7 @@ enum Read {
 }
 
 impl RespLabeler {
-    /// Takes the next piece. Each label comes with the number of bytes of this piece that belong to it or to
-    /// what came before it.
+    /// Takes the next piece of the stream. Returns each completed label with its end position in the piece.
     pub fn feed(&mut self, piece: &[u8]) -> Vec<(usize, String)> {
         self.buffer.extend_from_slice(piece);
         let total = self.buffer.len();
@@ -60,7 +59,7 @@ impl RespLabeler {
                     at += len;
                     labels.extend(label.map(|label| (at.saturating_sub(before), label)));
                 }
-                Read::More if total - at <= MOST_BUFFERED => break,
+                Read::More if total - at <= MAX_BUFFERED => break,
                 Read::More | Read::Garbage => {
                     self.mode = Mode::Opaque;
                 }
@@ -71,7 +70,7 @@ impl RespLabeler {
     }
 }
 
-/// What every packet of a cluster's bus begins with. No command and no reply does.
+/// The signature of a cluster bus packet. No command or reply starts with it.
 const BUS: [u8; 4] = *b"RCmb";
 /// The kinds of packets, by number.
 const BUS_KINDS: [&str; 11] = [
@@ -90,14 +89,14 @@ const BUS_KINDS: [&str; 11] = [
 /// Where the body of a packet begins.
 const BUS_BODY: usize = 2256;
 
-/// Where a packet's own flags are; the lowest says that its sender, a master, holds its writers back.
+/// The offset of the message flags. The lowest bit means that the sending master has paused writes.
 const BUS_MESSAGE_FLAGS: usize = 2253;
-/// How long the entry of one node is of whom a heartbeat tells, and where its flags are.
+/// The length of a gossip entry, and the offset of its flags.
 const BUS_ENTRY: (usize, usize) = (104, 98);
-/// So many nodes are named; of more only those that may have failed.
+/// With more gossip entries than this, only the failing nodes are named.
 const BUS_NAMED: usize = 4;
 
-/// Of whom a heartbeat tells, and which of them may have failed.
+/// Lists the nodes in a heartbeat's gossip entries. `?` marks `PFAIL` or `FAIL`.
 fn gossip_label(bytes: &[u8], count: u64) -> String {
     let entries = bytes[BUS_BODY..].chunks_exact(BUS_ENTRY.0).take(count as usize);
     let mut label = if count > 0 { format!(" +{count}") } else { String::new() };
@@ -112,8 +111,8 @@ fn gossip_label(bytes: &[u8], count: u64) -> String {
     label
 }
 
-/// One packet of a cluster's bus: its kind, and what matters most in it. Of a heartbeat that is the sender's epoch and the
-/// greatest that it knows, how many others it tells of, and who they are (with a question mark: it may have failed).
+/// Labels a cluster bus packet with its kind and main fields. For a heartbeat, these are the sender's
+/// configuration epoch, its current epoch, and the gossip entries.
 fn read_bus(bytes: &[u8]) -> Read {
     let number = |at: usize, size: usize| {
         bytes.get(at..at + size).map(|part| part.iter().fold(0u64, |sum, byte| sum << 8 | u64::from(*byte)))
@@ -200,7 +199,7 @@ fn read_message(bytes: &[u8]) -> Read {
     match bytes[0] {
         b'\n' => Read::Message(1, Some("\\n".into())),
         b'*' => match command(bytes) {
-            Some((words, len)) => Read::Message(len, Some(show_command(words.iter().map(Vec::as_slice)))),
+            Some((args, len)) => Read::Message(len, Some(show_command(args.iter().map(Vec::as_slice)))),
             None => frame(bytes, DEPTH),
         },
         b'+' | b'-' | b':' | b'$' | b'%' | b'~' | b'>' | b'_' | b',' | b'#' | b'(' | b'=' | b'!' => {
@@ -209,27 +208,28 @@ fn read_message(bytes: &[u8]) -> Read {
         _ => {
             // A command typed by hand.
             let Some((line, next)) = line(bytes) else { return Read::More };
-            let words = line.split(|byte| *byte == b' ').filter(|word| !word.is_empty());
-            let words: Vec<Vec<u8>> = words.map(shorten).collect();
-            Read::Message(next, Some(show_command(words.iter().map(Vec::as_slice))))
+            let args = line.split(|byte| *byte == b' ').filter(|word| !word.is_empty());
+            let args: Vec<Vec<u8>> = args.map(shorten).collect();
+            Read::Message(next, Some(show_command(args.iter().map(Vec::as_slice))))
         }
     }
 }
 
-/// An array of bulk strings, which is what a command looks like; `None` for anything else, also if unfinished.
+/// An array of bulk strings, which is what a command looks like; `None` for anything else, also if
+/// unfinished.
 fn command(bytes: &[u8]) -> Option<(Vec<Vec<u8>>, usize)> {
     let (head, mut at) = line(bytes)?;
     let count = length(head.get(1..)?).filter(|&count| count > 0)?;
-    let mut words = Vec::new();
+    let mut args = Vec::new();
     for _ in 0..count {
         let (head, next) = line(&bytes[at..])?;
         let len = length(head.strip_prefix(b"$")?)?;
         let start = at + next;
         let end = start.checked_add(len)?;
-        words.push(shorten(bytes.get(start..end)?));
+        args.push(shorten(bytes.get(start..end)?));
         at = end.checked_add(2).filter(|&at| at <= bytes.len())?;
     }
-    Some((words, at))
+    Some((args, at))
 }
 
 fn frame(bytes: &[u8], depth: usize) -> Read {
@@ -284,15 +284,15 @@ fn frame(bytes: &[u8], depth: usize) -> Read {
             Read::Message(at, Some(format!("{open}{text}{close}")))
         }
         b'+' | b'-' | b':' | b',' | b'#' | b'(' | b'_' => {
-            let words: Vec<Vec<u8>> = text.split(|byte| *byte == b' ').map(shorten_id).collect();
-            let text = shorten_to(&words.join(&b' '), 2 * SHOWN);
+            let args: Vec<Vec<u8>> = text.split(|byte| *byte == b' ').map(shorten_id).collect();
+            let text = shorten_to(&args.join(&b' '), 2 * SHOWN);
             Read::Message(next, Some(format!("{}{}", kind as char, show_text(&text))))
         }
         _ => Read::Garbage,
     }
 }
 
-/// A whole `INFO` is known by what a sentinel reads in it: the role, and what becomes of a replica's link.
+/// Summarises a full `INFO` reply by what a sentinel reads: the role, and a replica's link status.
 fn info(text: &[u8]) -> Option<String> {
     let text = std::str::from_utf8(text).ok().filter(|text| text.starts_with("# Server\r\n"))?;
     let field = |name| text.lines().find_map(|line: &str| line.strip_prefix(name)?.strip_prefix(':'));
@@ -323,7 +323,7 @@ fn find(bytes: &[u8], mark: &[u8]) -> Option<usize> {
     bytes.windows(mark.len()).position(|window| window == mark)
 }
 
-/// Replication ids, node ids and run ids are known by their first eight digits.
+/// Shortens a replication ID, node ID or run ID to its first eight digits.
 fn shorten_id(word: &[u8]) -> Vec<u8> {
     if word.len() == 40 && word.iter().all(u8::is_ascii_hexdigit) {
         [&word[..8], b".."].concat()
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_and_replies_read_as_one_would_type_them() {
+    fn commands_and_replies_get_readable_labels() {
         let stream = b"*3\r\n$3\r\nSET\r\n$1\r\nx\r\n$3\r\na b\r\nPING\r\n+OK\r\n-ERR no\r\n:12\r\n$-1\r\n$2\r\nhi\r\n\
             *2\r\n:1\r\n*1\r\n$1\r\nx\r\n%1\r\n+a\r\n_\r\n\n";
         let expected = [
@@ -378,14 +378,14 @@ mod tests {
     }
 
     #[test]
-    fn a_label_comes_with_its_last_byte() {
+    fn a_message_is_labelled_when_its_last_byte_arrives() {
         let mut labeler = RespLabeler::default();
         assert_eq!(labeler.feed(b"+PO"), []);
         assert_eq!(labeler.feed(b"NG\r\n+OK\r\n+"), [(4, "+PONG".to_string()), (9, "+OK".to_string())]);
     }
 
     #[test]
-    fn snapshots_are_told_by_their_length() {
+    fn snapshots_are_labelled_with_their_length() {
         let id = "0123456789abcdef0123456789abcdef01234567";
         let header = format!("+FULLRESYNC {id} 42\r\n");
         let counted = [header.as_bytes(), b"\n$5\r\n*1\r\n+", b"+OK\r\n"].concat();
@@ -399,20 +399,20 @@ mod tests {
     }
 
     #[test]
-    fn what_a_sentinel_hears_is_told_by_what_it_looks_for() {
+    fn info_replies_and_hellos_are_summarised() {
         let long = "filler:0\r\n".repeat(20);
         let master = format!("# Server\r\n{long}# Replication\r\nrole:master\r\nslave0:ip=a\r\n");
         let replica = format!("# Server\r\n{long}role:slave\r\nmaster_host:a\r\nmaster_link_status:up\r\n");
         let hello = format!("s1,26379,{},1,shop,master,7000,0", "0123456789".repeat(4));
         let bulk = |text: &str| format!("${}\r\n{text}\r\n", text.len());
-        let spoken = [bulk(&master), bulk(&replica), bulk(&hello)].concat();
+        let stream = [bulk(&master), bulk(&replica), bulk(&hello)].concat();
         let expected =
             ["<INFO: master>", "<INFO: slave of a, link up>", "\"s1,26379,01234567..,1,shop,master,7000,0\""];
-        assert_eq!(labels(&[spoken.as_bytes()]), expected);
+        assert_eq!(labels(&[stream.as_bytes()]), expected);
     }
 
     #[test]
-    fn packets_of_the_bus_are_told_by_their_kind() {
+    fn bus_packets_are_labelled_with_their_kind() {
         let packet = |kind: u8, count: u8, body: &[u8]| {
             let mut bytes = vec![0; BUS_BODY];
             bytes[..4].copy_from_slice(b"RCmb");
@@ -448,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn garbage_never_fails() {
+    fn malformed_input_does_not_panic() {
         let alphabet = b"*$+-:%\r\n0123459x=!\xff";
         for seed in 0..2000 {
             let mut rng = Rng::new(seed);

@@ -1,4 +1,4 @@
-//! What runs have shown: how often things happened, and how long they took.
+//! Statistics of runs: event counts and measurements.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,12 +18,12 @@ impl Tally {
         Tally { counts: [("runs", 1), ("steps", world.steps())].into(), ..Tally::default() }
     }
 
-    /// Notes that something has happened so many more times.
+    /// Adds `times` to an event's count.
     pub fn count(&mut self, what: &'static str, times: u64) {
         *self.counts.entry(what).or_default() += times;
     }
 
-    /// Notes a measurement. Its name says the unit.
+    /// Records a measurement. Its name includes the unit.
     pub fn sample(&mut self, what: &'static str, value: u64) {
         self.samples.entry(what).or_default().push(value);
     }

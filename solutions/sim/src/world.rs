@@ -1,18 +1,16 @@
 //! A world of hosts on one thread: virtual time, one seed, faults.
 //!
-//! Nothing here happens by itself. Whatever happens next is the earliest of what is queued (bytes that arrive,
-//! faults, deadlines of hosts); it happens to one host; then every invariant is checked. Two runs with the same
-//! seed, hosts and faults are equal, event by event, with and without a trace.
+//! Each step takes the earliest queued event (arriving bytes, a fault, or a host's deadline), delivers it to
+//! one host, and checks every invariant. Two runs with the same seed, hosts and faults are identical, with or
+//! without a trace.
 //!
-//! What is simulated, and how far:
-//! - *Connections* are TCP as a program sees it ([`net`](self)): ordered bytes, cut anywhere, held back by a
-//!   partition rather than lost, with a bounded buffer.
-//! - *A crash* kills a process, not its machine: peers get a reset (or what was sent, then the end), and files
-//!   keep what was synced ([`Disk`]).
-//!   The host may also lose its disk, or come back at another address.
-//! - *A pause* stops a process while its kernel goes on: connections are still accepted, bytes pile up.
-//! - *Clocks* differ by whole jumps; they don't drift. A clock that is set back does not prolong the sleep that a
-//!   process is in: how long that takes was decided before.
+//! The model:
+//! - *Connections* are TCP as a program sees it ([`net`](self)): ordered bytes in arbitrary pieces, with a
+//!   bounded buffer. A partition delays bytes, but does not lose them.
+//! - *A crash* kills a process, not its machine: peers get a reset (or what was sent, then the end), and
+//!   files keep what was synced ([`Disk`]). The host may also lose its disk, or come back at another address.
+//! - *A pause* stops a process but not its kernel: connections are still accepted, and bytes queue up.
+//! - *Clocks* jump, but do not drift. Setting a clock back does not prolong a sleep that has already begun.
 
 mod disk;
 mod fault;
@@ -34,7 +32,7 @@ pub use fault::{Fault, FaultMix, FaultPlan};
 pub use host::{Boot, Conn, Host, Input, Io};
 use net::{Address, Event, Net};
 
-/// A host's place in the world, in the order in which hosts were added.
+/// A host's index in the world, in the order in which hosts were added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct HostId(pub usize);
 
@@ -44,7 +42,7 @@ impl HostId {
         self.ip_after(0)
     }
 
-    /// The host's address after so many [`Fault::ChangeAddress`].
+    /// The host's address after `moves` times [`Fault::ChangeAddress`].
     fn ip_after(self, moves: u8) -> String {
         let number = self.0 + 1;
         format!("10.{moves}.{}.{}", number >> 8, number & 255)
@@ -56,13 +54,13 @@ impl HostId {
 pub struct Profile {
     /// The shortest and the longest time a segment takes.
     pub latency: (Millis, Millis),
-    /// In so many of 100 cases, a write arrives in more than one piece.
+    /// The percentage of writes that arrive in more than one piece.
     pub split_percent: u64,
-    /// How many bytes one direction of a connection holds before it takes no more.
+    /// The buffer size of each direction of a connection, in bytes.
     pub buffer: usize,
     /// How many bytes a second one host can send, over all its connections; `None` is without limit.
     pub bandwidth: Option<u64>,
-    /// When somebody who connects gives up, if nobody answers.
+    /// The timeout of an unanswered connection attempt.
     pub connect_timeout: Millis,
     /// What the hosts' clocks show when the run begins.
     pub epoch: Millis,
@@ -82,7 +80,8 @@ impl Default for Profile {
 }
 
 impl Profile {
-    /// An [`epoch`](Profile::epoch) in 2023. Wall clocks don't start at zero, and expiry times must not look like small numbers.
+    /// An [`epoch`](Profile::epoch) in 2023. Wall clocks don't start at zero, and expiry times must not look
+    /// like small numbers.
     pub const WALL_CLOCK: Millis = Millis(1_700_000_000_000);
 
     /// A local network of hosts with wall clocks. A segment takes between one millisecond and `slowest`.
@@ -115,15 +114,15 @@ struct Slot {
     paused: bool,
     restarts: u32,
     disks_lost: u32,
-    /// When it died last.
+    /// The time of its last crash.
     died_at: Option<Millis>,
-    /// What its kernel holds for it while it is paused.
+    /// Events queued while the process is paused.
     held: Vec<Event>,
     /// Connections on which it doesn't want to read now.
     choked: Vec<Conn>,
     last_tick: Millis,
     ticks: u32,
-    /// When the process wants a tick, by its clock; it changes only by what happens to the process.
+    /// The time of the next tick, by the host's clock. Only an event on this host changes it.
     deadline: Option<Millis>,
     #[cfg(feature = "switch")]
     mistakes: switch::Mistakes,
@@ -138,11 +137,11 @@ pub struct World<'t> {
     stepped: HostId,
 }
 
-/// A host that is ticked and asks for the same tick again would stop time.
+/// Limits the ticks at one instant, because a host that never advances its deadline would stop time.
 const TICKS_AT_ONE_TIME: u32 = 1000;
 
 impl<'t> World<'t> {
-    /// An empty world whose whole future follows from `seed`. With a trace, everything is recorded there.
+    /// Creates an empty world that `seed` fully determines. With a trace, all events are recorded.
     pub fn new(seed: u64, profile: Profile, trace: Option<&'t mut Trace>) -> World<'t> {
         let net = Net::new(Rng::new(seed), profile, trace);
         World { net, slots: Vec::new(), invariants: Vec::new(), steps: 0, stepped: HostId(0) }
@@ -184,8 +183,8 @@ impl<'t> World<'t> {
         id
     }
 
-    /// Lets a host give these wrong answers from now on, after restarts too. Until then it has the set that was in
-    /// force when it was added.
+    /// Sets a host's wrong answers, also for later restarts. The default is the set that was active when the
+    /// host was added.
     #[cfg(feature = "switch")]
     pub fn set_mistakes(&mut self, id: HostId, mistakes: switch::Mistakes) {
         self.slots[id.0].mistakes = mistakes;
@@ -230,8 +229,8 @@ impl<'t> World<'t> {
         self.invariants.push(Box::new(rule));
     }
 
-    /// Like [`always`](World::always), for rules that need a history. The caller can read the history, too. A rule that breaks is
-    /// reported with the name of the host that has handled the last event.
+    /// Like [`always`](World::always), for rules that need a history. The caller can read the history, too. A
+    /// rule that breaks is reported with the name of the host that has handled the last event.
     pub fn always_with<T: 't>(
         &mut self,
         history: T,
@@ -335,7 +334,7 @@ impl<'t> World<'t> {
         self.net.host_at(ip).map(|(host, _)| HostId(host))
     }
 
-    /// True while the process runs, but stands still.
+    /// True while the process is paused.
     pub fn is_paused(&self, id: HostId) -> bool {
         self.slots[id.0].paused
     }
@@ -346,7 +345,7 @@ impl<'t> World<'t> {
         HostId(if hosts[0] == id.0 { hosts[1] } else { hosts[0] })
     }
 
-    /// True while both ends of a connection regard it as theirs.
+    /// True while both ends of a connection are open.
     pub fn is_open(&self, conn: Conn) -> bool {
         self.net.links[conn.link as usize].open == [true, true]
     }
@@ -361,7 +360,7 @@ impl<'t> World<'t> {
         &self.slots[id.0].disk
     }
 
-    /// What has been recorded so far, for a rule that judges by it.
+    /// The trace so far, for rules that read it.
     pub fn recorded(&self) -> Option<&Trace> {
         self.net.trace.as_deref()
     }
@@ -376,7 +375,7 @@ impl<'t> World<'t> {
         self.net.trace.as_deref_mut()
     }
 
-    /// A remark about the whole run, if one is recorded.
+    /// Adds a note about the whole run to the trace, if there is one.
     pub fn note(&mut self, text: &str) {
         let at = self.net.now;
         if let Some(trace) = self.net.trace.as_deref_mut() {
@@ -384,8 +383,8 @@ impl<'t> World<'t> {
         }
     }
 
-    /// Lets a test act through a host: `act` gets the process and its access to the world. `None` if the host is
-    /// down or is no `H`. It counts as an event: invariants are checked. It works on a paused host too.
+    /// Calls `act` with a host's process and its [`Io`], even while it is paused, and then checks the
+    /// invariants. Returns `None` if the host is down or is not an `H`.
     ///
     /// # Errors
     /// If an invariant doesn't hold afterwards.
@@ -412,7 +411,7 @@ impl<'t> World<'t> {
         Ok(())
     }
 
-    /// Lets time pass for so long.
+    /// Advances virtual time by `time`.
     ///
     /// # Errors
     /// The first invariant that doesn't hold.
@@ -420,7 +419,7 @@ impl<'t> World<'t> {
         self.run_until(self.net.now + time)
     }
 
-    /// Lets time pass until `condition` holds, and says when that was. It must come true within `limit`.
+    /// Runs until `condition` holds, for at most `limit`. Returns the time taken.
     ///
     /// # Errors
     /// The first invariant that doesn't hold; or `what` as a rule, if the time is up.
@@ -442,7 +441,8 @@ impl<'t> World<'t> {
         }
     }
 
-    /// As [`run_to`](World::run_to), for a condition that is expensive: it is checked at most once in `every`.
+    /// As [`run_to`](World::run_to), for a condition that is expensive: it is checked at most once in
+    /// `every`.
     ///
     /// # Errors
     /// As [`run_to`](World::run_to).

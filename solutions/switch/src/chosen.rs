@@ -6,7 +6,7 @@ use std::cell::Cell;
 
 use crate::{AS_REDIS, NAMES};
 
-/// This name stands for all mistakes that Redis 7.0 makes: with it, no safeguard is in force.
+/// The name for all mistakes that Redis 7.0 makes. It disables every safeguard.
 pub const REDIS_7_0: &str = "redis-7.0";
 
 /// A set of wrong answers. For each region it holds the number of a body; 0 is the usual one.
@@ -73,7 +73,8 @@ impl Mistakes {
         Guard(Mistakes(CHOSEN.replace(self.0)))
     }
 
-    /// The set with which each thread begins. Unknown names belong to the copy of another lab in the same program.
+    /// The set with which each thread begins. Unknown names belong to the copy of another lab in the same
+    /// program.
     fn of_process() -> Mistakes {
         let mut set = Mistakes::NONE;
         if cfg!(not(target_family = "wasm")) {
@@ -99,7 +100,7 @@ fn find(name: &str) -> Option<(usize, u8)> {
     })
 }
 
-/// Brings the earlier set back when it is dropped.
+/// Restores the previous set when it is dropped.
 #[must_use = "the set is in force only while the guard lives"]
 pub struct Guard(Mistakes);
 

@@ -1,7 +1,8 @@
-//! The layers of a node with all known wrong answers in them, and the switch that chooses among these.
+//! The node's layers with all known wrong answers compiled in, and the switch that selects them.
 //!
-//! Each module is the solution of a lab, as the build script has copied it. It gives the reference's answers unless a
-//! set of [`Mistakes`] is in force. With the feature `switch` of `node` or `sim`, these modules are `node::layers`.
+//! Each module is the solution of a lab, as the build script has copied it. It gives the reference's answers
+//! unless a set of [`Mistakes`] is in force. With the feature `switch` of `node` or `sim`, these modules are
+//! `node::layers`.
 
 mod chosen;
 

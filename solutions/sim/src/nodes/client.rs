@@ -1,13 +1,13 @@
-//! Somebody who talks to a node: commands by hand, or a random load at a pace.
+//! A simulated client that sends scripted commands or a random load.
 
 use std::collections::VecDeque;
 
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 
-use super::line::{Line, hang_up};
+use super::link::{Link, disconnect};
 use crate::world::{Boot, Host, Input, Io};
 
-/// Commands that a client makes up.
+/// A generator of random commands.
 pub struct Load {
     /// The shortest and the longest time between two commands.
     pub pace: (Millis, Millis),
@@ -15,38 +15,38 @@ pub struct Load {
     pub next: Box<dyn FnMut(&mut Rng) -> ArgsBuf>,
 }
 
-/// A client of one node. It connects when it starts, and again a little later whenever it is cut off. Commands that
-/// are not answered by then are lost to it, as they are to a real client that does not know what became of them.
+/// A client of one node. It connects at startup, and reconnects shortly after losing the connection. Like a
+/// real client, it never learns the outcome of commands that were pending then.
 pub struct Client {
     target: Endpoint,
     rng: Rng,
-    line: Option<Line>,
+    link: Option<Link>,
     /// When to connect again.
     retry: Option<Millis>,
     load: Option<Load>,
     next_load: Option<Millis>,
     password: Option<String>,
     waiting: VecDeque<ArgsBuf>,
-    /// Every command that was answered, with its reply, in order; only the newest are kept.
+    /// The most recent answered commands with their replies, in order.
     pub replies: VecDeque<(ArgsBuf, Frame)>,
-    /// Commands that were sent.
+    /// The number of commands sent.
     pub sent: u64,
-    /// Commands that were answered.
+    /// The number of commands answered.
     pub answered: u64,
 }
 
 const RETRY: Millis = Millis(500);
 const KEPT: usize = 64;
-/// With so many commands unanswered a client waits.
+/// The load pauses while this many commands are unanswered.
 const IN_FLIGHT: usize = 32;
 
 impl Client {
-    /// A client of `target` that does nothing by itself.
+    /// Creates an idle client of `target`.
     pub fn new(target: Endpoint, boot: &Boot) -> Client {
         Client {
             target,
             rng: Rng::new(boot.seed),
-            line: None,
+            link: None,
             retry: None,
             load: None,
             next_load: None,
@@ -58,29 +58,28 @@ impl Client {
         }
     }
 
-    /// Gives this password on each new connection, before anything else. A node that has none refuses it, and no
-    /// harm is done.
+    /// Sends `AUTH` first on each new connection. A node without a password replies with a harmless error.
     #[must_use]
     pub fn with_password(mut self, password: &str) -> Client {
         self.password = Some(password.into());
         self
     }
 
-    /// Makes commands up, from the start on.
+    /// Sends a random load from the start.
     #[must_use]
     pub fn with_load(mut self, load: Load) -> Client {
         self.load = Some(load);
         self
     }
 
-    /// Turns to another node; what it waited for is lost to it.
+    /// Switches to another node, and abandons pending commands.
     pub fn retarget(&mut self, io: &mut Io<'_, '_>, target: Endpoint) {
-        hang_up(self.line.take(), io);
+        disconnect(self.link.take(), io);
         self.cut_off(io.now());
         self.target = target;
     }
 
-    /// No more commands of its own.
+    /// Stops the random load.
     pub fn stop_load(&mut self) {
         self.load = None;
         self.next_load = None;
@@ -88,31 +87,31 @@ impl Client {
 
     /// True while it has a connection.
     pub fn is_connected(&self) -> bool {
-        self.line.as_ref().is_some_and(|line| line.is_open)
+        self.link.as_ref().is_some_and(|link| link.is_open)
     }
 
-    /// The replies that have come since [`answered`](Client::answered) was `before`, with their commands.
+    /// The commands and replies added since [`answered`](Client::answered) was `before`.
     pub(super) fn replies_since(&self, before: u64) -> impl Iterator<Item = &(ArgsBuf, Frame)> {
         self.replies.iter().skip(self.replies.len().saturating_sub((self.answered - before) as usize))
     }
 
-    /// Sends one command, its words separated by spaces. False if there is no connection.
+    /// Sends one command, split at spaces. Returns false if there is no connection.
     pub fn send(&mut self, io: &mut Io<'_, '_>, command: &str) -> bool {
         self.send_command(io, ArgsBuf::from_parts(command.split(' ')))
     }
 
     /// Sends one command. False if there is no connection.
     pub fn send_command(&mut self, io: &mut Io<'_, '_>, command: ArgsBuf) -> bool {
-        let Some(line) = self.line.as_mut().filter(|line| line.is_open) else { return false };
-        line.queue(&command);
-        line.flush(io);
+        let Some(link) = self.link.as_mut().filter(|link| link.is_open) else { return false };
+        link.queue(&command);
+        link.flush(io);
         self.waiting.push_back(command);
         self.sent += 1;
         true
     }
 
     fn cut_off(&mut self, now: Millis) {
-        self.line = None;
+        self.link = None;
         self.retry = Some(now + RETRY);
         self.next_load = None;
         self.waiting.clear();
@@ -142,26 +141,26 @@ impl Client {
 impl Host for Client {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
         let now = io.now();
-        match (input, &mut self.line) {
-            (Input::Start, _) => self.line = Some(Line::connect(io, &self.target)),
-            (Input::Connected { .. }, Some(line)) => {
-                line.is_open = true;
+        match (input, &mut self.link) {
+            (Input::Start, _) => self.link = Some(Link::connect(io, &self.target)),
+            (Input::Connected { .. }, Some(link)) => {
+                link.is_open = true;
                 if let Some(password) = &self.password {
                     self.send_command(io, ArgsBuf::from_parts(["AUTH", password]));
                 }
                 self.schedule_load(now);
             }
             (Input::Refused { .. } | Input::Closed { .. }, _) => self.cut_off(now),
-            (Input::Received { bytes, .. }, Some(line)) => {
-                for reply in line.receive(io, bytes) {
+            (Input::Received { bytes, .. }, Some(link)) => {
+                for reply in link.receive(io, bytes) {
                     self.take_reply(io, reply);
                 }
             }
-            (Input::Writable { .. }, Some(line)) => _ = line.flush(io),
+            (Input::Writable { .. }, Some(link)) => _ = link.flush(io),
             (Input::Tick, _) => {
                 if self.retry.is_some_and(|retry| now >= retry) {
                     self.retry = None;
-                    self.line = Some(Line::connect(io, &self.target));
+                    self.link = Some(Link::connect(io, &self.target));
                 }
                 if self.next_load.is_some_and(|next| now >= next) {
                     if self.waiting.len() < IN_FLIGHT

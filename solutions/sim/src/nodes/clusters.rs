@@ -1,46 +1,50 @@
-//! What must hold among the nodes of a cluster, whatever happens to them; written down once more, beside the program.
+//! The invariants of a cluster, implemented independently of the node's code.
 //!
-//! An [`Audit`] looks at all nodes, after every step. It judges by what was *told* on the bus (`wiretap.rs`) and by what the
-//! nodes really are, and takes a node's own view only for what a node cannot know better.
+//! An [`Audit`] checks all nodes after every step. It relies on the packets sent on the bus (`wiretap.rs`)
+//! and on the nodes' real state. It uses a node's own view only where the node cannot know better.
 //!
 //! # What is guaranteed
 //!
-//! - [`ONE_VOTE`], also across a crash: what a voter has told of its vote it never tells otherwise. [`KEEPS_PROMISES`]: an
-//!   epoch in which a node has voted, asked for votes or owned slots is on its disk before anybody hears of it.
-//! - [`ONE_WINNER`]: of the same masters' votes, an epoch is won by one node, and [`MAJORITY`] says how many votes that takes.
-//!   Two nodes that know different masters may both win it; see `Audit::check_winner`.
-//! - [`RIGHT_TO_ASK`] and [`RIGHT_TO_VOTE`]: only the replica of a failed master stands, if no operator says otherwise.
-//! - [`ONE_FOR_EACH_MASTER`]: a voter helps one replica of a master, and gives it time to win.
+//! - [`ONE_VOTE`]: a voter never contradicts a vote that it has sent, even after a crash. [`KEEPS_PROMISES`]:
+//!   an epoch in which a node votes, asks for votes or owns slots is durable before the node announces it.
+//! - [`ONE_WINNER`]: the same masters elect one node per epoch, by a [`MAJORITY`]. Two nodes that know
+//!   different masters may both win; see `Audit::check_winner`.
+//! - [`RIGHT_TO_ASK`] and [`RIGHT_TO_VOTE`]: unless forced, only a failed master's replica is a candidate.
+//! - [`ONE_FOR_EACH_MASTER`]: a voter supports one replica of a master, and gives it time to win.
 //! - [`RANK`] and [`BEST`]: a replica waits for those that have more of the data.
-//! - [`FAIL_BY_MAJORITY`]: a node is flagged `FAIL` only if a majority of the masters with slots consider it down.
-//! - [`ONE_OWNER`]: of two masters that have ever claimed slots in one epoch, one has taken that epoch without votes. There
-//!   are four ways to do so: `TAKEOVER`, `BUMPEPOCH`, the end of a slot's move, and the resolution of such a collision.
-//!   Where none of this was done, no two masters share an epoch, not even for a moment. [`COLLISIONS_END`] by
-//!   themselves, and with them the second owner of a slot.
+//! - [`FAIL_BY_MAJORITY`]: a node is flagged `FAIL` only if a majority of the masters with slots consider it
+//!   down.
+//! - [`ONE_OWNER`]: two masters claim slots in the same epoch only if one took it without votes: by
+//!   `TAKEOVER`, by `BUMPEPOCH`, at the end of a slot migration, or to resolve a collision. Otherwise they
+//!   never share an epoch, even briefly. [`COLLISIONS_END`] without an operator, leaving each slot one owner.
 //! - [`NEW_EPOCH`]: a node that takes over slots uses an epoch greater than any it has announced before.
-//! - [`EPOCHS_GROW`] in a process, on each of its connections, and on its disk. Across a crash an epoch that was only
-//!   *heard of* may be forgotten, in Redis as here; one that was used may not (see above).
+//! - [`EPOCHS_GROW`] within a process, on each connection, and on disk. As in Redis, a crash may lose an
+//!   epoch that the node only received, but not one that it used.
 //!
-//! [`Lineage`] knows which shard's history each node holds. It needs no audit, and also copes with nodes that lose their disk.
+//! [`Lineage`] knows which shard's history each node holds. It needs no audit, and also copes with nodes that
+//! lose their disk.
 //!
-//! - [`HAS_HISTORY`], unless an operator forces the failover. A paused or partitioned node counts as running: it would
-//!   copy the empty master when it comes back. With `cluster-replica-validity-factor 0` only reachable replicas count.
+//! - [`HAS_HISTORY`], unless an operator forces the failover. A paused or partitioned node counts as running:
+//!   it would copy the empty master when it comes back. With `cluster-replica-validity-factor 0` only
+//!   reachable replicas count.
 //! - [`OWN_MASTER`], and not from a new node that has taken the master's address.
-//! - [`OWN_OFFSET`]: siblings compare the offsets that they announce, so each must count bytes of the same history.
-//! - [`SWITCHOVER`]: at its promotion the replica has every key of its old master, unless that has failed or restarted.
+//! - [`OWN_OFFSET`]: siblings compare the offsets that they announce, so each must count bytes of the same
+//!   history.
+//! - [`SWITCHOVER`]: at its promotion the replica has every key of its old master, unless that has failed or
+//!   restarted.
 //!
-//! # What is not
+//! # What is not guaranteed
 //!
-//! A write that was acknowledged may be lost, and where is said here: a master that dies, or that is cut off and replaced,
-//! takes with it what its successor had not received; a process that begins without its data has lost them; and so has an owner
-//! that was overruled by `FORCE` or `TAKEOVER`. [`EXPLAINED`] says that there is no other way, and each lost write is traced
-//! to the event that lost it. [`SUCCESSOR`]: a successor lacks only the writes after the offset at which it took over.
+//! An acknowledged write may be lost in three ways: a master is replaced before its successor received the
+//! write, a process restarts without its data, or `FORCE` or `TAKEOVER` overrules the owner. [`EXPLAINED`]
+//! traces each lost write to one of these events. [`SUCCESSOR`]: a successor lacks only the writes after the
+//! offset at which it took over.
 //!
-//! A slot may be nobody's once the machine of its new owner has died soon after a move: the end of a move is written and not
-//! synced, in Redis as here. The old owner has given it away, the new one has forgotten that it has it, and only an operator
-//! can give it to somebody again, as `redis-cli --cluster fix` does. Until then nodes disagree about it.
+//! A slot may have no owner if its new owner crashes soon after a migration: as in Redis, the end of a
+//! migration is written but not synced. Nodes then disagree about the slot until an operator assigns it
+//! again, as `redis-cli --cluster fix` does.
 //!
-//! What holds only after everything is repaired ([`settled`]) is asked for by the scenario.
+//! Each scenario checks convergence ([`settled`]) after it has repaired all faults.
 
 mod audit;
 mod client;
@@ -110,7 +114,7 @@ pub const OWN_OFFSET: &str = "a replica announces no offset from another shard's
 /// See the [module](self).
 pub const SWITCHOVER: &str = "an unforced CLUSTER FAILOVER loses no write";
 
-/// What a node is about, in a few words, for the trace.
+/// A short description of a node's state, for the trace.
 pub(super) fn describe(node: &Node) -> Option<String> {
     let view = node.cluster_view()?;
     let myself = view.myself();

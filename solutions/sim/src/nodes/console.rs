@@ -1,4 +1,4 @@
-//! An operator at the machine itself: orders that reach the node whatever the network does.
+//! An operator's local console: its commands reach the node regardless of network faults.
 
 use core_types::{ArgsBuf, Broken, Millis, write_command};
 use node::{ConnId, Peer};
@@ -7,7 +7,7 @@ use super::NodeHost;
 use crate::world::{HostId, Io, World};
 
 impl World<'_> {
-    /// Gives the node on a host an [order](NodeHost::order), and returns its reply in RESP. Empty while the node is down.
+    /// Runs a [command](NodeHost::order) on a host's node. Returns the RESP reply, or "" if the node is down.
     ///
     /// # Errors
     /// If an invariant doesn't hold afterwards.
@@ -26,24 +26,24 @@ impl World<'_> {
 }
 
 impl NodeHost {
-    /// Gives the node one command, its words separated by spaces (a `"quoted part"` is one word), on a connection of its own that is closed again,
-    /// and returns what the node has said by then. A command that blocks is cut off.
+    /// Runs one command on a temporary connection, and returns the reply so far. Arguments are separated by
+    /// spaces, and a `"quoted part"` is one argument. A command that blocks is aborted.
     pub fn order(&mut self, io: &mut Io<'_, '_>, command: &str) -> String {
         let id = self.ask(io.now(), &words(command));
-        let said = String::from_utf8_lossy(&self.hang_up(io.now(), id)).into_owned();
-        io.note(format!("{command} → {}", said.trim_end().chars().take(80).collect::<String>()));
+        let reply = String::from_utf8_lossy(&self.hang_up(io.now(), id)).into_owned();
+        io.note(format!("{command} → {}", reply.trim_end().chars().take(80).collect::<String>()));
         self.serve(io);
-        said
+        reply
     }
 
-    /// The same with words that are already taken apart, and without a remark in the trace. Returns the bytes of the answer,
-    /// also of one that has to wait for the disk.
+    /// Like [`order`](NodeHost::order), but takes parsed arguments and adds no note to the trace. Also
+    /// returns a reply that has to wait for the disk.
     pub fn order_words(&mut self, io: &mut Io<'_, '_>, command: &ArgsBuf) -> Vec<u8> {
         let id = self.ask(io.now(), command);
         self.serve(io);
-        let said = self.hang_up(io.now(), id);
+        let reply = self.hang_up(io.now(), id);
         self.serve(io);
-        said
+        reply
     }
 
     fn ask(&mut self, now: Millis, command: &ArgsBuf) -> ConnId {
@@ -53,8 +53,8 @@ impl NodeHost {
         if let Some(password) = self.node.config().requirepass.clone() {
             write_command(&mut bytes, ArgsBuf::from_parts(["AUTH", &password]).as_args().iter());
             self.node.receive(now, id, &bytes);
-            let said = self.node.pending(id).len();
-            self.node.sent(now, id, said);
+            let reply = self.node.pending(id).len();
+            self.node.sent(now, id, reply);
             bytes.clear();
         }
         write_command(&mut bytes, command.as_args().iter());
@@ -63,14 +63,14 @@ impl NodeHost {
     }
 
     fn hang_up(&mut self, now: Millis, id: ConnId) -> Vec<u8> {
-        let said = self.node.pending(id).to_vec();
-        self.node.sent(now, id, said.len());
+        let reply = self.node.pending(id).to_vec();
+        self.node.sent(now, id, reply.len());
         self.node.closed(now, id);
-        said
+        reply
     }
 }
 
-/// The words of a command as somebody types it: separated by spaces, and a `"quoted part"` is one word.
+/// Splits a typed command at spaces. A `"quoted part"` is one argument.
 pub(super) fn words(command: &str) -> ArgsBuf {
     // Every other part is between quotes.
     let parts = command.split('"').enumerate().flat_map(|(index, part)| {

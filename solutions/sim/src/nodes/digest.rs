@@ -2,7 +2,7 @@
 
 use keyspace::{Digits, Entry, Keyspace, Value};
 
-/// Equal for equal data (keys, values, times of expiry), whatever their order in memory; 64 bits, no secret.
+/// A 64-bit, non-cryptographic hash of keys, values and expiry times, independent of their order.
 pub(super) fn digest(keyspace: &Keyspace) -> u64 {
     keyspace.iter().fold(0, |sum: u64, (db, key, entry)| sum.wrapping_add(of_entry(db, key, entry)))
 }
@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_data_apart_and_nothing_else() {
+    fn the_digest_depends_only_on_the_data() {
         let base = ["SET a 1", "RPUSH l x y", "SADD s 1 2", "SADD t p q", "HSET h f v g w", "ZADD z 1 m 2 n"];
         let reference = digest_after(1, &base);
         let mut reversed = base;

@@ -1,4 +1,4 @@
-//! What a node asks for about files, carried out on the host's disk: at once, or by a disk that takes its time.
+//! Performs a node's file effects on the host's simulated disk, at once or with a delay.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -10,27 +10,27 @@ use crate::world::{Disk, Io};
 /// Open files and their names.
 type Files = BTreeMap<FileId, String>;
 
-/// The disk of a node's host. By default it does everything at once; it can become slow or full while the process runs.
+/// The disk of a node's host. By default it does everything at once; it can become slow or full while the
+/// process runs.
 ///
-/// What is written goes into the system's memory at once, as on a machine that has some to spare; only what must be on the
-/// disk itself takes time, one thing after the other. As in the server's driver a `Record` and an `Overwrite` do
-/// not queue behind that. What is still queued when the process dies is never done.
+/// Writes go to the page cache at once. Only syncs take time, and they run in order. As in the server's
+/// driver, `Record` and `Overwrite` do not queue behind them. Requests still queued at a crash are lost.
 #[derive(Debug, Default)]
 pub(super) struct Drive {
     /// How long each sync takes.
     pub(super) sync: Millis,
     /// If set, every request takes a random time instead, and none overtakes another.
     pub(super) pace: Option<Delay>,
-    /// All files together may have so many bytes. What was written before is there.
-    pub(super) room: Option<usize>,
+    /// The limit on the total size of all files, in bytes. Existing data stays.
+    pub(super) capacity: Option<usize>,
     /// Nothing can be written.
     pub(super) read_only: bool,
     pub(super) liar: Option<Liar>,
     files: Files,
     /// The names of files that have failed, until they are discarded.
     failed: Files,
-    asked: VecDeque<FileEffect>,
-    /// When the first of those will be done, by the host's clock.
+    queue: VecDeque<FileEffect>,
+    /// When the first queued request will complete, by the host's clock.
     pub(super) next: Option<Millis>,
 }
 
@@ -47,13 +47,13 @@ impl Delay {
     }
 }
 
-/// What the system says of a disk without room (`ENOSPC`).
+/// The system's message for `ENOSPC`.
 const FULL: &str = "No space left on device";
-/// And of one that is mounted so that it can only be read (`EROFS`).
+/// The system's message for `EROFS`.
 const READ_ONLY: &str = "Read-only file system";
 
 impl Drive {
-    /// Takes a request of the node. It is carried out now, or when its turn has come.
+    /// Performs a request now, or queues it.
     pub(super) fn ask(&mut self, node: &mut Node, effect: FileEffect, io: &mut Io<'_, '_>) {
         if let Some(liar) = &mut self.liar {
             return liar.carry_out(node, &mut self.files, effect, io);
@@ -61,14 +61,14 @@ impl Drive {
         let overtakes = match &effect {
             FileEffect::Overwrite { .. } => true,
             FileEffect::Record { file, .. } => {
-                !self.asked.iter().any(|other| written_by(other) == Some(*file))
+                !self.queue.iter().any(|other| written_by(other) == Some(*file))
             }
             _ => false,
         };
         if overtakes && self.pace.is_none() {
             self.carry_out(node, effect, io);
         } else {
-            self.asked.push_back(effect);
+            self.queue.push_back(effect);
             self.next = self.next.or_else(|| self.schedule(io.now()));
         }
         if self.pace.is_none() {
@@ -85,7 +85,7 @@ impl Drive {
         // A clock that was set back does not make a request take longer than the pace allows.
         let latest = self.pace.as_ref().map(|pace| now + pace.span.1);
         while self.next.is_some_and(|next| next <= now || latest.is_some_and(|latest| next > latest))
-            && let Some(effect) = self.asked.pop_front()
+            && let Some(effect) = self.queue.pop_front()
         {
             self.next = self.schedule(now);
             self.carry_out(node, effect, io);
@@ -95,7 +95,7 @@ impl Drive {
     /// When the first request in the queue will be done, if it begins now.
     fn schedule(&mut self, now: Millis) -> Option<Millis> {
         let syncs = matches!(
-            self.asked.front()?,
+            self.queue.front()?,
             FileEffect::Append { sync: true, .. }
                 | FileEffect::Sync { .. }
                 | FileEffect::SyncNamed { .. }
@@ -105,10 +105,10 @@ impl Drive {
         Some(now + self.pace.as_mut().map_or(usual, Delay::draw))
     }
 
-    /// What does not fit is not there at all, as with the server's driver, which takes back what a disk has taken of it.
+    /// A write that does not fit leaves no bytes, because the server's driver undoes a partial write.
     fn carry_out(&mut self, node: &mut Node, effect: FileEffect, io: &mut Io<'_, '_>) {
         if let Some((file, why)) = self.refusal(&effect, io.disk()) {
-            // It is closed, and deaf from then on.
+            // The file is closed, and later requests for it are ignored.
             self.failed.extend(self.files.remove(&file).map(|name| (file, name)));
             return node.file_event(io.now(), file, FileEvent::Failed(why.into()));
         }
@@ -129,7 +129,7 @@ impl Drive {
             FileEffect::Append { file, bytes, .. } | FileEffect::Record { file, bytes } => {
                 (file, bytes.len())
             }
-            // What is written over needs no room.
+            // Overwriting existing bytes needs no space.
             FileEffect::Overwrite { file, name, bytes } => {
                 (file, bytes.len().saturating_sub(disk.read(name).map_or(0, <[u8]>::len)))
             }
@@ -148,11 +148,12 @@ impl Drive {
         if self.read_only {
             return Some((*file, READ_ONLY));
         }
-        (grows > 0 && self.room.is_some_and(|room| disk.size() + grows > room)).then_some((*file, FULL))
+        (grows > 0 && self.capacity.is_some_and(|capacity| disk.size() + grows > capacity))
+            .then_some((*file, FULL))
     }
 }
 
-/// The file that a later write to it must not overtake.
+/// The file that this effect changes. Later writes to that file must not overtake the effect.
 fn written_by(effect: &FileEffect) -> Option<FileId> {
     match effect {
         FileEffect::Create { file, .. }
@@ -165,11 +166,11 @@ fn written_by(effect: &FileEffect) -> Option<FileId> {
     }
 }
 
-/// A known-bad disk: it says that a new file has taken the place of the old one, and lets it do so a while later.
+/// A faulty disk that reports a rename or sync as done, but performs it later.
 #[derive(Debug)]
 pub(super) struct Liar {
     pub(super) delay: Delay,
-    /// New files that have not taken their names yet: until when, the name they have, the name they should have.
+    /// Pending renames: the due time, the current name, and the final name.
     pub(super) unsynced: Vec<(Millis, String, String)>,
     pub(super) count: u64,
 }
@@ -186,7 +187,7 @@ impl Liar {
                 io.disk().rename(&name, &aside);
                 (file, to, aside, FileEvent::Committed)
             }
-            // It says that the file is there for good, and sees to it later.
+            // Report the sync now, and perform it later.
             FileEffect::SyncNamed { file, name } => (file, name.clone(), name, FileEvent::Synced),
             effect => return carry_out(node, files, effect, io),
         };
@@ -205,7 +206,7 @@ impl Liar {
     }
 }
 
-/// Bytes of a file that a node gets at a time.
+/// The chunk size for reading files, in bytes.
 const PIECE: usize = 4096;
 
 /// A file's content once these bytes were written over it.

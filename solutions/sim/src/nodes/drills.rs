@@ -1,11 +1,11 @@
 //! Drills: chapter 10's schedules and settings, played with whole nodes.
 //!
-//! A [`Deployment`] says who is there and what stands in the files. [`Drill::set`] builds it and waits until everybody knows everybody;
-//! [`Drill::play`] lets a [`Schedule`](::drill::Schedule) happen; [`Drill::calm_down`] repairs everything and waits until all agree
-//! again. What became of it is asked afterwards: who is the master, what was typed and answered, which keys are still there. Times
-//! count from the moment at which the drill begins.
+//! A [`Deployment`] lists the hosts and their configuration. [`Drill::set`] builds it and waits for
+//! discovery, [`Drill::play`] runs a [`Schedule`](::drill::Schedule), and [`Drill::calm_down`] repairs all
+//! faults and waits for convergence. An exercise then inspects the master, the replies and the keys. Times
+//! count from the start of the drill.
 //!
-//! [`summary`] shortens a recorded run to what a person needs to see why it went as it went.
+//! [`summary`] shortens a trace to the events that explain the outcome.
 
 mod client;
 pub mod cluster;

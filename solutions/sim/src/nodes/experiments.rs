@@ -1,9 +1,8 @@
-//! Experiments: whole nodes, a network of a given speed, a steady load, and something that is counted.
+//! Measurements with whole nodes, a network of a given speed, and a steady load.
 //!
-//! Each is a function that says what it sets up, runs the same code that `ha-server` runs on sockets, and returns
-//! what it counted; the book draws the numbers. Time is virtual and the seed fixed, so that they are the same on
-//! every machine. What the simulator leaves out is time to compute: a snapshot is made and loaded in none. How long
-//! that takes is measured on a machine, with `bench sync`.
+//! Each experiment runs the same code as `ha-server`, and returns numbers for the book. Time is virtual and
+//! the seed is fixed, so results are the same on every machine. CPU time is not simulated: making and loading
+//! a snapshot is instant. `bench sync` measures that on a real machine.
 
 mod backlog;
 mod buffer;

@@ -1,4 +1,4 @@
-//! A few nodes, sentinels and clients that a script drives: for experiments, the book's figures, and tests of one scenario.
+//! A few scripted nodes, sentinels and clients, for experiments, the book's figures, and scenario tests.
 
 use core_types::{ArgsBuf, Broken, Endpoint, Frame, LogLevel, Millis, Role};
 use node::Node;
@@ -13,14 +13,14 @@ use crate::world::{Fault, HostId, Profile, World};
 /// Longer than any script should wait, in virtual time.
 const LIMIT: Millis = Millis::from_secs(600);
 
-/// A world for a script. No script expects a rule to break, so every method panics where the world's would return an error.
+/// A world for a script. Scripts expect no rule to break, so methods panic instead of returning errors.
 pub struct Group<'t> {
     /// The world, for whatever else a script needs.
     pub world: World<'t>,
     sentinels: usize,
 }
 
-/// Ends a script in which a rule has broken.
+/// Panics if a rule has broken.
 #[track_caller]
 pub(super) fn unbroken<T>(result: Result<T, Broken>) -> T {
     result.expect("no rule is broken")
@@ -32,20 +32,20 @@ impl<'t> Group<'t> {
         Group::seeded(1, profile, trace)
     }
 
-    /// The same, for a script that is played with several seeds.
+    /// Like [`new`](Group::new), with a given seed.
     pub fn seeded(seed: u64, profile: Profile, trace: Option<&'t mut Trace>) -> Group<'t> {
         Group { world: World::new(seed, profile, trace), sentinels: 0 }
     }
 
-    /// Adds a node that follows another one, or none, and announces its name to sentinels. `tune` changes its configuration.
+    /// Adds a master or a replica that announces its name to sentinels. `tune` changes its configuration.
     pub fn node(&mut self, name: &str, follows: Option<&str>, tune: impl Fn(&mut Config)) -> HostId {
         let mut config = Config { replica_announce_ip: Some(name.into()), ..config(follows) };
         tune(&mut config);
         self.world.add_node(name, config, NodeHost::new)
     }
 
-    /// Adds a sentinel that watches `shop`, whose master is the host `master`. The trace shows its events. `settings` are
-    /// lines of its file, such as `down-after-milliseconds shop 1000`.
+    /// Adds a sentinel that watches `shop`, whose master is the host `master`. The trace shows its events.
+    /// `settings` are lines of its file, such as `down-after-milliseconds shop 1000`.
     pub fn sentinel(&mut self, name: &str, quorum: usize, settings: &[&str]) -> HostId {
         let fixed = sentinel_directives(name, self.sentinels, quorum);
         let lines = fixed.iter().map(String::as_str).chain(settings.iter().copied());
@@ -71,8 +71,8 @@ impl<'t> Group<'t> {
         unbroken(hosts.iter().try_for_each(|host| self.world.start(*host)));
     }
 
-    /// Starts nodes, and sentinels when the replicas are there, so many milliseconds apart. It takes another five seconds
-    /// until the sentinels have found each other, by two hellos, and heard an `INFO` of every node.
+    /// Starts the nodes, then the sentinels `apart` milliseconds apart. Then waits five seconds, so that the
+    /// sentinels exchange two hellos and get an `INFO` from every node.
     pub fn start_all(&mut self, nodes: &[HostId], sentinels: &[HostId], apart: u64) {
         self.start(nodes);
         self.wait(1500);
@@ -99,7 +99,7 @@ impl<'t> Group<'t> {
         assert_eq!(unbroken(sent), Some(true), "the client has a connection");
     }
 
-    /// A client sends a command, and waits as long as a reply takes on a calm network. `None` without a connection or a reply.
+    /// Sends a command, and waits one round trip of a calm network. `None` without a connection or a reply.
     pub fn ask(&mut self, client: HostId, command: &str) -> Option<Frame> {
         let before = self.world.get::<Client>(client)?.answered;
         if unbroken(self.world.act(client, |client: &mut Client, io| client.send(io, command))) != Some(true)
@@ -111,10 +111,10 @@ impl<'t> Group<'t> {
         client.replies.back().filter(|_| client.answered > before).map(|(_, reply)| reply.clone())
     }
 
-    /// A client turns to another node.
+    /// Switches a client to another node.
     pub fn retarget(&mut self, client: HostId, target: &Endpoint) {
         unbroken(self.world.act(client, |client: &mut Client, io| client.retarget(io, target.clone())));
-        // It tries again half a second later, as after any loss of its connection.
+        // The client reconnects after half a second.
         self.wait(510);
     }
 
@@ -128,7 +128,7 @@ impl<'t> Group<'t> {
         unbroken(self.world.run_for(Millis(millis)));
     }
 
-    /// Lets time pass until a condition holds, and returns how long that took. It is checked each millisecond.
+    /// Runs until `condition` holds, checking each millisecond. Returns the time taken.
     ///
     /// # Panics
     /// If it never holds.
@@ -162,7 +162,7 @@ impl<'t> Group<'t> {
         self.get(host).keyspace().len(0)
     }
 
-    /// True if a host's log has a line that begins so. Only in a run that is recorded.
+    /// True if a host has logged a line with this prefix. Needs a trace.
     pub fn has_logged(&self, host: HostId, line: &str) -> bool {
         let name = self.world.name(host);
         let mut events = self.world.recorded().into_iter().flat_map(|trace| trace.events.iter().rev());
@@ -177,13 +177,12 @@ impl<'t> Group<'t> {
         rules::node(&self.world, host).is_some_and(|node| *node.role() == Role::Master)
     }
 
-    /// Something breaks or is repaired.
+    /// Injects or repairs a fault.
     pub fn inflict(&mut self, fault: Fault) {
         unbroken(self.world.inflict(fault));
     }
 
-    /// Nothing gets through any more between the hosts of one side and those of the other. The trace says it once, in
-    /// these words.
+    /// Partitions two sets of hosts from each other. The trace shows one line, with the text `words`.
     pub fn cut(&mut self, one: &[HostId], other: &[HostId], words: &str) {
         unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Cut)));
     }
@@ -193,11 +192,10 @@ impl<'t> Group<'t> {
         unbroken(self.world.inflict_as(words, Fault::between(one, other, Fault::Heal)));
     }
 
-    /// The connections between two hosts break, and nothing gets through until [`Fault::Heal`]: a firewall that restarts and
-    /// forgets its connections.
+    /// Resets two hosts' connections and blocks them until [`Fault::Heal`], like a restarting firewall.
     pub fn reset_and_cut(&mut self, one: HostId, other: HostId) {
         self.inflict(Fault::Reset(one, other));
-        // Both hear of the reset before the link is cut; what they send then is lost.
+        // Let the reset reach both hosts before the link is cut.
         self.wait(1);
         self.inflict(Fault::Cut(one, other));
     }

@@ -1,15 +1,14 @@
-//! What must hold in a whole tree of nodes, kept like a book: whoever has stood where, holding what.
+//! The invariants of a replication tree, checked against a record of each node's positions and data.
 //!
-//! A *position* is a replication id and an offset. The same stretch of stream can have several names (a promotion
-//! gives what follows a new id, and what went before keeps the old one as well), so positions are first brought to
-//! the oldest name that is known for them. Then, after every step of every node:
+//! A *position* is a replication ID and an offset. After a promotion, the earlier stream has two IDs, so
+//! positions are first normalised to the oldest known ID. After every step:
 //!
-//! - two nodes that have ever stood at the same position held the same data there;
-//! - nobody stands further in a history than the master that writes it, no replica further than its master;
+//! - two nodes that were ever at the same position held the same data there;
+//! - no node is ahead of the master that writes its history, and no replica is ahead of its master;
 //! - without a full synchronisation no offset goes back;
-//! - a replica asks for what it lacks, and is given a snapshot only if that is not to be had ([`resync`]);
+//! - a replica asks for the bytes it lacks, and gets a snapshot only if they are unavailable ([`resync`]);
 //! - the log of a node holds what it should, and not much more;
-//! - what `WAIT` has confirmed had in fact been applied by so many replicas.
+//! - as many replicas as `WAIT` reported have applied the write.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -25,59 +24,59 @@ use super::{NodeHost, WaitClient, rules};
 use crate::Tally;
 use crate::world::{HostId, World};
 
-/// What has been seen so far. Shared with the world, which checks it after every step.
+/// The history of a run. The world checks it after every step.
 #[derive(Default)]
 pub struct Ledger {
     hosts: Vec<HostId>,
     wait_client: Option<HostId>,
     seen: Vec<Seen>,
-    /// What was held at each position, and who was the first to stand there.
+    /// The data digest at each position, and the first node that reached it.
     data: BTreeMap<(ReplId, Offset), (u64, HostId)>,
     /// Histories that began as the continuation of another, and where they parted from it.
     origins: BTreeMap<ReplId, Position>,
-    /// Histories that a master began over the data of another: it had forgotten its log.
+    /// Histories that a master began with existing data, after it had dropped its log.
     renamed: BTreeMap<ReplId, Position>,
     /// How far each history has been written by a master.
     written: BTreeMap<ReplId, Offset>,
-    /// How far each host has ever come in each history.
+    /// The greatest offset that each host has reached in each history.
     reached: BTreeMap<(HostId, ReplId), Offset>,
-    /// Questions that are not answered yet, by connection.
+    /// Unanswered `PSYNC` requests, by connection.
     asked: BTreeMap<u32, (HostId, Option<(ReplId, i64)>)>,
-    /// Where each mark of the [`WaitClient`] was written, and by whom.
+    /// The position and the master of each [`WaitClient`] write.
     marks: BTreeMap<u64, (Position, HostId)>,
     confirmed: usize,
-    /// What the run has shown so far.
+    /// The statistics so far.
     pub tally: Tally,
 }
 
-/// What was last seen of a host.
+/// The last observed state of a host.
 #[derive(Clone, Default)]
 struct Seen {
     starts: u32,
     at: Option<Position>,
     online: bool,
     master: bool,
-    tells: bool,
-    /// It has been a master that wrote no stream: its position says nothing until it begins one, or follows one.
-    dark: bool,
-    /// It has never stood in a history that others know.
+    counts_writes: bool,
+    /// It was a master without a stream, so its position is meaningless until it writes or follows one.
+    has_no_stream: bool,
+    /// It has never been part of a history that other nodes know.
     new: bool,
-    /// A full synchronisation was promised to it and is not through.
+    /// It was granted a full synchronisation that has not finished.
     full: bool,
     /// Its log must reach back at least to here.
     floor: Option<Offset>,
-    /// How many of its questions and answers have been read.
+    /// The number of its `PSYNC` requests and replies that have been checked.
     syncs: usize,
     skipped: u32,
 }
 
-/// A node that seems not to have moved is looked at all the same, once in so many steps.
-const MOST_SKIPPED: u32 = 32;
-/// So many bytes a log may hold beyond its size: a block that is not full, the newest command, one event's work.
+/// A node that seems unchanged is still checked after this many steps.
+const MAX_SKIPPED: u32 = 32;
+/// The bytes by which a log may exceed its size: a partial block, the newest command, one event's writes.
 const SLACK: u64 = 96 * 1024;
 
 impl Ledger {
-    /// Begins a book about `hosts`, and makes it a rule of the world.
+    /// Checks `hosts` after every step of the world.
     pub fn watch(
         world: &mut World<'_>,
         hosts: &[HostId],
@@ -123,11 +122,11 @@ impl Ledger {
         let history = node.history();
         let now = Position { id: history.id, offset: node.replication_offset() };
         let online = node.link_state() == Some(LinkState::Online);
-        let (master, tells) = (*node.role() == Role::Master, node.offset_tells());
+        let (master, counts_writes) = (*node.role() == Role::Master, node.offset_tells());
         let seen = &mut self.seen[index];
-        let was = (seen.at, seen.online, seen.master, seen.tells);
-        let still = was == (Some(now), online, master, tells);
-        if still && seen.skipped < MOST_SKIPPED {
+        let was = (seen.at, seen.online, seen.master, seen.counts_writes);
+        let is_unchanged = was == (Some(now), online, master, counts_writes);
+        if is_unchanged && seen.skipped < MAX_SKIPPED {
             seen.skipped += 1;
             return Ok(());
         }
@@ -143,9 +142,9 @@ impl Ledger {
             seen.full = false;
         }
         seen.new &= !online && !master;
-        seen.dark = if master { !tells } else { seen.dark && !online };
-        (seen.at, seen.online, seen.master, seen.tells) = (Some(now), online, master, tells);
-        if seen.dark {
+        seen.has_no_stream = if master { !counts_writes } else { seen.has_no_stream && !online };
+        (seen.at, seen.online, seen.master, seen.counts_writes) = (Some(now), online, master, counts_writes);
+        if seen.has_no_stream {
             return Ok(());
         }
         if let Some(earlier) = history.earlier {
@@ -172,7 +171,7 @@ impl Ledger {
         }
     }
 
-    /// Reads what the host has asked and answered since it was last looked at.
+    /// Checks the host's new `PSYNC` requests and replies.
     fn read_syncs(
         &mut self,
         world: &World<'_>,
@@ -197,7 +196,7 @@ impl Ledger {
                     }
                     self.tally.count("full synchronisations", 1);
                     let known = self.hosts.iter().position(|host| *host == replica);
-                    // A process that has died since is not the one that asked.
+                    // Skip a replica that has crashed since it sent the request.
                     if let Some(replica) = known.filter(|_| world.is_open(*conn)) {
                         self.seen[replica].full = true;
                     }
@@ -207,7 +206,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Nobody stands further than the master that writes the history, no replica further than its own master.
+    /// Checks that a replica is not ahead of its history's writer, or of its own master.
     fn check_not_ahead(
         &self,
         world: &World<'_>,
@@ -221,7 +220,7 @@ impl Ledger {
             let detail = format!("it stands at {}, the history is written up to {written:?}", show(now));
             return Err(Broken::new(RULE, detail));
         }
-        // With both ends open, the other process is the one that answered.
+        // If both ends are open, the peer is still the process that answered `PSYNC`.
         let Some(conn) = host.link().filter(|conn| world.is_open(*conn)) else { return Ok(()) };
         let Some(master) = rules::node(world, world.peer(id, conn)) else { return Ok(()) };
         let at = master.replication_offset();
@@ -231,7 +230,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// The log reaches back as far as it must, and no further than there is a reason for.
+    /// Checks that the log covers the required range, and is not needlessly large.
     fn check_log(&mut self, index: usize, now: Position, node: &Node) -> Result<(), Broken> {
         let seen = &mut self.seen[index];
         let (Some((start, end)), Some(size)) = (node.log_window(), node.log_size()) else {
@@ -261,9 +260,9 @@ impl Ledger {
         Ok(())
     }
 
-    /// The oldest name of a position.
+    /// Expresses a position under its oldest replication ID.
     fn oldest(&self, mut position: Position) -> Position {
-        // Each origin is older than what came from it, so this ends; but a node's claim is not to be relied on.
+        // Origins should form no cycle, but a faulty node could report one, so the loop is bounded.
         for _ in 0..64 {
             match self.origins.get(&position.id) {
                 Some(origin) if position.offset <= origin.offset => position.id = origin.id,
@@ -290,7 +289,7 @@ impl Ledger {
         Err(Broken::new("at one position in a history there is one data set", detail))
     }
 
-    /// Notes how far a host has come, under all names of the history.
+    /// Records a host's offset under all replication IDs of its history.
     fn reach(&mut self, id: HostId, mut at: Position) {
         for _ in 0..64 {
             let reached = self.reached.entry((id, at.id)).or_default();
@@ -301,8 +300,8 @@ impl Ledger {
         }
     }
 
-    /// Notes where a mark of the [`WaitClient`] was written, by a master that stood at `before` until then. What else it
-    /// has written in the same event may come behind the mark, so this is the least that a replica must have.
+    /// Records the position of a [`WaitClient`] write by a master whose offset was `before`. Other writes of
+    /// the same event may follow it, so this is the least that a replica must have.
     fn note_mark(&mut self, id: HostId, node: &Node, before: Offset, now: Position) {
         if self.wait_client.is_none() {
             return;
@@ -317,15 +316,15 @@ impl Ledger {
         });
     }
 
-    /// What `WAIT` has confirmed: so many replicas had applied the write by then.
+    /// Checks that as many replicas as `WAIT` reported had applied the write.
     fn check_wait_client(&mut self, world: &World<'_>, id: HostId) -> Result<(), Broken> {
         let Some(wait_client) = world.get::<WaitClient>(id) else { return Ok(()) };
         for &(mark, replicas) in &wait_client.confirmed()[self.confirmed..] {
             self.confirmed += 1;
             let Some(&(at, writer)) = self.marks.get(&mark).filter(|_| replicas > 0) else { continue };
             if at.offset == Offset(0) {
-                // Written before there was a stream. A replica that was sent its first snapshot and has said
-                // nothing yet counts as one that has acknowledged offset 0: so in Redis, and so here.
+                // The write predates the stream. As in Redis, a replica that was sent its first snapshot
+                // counts as having acknowledged offset 0.
                 continue;
             }
             self.tally.count("writes that WAIT confirmed", 1);

@@ -1,10 +1,10 @@
-//! What a busy client says: writes of all kinds, over several databases, some with a time to live, some together.
+//! Generates client load: writes of all types in several databases, with expiry times and transactions.
 
 use core_types::{ArgsBuf, Millis, Rng, write_command};
 
 use super::Load;
 
-/// The commands that write a data set of so many bytes.
+/// The commands that write a data set of this size.
 pub(super) fn data_set(bytes: u64) -> impl Iterator<Item = ArgsBuf> {
     const VALUE: u64 = 4096;
     (0..bytes.div_ceil(VALUE)).map(move |number| {
@@ -13,8 +13,8 @@ pub(super) fn data_set(bytes: u64) -> impl Iterator<Item = ArgsBuf> {
     })
 }
 
-/// A write that takes exactly `length` bytes of the stream. Its key is one of sixteen, so that the data set does not
-/// grow with time.
+/// A write that takes exactly `length` bytes of the stream. Its key is one of sixteen, so that the data set
+/// does not grow with time.
 ///
 /// # Panics
 /// If that is too short for a command.
@@ -27,16 +27,16 @@ pub(super) fn write_of(length: usize, number: u64) -> ArgsBuf {
     };
     let mut value =
         "w".repeat(length.checked_sub(written("")).expect("a rate that leaves room for a command"));
-    // The length of the length counts too.
+    // The length prefix counts too, and grows with the value.
     while written(&value) > length {
         value.pop();
     }
     ArgsBuf::from_parts(["SET", &key, &value])
 }
 
-/// Keys of each type.
+/// The number of keys of each type.
 const KEYS: u64 = 4;
-/// Databases that are selected.
+/// The number of databases in use.
 const DATABASES: u64 = 3;
 
 /// A random mixture of commands.
@@ -47,7 +47,7 @@ pub struct Mixture {
 }
 
 impl Mixture {
-    /// A client's load of it.
+    /// Turns the mixture into a client's load.
     pub fn load(self, pace: (Millis, Millis)) -> Load {
         // Commands still to come before the EXEC.
         let mut open = None;
@@ -58,22 +58,22 @@ impl Mixture {
         match open {
             Some(0) => {
                 *open = None;
-                return words(&[if rng.chance(90) { "EXEC" } else { "DISCARD" }]);
+                return args(&[if rng.chance(90) { "EXEC" } else { "DISCARD" }]);
             }
             Some(left) => *left -= 1,
             None if rng.chance(5) => {
                 *open = Some(rng.between(0, 4));
-                return words(&["MULTI"]);
+                return args(&["MULTI"]);
             }
             None => {}
         }
         self.command(rng)
     }
 
-    /// One command, by itself.
+    /// Draws a single command.
     fn command(&self, rng: &mut Rng) -> ArgsBuf {
         if rng.below(1000) < 3 {
-            return words(&[if rng.chance(50) { "FLUSHALL" } else { "FLUSHDB" }]);
+            return args(&[if rng.chance(50) { "FLUSHALL" } else { "FLUSHDB" }]);
         }
         match rng.below(20) {
             0..=6 => self.on_strings(rng),
@@ -82,8 +82,8 @@ impl Mixture {
             11..=12 => self.on_sets(rng),
             13..=14 => self.on_sorted_sets(rng),
             15..=17 => self.on_any(rng),
-            18 => words(&["SELECT", &rng.below(DATABASES).to_string()]),
-            _ => words(&["PUBLISH", "news", &self.text(rng)]),
+            18 => args(&["SELECT", &rng.below(DATABASES).to_string()]),
+            _ => args(&["PUBLISH", "news", &self.text(rng)]),
         }
     }
 
@@ -97,70 +97,70 @@ impl Mixture {
     }
 
     fn text(&self, rng: &mut Rng) -> String {
-        let letter = char::from(b'a' + rng.below(26) as u8);
-        letter.to_string().repeat(rng.below(self.value) as usize + 1)
+        let ch = char::from(b'a' + rng.below(26) as u8);
+        ch.to_string().repeat(rng.below(self.value) as usize + 1)
     }
 
     fn on_strings(&self, rng: &mut Rng) -> ArgsBuf {
         let (key, other, text) = (self.key(rng, "string"), self.key(rng, "string"), self.text(rng));
         let number = rng.between(1, 3000).to_string();
         match rng.below(14) {
-            0..=3 => words(&["SET", &key, &text]),
-            4 => words(&["SET", &key, &text, "PX", &number]),
-            5 => words(&["SET", &key, &number, "KEEPTTL"]),
-            6 => words(&["INCR", &key]),
-            7 => words(&["INCRBYFLOAT", &key, "0.1"]),
-            8 => words(&["APPEND", &key, &text]),
-            9 => words(&["SETRANGE", &key, "3", &text]),
-            10 => words(&["GETEX", &key, "PX", &number]),
-            11 => words(&["MSET", &key, &number, &other, &text]),
-            12 => words(&["GETDEL", &key]),
-            _ => words(&["GET", &key]),
+            0..=3 => args(&["SET", &key, &text]),
+            4 => args(&["SET", &key, &text, "PX", &number]),
+            5 => args(&["SET", &key, &number, "KEEPTTL"]),
+            6 => args(&["INCR", &key]),
+            7 => args(&["INCRBYFLOAT", &key, "0.1"]),
+            8 => args(&["APPEND", &key, &text]),
+            9 => args(&["SETRANGE", &key, "3", &text]),
+            10 => args(&["GETEX", &key, "PX", &number]),
+            11 => args(&["MSET", &key, &number, &other, &text]),
+            12 => args(&["GETDEL", &key]),
+            _ => args(&["GET", &key]),
         }
     }
 
     fn on_lists(&self, rng: &mut Rng) -> ArgsBuf {
         let (key, other, text) = (self.key(rng, "list"), self.key(rng, "list"), self.text(rng));
         match rng.below(8) {
-            0..=1 => words(&["RPUSH", &key, &text, "x"]),
-            2 => words(&["LPUSH", &key, &text]),
-            3 => words(&["LPOP", &key]),
-            4 => words(&["LMOVE", &key, &other, "LEFT", "RIGHT"]),
-            5 => words(&["LTRIM", &key, "-10", "-1"]),
-            6 => words(&["LREM", &key, "1", &text]),
-            _ => words(&["BLPOP", &key, &other, "0.05"]),
+            0..=1 => args(&["RPUSH", &key, &text, "x"]),
+            2 => args(&["LPUSH", &key, &text]),
+            3 => args(&["LPOP", &key]),
+            4 => args(&["LMOVE", &key, &other, "LEFT", "RIGHT"]),
+            5 => args(&["LTRIM", &key, "-10", "-1"]),
+            6 => args(&["LREM", &key, "1", &text]),
+            _ => args(&["BLPOP", &key, &other, "0.05"]),
         }
     }
 
     fn on_hashes(&self, rng: &mut Rng) -> ArgsBuf {
         let (key, field, text) = (self.key(rng, "hash"), rng.below(10).to_string(), self.text(rng));
         match rng.below(5) {
-            0..=1 => words(&["HSET", &key, &field, &text]),
-            2 => words(&["HINCRBYFLOAT", &key, "sum", "1.5"]),
-            3 => words(&["HDEL", &key, &field]),
-            _ => words(&["HSETNX", &key, &field, &text]),
+            0..=1 => args(&["HSET", &key, &field, &text]),
+            2 => args(&["HINCRBYFLOAT", &key, "sum", "1.5"]),
+            3 => args(&["HDEL", &key, &field]),
+            _ => args(&["HSETNX", &key, &field, &text]),
         }
     }
 
     fn on_sets(&self, rng: &mut Rng) -> ArgsBuf {
         let (key, other, member) = (self.key(rng, "set"), self.key(rng, "set"), rng.below(20).to_string());
         match rng.below(6) {
-            0..=1 => words(&["SADD", &key, &member, &self.text(rng)]),
-            2 => words(&["SPOP", &key]),
-            3 => words(&["SREM", &key, &member]),
-            4 => words(&["SMOVE", &key, &other, &member]),
-            _ => words(&["SUNIONSTORE", &other, &key, &other]),
+            0..=1 => args(&["SADD", &key, &member, &self.text(rng)]),
+            2 => args(&["SPOP", &key]),
+            3 => args(&["SREM", &key, &member]),
+            4 => args(&["SMOVE", &key, &other, &member]),
+            _ => args(&["SUNIONSTORE", &other, &key, &other]),
         }
     }
 
     fn on_sorted_sets(&self, rng: &mut Rng) -> ArgsBuf {
         let (key, other, member) = (self.key(rng, "zset"), self.key(rng, "zset"), rng.below(20).to_string());
         match rng.below(6) {
-            0..=1 => words(&["ZADD", &key, &rng.below(100).to_string(), &member]),
-            2 => words(&["ZINCRBY", &key, "0.25", &member]),
-            3 => words(&["ZPOPMIN", &key]),
-            4 => words(&["ZREMRANGEBYRANK", &key, "10", "-1"]),
-            _ => words(&["ZUNIONSTORE", &other, "2", &key, &other]),
+            0..=1 => args(&["ZADD", &key, &rng.below(100).to_string(), &member]),
+            2 => args(&["ZINCRBY", &key, "0.25", &member]),
+            3 => args(&["ZPOPMIN", &key]),
+            4 => args(&["ZREMRANGEBYRANK", &key, "10", "-1"]),
+            _ => args(&["ZUNIONSTORE", &other, "2", &key, &other]),
         }
     }
 
@@ -168,19 +168,19 @@ impl Mixture {
         let (key, other) = (self.any_key(rng), self.any_key(rng));
         let (number, db) = (rng.between(1, 3000).to_string(), rng.below(DATABASES).to_string());
         match rng.below(10) {
-            0..=1 => words(&["PEXPIRE", &key, &number]),
-            2 => words(&["PERSIST", &key]),
-            3 => words(&["DEL", &key, &other]),
-            4 => words(&["UNLINK", &key]),
-            5 => words(&["RENAME", &key, &key.replace(':', ":0")]),
-            6 => words(&["COPY", &key, &key, "DB", &db]),
-            7 => words(&["MOVE", &key, &db]),
-            8 if rng.chance(10) => words(&["SWAPDB", "0", &db]),
-            _ => words(&["EXISTS", &key, &other]),
+            0..=1 => args(&["PEXPIRE", &key, &number]),
+            2 => args(&["PERSIST", &key]),
+            3 => args(&["DEL", &key, &other]),
+            4 => args(&["UNLINK", &key]),
+            5 => args(&["RENAME", &key, &key.replace(':', ":0")]),
+            6 => args(&["COPY", &key, &key, "DB", &db]),
+            7 => args(&["MOVE", &key, &db]),
+            8 if rng.chance(10) => args(&["SWAPDB", "0", &db]),
+            _ => args(&["EXISTS", &key, &other]),
         }
     }
 }
 
-fn words(parts: &[&str]) -> ArgsBuf {
+fn args(parts: &[&str]) -> ArgsBuf {
     ArgsBuf::from_parts(parts.iter().copied())
 }

@@ -1,5 +1,5 @@
-//! When a partial resynchronisation is due: requests and answers, overheard at the nodes' mouths, against the rule
-//! of the chapter, written down here once more.
+//! Checks the `PSYNC` requests and replies that nodes send against an independent implementation of the rule
+//! for partial resynchronisation.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use node::Node;
 
 use crate::world::Conn;
 
-/// Something a node has said about where a stream begins.
+/// A `PSYNC` request or reply that a node has sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Sync {
     /// A replica has sent `PSYNC`.
@@ -17,7 +17,7 @@ pub enum Sync {
         conn: Conn,
         /// The history it names, and the first byte it wants; `None` for `? -1`.
         wanted: Option<(ReplId, i64)>,
-        /// Where it stood when it asked.
+        /// The replica's position when it asked.
         stood: Position,
     },
     /// A master has answered it.
@@ -26,17 +26,17 @@ pub enum Sync {
         conn: Conn,
         /// `+CONTINUE` (true) or `+FULLRESYNC` (false).
         partial: bool,
-        /// What it had when it decided.
+        /// The master's state when it decided.
         state: SyncState,
     },
 }
 
-/// What a master decides upon.
+/// The state from which a master decides how to answer `PSYNC`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SyncState {
     /// The histories it has.
     pub history: History,
-    /// What its log holds: the bytes behind the first offset, up to the second.
+    /// The range of its log: the bytes after the first offset, up to the second.
     pub window: Option<(Offset, Offset)>,
 }
 
@@ -47,9 +47,9 @@ impl SyncState {
 }
 
 impl Sync {
-    /// What a node has just said, if it is one of these. Both are said on a connection that is otherwise silent at
-    /// that moment, so they begin what is said.
-    pub(super) fn spoken(
+    /// Parses a `PSYNC` request or reply. Both are sent on an idle connection, so they start at the beginning
+    /// of `bytes`.
+    pub(super) fn parse(
         node: &Node,
         decided: &mut BTreeMap<Conn, SyncState>,
         conn: Conn,
@@ -62,8 +62,8 @@ impl Sync {
             }
             let text = String::from_utf8_lossy(bytes);
             // *3 $5 PSYNC $40 id $n offset
-            let mut words = text.split("\r\n").skip(4).step_by(2);
-            let (id, offset) = (words.next()?, words.next()?);
+            let mut args = text.split("\r\n").skip(4).step_by(2);
+            let (id, offset) = (args.next()?, args.next()?);
             let id = ReplId::parse(id.as_bytes()).ok();
             let wanted = id.map(|id| (id, offset.parse().unwrap_or(-1)));
             let stood = Position { id: node.replication_id(), offset: node.replication_offset() };
@@ -78,7 +78,7 @@ impl Sync {
     }
 }
 
-/// Could a master in this state go on with the byte that is `wanted`?
+/// True if a master in this state can continue from the `wanted` byte.
 pub fn is_possible(state: &SyncState, wanted: Option<(ReplId, i64)>) -> bool {
     let SyncState { history, window } = state;
     let (Some((start, end)), Some((id, first))) = (*window, wanted) else { return false };
@@ -88,10 +88,10 @@ pub fn is_possible(state: &SyncState, wanted: Option<(ReplId, i64)>) -> bool {
     (same || common_past) && start <= has && has <= end
 }
 
-/// Was the answer the one that the rules ask for?
+/// Checks a master's reply to `PSYNC`.
 ///
 /// # Errors
-/// If a replica was sent a snapshot although the log had all it lacked, or was told to go on although it had not.
+/// If it sent a snapshot although its log had all missing bytes, or continued although it did not.
 pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, state: &SyncState) -> Result<(), Broken> {
     let possible = is_possible(state, wanted);
     if possible == partial {
@@ -108,7 +108,7 @@ pub fn check_answer(wanted: Option<(ReplId, i64)>, partial: bool, state: &SyncSt
 /// Does a replica ask for the byte after the last one that it has applied?
 ///
 /// # Errors
-/// If it asks for another, or for nothing although it stands somewhere.
+/// If it asks for another byte, or for a full synchronisation although it has a position.
 pub fn check_question(
     wanted: Option<(ReplId, i64)>,
     stood: Position,
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rule_by_example() {
+    fn partial_resync_needs_a_known_id_and_an_offset_in_the_log() {
         let earlier = Some(Position { id: id('a'), offset: Offset(150) });
         let history = History { id: id('b'), earlier };
         let state = SyncState { history, window: Some((Offset(100), Offset(200))) };

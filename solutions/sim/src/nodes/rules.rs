@@ -17,7 +17,7 @@ pub fn cluster_view<'w>(world: &'w World<'_>, id: HostId) -> Option<ClusterView<
     node(world, id)?.cluster_view()
 }
 
-/// True if the node on `replica` has been told to follow the node on `master`, whatever became of it.
+/// True if the node on `replica` is configured to follow `master`, whatever the state of its link.
 pub fn follows(world: &World<'_>, replica: HostId, master: HostId) -> bool {
     match node(world, replica).map(Node::role) {
         Some(Role::Replica { of }) => of.host == world.name(master),
@@ -30,8 +30,8 @@ pub fn follows(world: &World<'_>, replica: HostId, master: HostId) -> bool {
 /// - the replica is never ahead of its master;
 /// - while it is online, and has applied as many bytes as its master has written, both hold the same data.
 ///
-/// That holds while both have their connection. A master that has loaded a snapshot may stand further back than before, and has
-/// ended its replicas' connections: they hear of that later.
+/// This holds only while both ends of the link are open. A master that loads a snapshot may go back to a
+/// lower offset, and its replicas notice only later that it has closed their links.
 ///
 /// To be called after every step; looks only at pairs of which the last stepped host is one.
 ///
@@ -77,13 +77,13 @@ pub fn is_level(world: &World<'_>, master: HostId, replica: HostId) -> bool {
         && upper.replication_offset() == lower.replication_offset()
 }
 
-/// True if it does, and holds the same data.
+/// True if `replica` follows without lag, and holds the same data as `master`.
 pub fn in_sync(world: &World<'_>, master: HostId, replica: HostId) -> bool {
     let same = || Some(node(world, master)?.keyspace() == node(world, replica)?.keyspace());
     is_level(world, master, replica) && same() == Some(true)
 }
 
-/// The first key that two nodes disagree about, in words.
+/// Describes the first key on which two nodes differ.
 pub(super) fn difference(upper: &Node, lower: &Node) -> String {
     for (one, other, only) in [(upper, lower, "master"), (lower, upper, "replica")] {
         for (db, key, entry) in one.keyspace().iter() {

@@ -1,12 +1,12 @@
-//! A client that asks sentinels where the master is, and writes there: what a Sentinel-aware client library does.
+//! A client that asks sentinels where the master is, and writes there: what a Sentinel-aware client library
+//! does.
 //!
-//! It goes from sentinel to sentinel until one answers, connects to the address it is told, asks `ROLE` (an old master
-//! may not know yet that it is one no more), and then writes, one numbered write at a time. Whatever goes wrong sends it
-//! back to the sentinels.
+//! It tries the sentinels in turn until one answers, connects to that address, and checks `ROLE` in case the
+//! address is stale. Then it sends numbered writes, one at a time. After any failure it starts again.
 
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 
-use super::line::{Line, hang_up};
+use super::link::{Link, disconnect};
 use super::sentinels::NAME;
 use crate::world::{Boot, Host, Input, Io};
 
@@ -16,25 +16,25 @@ pub struct SentinelClient {
     rng: Rng,
     /// The shortest and the longest time between two writes.
     pace: (Millis, Millis),
-    /// The sentinel that is asked, by its place.
+    /// The index of the sentinel to ask.
     asked: usize,
-    line: Option<Line>,
+    link: Option<Link>,
     stage: Stage,
-    /// When it gives up what it waits for, or does the next thing.
+    /// The time of the next timeout or command.
     next: Option<Millis>,
     writes: u64,
     acknowledged: Vec<(u64, Endpoint)>,
     stopped: bool,
 }
 
-/// What it waits for.
+/// What the client is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Stage {
-    /// To begin anew.
+    /// The end of the retry delay.
     Rest,
     /// A sentinel's answer.
     Where,
-    /// The master's word that it is one.
+    /// The reply to `ROLE`.
     Role(Endpoint),
     /// The time for the next write.
     Ready(Endpoint),
@@ -42,10 +42,10 @@ enum Stage {
     Written(Endpoint),
 }
 
-/// After so long without an answer it tries elsewhere.
+/// After this long without a reply, the client tries the next sentinel.
 const TIMEOUT: Millis = Millis(500);
-/// Between two tries.
-const REST: Millis = Millis(40);
+/// The minimum delay before a retry.
+const RETRY_DELAY: Millis = Millis(40);
 
 impl SentinelClient {
     /// Looks for the master [`NAME`] and writes there at this pace.
@@ -57,7 +57,7 @@ impl SentinelClient {
             rng,
             pace,
             asked,
-            line: None,
+            link: None,
             stage: Stage::Rest,
             next: Some(boot.now),
             writes: 0,
@@ -71,38 +71,38 @@ impl SentinelClient {
         format!("write:{write}")
     }
 
-    /// Writes that were acknowledged, and by whom, in order.
+    /// The acknowledged writes in order, each with the node that acknowledged it.
     pub fn acknowledged(&self) -> &[(u64, Endpoint)] {
         &self.acknowledged
     }
 
-    /// No more writes.
+    /// Stops writing.
     pub fn stop(&mut self) {
         self.stopped = true;
         self.next = None;
     }
 
     fn connect(&mut self, io: &mut Io<'_, '_>, to: &Endpoint, stage: Stage) {
-        hang_up(self.line.take(), io);
-        self.line = Some(Line::connect(io, to));
+        disconnect(self.link.take(), io);
+        self.link = Some(Link::connect(io, to));
         self.stage = stage;
         self.next = Some(io.now() + TIMEOUT);
     }
 
-    /// Lets go, and turns to the next sentinel a little later.
-    fn begin_anew(&mut self, io: &mut Io<'_, '_>) {
-        hang_up(self.line.take(), io);
+    /// Disconnects, and tries the next sentinel after a short delay.
+    fn retry(&mut self, io: &mut Io<'_, '_>) {
+        disconnect(self.link.take(), io);
         self.asked = (self.asked + 1) % self.sentinels.len().max(1);
         self.stage = Stage::Rest;
-        self.next = Some(io.now() + Millis(self.rng.between(REST.0, 2 * REST.0)));
+        self.next = Some(io.now() + Millis(self.rng.between(RETRY_DELAY.0, 2 * RETRY_DELAY.0)));
     }
 
-    fn say(&mut self, io: &mut Io<'_, '_>, words: &[&str]) {
-        let Some(line) = &mut self.line else { return };
+    fn send(&mut self, io: &mut Io<'_, '_>, args: &[&str]) {
+        let Some(link) = &mut self.link else { return };
         self.next = Some(io.now() + TIMEOUT);
-        line.queue(&ArgsBuf::from_parts(words));
-        if !line.flush(io) {
-            self.begin_anew(io);
+        link.queue(&ArgsBuf::from_parts(args));
+        if !link.flush(io) {
+            self.retry(io);
         }
     }
 
@@ -116,9 +116,9 @@ impl SentinelClient {
                 self.writes += 1;
                 let (key, value) = (SentinelClient::key(self.writes), self.writes.to_string());
                 self.stage = Stage::Written(at);
-                self.say(io, &["SET", &key, &value]);
+                self.send(io, &["SET", &key, &value]);
             }
-            Stage::Where | Stage::Role(_) | Stage::Written(_) => self.begin_anew(io),
+            Stage::Where | Stage::Role(_) | Stage::Written(_) => self.retry(io),
         }
     }
 
@@ -129,7 +129,7 @@ impl SentinelClient {
                     |part: Option<&Frame>| Some(String::from_utf8_lossy(part?.as_bytes()?).into_owned());
                 let port = text(parts.get(1)).and_then(|port| port.parse().ok());
                 let (Some(host), Some(port)) = (text(parts.first()), port) else {
-                    return self.begin_anew(io);
+                    return self.retry(io);
                 };
                 let at = Endpoint::new(host, port);
                 self.connect(io, &at.clone(), Stage::Role(at));
@@ -143,7 +143,7 @@ impl SentinelClient {
                 self.acknowledged.push((self.writes, at.clone()));
                 self.rest_before_write(io, at);
             }
-            _ => self.begin_anew(io),
+            _ => self.retry(io),
         }
     }
 
@@ -158,14 +158,14 @@ impl Host for SentinelClient {
         if self.stopped {
             return;
         }
-        match (input, &mut self.line) {
+        match (input, &mut self.link) {
             (Input::Connected { .. }, _) if self.stage == Stage::Where => {
-                self.say(io, &["SENTINEL", "get-master-addr-by-name", NAME]);
+                self.send(io, &["SENTINEL", "get-master-addr-by-name", NAME]);
             }
-            (Input::Connected { .. }, _) => self.say(io, &["ROLE"]),
-            (Input::Refused { .. } | Input::Closed { .. }, _) => self.begin_anew(io),
-            (Input::Received { bytes, .. }, Some(line)) => {
-                for reply in line.receive(io, bytes) {
+            (Input::Connected { .. }, _) => self.send(io, &["ROLE"]),
+            (Input::Refused { .. } | Input::Closed { .. }, _) => self.retry(io),
+            (Input::Received { bytes, .. }, Some(link)) => {
+                for reply in link.receive(io, bytes) {
                     self.answered(io, &reply);
                 }
             }

@@ -1,21 +1,22 @@
-//! What must hold among sentinels, whatever happens to them; written down once more, beside the program.
+//! The invariants of Sentinel, implemented independently of the node's code.
 //!
-//! [`Audit`] looks at all sentinels and at all nodes that they watch, after every step. It judges by what was *told*
-//! ([`SentinelTap`]: events in a log, votes on the wire) and by what the nodes really are, and takes a sentinel's own
-//! view only for what a sentinel cannot know better:
+//! [`Audit`] checks all sentinels and their nodes after every step. It relies on logged events and sent votes
+//! ([`SentinelTap`]), and on the nodes' real state. It uses a sentinel's own view only where the sentinel
+//! cannot know better:
 //!
-//! - [`ONE_VOTE`], also across a crash: whatever a sentinel has told of its vote, it never tells otherwise;
-//! - [`ONE_LEADER`], and [`MAJORITY`] has voted for it, counted over all sentinels there are;
+//! - [`ONE_VOTE`]: a sentinel never contradicts a vote that it has sent, even after a crash;
+//! - [`ONE_LEADER`] per epoch, elected by a [`MAJORITY`] of all sentinels;
 //! - [`ONE_CLAIM`]: two sentinels with the same configuration epoch name the same master;
 //! - [`EPOCHS_GROW`];
-//! - [`QUORUM`]: so many sentinels have really considered *that master* down; [`ONLY_MASTERS`];
+//! - [`QUORUM`]: enough sentinels have really considered *that master* down; [`ONLY_MASTERS`];
 //! - [`LEGAL`] and [`BEST`]: the chosen replica was eligible, and there was no better one;
-//! - [`HAS_DATA`] and [`ONE_HISTORY`]: it has the group's data, and has not won by an offset of another history.
+//! - [`HAS_DATA`] and [`ONE_HISTORY`]: it has the group's data, and has not won by an offset of another
+//!   history.
 //!
 //! A failover that an operator forces has no election, so the rules about leaders do not apply to its epoch.
 //!
-//! What holds only after everything is repaired ([`settled`]) is asked for by the scenario. Failovers are timed on
-//! the way, in [`Audit::tally`].
+//! Each scenario checks convergence ([`settled`]) after it has repaired all faults. [`Audit::tally`] records
+//! the duration of failovers.
 
 mod audit;
 mod choice;
@@ -62,16 +63,16 @@ pub const HAS_DATA: &str = "a node without the group's data never takes over whi
 pub const ONE_HISTORY: &str =
     "a replica of the master's history is never passed over for one of an older history";
 
-/// The master that all sentinels agree on, if there is nothing left to do: everybody is up and hears everybody, no
-/// sentinel considers the master down or is in a failover, all name the same address with the same epoch; the node there is a master, and
-/// all others follow it and are online.
+/// Returns the master if the group has converged. All hosts must be up and reachable, with no failover in
+/// progress. All sentinels must name the same address and epoch, and consider that master up. The node there
+/// must be a master, and all other nodes its online replicas.
 pub fn settled(world: &World<'_>, roster: &Roster) -> Option<HostId> {
     let mut agreed: Option<(Endpoint, core_types::Epoch)> = None;
     for id in &roster.sentinels {
         let watched = rules::node(world, *id)?.watched(NAME)?;
         // Sentinels never forget a replica, not even one that has moved to another address.
-        let hears_all = watched.unheard().all(|at| world.hosts().all(|host| world.ip(host) != at.host));
-        let agrees = !watched.is_down() && watched.failover().is_none() && hears_all;
+        let reaches_all = watched.unheard().all(|at| world.hosts().all(|host| world.ip(host) != at.host));
+        let agrees = !watched.is_down() && watched.failover().is_none() && reaches_all;
         if !agrees || watched.sentinels() != roster.sentinels.len() {
             return None;
         }
@@ -99,7 +100,7 @@ pub fn masters(world: &World<'_>, roster: &Roster) -> Vec<HostId> {
     roster.nodes.iter().filter(is_master).copied().collect()
 }
 
-/// What a sentinel is about, in a few words, for the trace.
+/// A short description of a sentinel's state, for the trace.
 pub(super) fn describe(node: &Node) -> String {
     let Some(watched) = node.watched(NAME) else { return "Watching".into() };
     let stage = watched.failover().map(|(epoch, stage)| match stage {

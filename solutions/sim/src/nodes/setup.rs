@@ -17,7 +17,8 @@ pub const NODES_FILE: &str = "nodes.conf";
 /// The name under which the sentinels of the book watch their master.
 pub const SHOP: &str = "shop";
 
-/// The configuration of a node that follows the host `master`, or none. It makes a snapshot at once, not after five seconds.
+/// The configuration of a node that follows the host `master`, or none. It makes a snapshot at once, not
+/// after five seconds.
 pub fn config(master: Option<&str>) -> Config {
     Config {
         port: PORT,
@@ -27,16 +28,16 @@ pub fn config(master: Option<&str>) -> Config {
     }
 }
 
-/// The run id of a sentinel: its place, forty times, so that ids have the order of the names.
-pub fn run_id(place: usize) -> String {
-    char::from_digit(place as u32 + 1, 16).expect("fewer than fifteen sentinels").to_string().repeat(40)
+/// A sentinel's run ID: the digit `index + 1` forty times, so that IDs sort like the names.
+pub fn run_id(index: usize) -> String {
+    char::from_digit(index as u32 + 1, 16).expect("fewer than fifteen sentinels").to_string().repeat(40)
 }
 
-/// The `sentinel` directives, without that word, of a sentinel that watches [`SHOP`] at the host `master`. It announces its name
-/// instead of an address, so that its events are easy to read.
-pub(super) fn sentinel_directives(name: &str, place: usize, quorum: usize) -> [String; 5] {
+/// The `sentinel` directives, without that word, of a sentinel that watches [`SHOP`] at the host `master`. It
+/// announces its name instead of an address, so that its events are easy to read.
+pub(super) fn sentinel_directives(name: &str, index: usize, quorum: usize) -> [String; 5] {
     [
-        format!("myid {}", run_id(place)),
+        format!("myid {}", run_id(index)),
         "resolve-hostnames yes".into(),
         "announce-hostnames yes".into(),
         format!("announce-ip {name}"),
@@ -45,8 +46,8 @@ pub(super) fn sentinel_directives(name: &str, place: usize, quorum: usize) -> [S
 }
 
 impl World<'_> {
-    /// Adds a node or a sentinel that listens on the ports of its configuration. `process` makes it at each start, for example
-    /// [`NodeHost::new`] or [`NodeHost::with_files`].
+    /// Adds a node or a sentinel that listens on the ports of its configuration. `process` makes it at each
+    /// start, for example [`NodeHost::new`] or [`NodeHost::with_files`].
     pub fn add_node(
         &mut self,
         name: &str,

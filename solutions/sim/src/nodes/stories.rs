@@ -31,7 +31,7 @@ pub fn master_and_replica(trace: &mut Trace) -> (Group<'_>, [HostId; 3]) {
     (group, [client, master, replica])
 }
 
-/// Cuts a trace off behind the arrival of the `count`th message that begins with `label`.
+/// Truncates a trace after the arrival of the `count`th message that begins with `label`.
 pub fn keep_until(trace: &mut Trace, label: &str, count: usize) {
     let ids: Vec<u64> = trace
         .events

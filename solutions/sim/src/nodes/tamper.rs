@@ -1,7 +1,6 @@
-//! Known-bad nodes: what a node hears and says is changed on its way, as if its program were wrong.
+//! Simulates faulty nodes by changing the bytes that a node receives and sends.
 //!
-//! The node itself stays as it is, so nothing has to be weakened for this; and the rules look at all nodes in the
-//! same way, and must notice.
+//! The node's code stays unchanged. The rules treat such a node like any other, and must catch it.
 
 use std::collections::BTreeMap;
 
@@ -13,29 +12,29 @@ use crate::world::Conn;
 /// Which way bytes go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
-    /// The node is about to hear them.
+    /// The node is about to receive them.
     In,
-    /// The node has said them.
+    /// The node has sent them.
     Out,
 }
 
-/// Bytes that pass.
+/// Bytes in transit.
 pub struct Passing<'a> {
-    /// The node: before it hears what comes in, after it has said what goes out.
+    /// The node, before it receives the bytes or after it has sent them.
     pub node: &'a Node,
     /// The connection.
     pub conn: Conn,
-    /// It is the connection with the node's own master.
+    /// Whether this is the link to the node's master.
     pub to_master: bool,
-    /// Which way.
+    /// The direction.
     pub way: Way,
-    /// What it is; change it as you like.
+    /// The bytes, which the hook may change.
     pub bytes: &'a mut Vec<u8>,
 }
 
-/// Somebody between a node and its connections.
+/// A hook between a node and its connections.
 pub(super) struct Tampered {
     pub(super) tamper: Box<dyn FnMut(Passing<'_>)>,
-    /// What the node believes to have sent, and no connection has taken yet.
+    /// Bytes that the node counts as sent, but that the connection has not accepted yet.
     pub(super) unsent: BTreeMap<Conn, BytesMut>,
 }

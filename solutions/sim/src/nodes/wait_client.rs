@@ -1,4 +1,4 @@
-//! Somebody who writes numbered marks and waits for replicas to have them: what `WAIT` promises, taken at its word.
+//! A client that records the replies to `WAIT`, so that the ledger can check them.
 
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, Rng};
 
@@ -11,11 +11,11 @@ pub struct WaitClient {
     rng: Rng,
     /// How many replicas it asks for.
     replicas: u64,
-    /// How long it lets the node wait for them.
-    patience: Millis,
+    /// The timeout of `WAIT`.
+    timeout: Millis,
     next: Option<Millis>,
     mark: u64,
-    /// The mark that was set, and whether the node said that it did.
+    /// The last acknowledged mark, until its `WAIT` is answered.
     set: Option<u64>,
     confirmed: Vec<(u64, u64)>,
 }
@@ -24,13 +24,13 @@ impl WaitClient {
     /// The key that holds the newest mark, in database 0.
     pub const MARK: &'static [u8] = b"mark";
 
-    /// Writes to `target`, and asks for so many replicas each time, for so long.
-    pub fn new(target: Endpoint, replicas: u64, patience: Millis, password: &str, boot: &Boot) -> WaitClient {
+    /// Creates a client that writes to `target`, and sends `WAIT replicas timeout` after each write.
+    pub fn new(target: Endpoint, replicas: u64, timeout: Millis, password: &str, boot: &Boot) -> WaitClient {
         WaitClient {
             client: Client::new(target, boot).with_password(password),
             rng: Rng::new(boot.seed ^ 0x9a7c),
             replicas,
-            patience,
+            timeout,
             next: Some(boot.now),
             mark: 0,
             set: None,
@@ -44,17 +44,17 @@ impl WaitClient {
         ArgsBuf::from_parts([b"SET".as_slice(), WaitClient::MARK, mark.as_bytes()])
     }
 
-    /// Marks that were set, each with the number of replicas that the node said have it.
+    /// The marks that were set, each with the reply to its `WAIT`.
     pub fn confirmed(&self) -> &[(u64, u64)] {
         &self.confirmed
     }
 
-    /// No more marks.
+    /// Stops writing.
     pub fn stop(&mut self) {
         self.next = None;
     }
 
-    /// Turns to another node.
+    /// Switches to another node.
     pub fn retarget(&mut self, io: &mut Io<'_, '_>, target: Endpoint) {
         self.client.retarget(io, target);
         self.set = None;
@@ -87,8 +87,8 @@ impl Host for WaitClient {
             if self.client.is_connected() && self.client.sent == self.client.answered {
                 self.mark += 1;
                 self.client.send_command(io, WaitClient::command(self.mark));
-                let (replicas, patience) = (self.replicas.to_string(), self.patience.0.to_string());
-                self.client.send_command(io, ArgsBuf::from_parts(["WAIT", &replicas, &patience]));
+                let (replicas, timeout) = (self.replicas.to_string(), self.timeout.0.to_string());
+                self.client.send_command(io, ArgsBuf::from_parts(["WAIT", &replicas, &timeout]));
             }
         }
     }

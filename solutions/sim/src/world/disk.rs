@@ -6,9 +6,8 @@ use core_types::Rng;
 
 /// Named files in a flat folder. What is written is visible at once, and survives a crash once it is synced.
 ///
-/// Of an unsynced file a crash keeps what was synced last; if the file only grew since then, any first part
-/// of what was appended may have reached the disk too. A rename is atomic and durable, and takes the target's
-/// place: what Redis relies on when it replaces a file.
+/// A crash reverts a file to its last sync. If the file has only grown since, any prefix of the appended
+/// bytes may survive too. A rename is atomic and durable, and replaces the target, as Redis assumes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Disk {
     files: BTreeMap<String, File>,
@@ -19,7 +18,7 @@ struct File {
     /// What a crash leaves. `None`: not even the file's name has reached the disk.
     synced: Option<Vec<u8>>,
     current: Vec<u8>,
-    /// So many bytes at the beginning of both are known to be the same: a log that is synced with each write is long.
+    /// The length of the known common prefix of both versions. It keeps syncs of a long log cheap.
     same: usize,
 }
 
@@ -41,7 +40,7 @@ impl Disk {
         self.files.entry(name.into()).or_default().current.extend_from_slice(more);
     }
 
-    /// Puts what the file holds now out of a crash's reach.
+    /// Makes the file's current content durable.
     pub fn sync(&mut self, name: &str) {
         if let Some(file) = self.files.get_mut(name) {
             let synced = file.synced.get_or_insert_default();
@@ -73,7 +72,7 @@ impl Disk {
         self.files.values().map(|file| file.current.len()).sum()
     }
 
-    /// Takes away what a crash at this moment would take.
+    /// Discards the data that a crash at this moment would lose.
     pub fn crash(&mut self, rng: &mut Rng) {
         self.files.retain(|_, file| {
             let Some(synced) = file.synced.clone() else { return false };
@@ -118,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_synced_file_replaces_another_by_its_name() {
+    fn renaming_a_synced_file_durably_replaces_the_target() {
         let mut disk = Disk::default();
         disk.write("temp.rdb", b"new");
         disk.sync("temp.rdb");

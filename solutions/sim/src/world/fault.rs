@@ -1,4 +1,4 @@
-//! What can go wrong, and when.
+//! Faults, and plans that schedule them.
 
 use core_types::{Millis, Rng};
 
@@ -6,8 +6,8 @@ use super::HostId;
 
 /// One thing that breaks, or is repaired.
 ///
-/// The events of a learner's schedule (`drill::Event`) and the acts of the page have the same verbs, and become these faults.
-/// A schedule says `Mend` for `Heal`.
+/// A learner's schedule (`drill::Event`) and the book's interactive controls use the same names, except that
+/// a schedule says `Mend` for `Heal`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// Nothing gets through between two hosts, in either direction.
@@ -16,29 +16,29 @@ pub enum Fault {
     CutOneWay(HostId, HostId),
     /// Both directions between two hosts work again.
     Heal(HostId, HostId),
-    /// The process stands still; what arrives waits in its kernel.
+    /// The process is paused. Its kernel queues incoming data.
     Pause(HostId),
-    /// It goes on.
+    /// The paused process resumes.
     Resume(HostId),
-    /// The process dies with all that was only in memory. Peers see a reset.
+    /// The process crashes and loses its memory. Peers see a reset.
     Kill(HostId),
     /// The process dies, if it is running, and the host loses all its files.
     LoseDisk(HostId),
-    /// The process dies, if it is running, and the host gets a new IP address. It keeps its name and its files.
-    /// Nobody answers at the old address.
+    /// The process dies, if it is running, and the host gets a new IP address. It keeps its name and its
+    /// files. Nobody answers at the old address.
     ChangeAddress(HostId),
-    /// It starts again from its disk.
+    /// The process restarts from its disk.
     Restart(HostId),
-    /// The connections between two hosts break at once: each side hears of a reset, and what was on its way is lost.
+    /// The connections between two hosts are reset on both sides. Bytes in flight are lost.
     Reset(HostId, HostId),
-    /// What goes between two hosts, in either direction, takes so long from now on.
+    /// Sets the maximum latency between two hosts, in both directions.
     Slow(HostId, HostId, Millis),
-    /// On one of the open connections between two hosts, chosen at random, what the first host sends takes so
-    /// much longer from now on. What it sends later on another connection can arrive first.
+    /// Adds a delay to what the first host sends on one random open connection to the second. Later bytes on
+    /// another connection can arrive first.
     Lag(HostId, HostId, Millis),
-    /// What goes between two hosts takes as long as usual again.
+    /// Restores the usual latency between two hosts.
     Fast(HostId, HostId),
-    /// The host's clock jumps by so many milliseconds, forward or backward.
+    /// The host's clock jumps by this many milliseconds, forward or backward.
     Jump(HostId, i64),
 }
 
@@ -73,7 +73,7 @@ impl Fault {
 /// Faults with their times.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultPlan {
-    /// When, counted from the start of the run, and what. In order of time.
+    /// The faults in order, with their times from the start of the run.
     pub faults: Vec<(Millis, Fault)>,
 }
 
@@ -82,13 +82,13 @@ pub struct FaultPlan {
 pub struct FaultMix {
     /// Every fault begins before this time and is repaired before twice this time.
     pub until: Millis,
-    /// At most so many faults.
+    /// The maximum number of faults.
     pub at_most: u64,
     /// Weight of partitions in both directions; 0 means never.
     pub partition: u64,
     /// Weight of partitions in one direction.
     pub one_way: u64,
-    /// Weight of processes standing still.
+    /// Weight of pauses.
     pub pause: u64,
     /// Weight of crashes, each with a restart.
     pub crash: u64,
@@ -157,7 +157,7 @@ impl FaultPlan {
         }
     }
 
-    /// Takes a host away from `all` others for a while, in a random way: it is killed, paused or isolated.
+    /// Makes a host unavailable to `all` others for a while: it is randomly killed, paused or isolated.
     pub fn take_away(&mut self, rng: &mut Rng, span: (Millis, Millis), host: HostId, all: &[HostId]) {
         match rng.below(4) {
             0..=1 => self.during(span, Fault::Kill(host)),
@@ -168,8 +168,8 @@ impl FaultPlan {
 
     /// Faults of the same millisecond stay in the order in which they were added.
     fn insert(&mut self, time: Millis, fault: Fault) {
-        let place = self.faults.partition_point(|(other, _)| *other <= time);
-        self.faults.insert(place, (time, fault));
+        let index = self.faults.partition_point(|(other, _)| *other <= time);
+        self.faults.insert(index, (time, fault));
     }
 
     /// A random plan that follows from `rng` alone: each fault hits some of `hosts`, and is repaired later.
@@ -201,7 +201,7 @@ impl FaultPlan {
                 Some(3) => Fault::Kill(one),
                 Some(5) => Fault::Reset(one, other),
                 Some(6) => {
-                    // Two seconds a segment is a link that hardly works.
+                    // At two seconds per segment, a link is barely usable.
                     let longest = 1 << rng.between(4, 11);
                     Fault::Slow(one, other, Millis(rng.between(1, longest)))
                 }

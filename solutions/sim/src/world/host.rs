@@ -10,13 +10,13 @@ use super::net::Net;
 
 /// A process in the simulated world: a whole node, a client, or one machine behind an adapter.
 ///
-/// It owns no socket, file or clock. The world calls it with one [`Input`] at a time; what it wants done it
-/// asks of [`Io`].
+/// It owns no socket, file or clock. The world calls it with one [`Input`] at a time, and it acts through
+/// [`Io`].
 pub trait Host: Any {
     /// Takes one event. Time is [`Io::now`].
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>);
 
-    /// When it wants a [`Input::Tick`], in its own clock. A time in the past means at once.
+    /// When the host wants an [`Input::Tick`], by its own clock. A time in the past means at once.
     fn next_deadline(&self) -> Option<Millis>;
 
     /// Its own invariants; checked after every event it takes.
@@ -27,7 +27,8 @@ pub trait Host: Any {
         Ok(())
     }
 
-    /// False while it doesn't want to read from `conn`. Asked before each delivery and after each of its events.
+    /// False while it doesn't want to read from `conn`. Asked before each delivery and after each of its
+    /// events.
     fn accepts_input(&self, conn: Conn) -> bool {
         let _ = conn;
         true
@@ -65,11 +66,11 @@ impl fmt::Debug for Conn {
 pub enum Input<'a> {
     /// The process starts. Its disk holds what an earlier run left.
     Start,
-    /// Somebody has connected to `port`.
+    /// A peer has connected to `port`.
     Accepted {
         /// The new connection.
         conn: Conn,
-        /// Our port it came in at.
+        /// The local port.
         port: u16,
         /// Address and port of the other side, as a socket shows them.
         peer: &'a str,
@@ -83,17 +84,17 @@ pub enum Input<'a> {
     Refused {
         /// The connection.
         conn: Conn,
-        /// The operating system's words.
+        /// The operating system's error message.
         why: &'a str,
     },
-    /// Bytes arrive, at least one. Where one write ends and the next begins cannot be told.
+    /// At least one byte has arrived. Write boundaries are not preserved.
     Received {
         /// The connection.
         conn: Conn,
         /// The bytes.
         bytes: &'a [u8],
     },
-    /// There is room again, after a write that was taken only in part.
+    /// The buffer has space again after a partial write.
     Writable {
         /// The connection.
         conn: Conn,
@@ -103,7 +104,7 @@ pub enum Input<'a> {
         /// The connection.
         conn: Conn,
     },
-    /// The deadline has come, or perhaps not: a tick too many does no harm.
+    /// The deadline has passed. Spurious ticks are possible, and must be harmless.
     Tick,
 }
 
@@ -133,7 +134,7 @@ pub struct Io<'a, 't> {
 }
 
 impl Io<'_, '_> {
-    /// The host's clock: virtual time and this host's error. It jumps when a fault makes it jump.
+    /// The host's clock: virtual time plus this host's skew. A fault can make it jump.
     pub fn now(&self) -> Millis {
         self.now
     }
@@ -143,19 +144,18 @@ impl Io<'_, '_> {
         self.disk
     }
 
-    /// Begins to open a connection; [`Input::Connected`] or [`Input::Refused`] will tell how it ended. Hosts are
-    /// found by their name or address.
+    /// Connects to a host by name or address. [`Input::Connected`] or [`Input::Refused`] reports the result.
     pub fn connect(&mut self, to: &Endpoint) -> Conn {
         self.net.connect(self.me, to)
     }
 
-    /// Hands bytes to the connection and returns how many it took: when its buffer is full, fewer than all.
-    /// Then [`Input::Writable`] follows once there is room. A closed connection takes, and loses, everything.
+    /// Writes bytes, and returns how many fit in the buffer. After a partial write, [`Input::Writable`]
+    /// follows once there is space. A closed connection accepts and discards everything.
     pub fn write(&mut self, conn: Conn, bytes: &[u8]) -> usize {
         self.net.write(conn, bytes)
     }
 
-    /// Closes the connection behind what it has already taken. The host will hear no more of it.
+    /// Closes the connection after the bytes already written. The host gets no more events for it.
     pub fn close(&mut self, conn: Conn) {
         self.net.close(conn);
     }
@@ -170,7 +170,7 @@ impl Io<'_, '_> {
         self.net.address(conn, usize::from(1 - conn.end))
     }
 
-    /// A remark beside this host in the trace, if one is recorded.
+    /// Adds a note about this host to the trace, if there is one.
     pub fn note(&mut self, text: impl Into<String>) {
         let at = self.net.now;
         let name = &self.net.addresses[self.me].name;
@@ -184,7 +184,7 @@ impl Io<'_, '_> {
         self.broken.get_or_insert(Broken::new(rule, detail));
     }
 
-    /// The process ends of its own will, when this event is handled. Connections are closed in order.
+    /// Exits the process after this event, and closes its connections gracefully.
     pub fn exit(&mut self) {
         self.exit = true;
     }

@@ -1,9 +1,8 @@
 //! Connections: two byte streams each, with latency, segments, a bounded buffer, and an end.
 //!
-//! The rules are TCP's as far as a program can see them. Bytes arrive in order, or not at all; where a write
-//! ended cannot be seen; a full buffer takes no more; a partition holds everything back until it heals, and
-//! neither side is told. What a partition holds also counts against the buffer, and so does what has arrived
-//! while the way back is cut: the sender's kernel keeps it until it is acknowledged.
+//! The model is TCP as a program sees it. Bytes arrive in order or not at all, without write boundaries, and
+//! a full buffer accepts no more. A partition silently delays everything until it heals. Bytes occupy the
+//! sender's buffer until they are acknowledged, so they also count while only the return path is cut.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap, VecDeque};
@@ -26,9 +25,9 @@ pub(super) enum Event {
     Syn { link: u32, attempt: u32 },
     /// A connection attempt has failed.
     Refuse { link: u32, why: &'static str },
-    /// A new connection is to be told to the host that accepts it.
+    /// A new connection is reported to the accepting host.
     Accept { link: u32 },
-    /// There is room again for one end's writes.
+    /// One end's buffer has space again.
     Writable { link: u32, end: u8 },
     /// A planned fault, by its index in the plan.
     Fault { index: u32 },
@@ -36,13 +35,13 @@ pub(super) enum Event {
     Wake { host: u32 },
 }
 
-/// Something on its way in a stream.
+/// An item in transit on a stream.
 #[derive(Debug)]
 pub(super) enum Item {
-    /// The connection is open: the first thing the end that connected hears.
+    /// The connection is open. This is the first item that the connecting end receives.
     Open,
     Bytes(Bytes),
-    /// An orderly end (`reset: false`), or not.
+    /// A graceful close, or a reset.
     End {
         reset: bool,
     },
@@ -61,7 +60,7 @@ pub(super) struct Stream {
     in_flight: usize,
     /// Bytes that have arrived, but whose acknowledgement cannot come back.
     unacknowledged: usize,
-    /// The writer was told "no room".
+    /// The last write did not fit.
     writer_waits: bool,
     written: u64,
     delivered: u64,
@@ -76,11 +75,11 @@ pub(super) struct Link {
     pub(super) hosts: [usize; 2],
     /// Which of its addresses each host uses, as a value of [`Address::moves`].
     moves: [u8; 2],
-    /// True while the host at that end regards it as its own.
+    /// Whether each end is open.
     pub(super) open: [bool; 2],
     /// The host that connected still waits for an answer.
     pub(super) connecting: bool,
-    /// The host that accepted has been told of it; before that it hears nothing on it.
+    /// The accepting host has been notified. Nothing is delivered to it before that.
     pub(super) accepted: bool,
     /// `streams[end]` is written by that end.
     pub(super) streams: [Stream; 2],
@@ -108,7 +107,7 @@ pub(super) struct Address {
     pub(super) ports: Vec<u16>,
 }
 
-/// Everything between the hosts.
+/// The network.
 pub(super) struct Net<'t> {
     pub(super) now: Millis,
     pub(super) rng: Rng,
@@ -199,7 +198,7 @@ impl<'t> Net<'t> {
         Conn { link, end: 0 }
     }
 
-    /// A connection attempt arrives. `alive` tells whether the target's process runs.
+    /// Handles a connection attempt. `alive` is true if the target's process is running.
     pub(super) fn syn(&mut self, link: u32, attempt: u32, alive: bool) {
         let Link { hosts: [from, to], moves, open: [open, _], port, started, .. } = self.links[link as usize];
         if !open {
@@ -234,7 +233,7 @@ impl<'t> Net<'t> {
         self.at(self.now, Event::Accept { link });
     }
 
-    /// The end of an attempt that failed. True if its host is to be told.
+    /// Ends a failed connection attempt. Returns true if its host must be notified.
     pub(super) fn refuse(&mut self, link: u32, why: &str) -> bool {
         self.refuse_message(link, why);
         let refused = &mut self.links[link as usize];
@@ -249,15 +248,15 @@ impl<'t> Net<'t> {
         }
     }
 
-    /// Takes as many bytes as there is room for, cuts them into segments and sends them on their way.
+    /// Accepts as many bytes as fit in the buffer, and sends them as segments.
     pub(super) fn write(&mut self, conn: Conn, bytes: &[u8]) -> usize {
         let (link, end) = (conn.link, usize::from(conn.end));
         if !self.links[link as usize].open[end] {
             return bytes.len();
         }
         let stream = &mut self.links[link as usize].streams[end];
-        let room = self.profile.buffer.saturating_sub(stream.in_flight + stream.unacknowledged);
-        let taken = bytes.len().min(room);
+        let space = self.profile.buffer.saturating_sub(stream.in_flight + stream.unacknowledged);
+        let taken = bytes.len().min(space);
         stream.writer_waits = taken < bytes.len();
         if taken == 0 {
             return 0;
@@ -367,7 +366,7 @@ impl<'t> Net<'t> {
         }
     }
 
-    /// The host at this end lets go. What it has written is still delivered.
+    /// Closes this end. Bytes already written are still delivered.
     pub(super) fn close(&mut self, conn: Conn) {
         let closed = &mut self.links[conn.link as usize];
         let end = usize::from(conn.end);
@@ -402,10 +401,10 @@ impl<'t> Net<'t> {
         self.push(conn.link, end, Item::End { reset: true });
     }
 
-    /// The connections between two hosts break, with what was on its way.
+    /// Resets the connections between two hosts, and drops the bytes in flight.
     pub(super) fn reset_between(&mut self, a: usize, b: usize) {
         for link in 0..self.links.len() as u32 {
-            // One that is not quite open yet is left alone: its first word would be lost on somebody who waits for it.
+            // Skip a connection that is still opening, or its host would wait forever for `Item::Open`.
             if !self.links[link as usize].joins(a, b) {
                 continue;
             }
@@ -473,7 +472,7 @@ impl<'t> Net<'t> {
         }
     }
 
-    /// The end of a stream looks like a message that comes behind all others.
+    /// Traces the end of a stream as a message that follows all others.
     fn record_end(&mut self, conn: Conn, label: &str) {
         let Some(trace) = self.trace.as_deref_mut() else { return };
         let end = usize::from(conn.end);

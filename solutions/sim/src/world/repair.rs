@@ -7,7 +7,8 @@ use super::{Conn, Disk, Fault, HostId, World};
 use crate::trace::Kind;
 
 impl World<'_> {
-    /// Repairs everything, and cancels the faults of the plan that are still to come. Clocks stay as they are.
+    /// Repairs everything, and cancels the faults of the plan that are still to come. Clocks stay as they
+    /// are.
     ///
     /// # Errors
     /// If an invariant doesn't hold afterwards.
@@ -169,7 +170,7 @@ impl World<'_> {
         slot.disk.crash(&mut slot.rng);
         for conn in self.conns_of(id.0) {
             self.net.abort(conn);
-            // What was held for it in its kernel dies with it.
+            // Schedule delivery, which discards the bytes that were queued for the dead process.
             self.net.schedule(conn.link, usize::from(1 - conn.end));
         }
     }

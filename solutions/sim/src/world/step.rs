@@ -1,4 +1,4 @@
-//! One event after another: which is next, whom it meets, and what follows from it.
+//! The event loop: picks the next event, delivers it, and checks the invariants.
 
 use core_types::{Broken, Millis};
 
@@ -100,7 +100,7 @@ impl World<'_> {
         }
     }
 
-    /// Keeps an event back for a host that stands still.
+    /// Queues an event if its host is paused. Returns true if it did.
     fn hold(&mut self, id: HostId, event: Event) -> bool {
         let slot = &mut self.slots[id.0];
         if slot.paused {
@@ -120,7 +120,7 @@ impl World<'_> {
             self.net.schedule(link, from);
             return Ok(());
         }
-        // Whoever ends these conditions schedules the stream again.
+        // The code that ends each of these conditions schedules the stream again.
         let unaccepted = to == 1 && found.open[to] && !found.accepted;
         if unaccepted || self.net.blocked.contains(&(hosts[from], hosts[to])) || self.slots[id.0].paused {
             return Ok(());
@@ -143,7 +143,7 @@ impl World<'_> {
             }
             Some(Item::Bytes(bytes)) => self.step(id, Input::Received { conn, bytes: &bytes }),
             Some(Item::End { reset }) => {
-                // The other end is closed already, or has an end of its own coming.
+                // The other end is already closed, or will receive its own `Item::End`.
                 let ended = &mut self.net.links[link as usize];
                 ended.open[to] = false;
                 let connecting = std::mem::take(&mut ended.connecting);
@@ -161,7 +161,8 @@ impl World<'_> {
         self.enter(id, |host, io| host.handle(input, io))
     }
 
-    /// Takes a process out of its slot, lets `body` act on it, and does everything that follows from that.
+    /// Calls `body` on a process, then updates its deadline, the trace and its connections, and checks all
+    /// rules.
     pub(super) fn enter(
         &mut self,
         id: HostId,
@@ -184,7 +185,7 @@ impl World<'_> {
             && let (Some((position, before)), Some(after)) = (before, host.state())
             && before != after
         {
-            // Shown before what it sends: it is the new state that speaks.
+            // Show the state change before the messages that the new state sent.
             let (host, label) = (self.net.addresses[id.0].name.clone(), format!("{before} ⇨ {after}"));
             trace.events.insert(position, trace::Event { at, kind: trace::Kind::State { host, label } });
         }

@@ -6,8 +6,8 @@ use super::*;
 
 const PORT: u16 = 7000;
 
-/// Connects to `sink`, and sends the bytes 0, 1, 2, … 255, 0, … at a fixed pace, whatever fits. Connects again when it
-/// is cut off.
+/// Connects to `sink`, and sends the bytes 0, 1, 2, … 255, 0, … at a fixed pace, whatever fits. Connects
+/// again when it is cut off.
 #[derive(Default)]
 struct Source {
     conn: Option<Conn>,
@@ -126,7 +126,7 @@ fn bytes_arrive_in_order_under_any_faults_and_flow_again_after_them() {
         let ran = world.run_until(Millis::from_secs(40)).and_then(|()| {
             world.heal_all()?;
             let before = received(&world, sink);
-            // A clock may have jumped back: then the source stands still until it is there again.
+            // If its clock jumped back, the source sends nothing until the clock has caught up.
             world.run_to(Millis::from_secs(150), "bytes flow", |world| received(world, sink) > before)
         });
         assert!(ran.is_ok(), "seed {seed}: {ran:?}\n{plan:?}");
@@ -163,7 +163,7 @@ fn a_partition_holds_bytes_back_and_healing_lets_them_through() {
 }
 
 #[test]
-fn a_full_buffer_takes_no_more_and_tells_when_there_is_room() {
+fn a_full_buffer_accepts_no_bytes_until_the_receiver_reads() {
     let profile = Profile { buffer: 100, ..Profile::calm() };
     let (mut world, source, sink) = pair(1, profile, None);
     world.run_until(Millis(100)).expect("no rule is broken");
@@ -179,7 +179,7 @@ fn a_full_buffer_takes_no_more_and_tells_when_there_is_room() {
 }
 
 #[test]
-fn what_cannot_be_acknowledged_stays_in_the_senders_buffer() {
+fn unacknowledged_bytes_stay_in_the_senders_buffer() {
     let profile = Profile { buffer: 100, ..Profile::calm() };
     let (mut world, source, sink) = pair(1, profile, None);
     world.run_until(Millis(100)).expect("no rule is broken");
@@ -197,7 +197,7 @@ fn what_cannot_be_acknowledged_stays_in_the_senders_buffer() {
 }
 
 #[test]
-fn connecting_fails_as_a_program_sees_it() {
+fn a_failed_connect_reports_a_refusal_or_a_timeout() {
     let mut world = World::new(1, Profile::calm(), None);
     let source = world.add("source", &[], Source::new);
     let sink = world.add("sink", &[], |_| Sink::default());
@@ -213,7 +213,7 @@ fn connecting_fails_as_a_program_sees_it() {
 }
 
 #[test]
-fn a_paused_host_finds_everything_when_it_goes_on() {
+fn a_paused_host_receives_all_queued_bytes_when_it_resumes() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.inflict(Fault::Pause(sink)).expect("no rule is broken");
     world.run_until(Millis(1000)).expect("no rule is broken");
@@ -226,8 +226,8 @@ fn a_paused_host_finds_everything_when_it_goes_on() {
 }
 
 #[test]
-fn nothing_is_heard_on_a_connection_before_it_is_accepted() {
-    // The sink goes on in the very millisecond in which bytes arrive; it panics on bytes from nowhere.
+fn no_bytes_are_delivered_before_a_connection_is_accepted() {
+    // The sink resumes in the millisecond in which bytes arrive. It panics on an unknown connection.
     for millis in 20..80 {
         let (mut world, source, sink) = pair(1, Profile::calm(), None);
         world.inflict(Fault::Pause(sink)).expect("no rule is broken");
@@ -268,7 +268,7 @@ fn a_clock_jump_moves_the_deadline_nearer() {
 }
 
 #[test]
-fn a_reset_is_heard_at_both_ends() {
+fn a_reset_closes_both_ends() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.run_until(Millis(105)).expect("no rule is broken");
     world.inflict(Fault::Reset(sink, source)).expect("no rule is broken");
@@ -281,7 +281,7 @@ fn a_reset_is_heard_at_both_ends() {
 }
 
 #[test]
-fn a_slow_link_is_slow_until_it_is_fast_again() {
+fn a_slow_link_delays_bytes_until_it_is_repaired() {
     let (mut world, source, sink) = pair(1, Profile::calm(), None);
     world.run_until(Millis(105)).expect("no rule is broken");
     let before = received(&world, sink);
@@ -339,7 +339,7 @@ fn a_host_at_a_new_address_is_found_by_name_and_not_at_the_old_address() {
 }
 
 #[test]
-fn a_lost_disk_takes_synced_files_with_it() {
+fn losing_a_disk_deletes_synced_files_too() {
     let (mut world, _, sink) = pair(1, Profile::calm(), None);
     let save = |_: &mut Sink, io: &mut Io<'_, '_>| {
         io.disk().write("file", b"data");

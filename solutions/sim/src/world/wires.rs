@@ -9,7 +9,7 @@ use super::{HostId, Profile, World};
 /// With a limited uplink a long write is cut into pieces of this size, so that connections share the uplink.
 const PIECE: usize = 16 * 1024;
 
-/// The network between the hosts, as far as it is a matter of speed.
+/// The latency and bandwidth of the network.
 pub(super) struct Wires {
     usual: (Millis, Millis),
     bandwidth: Option<u64>,
@@ -20,7 +20,7 @@ pub(super) struct Wires {
     sent: BTreeMap<(usize, usize), u64>,
 }
 
-/// What a host sends through: one card, whatever number of connections.
+/// A host's network interface, shared by all its connections.
 struct Uplink {
     /// Bytes a second; `None` is without limit.
     bandwidth: Option<u64>,
@@ -49,7 +49,7 @@ impl Wires {
         Millis(rng.between(low.0, high.0.max(low.0)))
     }
 
-    /// When the last of `bytes`, written now, has left the host: its uplink serves first come, first served.
+    /// When the last of `bytes`, written now, leaves the host. The uplink is first come, first served.
     pub(super) fn departure(&mut self, now: Millis, from: usize, bytes: usize) -> Millis {
         let Some(uplink) = self.uplinks.get_mut(from) else { return now };
         let Some(bandwidth) = uplink.bandwidth else { return now };
@@ -98,7 +98,7 @@ impl World<'_> {
         self.net.wires.set_latency(b.0, a.0, Some(latency));
     }
 
-    /// What [`set_latency`](World::set_latency) or a fault has set from one host to another; `None`: as everywhere.
+    /// The latency set by [`set_latency`](World::set_latency) or a fault. `None` means the default.
     pub fn latency(&self, from: HostId, to: HostId) -> Option<(Millis, Millis)> {
         self.net.wires.between.get(&(from.0, to.0)).copied()
     }

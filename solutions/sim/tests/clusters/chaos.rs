@@ -1,19 +1,19 @@
-//! Faults, as they are drawn: of each alone, of groups, and those that hurt a cluster most.
+//! Draws random faults for a cluster: of single nodes, of groups, and of masters.
 
 use core_types::{Millis, Rng};
 use sim::nodes::clusters::Roster;
 use sim::{Fault, FaultPlan, HostId};
 
-/// While faults happen.
+/// The period in which faults begin.
 pub(crate) const BUSY: Millis = Millis(7000);
-/// No fault lasts longer.
+/// The maximum duration of a fault.
 pub(crate) const LONGEST: Millis = Millis(4500);
 
-/// A plan of random faults from the time `begin`. `masters`: who they are by then.
+/// Draws a fault plan that starts at `begin`. `masters` are the masters at that time.
 pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster, masters: &[HostId]) -> FaultPlan {
     let all: Vec<HostId> = roster.nodes.iter().chain(&roster.clients).copied().collect();
     let mut plan = FaultPlan::none();
-    // Without a master's end there is little to see.
+    // Most runs lose a master, because little happens otherwise.
     if let Some(master) = rng.pick(masters).copied().filter(|_| rng.chance(75)) {
         let at = begin + Millis(rng.below(BUSY.0 / 4));
         let span = (at, at + Millis(rng.between(500, LONGEST.0)));

@@ -1,10 +1,10 @@
-//! A member that lies: its packets are altered on their way out, field by field, as a seed says.
+//! A Byzantine member, whose outgoing packets are randomly altered field by field.
 //!
-//! The bus knows no passwords: whoever is a member is believed. So a liar can take any slot (with a great epoch), have
-//! anybody called dead, and make replicas of masters; in Redis as here. What it cannot do is what is required:
+//! As in Redis, the bus has no authentication. A liar can take any slot with a high epoch, get any node
+//! flagged `FAIL`, and demote masters. The test requires only that:
 //!
-//! - nobody panics, nobody's view of the cluster contradicts itself, nobody stops answering;
-//! - nobody else votes twice in an epoch, forgets across a crash what it has used, or goes back in its epochs.
+//! - no node panics, has an inconsistent view, or stops answering;
+//! - no other node votes twice in an epoch, forgets a used epoch in a crash, or lowers its epochs.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::play;
 
 const SEEDS: u64 = 3;
 
-/// A node that lies in one of so many packets.
+/// Makes a node alter and forge packets at random.
 pub(crate) fn liar(host: NodeHost, seed: u64) -> NodeHost {
     let mut rng = Rng::new(seed ^ 0x11a7);
     let mut known = BTreeSet::new();
@@ -36,19 +36,19 @@ pub(crate) fn liar(host: NodeHost, seed: u64) -> NodeHost {
                 alter(&mut rng, packet, &ids);
             }
             if rng.chance(10) {
-                extra.extend(another(&mut rng, packet, &ids));
+                extra.extend(forge(&mut rng, packet, &ids));
             }
         });
         passing.bytes.extend_from_slice(&extra);
         if rng.below(1000) == 0 {
-            // A packet that is cut short: what follows is no bus any more.
+            // Truncate a packet, which corrupts the rest of the stream.
             let cut = rng.below(passing.bytes.len() as u64) as usize;
             passing.bytes.truncate(cut);
         }
     })
 }
 
-/// Each whole packet in what a node says at once. On a connection of clients there is none.
+/// Calls `change` on each bus packet in a write. Writes to clients contain none.
 pub(crate) fn each_packet(bytes: &mut [u8], mut change: impl FnMut(&mut [u8])) {
     let mut rest = bytes;
     while rest.len() >= HEADER_LEN && rest.starts_with(b"RCmb") {
@@ -86,7 +86,7 @@ fn slots(rng: &mut Rng, bitmap: &mut [u8]) {
     }
 }
 
-/// Something else than the truth. What lies where: `WIRE.md`.
+/// Corrupts a random field. `WIRE.md` has the offsets.
 fn alter(rng: &mut Rng, packet: &mut [u8], ids: &[NodeId]) {
     match rng.below(12) {
         0 => packet[40..80].copy_from_slice(&id(rng, ids)),
@@ -98,7 +98,7 @@ fn alter(rng: &mut Rng, packet: &mut [u8], ids: &[NodeId]) {
         5 => packet[2128..2168].copy_from_slice(&id(rng, ids)),
         6 => packet[2250..2252].copy_from_slice(&(rng.next_u64() as u16).to_be_bytes()),
         7 => packet[2252..2256].copy_from_slice(&(rng.next_u64() as u32).to_be_bytes()),
-        // Ports, the count of gossip, the number of extensions.
+        // The number of gossip entries, and the number of extensions.
         8 => packet[14..16].copy_from_slice(&(rng.below(6) as u16).to_be_bytes()),
         9 => packet[2214..2216].copy_from_slice(&(rng.next_u64() as u16).to_be_bytes()),
         10 if packet.len() >= HEADER_LEN + 104 => {
@@ -118,8 +118,8 @@ fn alter(rng: &mut Rng, packet: &mut [u8], ids: &[NodeId]) {
     }
 }
 
-/// A packet that the node has not sent: somebody is dead, a vote, a request for one, another owner, a stop.
-fn another(rng: &mut Rng, packet: &[u8], ids: &[NodeId]) -> Vec<u8> {
+/// Forges an extra packet, such as a `FAIL`, a vote, a vote request or an `UPDATE`.
+fn forge(rng: &mut Rng, packet: &[u8], ids: &[NodeId]) -> Vec<u8> {
     let mut forged = packet[..HEADER_LEN].to_vec();
     let kind = *rng
         .pick(&[
@@ -164,6 +164,6 @@ fn another(rng: &mut Rng, packet: &[u8], ids: &[NodeId]) -> Vec<u8> {
 }
 
 #[test]
-fn a_member_that_lies_breaks_nobody_else() {
+fn a_lying_member_does_not_break_other_nodes() {
     family::check_share("clusters with a liar", SEEDS, (500, "SIM_CLUSTER_LIARS"), play::play_with_a_liar);
 }

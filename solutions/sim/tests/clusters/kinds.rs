@@ -1,4 +1,4 @@
-//! What happens between a cluster's beginning and its repair: one kind of run each.
+//! The kinds of run: what happens between a cluster's formation and its repair.
 
 use core_types::{Broken, Millis};
 use sim::nodes::clusters::{ClusterClient, Shard, Stage};
@@ -13,7 +13,7 @@ const STOPS: &str = "a master that is cut off from all others stops after a node
 const OBEYED: &str = "with nothing broken, CLUSTER FAILOVER makes this replica a master";
 
 impl Run {
-    /// A master dies that can be replaced. Some of its replicas may have less of the data than others.
+    /// Kills a master that can be replaced. Some of its replicas may lag behind the others.
     pub(crate) fn one_death(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
         let able: Vec<&Shard> = shards.iter().filter(|shard| !self.candidates(shard).is_empty()).collect();
         let Some(shard) = self.rng.pick(&able).copied().cloned() else {
@@ -28,7 +28,7 @@ impl Run {
         world.run_for(Millis(self.rng.between(400, 1200)))?;
         let death = world.now();
         world.inflict(Fault::Kill(shard.master))?;
-        // By then all that was on its way has arrived, and nobody has asked for votes.
+        // After this wait, all bytes in flight have arrived, and no replica has asked for votes yet.
         world.run_for(Millis(350))?;
         let candidates = self.candidates(&shard);
         let offset = |id: &HostId| rules::node(world, *id).map(|node| (*id, node.replication_offset()));
@@ -50,12 +50,12 @@ impl Run {
         self.audit.borrow().check_best(world, &offsets)
     }
 
-    /// Replicas that may become masters by themselves.
+    /// The replicas that may fail over automatically.
     fn candidates(&self, shard: &Shard) -> Vec<HostId> {
         shard.replicas.iter().filter(|id| !self.setting.nodes[id.0].no_failover).copied().collect()
     }
 
-    /// A master and a client see nobody but each other. Nobody is repaired before the others have gone on.
+    /// Partitions a master and a client from all other hosts, long enough for a failover.
     pub(crate) fn one_is_cut_off(&mut self, world: &mut World<'_>, shards: &[Shard]) -> Result<(), Broken> {
         let Some((master, _)) = self.setting.cut_off else { return Ok(()) };
         let master = self.roster.nodes[master];
@@ -68,7 +68,7 @@ impl Run {
         }
         let cut = world.now();
         world.run_for(Millis(self.setting.timeout.0 * 3 + self.rng.between(3000, 6000)))?;
-        // A node timeout to notice, and what a look around and a write's way back take.
+        // Allow for the node timeout, the next cron tick, and the reply's latency.
         let limit = Millis(self.setting.timeout.0 * 3 / 2 + 1000);
         let ip = world.ip(shard.master).to_string();
         if let Some(client) = world.get::<ClusterClient>(client) {
@@ -90,13 +90,13 @@ impl Run {
         Ok(())
     }
 
-    /// Replicas become masters because somebody says so.
+    /// Promotes replicas with `CLUSTER FAILOVER`.
     pub(crate) fn orders(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         for _ in 0..self.rng.between(1, 4) {
-            // Masters vote for one replica of a master, and then for none for so long.
+            // After a vote, masters refuse other replicas of the same master for two node timeouts.
             world.run_for(Millis(self.setting.timeout.0 * 2))?;
-            // A spare replica may have moved meanwhile. A master that has not heard of that yet passes over its request, here as
-            // in Redis.
+            // A spare replica may have migrated. As in Redis, a master that does not know this yet ignores
+            // its request.
             let shards = self.converge(world, Millis::from_secs(60), AGREED)?;
             let able: Vec<HostId> = shards.iter().flat_map(|shard| shard.replicas.clone()).collect();
             let Some(replica) = self.rng.pick(&able).copied() else { return Ok(()) };
@@ -119,7 +119,7 @@ impl Run {
         let plan = chaos::random_faults(&mut self.rng, begin, &self.roster, &masters);
         world.plan(&plan);
         let end = begin + chaos::BUSY;
-        // In some runs a node that has just voted is in danger.
+        // Some runs kill nodes that have just voted.
         let kills_voters = self.rng.chance(50);
         let mut next_order = begin + Millis(self.rng.between(100, 3000));
         while world.now() < end {
@@ -143,7 +143,7 @@ impl Run {
         Ok(())
     }
 
-    /// A node dies in the very moment in which it has decided its vote, or in which the vote has left; and is back soon.
+    /// Kills a node just after it has decided or sent its vote, and restarts it soon.
     fn kill_voter(&mut self, world: &mut World<'_>, voter: HostId, stage: Stage) -> Result<(), Broken> {
         world.inflict(Fault::Kill(voter))?;
         self.tally.count("voters killed", 1);

@@ -1,6 +1,7 @@
-//! Nodes with a known wrong answer, each of which the family must catch: `cargo test -p sim --features switch`.
+//! Faulty nodes that the family must catch: `cargo test -p sim --features switch`.
 //!
-//! A defect outside of all exercises has no wrong answer. For such a node, a file or the bytes on the wire are changed.
+//! A defect outside of all exercises has no wrong answer. For such a node, a file or the bytes on the wire
+//! are changed.
 
 use core_types::Rng;
 use sim::family::{Play, check_caught};
@@ -16,7 +17,8 @@ use crate::hostile::each_packet;
 use crate::play::{Defect, play, play_changed};
 use crate::setting::{Kind, Setting};
 
-/// Runs in which a master dies and nothing else happens. Only then is it certain which replica must be promoted.
+/// Runs in which a master dies and nothing else happens. Only then is it certain which replica must be
+/// promoted.
 fn one_death(defect: Defect) -> impl Play {
     let calm = |setting: &mut Setting| (setting.kind, setting.cut_off) = (Kind::Death, None);
     move |seed, trace: Option<&mut Trace>| play_changed(seed, trace, calm, defect)
@@ -45,21 +47,21 @@ fn replicas_that_do_not_wait_for_better_ones_are_caught() {
 }
 
 #[test]
-fn a_failure_that_is_counted_among_all_nodes_is_caught() {
+fn counting_failure_reports_from_all_nodes_is_caught() {
     check_caught(&["7.5/everybody-reports", "7.7/everybody-votes"], 0..400, &[FAIL_BY_MAJORITY], play);
 }
 
 #[test]
-fn a_master_that_goes_on_with_the_old_epoch_is_caught() {
+fn a_new_master_that_keeps_the_old_epoch_is_caught() {
     check_caught(&["9.6/old-epoch"], 0..100, &[NEW_EPOCH, ONE_OWNER], play);
 }
 
 #[test]
-fn a_promoted_replica_without_what_it_had_received_is_caught() {
+fn a_promoted_replica_that_lacks_received_writes_is_caught() {
     check_caught(&[], 0..20, &[SUCCESSOR], one_death(loses_writes));
 }
 
-/// A node whose file does not say in which epoch it has voted.
+/// Makes a node whose file loses the epoch of its last vote.
 fn forgets_its_vote(host: NodeHost, boot: &Boot) -> NodeHost {
     let file = String::from_utf8_lossy(boot.disk.read(NODES_FILE).unwrap_or_default());
     match file.split_once("lastVoteEpoch") {
@@ -68,7 +70,7 @@ fn forgets_its_vote(host: NodeHost, boot: &Boot) -> NodeHost {
     }
 }
 
-/// A replica whose packets say that it has no data, so that no sibling waits for it. `WIRE.md` has the positions.
+/// Makes a replica announce offset 0, so that no sibling waits for it. `WIRE.md` has the byte offsets.
 fn hides_its_offset(host: NodeHost, _: &Boot) -> NodeHost {
     host.with_tampering(|passing: Passing<'_>| {
         if passing.way == Way::Out {
@@ -81,7 +83,7 @@ fn hides_its_offset(host: NodeHost, _: &Boot) -> NodeHost {
     })
 }
 
-/// A replica that puts some writes under another key, and counts them all.
+/// Makes a replica apply some writes to the wrong key, while its offset stays correct.
 fn loses_writes(host: NodeHost, boot: &Boot) -> NodeHost {
     let mut rng = Rng::new(boot.seed);
     host.with_tampering(move |passing: Passing<'_>| {
@@ -91,17 +93,17 @@ fn loses_writes(host: NodeHost, boot: &Boot) -> NodeHost {
     })
 }
 
-/// A write in the stream of a master: what follows is the length of the key, the end of that line, and the key.
+/// The start of a `SET` in the replication stream. The key's length, CRLF and the key follow.
 const WRITE: &[u8] = b"\r\nSET\r\n$";
 
-/// The first letter of some keys is another one. Writes that arrive in two pieces are left as they are.
+/// Changes the first byte of the chosen keys. Skips writes that arrive in two pieces.
 fn misplace(bytes: &mut [u8], mut chosen: impl FnMut() -> bool) {
     let mut from = 0;
     while let Some(found) = bytes[from..].windows(WRITE.len()).position(|window| window == WRITE) {
         from += found + WRITE.len();
         let Some(end) = bytes[from..].windows(2).position(|window| window == b"\r\n") else { return };
-        if let Some(letter) = bytes.get_mut(from + end + 2).filter(|_| chosen()) {
-            *letter = b'?';
+        if let Some(byte) = bytes.get_mut(from + end + 2).filter(|_| chosen()) {
+            *byte = b'?';
         }
     }
 }

@@ -1,17 +1,16 @@
-//! Chapters 7 and 9 with whole nodes: six to twenty of them in a cluster, each with a clock of its own and a disk that
-//! takes its time; clients that find their way by redirections; and everything that can go wrong.
+//! Tests chapters 7 and 9 with clusters of 6 to 20 whole nodes, with separate clocks, slow disks, clients
+//! that follow redirections, and random faults.
 //!
-//! Safety after every step is the [`Audit`](sim::nodes::clusters::Audit)'s. Then everything is repaired, and liveness is
-//! required: all nodes agree on roles, slots and epochs, every slot has an owner, clients can write, replicas equal
-//! their masters, and it stays so. Every write that was acknowledged and is gone must be explained.
+//! [`Audit`](sim::nodes::clusters::Audit) checks safety after every step. After the repair, liveness is
+//! checked: all nodes agree on roles, slots and epochs, every slot has an owner, clients can write, replicas
+//! equal their masters, and this state lasts. Every lost acknowledged write must be explained.
 //!
-//! A quarter of the runs are *calm*: nothing happens but one master's death, and its slots must be written to again before
-//! anything is repaired. In some a master is cut off together with a client, and must stop; in some operators order one
-//! failover after the other, and nothing may be lost. The others are as bad as it gets ([`chaos`], [`operator`]).
+//! In a quarter of the runs, one master crashes, and its slots must accept writes again before any repair. In
+//! some, a master is partitioned with a client and must stop serving. In some, manual failovers must lose
+//! nothing. The rest combine all faults ([`chaos`], [`operator`]).
 //!
-//! `SIM_CLUSTER_SEEDS=20000` runs more seeds (of `SIM_SEEDS` this family plays a tenth: a run takes a tenth of a second and
-//! more), `SIM_SEED=17` replays one. With `--nocapture` it tells how elections went, how long
-//! failovers took, and what was lost.
+//! `SIM_CLUSTER_SEEDS=20000` runs more seeds, and `SIM_SEED=17` replays one. A run takes at least 0.1 s, so
+//! this family plays a tenth of `SIM_SEEDS`. `--nocapture` shows election, failover and loss statistics.
 
 mod chaos;
 mod hostile;

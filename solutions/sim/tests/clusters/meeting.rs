@@ -1,12 +1,11 @@
-//! The cluster bus with whole nodes: they meet, and know the same of one another in the end, whatever happens meanwhile.
+//! Tests that whole nodes meet over the cluster bus and converge on one view, despite faults.
 //!
-//! Safety after every step: what a node knows agrees with itself, and no two masters serve a slot with one epoch once
-//! they have heard of each other. Then everything is repaired, and liveness is required: all nodes have the same view.
-//! `SIM_SEEDS=10000` runs more seeds, one in five of these where nodes meet in the middle of faults (`SIM_MEETING_SEEDS` says
-//! otherwise); `SIM_SEED=17` replays one.
+//! Safety after every step: each node's view is consistent, and two masters that know each other never serve
+//! a slot in the same epoch. Liveness after the repair: all nodes have the same view. This family plays a
+//! fifth of `SIM_SEEDS`, or `SIM_MEETING_SEEDS` seeds. `SIM_SEED=17` replays one.
 //!
-//! Slots that an operator gives are written and not synced (as in Redis), so a machine that dies right after may forget them
-//! while the others believe that it has them. The operator gives them again, as `redis-cli --cluster fix` would.
+//! As in Redis, slot assignments are written but not synced, so a crash may lose slots that other nodes still
+//! attribute to the node. The operator assigns them again, as `redis-cli --cluster fix` would.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +21,7 @@ fn add_nodes(world: &mut World<'_>, count: usize, timeout: Millis) -> Vec<HostId
     let config = Config {
         cluster_enabled: true,
         cluster_node_timeout: timeout,
-        // Failures are not agreed on here: nodes go on serving what they can.
+        // Keep serving the available slots while some nodes have failed.
         cluster_require_full_coverage: false,
         repl_timeout: Millis::from_secs(5),
         ..config(None)
@@ -31,30 +30,30 @@ fn add_nodes(world: &mut World<'_>, count: usize, timeout: Millis) -> Vec<HostId
     (1..=count).map(add).collect()
 }
 
-/// The first node is told to meet all others.
+/// Sends the first node a `CLUSTER MEET` for each other node.
 fn meet_all(world: &mut World<'_>, hosts: &[HostId]) -> Result<(), Broken> {
     let meet =
         |other: &HostId| world.order(hosts[0], &format!("CLUSTER MEET {} {PORT}", other.ip())).map(drop);
     hosts[1..].iter().try_for_each(meet)
 }
 
-/// What a node says of everybody: id, address, role, master, epoch and slots. Times, and who is meant by `myself`, are
-/// its own affair.
+/// A node's view of each member: ID, address, role, master, epoch and slots. Omits times and `myself`, which
+/// differ between nodes.
 fn view(world: &mut World<'_>, host: HostId) -> Result<BTreeMap<String, String>, Broken> {
     let text = world.query(host, "CLUSTER NODES")?;
     let lines: Vec<Vec<&str>> = text.lines().map(|line| line.split(' ').collect()).collect();
-    let is_replica = |id: &str| lines.iter().any(|words| words[0] == id && words[2].contains("slave"));
-    let entries = lines.iter().map(|words| {
-        let flags = words[2].replace("myself,", "");
+    let is_replica = |id: &str| lines.iter().any(|fields| fields[0] == id && fields[2].contains("slave"));
+    let entries = lines.iter().map(|fields| {
+        let flags = fields[2].replace("myself,", "");
         // Nodes may disagree about the epoch of a replica of a replica, which decides nothing.
-        let epoch = if is_replica(words[3]) { "any" } else { words[6] };
-        let line = [&[words[1], &flags, words[3], epoch], &words[8..]].concat();
-        (words[0].to_string(), line.join(" "))
+        let epoch = if is_replica(fields[3]) { "any" } else { fields[6] };
+        let line = [&[fields[1], &flags, fields[3], epoch], &fields[8..]].concat();
+        (fields[0].to_string(), line.join(" "))
     });
     Ok(entries.collect())
 }
 
-/// Everybody tells the same, and whatever `also` requires of it.
+/// Waits until all nodes have the same view, and that view satisfies `also`.
 fn settle(
     world: &mut World<'_>,
     hosts: &[HostId],
@@ -87,7 +86,7 @@ fn complete(view: &BTreeMap<String, String>) -> bool {
     view.len() == NODES && !view.values().any(bad)
 }
 
-/// The configuration epochs of masters, which all differ once collisions are resolved.
+/// True if all masters have different configuration epochs, as they do once collisions are resolved.
 fn epochs_differ(view: &BTreeMap<String, String>) -> bool {
     let masters = view.values().filter(|line| line.contains(" master "));
     let epochs: Vec<&str> = masters.filter_map(|line| line.split(' ').nth(3)).collect();
@@ -95,7 +94,7 @@ fn epochs_differ(view: &BTreeMap<String, String>) -> bool {
 }
 
 #[test]
-fn six_nodes_meet_by_one_and_agree_on_everything() -> Result<(), Broken> {
+fn six_nodes_introduced_to_one_node_converge() -> Result<(), Broken> {
     let world = &mut World::new(11, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
     let hosts = add_nodes(world, NODES, Millis::from_secs(5));
     world.start_all()?;
@@ -106,7 +105,7 @@ fn six_nodes_meet_by_one_and_agree_on_everything() -> Result<(), Broken> {
     let expected = hosts.iter().map(|host| format!("{}:{PORT}@{BUS_PORT}", host.ip())).collect();
     assert_eq!(addresses, expected, "each has learned its own address from the others");
 
-    // Slots spread, and roles.
+    // Slot assignments and roles propagate.
     for (index, range) in ["0 5460", "5461 10922", "10923 16383"].into_iter().enumerate() {
         world.order(hosts[index], &format!("CLUSTER ADDSLOTSRANGE {range}"))?;
     }
@@ -135,15 +134,15 @@ fn six_nodes_meet_by_one_and_agree_on_everything() -> Result<(), Broken> {
         assert_eq!(size, world.order(replica, "DBSIZE")?);
     }
 
-    // A restart loses nothing of it.
+    // A restart preserves the view.
     world.inflict(sim::Fault::Kill(hosts[1]))?;
     world.inflict(sim::Fault::Restart(hosts[1]))?;
     assert_eq!(settle(world, &hosts, Millis::from_secs(10), complete)?, view);
     Ok(())
 }
 
-/// Four nodes know each other, and the first has a slot. The third follows the second, which follows the first then.
-/// Redis 7.0 keeps that chain until some master's slots change.
+/// The first of four nodes has a slot. The third follows the second, which then follows the first. Redis 7.0
+/// keeps that chain until some master's slots change.
 #[test]
 fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
     let world = &mut World::new(5, Profile { epoch: Profile::WALL_CLOCK, ..Profile::default() }, None);
@@ -152,7 +151,7 @@ fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
     meet_all(world, &hosts)?;
     settle(world, &hosts, Millis::from_secs(10), |view| view.len() == 4 && epochs_differ(view))?;
     world.order(hosts[0], "CLUSTER ADDSLOTS 0")?;
-    // The first one's epoch is to be greater than the second one's was.
+    // Give the first node a greater epoch than the second.
     world.order(hosts[3], "CLUSTER BUMPEPOCH")?;
     world.run_for(Millis::from_secs(2))?;
     world.order(hosts[0], "CLUSTER BUMPEPOCH")?;
@@ -162,8 +161,8 @@ fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
     let shown = |world: &mut World<'_>, by: HostId, of: usize| -> Result<(String, u64), Broken> {
         let text = world.query(by, "CLUSTER NODES")?;
         let line = text.lines().find(|line| line.starts_with(&ids[of])).expect("it is known");
-        let words: Vec<&str> = line.split(' ').collect();
-        Ok((words[3].to_string(), words[6].parse().expect("an epoch")))
+        let fields: Vec<&str> = line.split(' ').collect();
+        Ok((fields[3].to_string(), fields[6].parse().expect("an epoch")))
     };
     let before = [shown(world, hosts[0], 0)?.1, shown(world, hosts[0], 1)?.1];
     assert!(before[0] > before[1], "{before:?}");
@@ -174,16 +173,16 @@ fn a_replica_of_a_replica_follows_the_master_above() -> Result<(), Broken> {
     for host in &hosts {
         assert_eq!(shown(world, *host, 2)?, (ids[0].clone(), before[0]));
     }
-    // Whatever else is told is the same.
+    // The rest of the views must match too.
     settle(world, &hosts, Millis(500), |view| view.len() == 4).map(drop)
 }
 
-/// Nodes meet in a random order, own random slots, follow one another, crash, pause, and are cut off from one another
-/// meanwhile.
+/// Nodes meet in random order, take random slots and follow each other, during crashes, pauses and
+/// partitions.
 ///
-/// No slot is given to two nodes. When an operator does that, each of the two may learn from a third node that the slot is
-/// the other's, and then neither names it. Packets say what a node has and never what it has no more: all others go on
-/// naming one of the two, and which one is a matter of what they heard; in Redis as here, until somebody claims the slot.
+/// No slot is given to two nodes. If it were, each could learn from a third node that the other owns it, and
+/// neither would claim it. Packets list only the slots that a node has, so the others would keep naming
+/// either owner until a node claims the slot. Redis behaves the same way.
 fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let profile = Profile {
@@ -207,7 +206,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
         let other = hosts[rng.below(NODES as u64) as usize];
         match rng.below(6) {
             0 | 1 => drop(world.order(host, &format!("CLUSTER MEET {} {PORT}", other.ip()))?),
-            // To a replica an operator should not do that, and Redis does not keep one from it.
+            // An operator should not assign slots to a replica, although Redis allows it.
             2 | 3 if view(&mut world, host)?.values().all(|line| !line.contains(" slave ")) => {
                 let first = host.0 as u64 * 2700 + rng.below(2300);
                 let last = first + rng.below(384);
@@ -229,11 +228,11 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
         world.run_for(Millis(rng.between(50, 2000)))?;
     }
     world.heal_all()?;
-    // A handshake that was given up during a fault is the operator's to repeat. Twice: who stood still with one under way
-    // says OK to the first, as there is one already, and gives that up a moment later.
+    // The operator must repeat a handshake that timed out during a fault. Do so twice: a node that was paused
+    // with a pending handshake accepts the first `MEET` as a duplicate, and then drops the handshake.
     for _ in 0..2 {
         meet_all(&mut world, &hosts)?;
-        // Files are read, and masters have heard who their replicas are.
+        // Wait until files are loaded, and masters know their replicas.
         world.run_for(Millis::from_secs(3))?;
     }
     for (host, slots) in &given {
@@ -243,7 +242,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     Ok(Tally::of(&world))
 }
 
-/// Slots that were given to a master and that it has forgotten in a crash.
+/// Reassigns the slots that a master has forgotten in a crash.
 fn give_again(world: &mut World<'_>, host: HostId, given: &BTreeSet<u16>) -> Result<(), Broken> {
     let view = rules::cluster_view(world, host);
     let Some(myself) = view.as_ref().map(|view| view.myself()).filter(|myself| myself.is_master()) else {
@@ -251,9 +250,9 @@ fn give_again(world: &mut World<'_>, host: HostId, given: &BTreeSet<u16>) -> Res
     };
     let forgotten =
         given.iter().copied().filter_map(Slot::new).filter(|slot| !myself.slots().contains(*slot));
-    let words: Vec<String> = forgotten.map(|slot| slot.to_string()).collect();
-    if !words.is_empty() {
-        world.order(host, &format!("CLUSTER ADDSLOTS {}", words.join(" ")))?;
+    let fields: Vec<String> = forgotten.map(|slot| slot.to_string()).collect();
+    if !fields.is_empty() {
+        world.order(host, &format!("CLUSTER ADDSLOTS {}", fields.join(" ")))?;
     }
     Ok(())
 }

@@ -1,9 +1,9 @@
-//! What operators do while faults happen, and how they put things in order afterwards.
+//! Operator commands during faults, and the repairs that follow.
 //!
-//! They do that as `redis-cli --cluster fix` does, and they must. `CLUSTER ADDSLOTS` and `SETSLOT` are written and not synced,
-//! in Redis as here: a machine that dies soon after a slot was moved to it may come back without it. If the source has given
-//! the slot away by then, it is nobody's in its owners' own words, while all others still name one of them; and as packets
-//! say only what a node has, that stays so until somebody gives the slot to a node anew.
+//! The repairs mirror `redis-cli --cluster fix`. As in Redis, `CLUSTER ADDSLOTS` and `SETSLOT` are written
+//! but not synced, so a crash soon after a migration may lose the slot. If the source has released it,
+//! neither node claims it, while the others still name one of them. Packets list only the slots that a node
+//! has, so this lasts until an operator assigns the slot again.
 
 use std::collections::BTreeMap;
 
@@ -20,16 +20,16 @@ use crate::setting::Kind;
 const OVER: &str = "a manual failover ends, at the latest when its time is over";
 const SLOTS_SETTLE: &str = "after all is repaired, slots on the move come to rest";
 
-/// What was done, and by whom.
+/// The operator's state.
 #[derive(Debug)]
 pub(crate) struct Operator {
-    /// Who moves slots.
+    /// The host that migrates slots.
     mover: HostId,
-    /// Until when each node may still do the manual failover that was last ordered of it, by its own clock.
+    /// When each node's last manual failover expires, by its own clock.
     orders: BTreeMap<HostId, Millis>,
 }
 
-/// A mark on a slot: whose, and where it comes from or goes to.
+/// A slot that a node is importing (`arrives`) or migrating.
 #[derive(Clone, Copy, Debug)]
 struct Mark {
     at: HostId,
@@ -46,7 +46,7 @@ impl Operator {
 }
 
 impl Run {
-    /// Somebody gives an order, to whoever is up.
+    /// Sends a random operator command to a random node.
     pub(crate) fn give_an_order(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         let Some(host) = self.rng.pick(&self.joined).copied() else { return Ok(()) };
         let free = self.setting.kind == Kind::FaultsAndOperator;
@@ -72,7 +72,7 @@ impl Run {
         Lineage::order_failover(&self.lineage, world, host, command)
     }
 
-    /// A slot with some keys, from one master to another, as far as `host` knows who they are.
+    /// Migrates a slot with keys between two masters, chosen from the view of `host`.
     fn move_a_slot(&mut self, world: &mut World<'_>, host: HostId) -> Result<(), Broken> {
         let Some(view) = rules::cluster_view(world, host) else { return Ok(()) };
         let masters: Vec<NodeId> = view
@@ -80,7 +80,7 @@ impl Run {
             .filter(|member| member.is_master() && member.is_known())
             .map(|member| member.id())
             .collect();
-        // One that has keys.
+        // Choose a slot that has keys.
         let client =
             self.rng.pick(&self.roster.clients).and_then(|client| world.get::<ClusterClient>(*client));
         let slots: Vec<Slot> =
@@ -112,16 +112,16 @@ impl Run {
         Ok(())
     }
 
-    /// Everything works again: what was begun is brought to its end.
+    /// Completes unfinished operations after all faults are repaired.
     pub(crate) fn finish(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
-        // Files are read.
+        // Wait until files are loaded.
         world.run_for(Millis(500))?;
-        // A handshake that was given up during a fault is the operator's to repeat.
+        // The operator must repeat a handshake that timed out during a fault.
         for new in self.joined[self.setting.members()..].iter().copied() {
             world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", new.ip()))?;
         }
-        // A manual failover that was ordered a moment ago may still be done; and later than that where the clock has been
-        // set back since, as a node goes by its clock, in Redis as here.
+        // A recent manual failover may still complete. As in Redis, its deadline follows the node's clock, so
+        // it lasts longer if the clock was set back.
         let orders = std::mem::take(&mut self.operator.orders);
         if !orders.is_empty() {
             let over = |world: &World<'_>| orders.iter().all(|(host, until)| world.clock(*host) > *until);
@@ -147,7 +147,7 @@ impl Run {
                 let is_unowned = unowned.contains(&mark.slot);
                 self.repair_slot(world, mark, is_unowned, &marks)?;
             }
-            // A slot on its way may get its owner by that.
+            // Finishing a migration may give such a slot an owner, so do that first.
             for slot in unowned.into_iter().filter(|_| marks.is_empty()) {
                 self.cover(world, slot)?;
             }
@@ -158,9 +158,9 @@ impl Run {
         ))
     }
 
-    /// Replicas that will not find their way by themselves. With `cluster-allow-replica-migration no` a replica follows an
-    /// successor only if that claims just what its master had. When a slot of those went elsewhere in the same moment nobody
-    /// does, and no later claim makes it look again, in Redis as here: it is left where it is, for an operator.
+    /// Replicas that need an operator to find their master. With `cluster-allow-replica-migration no`, a
+    /// replica follows a successor only if it claims exactly the old master's slots. If a slot moved at the
+    /// same time, no node does, and later claims do not trigger another check. Redis behaves the same way.
     fn strays(&self, world: &World<'_>) -> Vec<(HostId, NodeId)> {
         if self.setting.allow_migration { Vec::new() } else { self.replicas_of_replicas(world) }
     }
@@ -175,9 +175,10 @@ impl Run {
         self.joined.iter().filter_map(of).collect()
     }
 
-    /// All agree, and yet there is a replica of a replica: tells it whom to follow. How many there were.
+    /// Attaches each replica of a replica to the top master. Returns how many there were.
     ///
-    /// With the mistake `11.4/stays-sub-replica`, as in Redis 7.0, such a chain stays until some master's slots change.
+    /// With the mistake `11.4/stays-sub-replica`, as in Redis 7.0, such a chain stays until some master's
+    /// slots change.
     pub(crate) fn cut_chains(&mut self, world: &mut World<'_>) -> Result<u64, Broken> {
         let chained = self.replicas_of_replicas(world);
         for (replica, master) in &chained {
@@ -186,15 +187,15 @@ impl Run {
         Ok(chained.len() as u64)
     }
 
-    /// Slots that no node calls its own.
+    /// Slots that no node claims.
     fn unowned(&self, world: &World<'_>) -> Vec<Slot> {
         let views = self.joined.iter().filter_map(|id| rules::cluster_view(world, *id));
         let own: Vec<SlotSet> = views.map(|view| view.myself().slots().clone()).collect();
         Slot::all().filter(|slot| !own.iter().any(|own| own.contains(*slot))).collect()
     }
 
-    /// Gives a slot that is nobody's to the master that has most of its keys; of those that have as many, to the one that
-    /// most nodes take for its owner.
+    /// Assigns an unowned slot to the master with the most keys in it. Ties go to the master that most nodes
+    /// consider the owner.
     fn cover(&mut self, world: &mut World<'_>, slot: Slot) -> Result<(), Broken> {
         let views: Vec<_> = self.joined.iter().filter_map(|id| rules::cluster_view(world, *id)).collect();
         let named = |id: NodeId| views.iter().filter(|view| view.owner(slot) == Some(id)).count();
@@ -205,13 +206,13 @@ impl Run {
         });
         let Some((_, master)) = masters.max_by_key(|(worth, _)| *worth) else { return Ok(()) };
         self.audit.borrow_mut().allow_unvoted_epochs(true);
-        // It may take somebody else for the owner.
+        // The master may believe that another node owns the slot.
         world.order(master, &format!("CLUSTER DELSLOTS {slot}"))?;
         world.order(master, &format!("CLUSTER ADDSLOTS {slot}"))?;
         world.order(master, "CLUSTER BUMPEPOCH").map(drop)
     }
 
-    /// Slots on their way, as each node sees it.
+    /// The importing and migrating slots of all nodes.
     fn marks(&self, world: &World<'_>) -> Vec<Mark> {
         let mut marks = Vec::new();
         for at in &self.joined {
@@ -222,8 +223,8 @@ impl Run {
         marks
     }
 
-    /// A slot that arrives is moved to its end, from whoever most others take for its owner. One that leaves for somebody
-    /// who does not wait for it stays.
+    /// Finishes an import, from the node that most others consider the owner. Cancels a migration whose
+    /// target is not importing.
     fn repair_slot(
         &mut self,
         world: &mut World<'_>,
@@ -243,14 +244,15 @@ impl Run {
         }
         let owner = owners.into_iter().max_by_key(|(_, count)| *count).map(|(owner, _)| owner);
         let order = match (owner, me) {
-            // The node that the others take for its owner must know of that, or it cannot give the slot away.
+            // The source can release the slot only if it really is the owner.
             (Some(owner), Some(me)) if arrives && owner != me && !is_unowned && known == Some(owner) => {
                 return self.begin_move(world, slot, owner, me);
             }
-            // The move was done, and the machine died before its disk had that: the others know who has got the slot.
+            // The migration finished, but the target crashed before saving it. The other nodes know the
+            // owner.
             (Some(owner), Some(me)) if arrives && owner == me => format!("NODE {me}"),
             _ if !arrives && all.iter().any(|other| other.slot == slot && other.arrives) => return Ok(()),
-            // As long as a slot is marked, a node does not hear where it has gone, and the slot cannot be covered.
+            // While a slot is open, the node ignores claims to it, and the slot cannot be reassigned.
             _ => "STABLE".into(),
         };
         world.order(at, &format!("CLUSTER SETSLOT {slot} {order}")).map(drop)

@@ -33,7 +33,7 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken
     play_changed(seed, trace, |_| (), |host, _| host)
 }
 
-/// Plays the run of a seed with another setting, or with spoiled nodes.
+/// Plays the run of a seed with a changed setting, or with faulty nodes.
 pub(crate) fn play_changed(
     seed: u64,
     trace: Option<&mut Trace>,
@@ -56,7 +56,7 @@ pub(crate) fn play_changed(
     run.settle(&mut world)
 }
 
-/// The run of a seed in which one member lies, from when there is a cluster.
+/// Plays the run of a seed with one Byzantine member.
 pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed);
     let mut setting = Setting::draw(&mut rng);
@@ -72,17 +72,17 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>) -> Result<T
     world.heal_all()?;
     world.run_for(Millis::from_secs(3))?;
     for host in run.joined.iter().filter(|host| run.roster.liar != Some(**host)) {
-        // What another client has just written may be on its way to the disk, and then all answers wait for it.
-        let mut said = String::new();
+        // All replies may be waiting for another client's write to become durable.
+        let mut reply = String::new();
         for _ in 0..20 {
-            said = world.order(*host, "PING")?;
-            if !said.is_empty() {
+            reply = world.order(*host, "PING")?;
+            if !reply.is_empty() {
                 break;
             }
             world.run_for(Millis(50))?;
         }
-        if said != "+PONG\r\n" {
-            return Err(Broken::new(ANSWERS, format!("{}: {said:?}", world.name(*host))));
+        if reply != "+PONG\r\n" {
+            return Err(Broken::new(ANSWERS, format!("{}: {reply:?}", world.name(*host))));
         }
     }
     Ok(Tally::of(&world))
@@ -90,28 +90,28 @@ pub(crate) fn play_with_a_liar(seed: u64, trace: Option<&mut Trace>) -> Result<T
 
 fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Option<usize>) -> Roster {
     let nodes: Vec<HostId> = (0..setting.nodes.len())
-        .map(|place| {
+        .map(|index| {
             let setting = Rc::clone(setting);
-            world.add_node(&format!("n{place}"), setting.config(place), move |config, boot| {
+            world.add_node(&format!("n{index}"), setting.config(index), move |config, boot| {
                 let host = NodeHost::with_files(config, boot)
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Notice)
                     .with_wiretap();
                 let host = match boot.disk.read(NODES_FILE) {
-                    None if setting.from_files && place < setting.members() => {
-                        host.with_file(NODES_FILE, &setting.layout.file(place))
+                    None if setting.from_files && index < setting.members() => {
+                        host.with_file(NODES_FILE, &setting.layout.file(index))
                     }
                     _ => host,
                 };
-                if liar == Some(place) { hostile::liar(host, boot.seed) } else { defect(host, boot) }
+                if liar == Some(index) { hostile::liar(host, boot.seed) } else { defect(host, boot) }
             })
         })
         .collect();
     let seeds: Vec<Endpoint> =
         nodes[..setting.members()].iter().map(|id| Endpoint::new(world.ip(*id), PORT)).collect();
-    let clients = (0..setting.clients).map(|place| {
-        let (seeds, pace, name) = (seeds.clone(), setting.pace, format!("c{place}"));
-        let tag = setting.cut_off.as_ref().filter(|_| place == 0).map_or("", |(_, tag)| tag);
+    let clients = (0..setting.clients).map(|index| {
+        let (seeds, pace, name) = (seeds.clone(), setting.pace, format!("c{index}"));
+        let tag = setting.cut_off.as_ref().filter(|_| index == 0).map_or("", |(_, tag)| tag);
         let key = format!("{tag}{name}");
         world.add(&name, &[], move |boot| ClusterClient::new(&key, seeds.clone(), pace, boot))
     });
@@ -119,9 +119,9 @@ fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect, liar: Opt
     Roster {
         clients,
         timeout: setting.timeout,
-        // What a paused node reads when it wakes, or what was held back on a connection.
+        // A packet can be delayed by a pause or a partition.
         memory: chaos::LONGEST + Millis(4000),
-        liar: liar.map(|place| nodes[place]),
+        liar: liar.map(|index| nodes[index]),
         nodes,
     }
 }
@@ -139,7 +139,7 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    /// Puts everybody into a world, under the eyes of an audit.
+    /// Adds all hosts to a world, and starts the audit.
     pub(crate) fn stage(
         setting: Setting,
         mut rng: Rng,
@@ -150,7 +150,7 @@ impl Run {
         let mut world = World::new(rng.next_u64(), setting.profile.clone(), trace);
         let liar = setting.has_liar.then(|| rng.below(setting.members() as u64) as usize);
         let roster = stage(&mut world, &setting, defect, liar);
-        // An operator who forms a cluster by hand gives all masters the same epoch, and a liar takes any.
+        // In a cluster formed by commands, all masters start in the same epoch. A liar can take any epoch.
         let audit = Audit::watch(&mut world, roster.clone(), !setting.from_files || liar.is_some());
         // A liar's packets say nothing about who holds which history.
         let lineage = Lineage::watch(&mut world, if liar.is_some() { &[] } else { &roster.nodes });
@@ -159,7 +159,7 @@ impl Run {
         (world, Run { setting, roster, audit, lineage, rng, joined, operator, tally: Tally::default() })
     }
 
-    /// Until all nodes agree.
+    /// Waits until all nodes agree.
     pub(crate) fn converge(
         &self,
         world: &mut World<'_>,
@@ -180,23 +180,23 @@ impl Run {
         }
     }
 
-    /// Until there is a cluster.
+    /// Forms the cluster, and waits until clients can write.
     pub(crate) fn form(&mut self, world: &mut World<'_>) -> Result<Vec<Shard>, Broken> {
         let setting = Rc::clone(&self.setting);
         if !setting.from_files {
-            // Before its files are read a node hears nothing, and a MEET is said once.
+            // A loading node ignores the bus, and `MEET` is sent only once.
             let nodes = &self.joined;
             let awake = |world: &World<'_>| {
                 nodes.iter().all(|id| rules::node(world, *id).is_some_and(|node| !node.is_loading()))
             };
             world.run_to(Millis::from_secs(10), FORMED, awake)?;
-            for place in 1..setting.members() {
-                world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", HostId(place).ip()))?;
+            for index in 1..setting.members() {
+                world.order(self.joined[0], &format!("CLUSTER MEET {} {PORT}", HostId(index).ip()))?;
             }
-            for (place, node) in setting.layout.0.iter().enumerate() {
+            for (index, node) in setting.layout.0.iter().enumerate() {
                 if let Some(slots) = &node.slots {
                     let (first, last) = (slots.start(), slots.end());
-                    world.order(self.joined[place], &format!("CLUSTER ADDSLOTSRANGE {first} {last}"))?;
+                    world.order(self.joined[index], &format!("CLUSTER ADDSLOTSRANGE {first} {last}"))?;
                 }
             }
             let knows_all =
@@ -205,14 +205,14 @@ impl Run {
                 nodes.iter().all(|id| rules::cluster_view(world, *id).is_some_and(knows_all))
             };
             world.poll_to(POLL, Millis::from_secs(60), FORMED, discovered)?;
-            for (place, node) in setting.layout.0.iter().enumerate() {
+            for (index, node) in setting.layout.0.iter().enumerate() {
                 let Some(master) = node.master else { continue };
                 let id = world.query(self.joined[master], "CLUSTER MYID")?;
-                world.order(self.joined[place], &format!("CLUSTER REPLICATE {id}"))?;
+                world.order(self.joined[index], &format!("CLUSTER REPLICATE {id}"))?;
             }
         }
         let shards = self.converge(world, Millis::from_secs(60), FORMED)?;
-        // Clients have found their way.
+        // Wait until every client has written.
         let writes = self.rng.between(5, 40) as usize;
         let clients = &self.roster.clients;
         let busy = |world: &World<'_>| clients.iter().all(|client| acknowledged(world, *client) >= writes);
@@ -220,7 +220,7 @@ impl Run {
         Ok(shards)
     }
 
-    /// Safety first, then liveness.
+    /// Repairs all faults, and checks liveness.
     pub(crate) fn settle(&mut self, world: &mut World<'_>) -> Result<Tally, Broken> {
         world.heal_all()?;
         let begin = world.now();
@@ -235,7 +235,7 @@ impl Run {
             }
         }
         let shards = converged.map_err(|broken| {
-            // One rule has a name of its own.
+            // Report an epoch collision under its own rule.
             if broken.detail.contains(" have epoch ") {
                 Broken::new(COLLISIONS_END, broken.detail)
             } else {
@@ -253,8 +253,8 @@ impl Run {
         for client in &self.roster.clients {
             world.act(*client, |client: &mut ClusterClient, _| client.stop())?;
         }
-        // One thing may still happen where all is well: five seconds after a master has lost its last replica, a spare one of
-        // another moves to it. Its role and its link are not what they were for a moment, and then they are again.
+        // Replica migration can still happen: five seconds after a master loses its last replica, a spare one
+        // moves to it. The cluster then has to converge again.
         let migrated = match clusters::settled(world, &self.joined) {
             Err(_) if self.setting.allow_migration => self.converge(world, Millis::from_secs(20), STAYS)?,
             settled => settled.map_err(|why| Broken::new(STAYS, why))?,
@@ -289,7 +289,7 @@ impl Run {
         for client in self.roster.clients.iter().filter_map(|client| world.get::<ClusterClient>(*client)) {
             tally = tally.and(&client.reads);
         }
-        // The one election after a death would hide that too little happens in the other runs.
+        // Omit the election of a single-crash run, which would hide too few elections in the other runs.
         Ok(if self.setting.kind == Kind::Death { tally } else { tally.and(&audit.elections()) })
     }
 }

@@ -1,4 +1,4 @@
-//! Runs that seeds have found, each played on purpose: what happens, and how it ends.
+//! Scripted reproductions of situations that random seeds have found.
 
 use core_types::{Broken, Epoch, Frame, Millis, Rng};
 use sim::nodes::clusters::{self, LOST, LOST_IN_RESTART};
@@ -10,7 +10,7 @@ use crate::setting::Setting;
 
 const TAKES_OVER: &str = "with a majority on its side, a replica replaces its master";
 
-/// A cluster of three masters with replicas of these, and clients that have written to it.
+/// Forms a cluster of three masters, with a replica for each index in `replicas`, and writes to it.
 fn formed<'w>(seed: u64, replicas: &[usize]) -> Result<(World<'w>, Run), Broken> {
     let mut rng = Rng::new(seed);
     let (mut world, mut run) = Run::stage(Setting::plain(&mut rng, replicas), rng, None, |host, _| host);
@@ -30,11 +30,11 @@ fn takes_over(world: &mut World<'_>, successor: HostId) -> Result<Epoch, Broken>
     Ok(slot_epoch(world, successor).expect("it has just got some"))
 }
 
-/// A master dies, and is replaced. Before the one half hears of that, the other is cut off from it; and the dead master comes back
-/// on the side that knows no other. Each half has two of the three masters that it knows, and elects in the next epoch. So it is
-/// in Redis: see `Audit::check_winner`.
+/// A master is replaced, and a partition keeps the news from one half. The old master restarts in that half.
+/// Each half then has two of the three masters that it knows, and elects a node in the next epoch. Redis
+/// behaves the same way: see `Audit::check_winner`.
 #[test]
-fn each_half_elects_after_a_takeover_that_the_other_has_not_heard_of() -> Result<(), Broken> {
+fn both_sides_elect_in_one_epoch_if_one_side_missed_a_takeover() -> Result<(), Broken> {
     let (mut world, mut run) = formed(1, &[0, 2, 1])?;
     let [old, left, right, successor, left_replica, right_replica] = run.joined[..] else {
         panic!("six nodes")
@@ -54,10 +54,10 @@ fn each_half_elects_after_a_takeover_that_the_other_has_not_heard_of() -> Result
     Ok(())
 }
 
-/// A replica wins, and a client writes to it at once. An answer means that a crash leaves the write where it is served: it is in the
-/// append-only file, and the disk knows whose the slot is. Redis stands still until its disk does.
+/// A client writes to a replica just after its promotion. The reply must wait until both the write and the
+/// slot's ownership are durable. Redis blocks until its disk has finished.
 #[test]
-fn a_write_is_answered_once_the_disk_has_the_takeover_before_it() -> Result<(), Broken> {
+fn a_new_master_replies_only_after_its_takeover_is_durable() -> Result<(), Broken> {
     for seed in 0..20 {
         let (mut world, run) = formed(seed, &[0, 1, 2])?;
         let (master, successor) = (run.joined[0], run.joined[3]);
@@ -83,10 +83,10 @@ fn a_write_is_answered_once_the_disk_has_the_takeover_before_it() -> Result<(), 
     Ok(())
 }
 
-/// A replica wins, and its machine dies before the disk has that: nobody has heard of it. Its master comes back without data, and
-/// is the master that it was. What clients had written is lost with the two machines, and not by a takeover.
+/// A replica wins but crashes before the promotion is durable, so it never announces it. Its master restarts
+/// empty and is still the master. The writes are lost in the restarts, not in a takeover.
 #[test]
-fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> {
+fn a_crash_undoes_a_takeover_that_is_not_durable() -> Result<(), Broken> {
     for successor_is_back_first in [true, false] {
         let (mut world, mut run) = formed(1, &[0, 1, 2])?;
         let (master, successor) = (run.joined[0], run.joined[3]);
@@ -108,8 +108,8 @@ fn a_takeover_that_dies_with_its_machine_has_never_been() -> Result<(), Broken> 
     Ok(())
 }
 
-/// A replica asks for a manual failover, and gets no votes. All nodes still agree, but its master sends no `PING` during the pause,
-/// as in Redis's `replicationCron`. With a short `repl-timeout` the replica's link may yet break.
+/// A replica starts a manual failover, and gets no votes. All nodes still agree, but the paused master sends
+/// no `PING`, as in Redis's `replicationCron`. With a short `repl-timeout`, the link may still break.
 #[test]
 fn a_master_that_waits_for_a_manual_failover_has_not_settled() -> Result<(), Broken> {
     let (mut world, mut run) = formed(1, &[0, 1, 2])?;

@@ -1,4 +1,4 @@
-//! What a seed decides before the run begins: who there is, how nodes are set, the network.
+//! The settings that a seed determines before the run: nodes, configuration and network.
 
 use core_types::{Millis, NodeId, Rng, Slot};
 use node::config::Config;
@@ -15,9 +15,9 @@ pub(crate) enum Kind {
     Minority,
     /// Nothing but `CLUSTER FAILOVER`, again and again. No write may be lost.
     ManualFailovers,
-    /// Everything can break. Nobody takes an epoch without votes.
+    /// Any fault can happen, but no node takes an epoch without votes.
     Faults,
-    /// The same, and operators do what they can: `TAKEOVER`, `BUMPEPOCH`, new nodes, slots that are moved.
+    /// Any fault, plus operator commands: `TAKEOVER`, `BUMPEPOCH`, new nodes and slot migrations.
     FaultsAndOperator,
 }
 
@@ -27,20 +27,19 @@ pub(crate) struct Setting {
     pub(crate) profile: Profile,
     pub(crate) kind: Kind,
     pub(crate) nodes: Vec<NodeSetting>,
-    /// Those of them that are in the cluster when it begins; the others are there to be met.
+    /// The initial members. The remaining nodes can join later.
     pub(crate) layout: Layout,
     pub(crate) timeout: Millis,
-    /// The cluster is what files say; otherwise it is formed by orders.
+    /// Whether the cluster starts from prepared files, rather than being formed by commands.
     pub(crate) from_files: bool,
     /// One member lies: see [`hostile`](crate::hostile).
     pub(crate) has_liar: bool,
     pub(crate) clients: usize,
-    /// In a run in which a master is cut off with the first client: that master's place, and what makes all of the client's
-    /// keys its own.
+    /// For `Kind::Minority`: the index of the partitioned master, and a hash tag for the first client's keys.
     pub(crate) cut_off: Option<(usize, String)>,
-    /// How long the disks take for each thing, at most.
+    /// The maximum duration of a disk request.
     pub(crate) disk: Millis,
-    /// Between two commands of a client.
+    /// The range of the delay between a client's commands.
     pub(crate) pace: (Millis, Millis),
     full_coverage: bool,
     validity: u32,
@@ -69,19 +68,19 @@ impl Setting {
         let masters = *rng.pick(&[3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]).unwrap_or(&3);
         let spares = if kind == Kind::FaultsAndOperator { rng.below(3) as usize } else { 0 };
         let mut nodes: Vec<NodeSetting> = Vec::new();
-        for place in 0..masters {
+        for index in 0..masters {
             let mut node = NodeSetting::draw(rng);
-            node.member.slots = Some(Layout::share(place, masters));
+            node.member.slots = Some(Layout::share(index, masters));
             nodes.push(node);
         }
         for master in 0..masters {
-            let most = if masters > 4 { 2 } else { 3 };
-            // The first one has a replica at least: somebody must be able to take over.
-            let replicas = rng.below(most + 1).max(u64::from(master == 0));
+            let max_replicas = if masters > 4 { 2 } else { 3 };
+            // The first master has at least one replica, so that a failover is possible.
+            let replicas = rng.below(max_replicas + 1).max(u64::from(master == 0));
             for _ in 0..replicas {
                 let mut node = NodeSetting::draw(rng);
                 node.member.master = Some(master);
-                // Somebody else must be able to.
+                // Disable failover only on a replica that has a sibling.
                 node.no_failover = kind != Kind::ManualFailovers && replicas > 1 && rng.chance(5);
                 nodes.push(node);
             }
@@ -97,8 +96,8 @@ impl Setting {
             nodes.push(NodeSetting::draw(rng));
         }
         let cut_off = (kind == Kind::Minority).then(|| {
-            let place = rng.below(masters as u64) as usize;
-            (place, layout.tag(place))
+            let index = rng.below(masters as u64) as usize;
+            (index, layout.tag(index))
         });
         let slow = rng.between(2, 20);
         Setting {
@@ -114,7 +113,7 @@ impl Setting {
             disk: Millis(*rng.pick(&[1, 4, 20, 60]).unwrap_or(&4)),
             pace: (Millis(20), Millis(rng.between(30, 200))),
             full_coverage: rng.chance(50),
-            // Two split votes, and the data are too old by the default: then nobody takes over.
+            // With the default, two split votes make the data too old, and no replica takes over.
             validity: match kind {
                 Kind::Death => *rng.pick(&[0, 40]).unwrap_or(&0),
                 _ => *rng.pick(&[0, 10, 10, 10]).unwrap_or(&10),
@@ -124,7 +123,7 @@ impl Setting {
         }
     }
 
-    /// For a scenario: three masters, and replicas of these of them. Nothing is drawn that could matter.
+    /// A fixed setting for scenarios: three masters, and a replica for each index in `replicas`.
     pub(crate) fn plain(rng: &mut Rng, replicas: &[usize]) -> Setting {
         let cuts = [0, 5461, 10923, Slot::COUNT];
         let masters = cuts.windows(2).map(|cut| (None, Some(cut[0]..=cut[1] - 1)));
@@ -158,9 +157,9 @@ impl Setting {
         self.layout.0.len()
     }
 
-    /// How the node at this place is set.
-    pub(crate) fn config(&self, place: usize) -> Config {
-        let node = &self.nodes[place];
+    /// The configuration of the node at this index.
+    pub(crate) fn config(&self, index: usize) -> Config {
+        let node = &self.nodes[index];
         Config {
             databases: 1,
             cluster_enabled: true,

@@ -1,11 +1,12 @@
 //! Small clusters in which faults and operators' commands overlap.
 //!
-//! Each seed enables only a few kinds of [`Action`](actions::Action), so that each kind happens often and in every order
-//! ("swarm testing"). An action follows the last one after a random time, or right after something changes in the cluster.
-//! It usually hits the shard that has changed last.
+//! Each seed enables only a few kinds of [`Action`](actions::Action), so that each kind happens often and in
+//! every order ("swarm testing"). An action follows the last one after a random time, or right after
+//! something changes in the cluster. It usually hits the shard that has changed last.
 //!
-//! Safety is checked after every step by [`Lineage`]. The rules in [`liveness`] have bounds in node timeouts, and also hold
-//! while crashed nodes stay down. At the end everything is repaired, and the cluster must converge.
+//! Safety is checked after every step by [`Lineage`]. The rules in [`liveness`] have bounds in node timeouts,
+//! and also hold while crashed nodes stay down. At the end everything is repaired, and the cluster must
+//! converge.
 //!
 //! `SIM_CLUSTER_SEEDS=20000` plays more seeds, and `SIM_SEED=17` replays one.
 
@@ -56,7 +57,7 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
         run.act(&mut world)?;
         run.wait(&mut world)?;
     }
-    // First while the nodes that have crashed for good are still down, then with all of them.
+    // Check liveness first while the crashed nodes are still down, then with all nodes up.
     run.until(&mut world, |run, world| run.is_calm(world) && run.deadlines.is_idle())?;
     world.heal_all()?;
     run.calm_from = world.now();
@@ -81,7 +82,7 @@ struct Run {
     deadlines: Deadlines,
     /// The node that has changed last, or was hit last.
     focus: HostId,
-    /// By then all faults that end by themselves have ended, and all delayed packets have arrived.
+    /// The time by which all temporary faults have ended, and all delayed packets have arrived.
     calm_from: Millis,
     /// Slots that the operator has begun to move.
     moved: Vec<Slot>,
@@ -97,7 +98,7 @@ enum Change {
     Role,
     /// A replica flags its master FAIL, or clears the flag.
     MasterFailed,
-    /// A node stands for election, or hears of a new epoch.
+    /// A node starts an election, or learns of a new epoch.
     Epoch,
 }
 
@@ -115,7 +116,7 @@ impl Change {
 }
 
 impl Run {
-    /// A time of up to so many node timeouts. Short times are much more likely than long ones.
+    /// Draws a time of up to `timeouts` node timeouts. Short times are much more likely than long ones.
     fn draw_time(&mut self, timeouts: u64) -> Millis {
         let longest = (self.setup.timeout.0 * timeouts) >> self.rng.below(6);
         Millis(self.rng.between(0, longest))

@@ -1,7 +1,8 @@
-//! Replication's state machine without a node and without a keyspace: a pair, a chain and a tree, under faults.
+//! Replication's state machine without a node and without a keyspace: a pair, a chain and a tree, under
+//! faults.
 //!
-//! Safety after every step: the same replication ID and offset mean the same data. Liveness: when the faults are over, every
-//! replica becomes equal to the root.
+//! Safety after every step: the same replication ID and offset mean the same data. Liveness: when the faults
+//! are over, every replica becomes equal to the root.
 
 mod host;
 

@@ -1,9 +1,9 @@
-//! A node whose disk gets full, can only be read for a while, or takes small writes where it has refused large ones, and whose
-//! process is killed at any moment of that.
+//! Tests a node whose disk fills up, turns read-only, or accepts only small writes, while its process is
+//! killed at random times.
 //!
-//! **The rules.** A node that says that its append-only file is well finds all of its data there after a restart; one that
-//! refuses writes finds a beginning of them. Its files are read with the strictest settings, so none may end in the middle of
-//! a command. And once the disk has room again, clients may write again.
+//! A node that reports a healthy append-only file must recover all its data after a restart. One that refuses
+//! writes must recover a prefix. Files are loaded with the strictest settings, so none may end in a partial
+//! command. Once the disk has space again, writes must succeed.
 
 use core_types::{ArgsBuf, Broken, Millis, Rng};
 use node::config::Config;
@@ -23,14 +23,14 @@ struct Play<'w, 't> {
 
 impl Play<'_, '_> {
     fn order(&mut self, command: &str) -> Result<String, Broken> {
-        let words = ArgsBuf::from_parts(command.split(' '));
-        let said = self.world.act(self.node, |host: &mut NodeHost, io| {
-            let said = host.order_words(io, &words);
-            let said = String::from_utf8_lossy(&said).into_owned();
-            io.note(format!("{command} → {}", said.lines().next().unwrap_or_default()));
-            said
+        let args = ArgsBuf::from_parts(command.split(' '));
+        let reply = self.world.act(self.node, |host: &mut NodeHost, io| {
+            let reply = host.order_words(io, &args);
+            let reply = String::from_utf8_lossy(&reply).into_owned();
+            io.note(format!("{command} → {}", reply.lines().next().unwrap_or_default()));
+            reply
         })?;
-        Ok(said.unwrap_or_default())
+        Ok(reply.unwrap_or_default())
     }
 
     /// The names of all keys, in order.
@@ -39,43 +39,43 @@ impl Play<'_, '_> {
         let Some(node) = node.filter(|node| !node.is_loading()) else {
             return Err(Broken::new("a node starts with the files that it has left", "it does not serve"));
         };
-        let said =
+        let keys =
             node.keyspace().iter().map(|(db, key, _)| format!("{db} {}", String::from_utf8_lossy(key)));
-        let mut items: Vec<String> = said.collect();
+        let mut items: Vec<String> = keys.collect();
         items.sort();
         Ok(items)
     }
 
     fn disk(&mut self) -> Result<(), Broken> {
         let size = self.world.disk(self.node).size();
-        let room = Some(size + self.rng.below(400) as usize).filter(|_| self.rng.chance(50));
-        let read_only = room.is_none() && self.rng.chance(40);
+        let capacity = Some(size + self.rng.below(400) as usize).filter(|_| self.rng.chance(50));
+        let read_only = capacity.is_none() && self.rng.chance(40);
         self.world.act(self.node, |host: &mut NodeHost, io| {
-            io.note(format!("the disk: room for {room:?}, read-only: {read_only}"));
-            host.limit_disk(room);
+            io.note(format!("the disk: room for {capacity:?}, read-only: {read_only}"));
+            host.limit_disk(capacity);
             host.protect_disk(read_only);
         })?;
         Ok(())
     }
 
-    /// The keys have numbers in the order in which they were written, and each is written once: a beginning of them has no gap.
+    /// Writes the next key. Keys are numbered in order and written once, so a prefix has no gaps.
     fn write(&mut self) -> Result<(), Broken> {
         let name = format!("{:06}", self.next);
         let size = if self.rng.chance(20) { self.rng.below(500) } else { 5 } as usize;
-        let said = self.order(&format!("SET {name} {}", "x".repeat(size)))?;
-        if said.starts_with("+OK") {
+        let reply = self.order(&format!("SET {name} {}", "x".repeat(size)))?;
+        if reply.starts_with("+OK") {
             self.next += 1;
-            // Read twice, it would be another value.
+            // `APPEND` is not idempotent, so replaying it twice would show.
             self.order(&format!("APPEND {name} y"))?;
-        } else if !said.starts_with("-MISCONF") {
-            return Err(Broken::new("a write is taken, or refused with MISCONF", said));
+        } else if !reply.starts_with("-MISCONF") {
+            return Err(Broken::new("a write is taken, or refused with MISCONF", reply));
         }
         Ok(())
     }
 
-    /// The process dies, and the machine does not: what the system has is there.
+    /// Kills the process but not the machine, so the page cache survives.
     fn kill(&mut self) -> Result<(), Broken> {
-        let is_well = self.order("INFO persistence")?.contains("aof_last_write_status:ok");
+        let is_healthy = self.order("INFO persistence")?.contains("aof_last_write_status:ok");
         let before = self.keys()?;
         let digest = self.order("DEBUG DIGEST")?;
         self.world.act(self.node, |_: &mut NodeHost, io| {
@@ -86,14 +86,14 @@ impl Play<'_, '_> {
         self.world.inflict(Fault::Restart(self.node))?;
         self.world.run_for(Millis(200))?;
         let after = self.keys()?;
-        let is_right = if is_well {
+        let is_right = if is_healthy {
             before == after && digest == self.order("DEBUG DIGEST")?
         } else {
             before.starts_with(&after)
         };
         if !is_right {
             let rule = "a node that is well finds all of its data again, any other a beginning of them";
-            let detail = format!("well: {is_well}, {} keys before, {} after", before.len(), after.len());
+            let detail = format!("well: {is_healthy}, {} keys before, {} after", before.len(), after.len());
             return Err(Broken::new(rule, detail));
         }
         self.next = after.len() as u64;
@@ -126,9 +126,9 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
         host.protect_disk(false);
     })?;
     play.world.run_for(Millis(5000))?;
-    let said = play.order("SET last 1")?;
-    if !said.starts_with("+OK") {
-        return Err(Broken::new("a disk with room again is written again", said));
+    let reply = play.order("SET last 1")?;
+    if !reply.starts_with("+OK") {
+        return Err(Broken::new("a disk with room again is written again", reply));
     }
     play.world.run_for(Millis(2000))?;
     play.kill()?;
@@ -136,6 +136,6 @@ fn play(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
 }
 
 #[test]
-fn a_disk_that_refuses_leaves_files_that_can_be_read() {
+fn files_stay_loadable_after_disk_write_errors() {
     family::check("a node on a disk that refuses", SEEDS, play);
 }

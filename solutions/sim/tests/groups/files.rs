@@ -1,4 +1,4 @@
-//! Nodes that die and come back with their files: what a crash leaves on the disk, and what that is worth.
+//! Tests what nodes recover from their files after a crash.
 
 use node::config::Config;
 use sim::nodes::{Group, Ledger, NodeHost, PORT, rules};
@@ -43,7 +43,7 @@ fn in_sync(group: &Group<'_>) -> bool {
 }
 
 #[test]
-fn a_replica_that_comes_back_with_its_rdb_file_continues() {
+fn a_replica_restarted_from_rdb_resyncs_partially() {
     let text = play("", |group| {
         write(group, "SET a 1");
         order(group, REPLICA, "BGSAVE");
@@ -60,7 +60,7 @@ fn a_replica_that_comes_back_with_its_rdb_file_continues() {
 }
 
 #[test]
-fn a_master_that_comes_back_with_its_rdb_file_is_continued_under_a_new_id() {
+fn a_master_restarted_from_rdb_allows_partial_resync_under_a_new_id() {
     let text = play("", |group| {
         write(group, "SET a 1");
         order(group, MASTER, "BGSAVE");
@@ -91,7 +91,7 @@ fn a_master_whose_file_is_too_old_gives_a_snapshot_and_the_newer_writes_are_lost
 }
 
 #[test]
-fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
+fn a_replica_recovers_from_its_own_append_only_file() {
     let text = play("appendonly yes\nappendfsync always", |group| {
         write(group, "SET a 1");
         write(group, "RPUSH list x y z");
@@ -109,7 +109,7 @@ fn an_append_only_file_on_the_replica_alone_keeps_what_the_master_does_not() {
         group.inflict(Fault::Restart(REPLICA));
         assert_eq!(group.keys(REPLICA), 3, "and after a full synchronisation it is the new data's file");
     });
-    // An append-only file tells no place in a history.
+    // An append-only file stores no replication ID or offset.
     assert_eq!(text.matches("+FULLRESYNC").count(), 2, "{text}");
 }
 
@@ -129,7 +129,7 @@ fn the_replicas_file_saves_the_data_if_it_is_promoted_before_the_master_is_back(
 }
 
 #[test]
-fn what_was_not_synced_may_be_lost_and_what_was_is_not() {
+fn a_crash_loses_only_unsynced_writes() {
     let mut kept = [false; 4];
     for seed in 0..500 {
         let mut group = Group::seeded(seed, Profile::calm(), None);
@@ -150,7 +150,7 @@ fn what_was_not_synced_may_be_lost_and_what_was_is_not() {
             ["old", "new:1", "new:2", "new:3"][..count],
             "what is there is a beginning of what was"
         );
-        // The first write after a quiet second takes the ones before it to the disk, and itself.
+        // The first write after an idle second is synced, together with all earlier writes.
         assert!(count >= 2, "what was written more than a second ago is on the disk");
         kept[count - 1] = true;
     }

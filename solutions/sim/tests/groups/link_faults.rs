@@ -1,4 +1,4 @@
-//! Single faults between a master and its replica, each with its one outcome.
+//! Tests the outcome of single faults between a master and its replica.
 
 use core_types::{Broken, Millis};
 use node::layers::one_replica::LinkState;
@@ -6,7 +6,8 @@ use sim::nodes::stories::master_and_replica;
 use sim::nodes::{Group, NodeHost, config, rules};
 use sim::{Fault, HostId, Profile, Trace};
 
-/// Plays a script with client, master and replica, and returns its transcript. The book must be able to draw and store any such run.
+/// Plays a script with client, master and replica, and returns its transcript. The book must be able to draw
+/// and store any such run.
 fn play(script: impl FnOnce(&mut Group<'_>, [HostId; 3])) -> String {
     let mut trace = Trace::new("a single fault");
     let (mut group, hosts @ [_, master, replica]) = master_and_replica(&mut trace);
@@ -35,7 +36,7 @@ fn short_partition_costs_no_resynchronisation() {
 }
 
 #[test]
-fn partition_longer_than_the_timeout_ends_the_link_and_costs_a_partial_one() {
+fn partition_longer_than_the_timeout_causes_a_partial_resync() {
     let text = play(|group, [client, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
@@ -55,7 +56,7 @@ fn partition_longer_than_the_timeout_ends_the_link_and_costs_a_partial_one() {
 }
 
 #[test]
-fn silence_from_the_master_alone_is_noticed_too() {
+fn a_replica_detects_a_one_way_partition_from_its_master() {
     play(|group, [_, master, replica]| {
         group.start(&[replica]);
         group.wait(2000);
@@ -87,7 +88,7 @@ fn a_replica_keeps_its_data_until_a_whole_snapshot_has_come() {
 }
 
 #[test]
-fn master_that_dies_amid_the_snapshot_costs_the_replica_nothing() -> Result<(), Broken> {
+fn a_replica_keeps_its_data_if_the_master_crashes_during_the_snapshot() -> Result<(), Broken> {
     // A small buffer and long values: the snapshot takes many round trips.
     let mut group = Group::new(Profile { buffer: 500, ..Profile::calm() }, None);
     let master = group.world.add_node("master", config(None), NodeHost::new);
@@ -101,7 +102,7 @@ fn master_that_dies_amid_the_snapshot_costs_the_replica_nothing() -> Result<(), 
     group.wait(2000);
     assert!(rules::in_sync(&group.world, master, replica));
 
-    // The master comes back without its memory, gets other data, and dies again half way through its snapshot.
+    // The master restarts empty, gets other data, and crashes again halfway through its snapshot.
     group.inflict(Fault::Kill(master));
     group.inflict(Fault::Cut(master, replica));
     group.inflict(Fault::Restart(master));

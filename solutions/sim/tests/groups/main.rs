@@ -1,4 +1,5 @@
-//! Chapters 1 to 5 in the simulator: a master and its replicas, with and without sentinels. Clusters are in `../clusters`.
+//! Chapters 1 to 5 in the simulator: a master and its replicas, with and without sentinels. Clusters are in
+//! `../clusters`.
 
 mod bare_replication;
 mod disks;

@@ -1,8 +1,8 @@
-//! Chapter 1 with whole nodes: a master, two replicas, a client that writes, and everything that can go wrong.
+//! Tests chapter 1 with whole nodes: a master, two replicas, a writing client, and random faults.
 //!
-//! Safety after every step: a replica is never ahead of its master, and equals it at equal offsets. Then everything is
-//! repaired, the client falls silent, and liveness is required: all data sets become equal.
-//! `SIM_SEEDS=10000` runs more seeds, `SIM_SEED=17` replays one.
+//! Safety after every step: a replica is never ahead of its master, and equals it at equal offsets. Liveness
+//! after the repair, once writes stop: all data sets become equal. `SIM_SEEDS=10000` runs more seeds, and
+//! `SIM_SEED=17` replays one.
 
 use core_types::{ArgsBuf, Broken, Endpoint, Millis, Rng};
 use node::config::Config;
@@ -60,13 +60,13 @@ impl Setting {
     }
 }
 
-/// The next command of a client that keeps all kinds of changes coming.
+/// Draws a random command, usually a write.
 fn random_command(rng: &mut Rng, value_size: u64) -> ArgsBuf {
     let key = format!("key:{}", rng.below(12));
     let other = format!("key:{}", rng.below(12));
     let number = rng.between(1, 3000).to_string();
     let value = "v".repeat(rng.below(value_size) as usize);
-    let words: Vec<&str> = match rng.below(20) {
+    let args: Vec<&str> = match rng.below(20) {
         0..=4 => vec!["SET", &key, &value],
         5..=6 => vec!["SET", &key, &value, "PX", &number],
         7 => vec!["SET", &key, &number, "KEEPTTL"],
@@ -82,7 +82,7 @@ fn random_command(rng: &mut Rng, value_size: u64) -> ArgsBuf {
         17 if rng.chance(10) => vec!["FLUSHALL"],
         _ => vec!["GET", &key],
     };
-    ArgsBuf::from_parts(words)
+    ArgsBuf::from_parts(args)
 }
 
 struct Roster {
@@ -91,7 +91,7 @@ struct Roster {
     replicas: [HostId; 2],
 }
 
-/// Makes the world of one seed. `change` may spoil the replicas.
+/// Builds the world of one seed. `change` can make the replicas faulty.
 fn stage<'t>(
     seed: u64,
     trace: Option<&'t mut Trace>,
@@ -114,7 +114,7 @@ fn stage<'t>(
         let load = Load {
             pace: (Millis(5), Millis(150)),
             next: Box::new(move |rng| {
-                // Now and then it introduces itself again: it may have been cut off in between.
+                // Authenticate again occasionally, because the client may have reconnected.
                 if password && (!std::mem::replace(&mut greeted, true) || rng.chance(10)) {
                     return ArgsBuf::from_parts(["AUTH", "secret"]);
                 }
@@ -154,7 +154,7 @@ fn play(
     let equal =
         |world: &World<'_>| rules::in_sync(world, master, one) && rules::in_sync(world, upstream, two);
     world.run_to(Millis::from_secs(120), "after all is repaired, the data sets become equal", equal)?;
-    // And they stay so: expiry goes on, and nothing else.
+    // The data sets must stay equal while keys expire.
     world.run_for(Millis::from_secs(4))?;
     world.run_to(Millis::from_secs(10), "the data sets stay equal", equal)?;
     Ok(Tally::of(&world))
@@ -165,7 +165,7 @@ fn replicas_equal_their_master_once_faults_are_over() {
     family::check("replication under faults", SEEDS, |seed, trace| play(seed, trace, |node| node));
 }
 
-/// Plays the same with replicas that operators order about: to be masters, and replicas again.
+/// Like `play`, but operators promote and demote the replicas at random.
 fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let mut rng = Rng::new(seed ^ 0x5eed);
     let (mut world, roster, setting) = stage(seed, trace, |node| node);
@@ -213,14 +213,14 @@ fn play_with_operators(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Br
 }
 
 #[test]
-fn replicas_that_are_ordered_about_equal_their_master_in_the_end() {
+fn replicas_converge_after_random_replicaof_commands() {
     family::check("replicas ordered about", SEEDS / 3, play_with_operators);
 }
 
-/// A node is told to follow its own replica, which lacks what is still on its way to it. It takes the older data, and ends the
-/// replica's connection. So it is in Redis. Until the replica hears of that end, it stands further than its master.
+/// A node is told to follow its own lagging replica. As in Redis, it loads the older data and closes the
+/// replica's link. Until the replica notices that, it is ahead of its master.
 #[test]
-fn a_replica_in_a_ring_goes_back_and_ends_its_replicas_links() -> Result<(), Broken> {
+fn a_replica_in_a_cycle_rolls_back_and_disconnects_its_replicas() -> Result<(), Broken> {
     let mut world = World::new(1, Profile { epoch: Profile::WALL_CLOCK, ..Profile::calm() }, None);
     let [master, one, two] =
         [("master", None), ("replica-1", Some("master")), ("replica-2", Some("replica-1"))]
@@ -247,7 +247,7 @@ fn a_replica_in_a_ring_goes_back_and_ends_its_replicas_links() -> Result<(), Bro
     world.run_to(Millis::from_secs(20), "out of the ring, all are equal again", level).map(drop)
 }
 
-/// The same with a first replica that hears something else than what was sent: a known-bad program.
+/// Like `play`, but `tamper` changes the bytes that the replicas receive.
 fn play_tampered(
     seed: u64,
     trace: Option<&mut Trace>,
@@ -281,10 +281,10 @@ fn a_replica_that_changes_a_value_is_caught() {
 #[test]
 fn a_replica_that_misses_a_piece_of_the_stream_is_caught() {
     let tampered = |seed, trace: Option<&mut Trace>| {
-        let mut heard = 0;
+        let mut reads = 0;
         play_tampered(seed, trace, move |bytes| {
-            heard += 1;
-            if heard % 40 == 0 {
+            reads += 1;
+            if reads % 40 == 0 {
                 bytes.clear();
             }
         })
@@ -292,9 +292,10 @@ fn a_replica_that_misses_a_piece_of_the_stream_is_caught() {
     family::search("a missed piece", 0..20, tampered).expect_err("a node that is half deaf cannot keep up");
 }
 
-/// The master drops a replica whose snapshot has not left yet, and the closing connection then takes the last bytes.
+/// The master drops a replica whose snapshot has not left yet, and the closing connection then takes the last
+/// bytes.
 #[test]
-fn a_dropped_replica_does_not_count_when_its_snapshot_leaves() -> Result<(), Broken> {
+fn a_dropped_replica_does_not_count_after_its_snapshot_is_sent() -> Result<(), Broken> {
     let mut now = Millis::from_secs(1000);
     let config = Config {
         repl_timeout: Millis::from_secs(2),

@@ -1,22 +1,21 @@
-//! Chapters 4 and 5 with whole nodes: a master, two or three replicas, and three, four, five or seven sentinels, each
-//! with a clock of its own and a disk that takes its time; a client that asks them where to write; and everything that
-//! can go wrong.
+//! Tests chapters 4 and 5 with a master, two or three replicas, and 3, 4, 5 or 7 sentinels. The run has
+//! separate clocks, slow disks, a Sentinel-aware client, and random faults.
 //!
-//! Safety after every step is the [`Audit`](sim::nodes::sentinels::Audit)'s: one vote and one leader an epoch, also across
-//! crashes; as many opinions as the quorum asks for; a replica that had a right to be promoted. Then everything is
-//! repaired, and liveness is required: all sentinels agree on one master, all other nodes follow it and equal it, it
-//! takes writes, and it stays so.
+//! [`Audit`](sim::nodes::sentinels::Audit) checks safety after every step: one vote and one leader per epoch,
+//! even across crashes, a real quorum, and an eligible replica. Liveness after the repair: all sentinels
+//! agree on one master, all other nodes follow and equal it, it accepts writes, and this state lasts.
 //!
-//! A third of the runs are *calm*: nothing happens but the master's death, and there must be another before anything is
-//! repaired. The others are as bad as it gets ([`chaos`]).
+//! In a third of the runs, the master's crash is the only fault, and it must be replaced before any repair.
+//! The rest combine all faults ([`chaos`]).
 //!
-//! A second family, [`operations`], adds an operator, lost disks and new addresses, and checks what becomes of the data.
+//! A second family, [`operations`], adds an operator, lost disks and new addresses, and checks what becomes
+//! of the data.
 //!
-//! What is not in it, because no sentinel survives it: one that comes back without its file. It is a new sentinel, with
-//! a vote of its own in an epoch in which it has voted already. And discovery under faults: as long as sentinels don't
-//! know each other, their majorities need not meet, so the faults begin when all know all. Redis is the same in both.
+//! Two cases are excluded, because Redis does not survive them either. A sentinel that restarts without its
+//! file is a new sentinel, and can vote again in the same epoch. And before sentinels have discovered each
+//! other, their majorities may not overlap, so faults begin only after discovery.
 //!
-//! `SIM_SEEDS=20000` runs more seeds, `SIM_SEED=17` replays one. With `--nocapture` it tells how long failovers took.
+//! `SIM_SEEDS=20000` runs more seeds, and `SIM_SEED=17` replays one. `--nocapture` shows failover times.
 
 mod chaos;
 #[cfg(feature = "switch")]

@@ -1,4 +1,4 @@
-//! The run that chapter 1 shows first, checked for what it is meant to show.
+//! Checks that the first trace of chapter 1 shows every step of a synchronisation.
 
 use sim::nodes::stories;
 

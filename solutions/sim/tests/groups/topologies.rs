@@ -1,10 +1,9 @@
-//! Chapters 2 and 3 with whole nodes: trees of up to twelve, with and without files, clients that write, operators
-//! who rearrange the tree, and everything that can go wrong.
+//! Tests chapters 2 and 3 with trees of up to twelve whole nodes, with and without files. Clients write,
+//! operators rearrange the tree, and faults happen at random.
 //!
-//! Safety after every step is the [`Ledger`](sim::nodes::Ledger)'s: one data set at each position of a history, nobody
-//! ahead of the master, snapshots only where nothing less will do, `WAIT` taken at its word. Then everything is
-//! repaired, the clients fall silent, and liveness is required: under one root, all nodes become equal to it.
-//! `SIM_SEEDS=10000` runs more seeds, `SIM_SEED=17` replays one.
+//! [`Ledger`](sim::nodes::Ledger) checks safety after every step: one data set per position, no node ahead of
+//! its master, no needless snapshot, and truthful `WAIT` replies. Liveness after the repair, once writes
+//! stop: all nodes become equal to the root. `SIM_SEEDS=10000` runs more seeds; `SIM_SEED=17` replays one.
 
 #[cfg(feature = "switch")]
 mod known_bad;
@@ -16,7 +15,7 @@ use sim::family;
 const SEEDS: u64 = 100;
 
 #[test]
-fn trees_are_one_data_set_again_once_faults_are_over() {
+fn trees_converge_once_faults_are_over() {
     let report = family::check("topologies", SEEDS, |seed, trace| play::play(seed, trace, |node| node));
     report.require("data sets compared", 1000);
     report.require("full synchronisations", 100);

@@ -5,8 +5,8 @@ use serde_json::json;
 use super::Trace;
 
 impl Trace {
-    /// One event per line, so that two recordings can be compared with `diff`. Ends with a line break. What the run was shortened
-    /// from is a trace of its own.
+    /// Writes one event per line, so that `diff` can compare recordings. Ends with a line break. Does not
+    /// include [`Trace::whole`].
     pub fn to_json(&self) -> String {
         let mut text = format!(
             "{{\n\"title\": {},\n\"timeless\": {},\n\"hosts\": {},\n\"events\": [",
@@ -27,7 +27,8 @@ impl Trace {
     ///
     /// # Errors
     /// If it is not JSON, or an event lacks a field or is of an unknown kind.
-    // Inline, so that only callers compile the parser: every lab waits for this crate, and no lab reads a trace.
+    // Inline, so that only callers compile the parser: every lab waits for this crate, and no lab reads a
+    // trace.
     #[inline]
     pub fn from_json(text: &str) -> Result<Trace, String> {
         serde_json::from_str(text).map_err(|error| format!("not a recorded trace: {error}"))
@@ -59,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_trace_is_an_error() {
+    fn invalid_traces_are_rejected() {
         for text in
             ["", "[]", "{}", r#"{"title":"x","hosts":[],"timeless":false,"events":[{"at":1,"kind":"boom"}]}"#]
         {

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 pub use watch::{happened, watch};
 
-/// One run, as somebody watching all hosts at once would tell it.
+/// The events of one run, across all hosts.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Deserialize)]
 pub struct Trace {
     /// What this run shows, in a few words.
@@ -40,7 +40,7 @@ pub struct Trace {
 pub struct Event {
     /// When, in virtual time since the start of the run.
     pub at: Millis,
-    /// What.
+    /// What happened.
     #[serde(flatten)]
     pub kind: Kind,
 }
@@ -49,7 +49,7 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
 pub enum Kind {
-    /// A message leaves `from`. What becomes of it is told by a later `Receive` or `Drop`.
+    /// A message leaves `from`. A later `Receive` or `Drop` gives its outcome.
     Send {
         /// Names the message within this trace.
         id: u64,
@@ -69,7 +69,7 @@ pub enum Kind {
     Drop {
         /// The message.
         id: u64,
-        /// What swallowed it, in a few words; may be empty.
+        /// Why it was lost, in a few words; may be empty.
         why: String,
     },
     /// A host changes its state: `A ⇨ B`.
@@ -95,7 +95,7 @@ pub enum Kind {
     },
     /// Something is broken or repaired from outside: a partition, a heal, a clock that jumps.
     Fault {
-        /// What.
+        /// A description of the fault.
         label: String,
     },
     /// A host crashes.
@@ -121,7 +121,7 @@ impl Trace {
         Trace { title: title.into(), timeless: true, ..Trace::default() }
     }
 
-    /// Makes `host` known, behind those already known. Does nothing if it is.
+    /// Appends `host` to the list of hosts, unless it is already there.
     pub fn host(&mut self, host: &str) {
         if !self.hosts.iter().any(|known| known == host) {
             self.hosts.push(host.to_string());
@@ -196,8 +196,8 @@ impl Trace {
         self.push(at, Kind::Up { host: host.into() });
     }
 
-    /// Cuts off what happened before `begin`, and counts time from there. A message that was on its way is cut too.
-    /// The last thing to do to a trace: ids of messages sent afterwards could be taken.
+    /// Removes events before `begin`, and messages in flight then, and counts time from there. Call this
+    /// last: messages sent afterwards could reuse existing IDs.
     pub fn begin_at(&mut self, begin: Millis) {
         self.events.retain(|event| event.at >= begin);
         self.events.iter_mut().for_each(|event| event.at = event.at.since(begin));

@@ -1,9 +1,8 @@
 //! A trace as a space-time diagram: time runs down, each host has a lifeline, messages are sloped arrows.
 //!
-//! Rows, not milliseconds, set the height: whatever happens gets a row of its own, so that no two labels share
-//! one; the times stand at the left. Everything is drawn in `currentColor` on nothing, so that a page's theme
-//! decides; the classes (`trace-arrow`, `trace-lost`, `trace-state`, …) let it decide more. The output has no
-//! blank line, which would end an HTML block in Markdown.
+//! Each event gets its own row, so labels never overlap; times are shown at the left. The drawing uses
+//! `currentColor` on a transparent background to follow the page's theme, and has CSS classes (`trace-arrow`,
+//! `trace-lost`, `trace-state`, …). The output has no blank line, which would end an HTML block in Markdown.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -22,7 +21,7 @@ const WIDEST: f64 = 720.0;
 /// Width of one character of the monospaced labels, at [`FONT`] pixels.
 const CHAR: f64 = 7.25;
 const FONT: u32 = 12;
-/// Room for the times at the left, and to keep off the right edge.
+/// The margins. The left one holds the times.
 const LEFT: f64 = 72.0;
 const RIGHT: f64 = 14.0;
 const TOP: f64 = 34.0;
@@ -30,7 +29,7 @@ const TOP: f64 = 34.0;
 const LABELLED: f64 = 23.0;
 const ARRIVAL: f64 = 13.0;
 const BAND: f64 = 30.0;
-/// Extra room where nothing happens for at least so many milliseconds.
+/// A gap of at least this many milliseconds gets extra space.
 const LONG: u64 = 100;
 /// Beyond this height the hosts' names are repeated at the bottom.
 const TALL: f64 = 600.0;
@@ -68,7 +67,7 @@ impl<'a> Drawing<'a> {
             let begin = self.y;
             self.event(&event.kind);
             if self.y <= begin {
-                // Nothing to see: no gap either.
+                // An invisible event gets no gap.
                 self.y = before;
             }
             if !self.trace.timeless && shown_time != Some(event.at.0) && self.y > begin {
@@ -217,13 +216,13 @@ impl<'a> Drawing<'a> {
         );
     }
 
-    /// The label stands on the arrow's first part, in the row where it was sent: nothing else is there.
+    /// Draws the label at the start of the arrow, in the otherwise empty row where the message was sent.
     fn message_label(&mut self, from: f64, to: f64, start: f64, label: &str, lost: bool) {
         let rightwards = to >= from;
-        let room = if rightwards { self.width - from - RIGHT } else { from - LEFT };
+        let space = if rightwards { self.width - from - RIGHT } else { from - LEFT };
         let (anchor, x) = if rightwards { ("start", from + 10.0) } else { ("end", from - 10.0) };
         let class = if lost { "trace-label trace-lost" } else { "trace-label" };
-        let label = shorten(label, room - 10.0);
+        let label = shorten(label, space - 10.0);
         self.text(class, anchor, x, start - 3.0, &label, if lost { 0.7 } else { 1.0 });
         if lost {
             // Not `text-decoration`: that would get the text's halo and wipe the letters out.
@@ -242,12 +241,12 @@ impl<'a> Drawing<'a> {
         let x = self.x(host);
         let (right, left) = (self.width - x - 12.0, x - LEFT - 12.0);
         let needed = CHAR * label.chars().count() as f64;
-        let (anchor, at, room) = if needed <= right || right >= left {
+        let (anchor, at, space) = if needed <= right || right >= left {
             ("start", x + 12.0, right)
         } else {
             ("end", x - 12.0, left)
         };
-        let label = shorten(label, room);
+        let label = shorten(label, space);
         self.text(class, anchor, at, self.y + 4.0, &label, 0.75);
     }
 
@@ -292,8 +291,7 @@ impl<'a> Drawing<'a> {
         } else {
             ""
         };
-        // A halo in the page's colour keeps a line that passes behind from striking the text out; between words it
-        // would still be seen.
+        // A halo in the page's colour hides lines behind the letters. This box also hides them between words.
         if matches!(class, "trace-label" | "trace-note") && text.contains(' ') {
             let width = CHAR * text.chars().count() as f64;
             let left = if anchor == "end" { x - width } else { x };
@@ -317,7 +315,7 @@ impl<'a> Drawing<'a> {
 /// Chooses the width and places the lifelines: as narrow as the labels allow.
 fn columns(trace: &Trace) -> (f64, Vec<f64>) {
     let hosts = trace.hosts.len();
-    let place = |host: &str| trace.hosts.iter().position(|known| known == host);
+    let column = |host: &str| trace.hosts.iter().position(|known| known == host);
     let mut widest_name: f64 = 60.0;
     for name in &trace.hosts {
         widest_name = widest_name.max(CHAR * name.chars().count() as f64 + 24.0);
@@ -328,7 +326,7 @@ fn columns(trace: &Trace) -> (f64, Vec<f64>) {
         let chars = |label: &str| CHAR * label.chars().count() as f64;
         match &event.kind {
             Kind::Send { from, to, label, .. } => {
-                let span = place(from).zip(place(to)).map_or(1, |(from, to)| from.abs_diff(to).max(1));
+                let span = column(from).zip(column(to)).map_or(1, |(from, to)| from.abs_diff(to).max(1));
                 gap = gap.max((chars(label) + 34.0) / span as f64);
             }
             Kind::State { label, .. } => widest = widest.max(LEFT + chars(label) + 20.0),
@@ -350,8 +348,8 @@ fn columns(trace: &Trace) -> (f64, Vec<f64>) {
     (width, (0..hosts).map(|index| first + step * index as f64).collect())
 }
 
-fn shorten(label: &str, room: f64) -> String {
-    let fits = (room / CHAR).max(4.0) as usize;
+fn shorten(label: &str, space: f64) -> String {
+    let fits = (space / CHAR).max(4.0) as usize;
     let label: String = label.chars().map(|c| if c == '\n' { ' ' } else { c }).collect();
     if label.chars().count() <= fits {
         return label;

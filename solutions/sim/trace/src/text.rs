@@ -10,7 +10,7 @@ use super::{Kind, Trace};
 enum Line {
     /// `time  subject  what`, where `subject` is one host or `a → b`.
     Timed { at: Millis, subject: Subject, what: String },
-    /// Above rows of a table.
+    /// A heading above rows of a table.
     Heading(String),
     /// A row of a table.
     Call { input: String, output: String },
@@ -55,8 +55,8 @@ impl Trace {
         lines.iter().map(|line| line.aligned(&widths)).collect()
     }
 
-    /// One line per event shown, for comparing two traces. A line depends only on its own event, not on how wide
-    /// other lines are: so two runs that begin alike have equal lines up to where they diverge.
+    /// One line per event shown, for comparing two traces. A line depends only on its own event, not on how
+    /// wide other lines are: so two runs that begin alike have equal lines up to where they diverge.
     pub fn lines(&self) -> Vec<String> {
         let none = Widths { time: 0, host: 0, input: 0 };
         self.collect_lines().iter().map(|line| line.aligned(&none)).collect()
@@ -85,7 +85,7 @@ impl Trace {
                 Kind::Note { host: Some(host), label } => {
                     timed(Subject::Host(host.clone()), format!("# {label}"));
                 }
-                // Between the rows of a table it is a heading: there is no time to tell.
+                // A table has no times, so a note in it becomes a heading.
                 Kind::Note { host: None, label } if self.timeless && at == Millis::ZERO => {
                     lines.push(Line::Heading(label.clone()));
                 }
@@ -122,7 +122,7 @@ struct Widths {
 
 impl Line {
     fn aligned(&self, widths: &Widths) -> String {
-        // A message that holds a line break stays one entry; what follows the break is set in.
+        // A message with a line break stays one entry, with the later lines indented.
         match self {
             Line::Timed { at, subject, what } => {
                 let what = what.replace('\n', "\n        ");
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_do_not_depend_on_what_comes_later() {
+    fn lines_do_not_depend_on_later_events() {
         let whole = sample();
         let mut part = whole.clone();
         part.events.truncate(6);

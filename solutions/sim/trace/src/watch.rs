@@ -1,4 +1,4 @@
-//! A hook for whoever runs an answer that may never come back: its trace dies with it, the count does not.
+//! A hook that counts events, so that a runner can see the progress of an answer that never returns.
 
 use std::sync::OnceLock;
 
@@ -9,7 +9,7 @@ pub fn watch(watcher: fn()) {
     let _ = WATCHER.set(watcher);
 }
 
-/// Counts as an event of a trace: for a run whose trace nobody keeps.
+/// Calls the watcher without recording an event, for runs that keep no trace.
 pub fn happened() {
     if let Some(watcher) = WATCHER.get() {
         watcher();

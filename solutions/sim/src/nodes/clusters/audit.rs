@@ -1,4 +1,4 @@
-//! A record of what each node has done and told, and the rules that are checked with each entry.
+//! Records what each node does and sends, and checks the rules on each entry.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,49 +16,48 @@ use crate::Tally;
 use crate::nodes::NodeHost;
 use crate::world::{HostId, World};
 
-/// Who takes part, and what nodes were told to go by.
+/// The participants of a run, and their settings.
 #[derive(Clone, Debug)]
 pub struct Roster {
-    /// The nodes, those included that join later.
+    /// All nodes, including those that join later.
     pub nodes: Vec<HostId>,
     /// The clients: [`ClusterClient`](super::ClusterClient)s.
     pub clients: Vec<HostId>,
     /// `cluster-node-timeout`
     pub timeout: Millis,
-    /// Nothing that was said takes longer than this to arrive.
+    /// The maximum delay of a packet.
     pub memory: Millis,
-    /// A node that lies: it is not held to any rule.
+    /// A Byzantine node, to which no rule applies.
     pub liar: Option<HostId>,
 }
 
-/// What has been seen so far. Shared with the world, which checks it after every step.
+/// The history of a run. The world checks it after every step.
 #[derive(Debug)]
 pub struct Audit {
     pub(super) roster: Roster,
     pub(super) records: Vec<NodeRecord>,
     pub(super) ballots: Ballots,
     pub(super) custody: Custody,
-    /// Somebody may take an epoch without votes: an operator is at work.
+    /// Whether an operator may make a node take an epoch without votes.
     unvoted_epochs: bool,
-    /// Who has claimed slots in an epoch.
+    /// The nodes that have claimed slots in each epoch.
     claims: BTreeMap<Epoch, BTreeSet<NodeId>>,
-    /// What has happened so far.
+    /// The statistics so far.
     pub tally: Tally,
     newest_voter: Option<(HostId, Stage)>,
 }
 
-/// How far a vote has come.
+/// The progress of a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// It was decided, and may not be on the disk yet.
+    /// The vote is decided, but may not be durable yet.
     Decided,
-    /// It was sent.
+    /// The vote has been sent.
     Sent,
 }
 
 impl Audit {
-    /// Begins to look at these hosts, and makes what it sees a rule of the world. `unvoted_epochs`: epochs may be taken without
-    /// votes.
+    /// Checks these hosts after every step. `unvoted_epochs` allows nodes to take epochs without votes.
     pub fn watch(world: &mut World<'_>, roster: Roster, unvoted_epochs: bool) -> Rc<RefCell<Audit>> {
         let records = roster.nodes.iter().map(|host| NodeRecord::new(*host)).collect();
         let audit = Audit {
@@ -74,56 +73,56 @@ impl Audit {
         world.always_with(audit, Audit::check)
     }
 
-    /// From now on epochs may be taken without votes, or may not.
+    /// Allows or forbids taking epochs without votes from now on.
     pub fn allow_unvoted_epochs(&mut self, unvoted_epochs: bool) {
         self.unvoted_epochs = unvoted_epochs;
     }
 
-    /// A node that has just voted: asked for once.
+    /// Returns the node that voted last, and clears that record.
     pub fn take_newest_voter(&mut self) -> Option<(HostId, Stage)> {
         self.newest_voter.take()
     }
 
-    /// True if somebody has voted since that was last asked.
+    /// True if a node has voted since the last call of `take_newest_voter`.
     pub fn has_new_voter(&self) -> bool {
         self.newest_voter.is_some()
     }
 
-    /// The node of this id.
+    /// The host of the node with this ID.
     pub fn host_of(&self, id: NodeId) -> Option<HostId> {
         self.records.iter().find(|record| record.id == Some(id)).map(|record| record.host)
     }
 
     fn check(&mut self, world: &World<'_>) -> Result<(), Broken> {
         let id = world.last_stepped();
-        if let Some(place) = self.roster.clients.iter().position(|client| *client == id) {
-            self.custody.note_writes(world, &self.roster.nodes, place, id);
+        if let Some(index) = self.roster.clients.iter().position(|client| *client == id) {
+            self.custody.note_writes(world, &self.roster.nodes, index, id);
             return Ok(());
         }
-        let place = self.records.iter().position(|record| record.host == id);
-        let Some(place) = place.filter(|_| self.roster.liar != Some(id)) else { return Ok(()) };
+        let index = self.records.iter().position(|record| record.host == id);
+        let Some(index) = index.filter(|_| self.roster.liar != Some(id)) else { return Ok(()) };
         let Some(node) = world.get::<NodeHost>(id) else { return Ok(()) };
         let Some(view) = node.node().cluster_view() else { return Ok(()) };
-        self.begin_process(world, place, &view)?;
-        self.look_into(world, place, &view)?;
+        self.begin_process(world, index, &view)?;
+        self.check_view(world, index, &view)?;
         let Some(wiretap) = &node.wiretap else { return Ok(()) };
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         record.note_ballots(world, &wiretap.ballots);
         let from = std::mem::replace(&mut record.packets_seen, wiretap.sent.len());
         for packet in &wiretap.sent[from..] {
-            self.hear(world, place, &view, packet)?;
+            self.check_packet(world, index, &view, packet)?;
         }
         Ok(())
     }
 
-    /// A process that was not seen before: the same node, with all that it has promised.
+    /// After a restart, checks that the node has kept its ID and the epochs that it used.
     fn begin_process(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         view: &ClusterView<'_>,
     ) -> Result<(), Broken> {
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         if record.starts == world.starts(record.host) {
             return Ok(());
         }
@@ -131,7 +130,7 @@ impl Audit {
             let died = world.died_at(record.host).unwrap_or(world.now());
             self.custody.note_end(record.host, died);
         }
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         if record.id.is_some_and(|id| id != view.me()) {
             let detail = format!("it was {:?}, and is {}", record.id, view.me());
             return Err(Broken::new("a node keeps its id across a restart", detail));
@@ -150,11 +149,11 @@ impl Audit {
         Ok(())
     }
 
-    /// What has changed in its view.
-    fn look_into(&mut self, world: &World<'_>, place: usize, view: &ClusterView<'_>) -> Result<(), Broken> {
+    /// Checks and records the changes in a node's view.
+    fn check_view(&mut self, world: &World<'_>, index: usize, view: &ClusterView<'_>) -> Result<(), Broken> {
         let now = world.now();
         let myself = view.myself();
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         if view.current_epoch() < record.current_epoch || view.last_vote_epoch() < record.last_vote {
             let detail = format!(
                 "from {}/{} to {}/{}",
@@ -165,13 +164,13 @@ impl Audit {
             );
             return Err(Broken::new(EPOCHS_GROW, detail));
         }
-        let stood = self.ballots.has_asked(myself.config_epoch(), view.me());
-        record.note_owned(view, self.unvoted_epochs && stood)?;
-        record.note_the_silent(now, view);
+        let was_candidate = self.ballots.has_asked(myself.config_epoch(), view.me());
+        record.note_owned(view, self.unvoted_epochs && was_candidate)?;
+        record.note_failures(now, view);
         record.note_rank(now, world, view);
-        // Where somebody lies, epochs may rise by as much as it likes.
+        // A Byzantine node can raise epochs by any amount.
         if self.roster.liar.is_none() {
-            record.note_stand(view.current_epoch(), now, self.roster.timeout);
+            record.note_candidacy(view.current_epoch(), now, self.roster.timeout);
         }
         record.current_epoch = view.current_epoch();
         if view.last_vote_epoch() > record.last_vote {
@@ -182,14 +181,14 @@ impl Audit {
         (record.is_master, record.master) = (myself.is_master(), myself.master());
         match (was.0, record.is_master) {
             (false, true) if !myself.slots().is_empty() && self.roster.liar.is_none() => {
-                self.check_winner(world, place, view, was.1)?;
+                self.check_winner(world, index, view, was.1)?;
             }
-            (true, false) => self.custody.note_end(self.records[place].host, now),
+            (true, false) => self.custody.note_end(self.records[index].host, now),
             _ => {}
         }
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         record.size = view.size();
-        // Where somebody lies, nobody can tell who serves what.
+        // With a Byzantine node, the owner of a slot is undefined.
         if self.roster.liar.is_some() {
             return Ok(());
         }
@@ -197,39 +196,39 @@ impl Audit {
         self.custody.look(world, &self.roster.clients, host, view, self.unvoted_epochs)
     }
 
-    /// A packet has left.
-    fn hear(
+    /// Checks a packet that a node has sent.
+    fn check_packet(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         view: &ClusterView<'_>,
         packet: &SentPacket,
     ) -> Result<(), Broken> {
-        let record = &mut self.records[place];
-        let before = record.said.insert(packet.conn, packet.current_epoch).unwrap_or_default();
+        let record = &mut self.records[index];
+        let before = record.sent_epochs.insert(packet.conn, packet.current_epoch).unwrap_or_default();
         if packet.current_epoch < before {
             let detail = format!("it told of {}, and before that of {before}", packet.current_epoch);
             return Err(Broken::new(EPOCHS_GROW, detail));
         }
-        // Where somebody lies, others do what they would not do if they knew.
+        // A Byzantine node can mislead honest nodes into breaking these rules.
         let all_honest = self.roster.liar.is_none();
         match packet.what {
-            Message::Ask { forced } if all_honest => self.note_candidate(world, place, packet, forced)?,
+            Message::Ask { forced } if all_honest => self.note_candidate(world, index, packet, forced)?,
             Message::Vote => {
-                let candidate = world.peer(self.records[place].host, packet.conn);
-                if self.note_vote(world, place, packet.current_epoch, candidate)? {
-                    self.newest_voter = Some((self.records[place].host, Stage::Sent));
+                let candidate = world.peer(self.records[index].host, packet.conn);
+                if self.note_vote(world, index, packet.current_epoch, candidate)? {
+                    self.newest_voter = Some((self.records[index].host, Stage::Sent));
                 }
             }
-            Message::Fail(about) if all_honest => self.check_agreement(world, place, view, about)?,
+            Message::Fail(about) if all_honest => self.check_agreement(world, index, view, about)?,
             Message::Ask { .. } | Message::Fail(_) | Message::Beat | Message::Other => {}
         }
-        if all_honest { self.note_claim(place, packet) } else { Ok(()) }
+        if all_honest { self.note_claim(index, packet) } else { Ok(()) }
     }
 
-    /// It says whose slots are its own, and since which epoch.
-    fn note_claim(&mut self, place: usize, packet: &SentPacket) -> Result<(), Broken> {
-        let record = &mut self.records[place];
+    /// Checks the slots and the epoch that a packet claims.
+    fn note_claim(&mut self, index: usize, packet: &SentPacket) -> Result<(), Broken> {
+        let record = &mut self.records[index];
         if !packet.master {
             record.followed = record.followed.max(packet.config_epoch);
         }
@@ -240,8 +239,8 @@ impl Audit {
         if epoch == Epoch(0) {
             return Ok(());
         }
-        // A packet that has waited tells of what was so when it was made. What it has followed meanwhile was of a greater
-        // epoch than what it owned before.
+        // A delayed packet describes the state at the time it was built. Any master that the node has
+        // followed since then had a greater epoch than the one it owned before.
         let known = record.owned.max(record.followed);
         if epoch <= known && !record.has_owned(epoch) {
             let detail = format!("it claims {} slots in {epoch}, and knew of {known}", packet.slots);
@@ -263,19 +262,19 @@ impl Audit {
         Ok(())
     }
 
-    /// It says that somebody has failed. Have enough masters held that node for down?
+    /// Checks a `FAIL` message: enough masters must have considered that node down.
     ///
-    /// Redis counts what any master says, with slots or without, against a majority of those with slots; and a report is
-    /// good for two node timeouts from when it arrives.
+    /// Redis counts reports from all masters, with or without slots, against a majority of those with slots.
+    /// A report is valid for two node timeouts after it arrives.
     fn check_agreement(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         view: &ClusterView<'_>,
         about: NodeId,
     ) -> Result<(), Broken> {
         let now = world.now();
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         if record.announced.insert(about, now).is_none_or(|before| now.since(before) > Millis(100)) {
             self.tally.count("FAIL flags announced", 1);
         }
@@ -283,8 +282,8 @@ impl Audit {
         let holds = |record: &&NodeRecord| record.held_down.get(&about).is_some_and(|at| *at >= oldest);
         let agree = self.records.iter().filter(holds).count();
         let voters = view.members().filter(|member| member.votes()).count();
-        // The count was made before this packet left.
-        let record = &self.records[place];
+        // The node counted the reports before it sent this packet.
+        let record = &self.records[index];
         let needed = voters.min(record.size) / 2 + 1;
         let needed = record.needed_then(about, oldest).map_or(needed, |then| then.min(needed));
         if agree < needed {

@@ -1,7 +1,7 @@
-//! A client of a cluster: it keeps a table of who serves what, follows redirections, and writes numbered keys.
+//! A cluster client that caches the slot table, follows redirections, and writes numbered keys.
 //!
-//! What it decides is chapter 8's [`Cache`]; here are its connections and its patience. One command is under way at a
-//! time, so that what was acknowledged, by whom and when, is exactly known.
+//! Chapter 8's [`Cache`] makes the decisions; this module adds connections and timeouts. Only one command is
+//! in flight at a time, so it is known exactly which node acknowledged each write, and when.
 
 use std::collections::BTreeMap;
 
@@ -12,21 +12,21 @@ use node::layers::sharding::key_slot;
 
 use crate::Tally;
 use crate::nodes::drills::Exchange;
-use crate::nodes::line::{Line, READABLE, hang_up};
+use crate::nodes::link::{Link, READABLE, disconnect};
 use crate::world::{Boot, Conn, Host, Input, Io};
 
 /// A write that a node has acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ack {
-    /// Its number; see [`ClusterClient::key`].
+    /// The number of the write; see [`ClusterClient::key`].
     pub write: u64,
     /// The slot of its key.
     pub slot: Slot,
-    /// When it was sent, by the client's clock, which nobody sets.
+    /// When the write was sent, by the client's clock, which never jumps.
     pub sent: Millis,
     /// When the answer came, by the same clock.
     pub at: Millis,
-    /// By whom.
+    /// The node that acknowledged it.
     pub by: Endpoint,
 }
 
@@ -40,40 +40,40 @@ pub struct ClusterClient {
     rng: Rng,
     /// The shortest and the longest time between two commands.
     pace: (Millis, Millis),
-    lines: BTreeMap<String, Line>,
-    under_way: Option<UnderWay>,
-    /// When it gives up what it waits for, or does the next thing.
+    links: BTreeMap<String, Link>,
+    pending: Option<Pending>,
+    /// The time of the next timeout or command.
     next: Option<Millis>,
     writes: u64,
     acknowledged: Vec<Ack>,
-    /// Reads of keys whose write was acknowledged, and how many of those found nothing.
+    /// Counts the reads that found or missed an acknowledged write.
     pub reads: Tally,
-    /// What somebody told it to say, if it says nothing else.
+    /// The typed commands, for a client that generates none of its own.
     orders: Option<Orders>,
     stopped: bool,
 }
 
-/// Commands that somebody has typed, in order.
+/// Typed commands, in order.
 #[derive(Default)]
 struct Orders {
     said: Vec<Exchange>,
     words: Vec<ArgsBuf>,
-    /// How many are done with.
+    /// The number of finished commands.
     done: usize,
 }
 
 #[derive(Clone, Debug)]
-struct UnderWay {
+struct Pending {
     request: InFlightRequest,
     purpose: Purpose,
     command: ArgsBuf,
-    /// It is to be sent, once there is a connection or the pause is over.
+    /// The command is waiting for a connection, or for the retry delay.
     unsent: bool,
-    /// When it was sent last.
+    /// When the command was last sent.
     sent: Millis,
-    /// Answers to what was sent in front of it.
+    /// The number of replies to skip, for a preceding `ASKING`.
     skip: usize,
-    /// The last error that a node has answered.
+    /// The last error reply.
     error: Option<String>,
 }
 
@@ -82,17 +82,17 @@ enum Purpose {
     Table,
     Write(u64),
     Read(u64),
-    /// An order, by its place.
+    /// A typed command, by its index.
     Order(usize),
 }
 
-/// After so long without an answer it tries elsewhere.
+/// After this long without a reply, the client tries another node.
 const TIMEOUT: Millis = Millis(500);
-/// Before it tries again.
+/// The delay before a retry.
 const PAUSE: Millis = Millis(50);
 
 impl ClusterClient {
-    /// A client that begins with these nodes and writes at this pace.
+    /// Creates a client that starts from the `seeds` nodes and writes at this pace.
     pub fn new(name: &str, seeds: Vec<Endpoint>, pace: (Millis, Millis), boot: &Boot) -> ClusterClient {
         ClusterClient {
             name: name.into(),
@@ -101,8 +101,8 @@ impl ClusterClient {
             seeds,
             rng: Rng::new(boot.seed),
             pace,
-            lines: BTreeMap::new(),
-            under_way: None,
+            links: BTreeMap::new(),
+            pending: None,
             next: Some(boot.now),
             writes: 0,
             acknowledged: Vec::new(),
@@ -112,7 +112,7 @@ impl ClusterClient {
         }
     }
 
-    /// A client that says what it is told to, one command after the other, and nothing by itself.
+    /// Creates a client that sends only typed commands, one at a time.
     pub fn by_hand(name: &str, seeds: Vec<Endpoint>, boot: &Boot) -> ClusterClient {
         let client = ClusterClient::new(name, seeds, (Millis::ZERO, Millis::ZERO), boot);
         ClusterClient { orders: Some(Orders::default()), next: None, ..client }
@@ -125,7 +125,7 @@ impl ClusterClient {
         self
     }
 
-    /// Says it as soon as everything before it has been said. Only for a client that was made `by_hand`.
+    /// Queues a typed command. Only works on a client created with `by_hand`.
     pub fn say_words(&mut self, io: &mut Io<'_, '_>, command: &str, words: ArgsBuf) {
         let Some(orders) = &mut self.orders else { return };
         let slot = words.as_args().get(1).map(key_slot);
@@ -133,17 +133,17 @@ impl ClusterClient {
         let to = to.cloned().unwrap_or_else(|| Endpoint::new("", 0));
         orders.said.push(Exchange { command: command.into(), at: io.now(), sent: true, answer: None, to });
         orders.words.push(words);
-        if self.under_way.is_none() {
-            self.set_out(io);
+        if self.pending.is_none() {
+            self.start_command(io);
         }
     }
 
-    /// Has it said all that it was told to, and had its answers?
+    /// True if all typed commands have finished.
     pub fn is_idle(&self) -> bool {
         self.orders.as_ref().is_none_or(|orders| orders.done == orders.said.len())
     }
 
-    /// All that it was told to say, in order.
+    /// All typed commands with their replies, in order.
     pub fn said(&self) -> &[Exchange] {
         self.orders.as_ref().map_or(&[], |orders| &orders.said)
     }
@@ -159,21 +159,21 @@ impl ClusterClient {
         &self.acknowledged
     }
 
-    /// No more commands.
+    /// Stops sending commands.
     pub fn stop(&mut self) {
         self.stopped = true;
         self.next = None;
     }
 
     fn tick(&mut self, io: &mut Io<'_, '_>) {
-        let Some(under_way) = &self.under_way else { return self.set_out(io) };
-        let line = self.lines.get(&under_way.request.to.to_string());
-        // Either it has waited for its turn, or in vain.
-        if under_way.unsent && line.is_none_or(|line| line.is_open) { self.send(io) } else { self.broken(io) }
+        let Some(pending) = &self.pending else { return self.start_command(io) };
+        let link = self.links.get(&pending.request.to.to_string());
+        // Either the retry delay is over, or the request has timed out.
+        if pending.unsent && link.is_none_or(|link| link.is_open) { self.send(io) } else { self.broken(io) }
     }
 
-    /// The next command.
-    fn set_out(&mut self, io: &mut Io<'_, '_>) {
+    /// Chooses and sends the next command.
+    fn start_command(&mut self, io: &mut Io<'_, '_>) {
         let order = self.orders.as_ref().map(|orders| orders.done);
         if self.orders.as_ref().is_some_and(|orders| orders.done == orders.said.len()) {
             self.next = None;
@@ -196,34 +196,34 @@ impl ClusterClient {
         let command = self.command(purpose);
         let slot = command.as_args().get(1).filter(|_| purpose != Purpose::Table).map(key_slot);
         if self.cache.places.is_empty() {
-            // A table without any node is of no use.
+            // Without any known node, start again from the seeds.
             self.cache = Cache::new(self.seeds.clone());
         }
         let Some(mut request) = self.cache.send(slot) else { return };
         if purpose == Purpose::Table {
-            // A single node may be cut off and not know it: ask this one, then that one.
+            // Ask a random seed, because any single node may be partitioned without knowing it.
             request.to = self.rng.pick(&self.seeds).unwrap_or(&request.to).clone();
         }
-        self.under_way =
-            Some(UnderWay { request, purpose, command, unsent: true, sent: io.now(), skip: 0, error: None });
+        self.pending =
+            Some(Pending { request, purpose, command, unsent: true, sent: io.now(), skip: 0, error: None });
         self.send(io);
     }
 
     fn send(&mut self, io: &mut Io<'_, '_>) {
-        let Some(under_way) = &mut self.under_way else { return };
+        let Some(pending) = &mut self.pending else { return };
         self.next = Some(io.now() + TIMEOUT);
-        let to = &under_way.request.to;
-        let line = self.lines.entry(to.to_string()).or_insert_with(|| Line::connect(io, to));
-        if !line.is_open {
+        let to = &pending.request.to;
+        let link = self.links.entry(to.to_string()).or_insert_with(|| Link::connect(io, to));
+        if !link.is_open {
             return;
         }
-        (under_way.unsent, under_way.sent) = (false, io.now());
-        under_way.skip = usize::from(under_way.request.asking);
-        if under_way.request.asking {
-            line.queue(&ArgsBuf::from_parts(["ASKING"]));
+        (pending.unsent, pending.sent) = (false, io.now());
+        pending.skip = usize::from(pending.request.asking);
+        if pending.request.asking {
+            link.queue(&ArgsBuf::from_parts(["ASKING"]));
         }
-        line.queue(&under_way.command);
-        if !line.flush(io) {
+        link.queue(&pending.command);
+        if !link.flush(io) {
             self.broken(io);
         }
     }
@@ -239,44 +239,44 @@ impl ClusterClient {
         }
     }
 
-    /// No answer, or no connection.
+    /// Handles a timeout or a lost connection.
     fn broken(&mut self, io: &mut Io<'_, '_>) {
-        if let Some(under_way) = &self.under_way {
-            hang_up(self.lines.remove(&under_way.request.to.to_string()), io);
+        if let Some(pending) = &self.pending {
+            disconnect(self.links.remove(&pending.request.to.to_string()), io);
         }
-        self.went(io, &Answer::Broken);
+        self.handle_failure(io, &Answer::Broken);
     }
 
-    /// What follows from an answer.
-    fn went(&mut self, io: &mut Io<'_, '_>, answer: &Answer) {
-        let Some(under_way) = &mut self.under_way else { return };
+    /// Retries, redirects or gives up after a failed request.
+    fn handle_failure(&mut self, io: &mut Io<'_, '_>, answer: &Answer) {
+        let Some(pending) = &mut self.pending else { return };
         if *answer == Answer::Broken {
-            // An earlier error is not the answer any more.
-            under_way.error = None;
+            // An earlier error no longer describes the outcome.
+            pending.error = None;
         }
-        let next = self.cache.answered(&mut under_way.request, answer);
-        // A write that was sent and had no answer may have been done. It is not sent again: that would be another one.
-        let unsure = *answer == Answer::Broken && !under_way.unsent && under_way.purpose != Purpose::Table;
+        let next = self.cache.answered(&mut pending.request, answer);
+        // An unanswered write may have been applied, so sending it again could apply it twice.
+        let unsure = *answer == Answer::Broken && !pending.unsent && pending.purpose != Purpose::Table;
         match next {
-            Next::Send | Next::Wait if !unsure && under_way.purpose != Purpose::Table => {
-                under_way.unsent = true;
+            Next::Send | Next::Wait if !unsure && pending.purpose != Purpose::Table => {
+                pending.unsent = true;
                 match next {
                     Next::Send => self.send(io),
                     _ => self.next = Some(io.now() + PAUSE),
                 }
             }
             _ => {
-                // What it has tried in vain is answered by the last error; what may have been done, by nothing.
-                let error = under_way.error.take().filter(|_| !unsure);
-                self.order_ends(io.now(), error.map(Frame::Error));
+                // Report the last error, or no reply if the command may have been applied.
+                let error = pending.error.take().filter(|_| !unsure);
+                self.finish_order(io.now(), error.map(Frame::Error));
                 self.rest(io);
             }
         }
     }
 
-    /// If an order is under way, it is done with.
-    fn order_ends(&mut self, now: Millis, answer: Option<Frame>) {
-        let Some(UnderWay { purpose: Purpose::Order(order), request, .. }) = &self.under_way else { return };
+    /// Finishes the typed command that is in flight, if there is one.
+    fn finish_order(&mut self, now: Millis, answer: Option<Frame>) {
+        let Some(Pending { purpose: Purpose::Order(order), request, .. }) = &self.pending else { return };
         if let Some(orders) = &mut self.orders {
             let said = &mut orders.said[*order];
             said.answer = answer.map(|answer| (now, answer));
@@ -286,23 +286,23 @@ impl ClusterClient {
     }
 
     fn rest(&mut self, io: &mut Io<'_, '_>) {
-        self.under_way = None;
+        self.pending = None;
         self.next = Some(io.now() + Millis(self.rng.between(self.pace.0.0, self.pace.1.0)));
     }
 
     fn answered(&mut self, io: &mut Io<'_, '_>, frame: &Frame) {
-        let Some(under_way) = &mut self.under_way else { return };
-        if under_way.skip > 0 {
-            under_way.skip -= 1;
+        let Some(pending) = &mut self.pending else { return };
+        if pending.skip > 0 {
+            pending.skip -= 1;
             return;
         }
-        let (at, purpose, slot) = (under_way.request.to.clone(), under_way.purpose, under_way.request.slot);
-        let sent = under_way.sent;
+        let (at, purpose, slot) = (pending.request.to.clone(), pending.purpose, pending.request.slot);
+        let sent = pending.sent;
         match (purpose, frame) {
             (_, Frame::Error(text)) => {
-                under_way.error = Some(text.clone());
+                pending.error = Some(text.clone());
                 let answer = read_error(text, &at);
-                self.went(io, &answer);
+                self.handle_failure(io, &answer);
                 return;
             }
             (Purpose::Table, frame) => match Topology::from_slots(frame, &at) {
@@ -314,7 +314,7 @@ impl ClusterClient {
                 let slot = slot.expect("a write has a key");
                 self.acknowledged.push(Ack { write, slot, sent, at: io.now(), by: at });
             }
-            (Purpose::Order(_), frame) => self.order_ends(io.now(), Some(frame.clone())),
+            (Purpose::Order(_), frame) => self.finish_order(io.now(), Some(frame.clone())),
             (Purpose::Read(_), Frame::Null) => self.reads.count("reads that missed a write", 1),
             (Purpose::Read(_), Frame::Bulk(_)) => self.reads.count("reads that found a write", 1),
             (_, other) => io.report(READABLE, format!("{purpose:?}: {other:?}")),
@@ -322,12 +322,12 @@ impl ClusterClient {
         self.rest(io);
     }
 
-    fn line_of(&mut self, conn: Conn) -> Option<(String, &mut Line)> {
-        self.lines.iter_mut().find(|(_, line)| line.conn == conn).map(|(at, line)| (at.clone(), line))
+    fn link_of(&mut self, conn: Conn) -> Option<(String, &mut Link)> {
+        self.links.iter_mut().find(|(_, link)| link.conn == conn).map(|(at, link)| (at.clone(), link))
     }
 
     fn is_awaited(&self, at: &str) -> bool {
-        self.under_way.as_ref().is_some_and(|under_way| under_way.request.to.to_string() == at)
+        self.pending.as_ref().is_some_and(|pending| pending.request.to.to_string() == at)
     }
 }
 
@@ -338,22 +338,22 @@ impl Host for ClusterClient {
         }
         match input {
             Input::Connected { conn } => {
-                let Some((at, line)) = self.line_of(conn) else { return };
-                line.is_open = true;
-                if self.is_awaited(&at) && self.under_way.as_ref().is_some_and(|one| one.unsent) {
+                let Some((at, link)) = self.link_of(conn) else { return };
+                link.is_open = true;
+                if self.is_awaited(&at) && self.pending.as_ref().is_some_and(|one| one.unsent) {
                     self.send(io);
                 }
             }
             Input::Refused { conn, .. } | Input::Closed { conn } => {
-                let Some((at, _)) = self.line_of(conn) else { return };
-                self.lines.remove(&at);
+                let Some((at, _)) = self.link_of(conn) else { return };
+                self.links.remove(&at);
                 if self.is_awaited(&at) {
-                    self.went(io, &Answer::Broken);
+                    self.handle_failure(io, &Answer::Broken);
                 }
             }
             Input::Received { conn, bytes } => {
-                let Some((_, line)) = self.line_of(conn) else { return };
-                for reply in line.receive(io, bytes) {
+                let Some((_, link)) = self.link_of(conn) else { return };
+                for reply in link.receive(io, bytes) {
                     self.answered(io, &reply);
                 }
             }

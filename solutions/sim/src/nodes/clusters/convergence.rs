@@ -1,4 +1,4 @@
-//! Is everything as it should be, once nothing is broken any more?
+//! Checks that a cluster has converged after all faults are repaired.
 
 use core_types::{Epoch, NodeId, Role, Slot, SlotSet};
 use node::ClusterView;
@@ -7,25 +7,25 @@ use node::layers::one_replica::LinkState;
 use crate::nodes::rules;
 use crate::world::{HostId, World};
 
-/// A master, its slots, and who follows it.
+/// A master, its slots, and its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
     /// The master.
     pub master: HostId,
-    /// Its slots; a master that waits for some has none.
+    /// The master's slots, which may be empty.
     pub slots: SlotSet,
-    /// The epoch of that.
+    /// The master's configuration epoch.
     pub epoch: Epoch,
     /// Its replicas.
     pub replicas: Vec<HostId>,
 }
 
-/// The shards of the cluster, if there is nothing left to do: everybody is up, knows everybody and hears everybody; all
-/// tell the same of roles, epochs and slots; no two masters have one epoch; every slot has an owner; all serve; and every replica
-/// is linked to its master.
+/// Returns the shards if the cluster has converged. All nodes must be up, reach each other, serve clients,
+/// and agree on roles, epochs and slots. Masters must have distinct epochs, every slot an owner, and every
+/// replica a link to its master.
 ///
 /// # Errors
-/// The first thing that is not so.
+/// Describes the first condition that does not hold.
 pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String> {
     let mut views: Vec<(HostId, ClusterView<'_>)> = Vec::new();
     for id in nodes {
@@ -104,7 +104,7 @@ pub fn settled(world: &World<'_>, nodes: &[HostId]) -> Result<Vec<Shard>, String
     Ok(shards)
 }
 
-/// The first replica that does not hold its master's data, if all have arrived; to be asked once nobody writes.
+/// The first master and replica whose data differ. Call this only after writes have stopped.
 pub fn unequal(world: &World<'_>, shards: &[Shard]) -> Option<(HostId, HostId)> {
     let mut pairs =
         shards.iter().flat_map(|shard| shard.replicas.iter().map(|replica| (shard.master, *replica)));

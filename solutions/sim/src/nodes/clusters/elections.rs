@@ -1,4 +1,4 @@
-//! Elections: who stands, who votes for whom, who wins.
+//! Checks the candidates, votes and winners of elections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,39 +7,39 @@ use node::layers::safeguards::elections::TAKEOVER_TIME;
 use node::{ClusterView, MemberView};
 
 use super::audit::Audit;
-use super::node_record::Stand;
+use super::node_record::Candidacy;
 use super::wiretap::SentPacket;
 use super::{BEST, MAJORITY, ONE_FOR_EACH_MASTER, ONE_VOTE, ONE_WINNER, RANK, RIGHT_TO_ASK, RIGHT_TO_VOTE};
 use crate::Tally;
 use crate::world::{HostId, World};
 
-/// All elections there were.
+/// The record of all elections.
 #[derive(Debug, Default)]
 pub(super) struct Ballots {
     asked: BTreeMap<Epoch, BTreeMap<NodeId, bool>>,
     votes: BTreeMap<(Epoch, HostId), HostId>,
     winners: BTreeMap<Epoch, Winner>,
-    /// Epochs that two have won, each by a majority of an electorate of its own.
+    /// Epochs with two winners, each elected by a majority of a different electorate.
     miscounted: BTreeSet<Epoch>,
-    /// Who has asked first of all.
+    /// The first node that asked for votes.
     first: Option<HostId>,
 }
 
-/// Who has won an epoch.
+/// The winner of an epoch.
 #[derive(Clone, Debug)]
 struct Winner {
     host: HostId,
-    /// The masters with slots that it knew: by a majority of these it has won.
+    /// The masters with slots that the winner knew, of which it needed a majority.
     electorate: BTreeSet<HostId>,
 }
 
 impl Ballots {
-    /// Have two won this epoch, by votes of different electorates?
+    /// True if two nodes won this epoch with different electorates.
     pub(super) fn is_miscounted(&self, epoch: Epoch) -> bool {
         self.miscounted.contains(&epoch)
     }
 
-    /// Who has voted for this node in that epoch.
+    /// The nodes that voted for `host` in `epoch`.
     fn voters_of(&self, epoch: Epoch, host: HostId) -> impl Iterator<Item = HostId> {
         let votes = self.votes.range((epoch, HostId(0))..).take_while(move |((at, _), _)| *at == epoch);
         votes.filter(move |(_, chosen)| **chosen == host).map(|((_, voter), _)| *voter)
@@ -52,7 +52,7 @@ impl Ballots {
 }
 
 impl Audit {
-    /// What elections there have been.
+    /// Statistics of the elections so far.
     pub fn elections(&self) -> Tally {
         let Ballots { asked, votes, winners, .. } = &self.ballots;
         let mut tally = Tally::default();
@@ -72,25 +72,25 @@ impl Audit {
         tally
     }
 
-    /// It asks for votes.
+    /// Checks and records a vote request.
     pub(super) fn note_candidate(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         packet: &SentPacket,
         forced: bool,
     ) -> Result<(), Broken> {
         let (epoch, id) = (packet.current_epoch, packet.sender);
-        let record = &self.records[place];
+        let record = &self.records[index];
         if self.ballots.has_asked(epoch, id) {
-            // The same request, to somebody else.
+            // The same request, sent to another voter.
             return Ok(());
         }
         if epoch == record.owned {
             return Err(Broken::new(RIGHT_TO_ASK, format!("in {epoch}, in which it has owned slots")));
         }
         // The request may have waited, for the disk or for a connection.
-        let Some(Stand { at, orphaned, rank }) = record.stood.get(&epoch).copied() else {
+        let Some(Candidacy { at, orphaned, rank }) = record.candidacies.get(&epoch).copied() else {
             return Err(Broken::new(RIGHT_TO_ASK, format!("in {epoch}, which is no epoch of its own")));
         };
         if !forced {
@@ -105,23 +105,23 @@ impl Audit {
             }
         }
         self.ballots.asked.entry(epoch).or_default().insert(id, forced);
-        self.ballots.first.get_or_insert(self.records[place].host);
-        let record = &mut self.records[place];
+        self.ballots.first.get_or_insert(self.records[index].host);
+        let record = &mut self.records[index];
         record.promised = record.promised.max(epoch);
         Ok(())
     }
 
-    /// It tells `candidate` that it votes for it. True if it had not told so before.
+    /// Checks and records a vote for `candidate`. Returns true if the vote is new.
     pub(super) fn note_vote(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         epoch: Epoch,
         candidate: HostId,
     ) -> Result<bool, Broken> {
         let forced = self.is_forced(epoch, candidate);
         let chosen = self.records.iter().find(|record| record.host == candidate).and_then(|record| record.id);
-        let record = &mut self.records[place];
+        let record = &mut self.records[index];
         let before = *self.ballots.votes.entry((epoch, record.host)).or_insert(candidate);
         if before != candidate {
             let names = (world.name(before), world.name(candidate));
@@ -174,32 +174,32 @@ impl Audit {
         asked.is_some_and(|asked| asked.iter().any(|(id, forced)| *forced && of(id)))
     }
 
-    /// A replica has become a master with slots, in the place of `replaced`. By votes, or by an operator's order?
+    /// Checks the election, if there was one, by which a replica has taken over from `replaced`.
     ///
-    /// A majority is one of the masters that a candidate knows. Two majorities of the same masters have a voter in common, and
-    /// that one votes once; two majorities of different masters need not. Which masters there are changes with each takeover,
-    /// and not for all at once:
+    /// A candidate needs a majority of the masters that it knows. Two majorities of the same masters share a
+    /// voter, but majorities of different masters may not. Nodes learn of a takeover at different times:
     ///
-    /// - A master says that it is a replica now. All that hear it take its slots from it, and until they hear of its successor they
-    ///   know one master too few (`clusterDelNodeSlots` in `clusterProcessPacket`, `server.cluster->size`).
-    /// - A master was replaced while it was down or cut off, and has not heard of it. It votes with those that have not heard of
-    ///   it either; its successor votes with the others.
+    /// - A master announces that it is now a replica. Receivers remove its slots, and count one master too
+    ///   few until they learn of its successor (`clusterDelNodeSlots` in `clusterProcessPacket`,
+    ///   `server.cluster->size`).
+    /// - A master was replaced while it was down or partitioned, and does not know it. It votes among the
+    ///   nodes that do not know either, while its successor votes among the others.
     ///
-    /// So it is in Redis. Then two masters have one epoch, and that ends as other collisions do.
+    /// Redis behaves the same way. Two masters then share an epoch, which is resolved like any collision.
     pub(super) fn check_winner(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         view: &ClusterView<'_>,
         replaced: Option<NodeId>,
     ) -> Result<(), Broken> {
-        let record = &self.records[place];
+        let record = &self.records[index];
         let epoch = view.myself().config_epoch();
         if !self.ballots.has_asked(epoch, view.me()) {
             return Ok(());
         }
         let counted = record.size.min(view.size());
-        // By now it is a master itself, and the one whose slots it has taken has none.
+        // Undo the promotion in the winner's view, to get the electorate at the time of the vote.
         let mut electorate: BTreeSet<HostId> =
             view.members().filter(MemberView::votes).filter_map(|member| self.host_of(member.id())).collect();
         electorate.remove(&record.host);
@@ -225,12 +225,12 @@ impl Audit {
         Ok(())
     }
 
-    /// For runs in which nothing happens but a master's death: how far each of its replicas was. Whoever asked for votes
-    /// first has the most. (Whoever wins may have less: when the best are equals, they may split the vote between them, and
-    /// while they wait to try again the next one's second is over.)
+    /// Checks that the first candidate had the greatest of the replicas' `offsets`. Only valid if a master's
+    /// crash is the only fault. The winner may have a lower offset: if the best replicas split the vote, the
+    /// next one's delay ends while they wait to retry.
     ///
     /// # Errors
-    /// If another one has more.
+    /// If another replica has a greater offset.
     pub fn check_best(&self, world: &World<'_>, offsets: &[(HostId, Offset)]) -> Result<(), Broken> {
         let Some(first) = self.ballots.first else { return Ok(()) };
         let of = |host: HostId| offsets.iter().find(|(other, _)| *other == host).map(|(_, offset)| *offset);

@@ -1,7 +1,8 @@
 //! Which shard's history each node holds, and the rules for taking over a shard.
 //!
-//! A shard is named after its first master. Every replication ID under which a master of the shard writes belongs to
-//! the shard's history. A node holds that history if its own replication ID is one of them, whatever it believes.
+//! A shard is named after its first master. Every replication ID under which a master of the shard writes
+//! belongs to the shard's history. A node holds that history if its own replication ID is one of them,
+//! whatever it believes.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,15 +33,15 @@ pub struct Lineage {
     histories: BTreeMap<ReplId, (ShardId, Offset)>,
     /// The replication ID that each shard began last.
     newest: BTreeMap<ShardId, ReplId>,
-    /// How far each promoted replica had come.
+    /// The shard and position of each replica at its promotion.
     promotions: Vec<(ShardId, Position)>,
     /// Shards whose master has restarted, or was replaced by a replica of an earlier master.
     rolled_back: BTreeSet<ShardId>,
-    /// What has happened so far.
+    /// The statistics so far.
     pub tally: Tally,
 }
 
-/// What was last seen of a node.
+/// The last observed state of a node.
 #[derive(Debug, Default)]
 struct Member {
     starts: u32,
@@ -49,7 +50,7 @@ struct Member {
     master: Option<NodeId>,
     /// The shard in which it is the master or a replica.
     shard: Option<ShardId>,
-    /// Where its data stands.
+    /// Its replication ID and offset.
     position: Option<Position>,
     /// All shards whose history it has ever held.
     has_held: BTreeSet<ShardId>,
@@ -68,7 +69,7 @@ struct Member {
 enum ManualFailover {
     /// With `FORCE` or `TAKEOVER`. It can take effect until this time, by the replica's clock.
     Forced { until: Millis },
-    /// Without them. The master had been started so often.
+    /// Without either option. `starts` is the master's start count at that time.
     Unforced { master: HostId, starts: u32 },
 }
 
@@ -93,7 +94,7 @@ impl Lineage {
         let Lineage { members, masters, .. } = &mut *guard;
         if let Some(member) = members.get_mut(&host) {
             let master = member.master.and_then(|id| masters.get(&id)).map(|(master, _)| *master);
-            // The node may refuse this command, and then it continues with a forced failover that it has begun.
+            // If the node refuses this command, a forced failover that it has begun continues.
             let is_forced = member.is_forced(world.clock(host)) || command != "CLUSTER FAILOVER";
             member.manual = match is_forced {
                 true => Some(ManualFailover::Forced { until: world.clock(host) + manual::TIMEOUT + TICK }),
@@ -123,7 +124,8 @@ impl Lineage {
 
     /// Is this a running replica that holds its shard's history and is allowed to stand for election?
     ///
-    /// The age of a restarted replica's data is unknown, so it counts only if `cluster-replica-validity-factor` is 0.
+    /// The age of a restarted replica's data is unknown, so it counts only if
+    /// `cluster-replica-validity-factor` is 0.
     pub fn is_healthy_replica(&self, world: &World<'_>, host: HostId) -> bool {
         let (Some(member), Some(node)) = (self.members.get(&host), rules::node(world, host)) else {
             return false;
@@ -198,7 +200,7 @@ impl Lineage {
             }
             member.has_moved |= held != member.shard;
             member.has_held.extend(held);
-            // From here on an election may be the answer to the failure, and not to the operator's command.
+            // After the master fails, an election may be due to the failure rather than to the command.
             let has_failed = || view.member(master).is_none_or(|master| master.has_failed());
             let is_stale = member.master != Some(master);
             member.manual.take_if(|manual| {
@@ -251,12 +253,12 @@ impl Lineage {
             }
         }
         let held = member.position.and_then(|at| self.histories.get(&at.id)).map(|(shard, _)| *shard);
-        // A node that has loaded an append-only file has keys, but no replication ID that tells where they are from.
+        // A node that loaded an append-only file has keys, but no replication ID to show their origin.
         if is_forced || held == Some(shard) || keys(node, slots).next().is_some() {
             return Ok(());
         }
-        // With a validity factor of 0 the operator prefers an empty master to none, so only siblings count that it hears.
-        let is_heard = |other: &Node| {
+        // With a validity factor of 0, an empty master is better than none, so only reachable siblings count.
+        let is_reachable = |other: &Node| {
             let sibling = other.cluster_view().and_then(|other| view.member(other.me()));
             sibling.is_some_and(|sibling| {
                 let is_up = !sibling.has_failed() && !sibling.may_have_failed();
@@ -264,7 +266,7 @@ impl Lineage {
             })
         };
         let has_data = |other: &Node| {
-            let counts = node.config().cluster_replica_validity_factor > 0 || is_heard(other);
+            let counts = node.config().cluster_replica_validity_factor > 0 || is_reachable(other);
             counts && self.held(other) == Some(shard) && keys(other, slots).next().is_some()
         };
         match self.members.keys().find(|other| rules::node(world, **other).is_some_and(has_data)) {
@@ -309,7 +311,7 @@ impl Member {
     }
 }
 
-/// A replica has just synchronised. Was that with its `master`?
+/// Checks that a replica that has just synchronised did so with its `master`.
 fn check_source(world: &World<'_>, replica: &Node, master: NodeId) -> Result<(), Broken> {
     let Role::Replica { of } = replica.role() else { return Ok(()) };
     let source = world.host_at(&of.host).and_then(|host| rules::node(world, host));

@@ -1,24 +1,22 @@
-//! Writes that were acknowledged and are gone: each is traced to the event that lost it.
+//! Traces each lost acknowledged write to the event that lost it.
 //!
-//! Of every slot it is known who serves it: the last one that began to, in the greatest epoch. Whoever *begins* to serve is
-//! looked at in that very moment (a replica that has taken over, a process that has read its files, a master that has got
-//! the slot in a greater epoch): which of the writes that were acknowledged so far does it hold? Those that it holds are
-//! its own from now on; the others are lost there, and why is decided there:
+//! A slot's server is the last node that began to serve it in the greatest epoch: a promoted replica, a
+//! restarted process, or a master that gained the slot. At that moment, the node becomes responsible for the
+//! acknowledged writes that it holds. The others are lost, for one of these reasons:
 //!
-//! - *unreceived*: it was a replica and has taken over. Then the write must come after what it had
-//!   received ([`SUCCESSOR`]): both positions are traced back through earlier promotions, and compared under a replication
-//!   ID that they share. Whether a successor that shares none may take over at all is for [`Lineage`](super::Lineage) to say.
-//! - *overruled*: a master acknowledged the write without knowing that another master already served the slot.
-//!   Or an operator has given the slot to another master, or has said whose epoch is greater.
-//! - *restarted*: it began anew, and had been alive when the write was sent.
+//! - *unreceived*: a replica was promoted. The write must come after its offset ([`SUCCESSOR`]). Both
+//!   positions are traced back through earlier promotions, and compared under a shared replication ID.
+//!   [`Lineage`](super::Lineage) checks whether a successor without a shared ID may take over at all.
+//! - *overruled*: a master acknowledged the write while another master already served the slot, or an
+//!   operator reassigned the slot or raised an epoch.
+//! - *restarted*: the node was running when the write was sent, and has restarted since.
 //!
-//! Nobody hears of a takeover before the disk has it. A process that dies before that has never served: when the node begins
-//! anew and does not know of it, all is as if there had been none.
+//! A takeover is announced only after it is durable. If the node crashes before that and restarts without it,
+//! the takeover is treated as if it never happened.
 //!
-//! A write that was there when its present owner began, or that the present owner has acknowledged itself, can't be gone
-//! at the end ([`EXPLAINED`]). With one exception. The keys of a slot on the move are in two places, and nobody has them
-//! all; what is missed there is *moved* if one of those who had a part in it has been replaced or has begun
-//! anew since the write.
+//! A write that the current owner inherited or acknowledged must exist at the end ([`EXPLAINED`]). The
+//! exception is a migrating slot, whose keys are split between two nodes: a write counts as lost in the
+//! migration if a participant has been replaced or restarted since.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,38 +29,38 @@ use crate::Tally;
 use crate::nodes::rules;
 use crate::world::{HostId, World};
 
-/// In a [`Tally`]: acknowledged writes that are gone, whatever the reason.
+/// The [`Tally`] key for all lost acknowledged writes.
 pub const LOST: &str = "writes lost";
-/// Those of them that a node acknowledged before it restarted without them.
+/// The [`Tally`] key for writes that a node acknowledged and then lost in a restart.
 pub const LOST_IN_RESTART: &str = "writes lost in a restart";
 
-/// Who serves what, and what became of each write.
+/// The server of each slot, and the outcome of each write.
 #[derive(Debug, Default)]
 pub(super) struct Custody {
     /// By client, in the order in which they were acknowledged.
-    writes: Vec<Vec<Fate>>,
+    writes: Vec<Vec<Entry>>,
     /// By slot.
     servers: Vec<Option<Server>>,
     seen: BTreeMap<HostId, Seen>,
-    /// When a process last ended that had another one after it, or a master last became a replica.
+    /// When each node last restarted after a crash (the time of the crash), or was demoted to a replica.
     ends: BTreeMap<HostId, Millis>,
     /// Histories that continue another one, and where they branched off.
     origins: BTreeMap<ReplId, Position>,
-    /// Slots on the move, now or earlier, and who had a part in it.
-    travels: BTreeMap<Slot, BTreeSet<HostId>>,
+    /// The participants of each current or past slot migration.
+    migrations: BTreeMap<Slot, BTreeSet<HostId>>,
 }
 
-/// What became of a write.
+/// The outcome of a write.
 #[derive(Debug)]
-struct Fate {
+struct Entry {
     number: u64,
     slot: Slot,
-    /// Between these it was done.
+    /// The write was applied between `sent` and `at`.
     sent: Millis,
     at: Millis,
-    /// Who answers for it.
+    /// The node that is responsible for the write.
     holder: Option<HostId>,
-    /// Where it is in that one's history, at the latest.
+    /// An upper bound on the write's position in the holder's history.
     position: Option<Position>,
     lost: Option<Loss>,
 }
@@ -79,29 +77,29 @@ struct Server {
     host: HostId,
     epoch: Epoch,
     since: Millis,
-    /// Who has served before it.
+    /// The previous server.
     before: Option<HostId>,
 }
 
-/// What was last seen of a node, by one who serves.
+/// The last observed state of a node.
 #[derive(Debug)]
 struct Seen {
     starts: u32,
     master: bool,
     epoch: Epoch,
     slots: SlotSet,
-    /// The name of its history, and since when it has written it.
+    /// The replication ID that it writes under, and since when.
     writes: Option<(ReplId, Millis)>,
 }
 
 /// How a node came to serve a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum How {
-    /// It was a replica.
+    /// A replica was promoted.
     Successor,
-    /// A process that has read its files.
-    Anew,
-    /// It was a master already.
+    /// A process has started and loaded its files.
+    Start,
+    /// An existing master gained the slot.
     Claim,
 }
 
@@ -130,30 +128,30 @@ impl Custody {
         self.ends.insert(host, at);
     }
 
-    /// A client has had answers.
-    pub(super) fn note_writes(&mut self, world: &World<'_>, nodes: &[HostId], place: usize, id: HostId) {
+    /// Records the writes newly acknowledged to a client.
+    pub(super) fn note_writes(&mut self, world: &World<'_>, nodes: &[HostId], index: usize, id: HostId) {
         let Some(client) = world.get::<ClusterClient>(id) else { return };
-        // Nobody sets a client's clock, but it does not begin at zero.
+        // A client's clock never jumps, but it does not start at zero.
         let ahead = world.clock(id).since(world.now());
-        for ack in &client.acknowledged()[self.writes[place].len()..] {
+        for ack in &client.acknowledged()[self.writes[index].len()..] {
             let by = nodes.iter().copied().find(|id| world.ip(*id) == ack.by.host);
             let (sent, at) = (ack.sent.since(ahead), ack.at.since(ahead));
             let key = client.key(ack.write);
-            let mut fate =
-                Fate { number: ack.write, slot: ack.slot, sent, at, holder: by, position: None, lost: None };
+            let mut entry =
+                Entry { number: ack.write, slot: ack.slot, sent, at, holder: by, position: None, lost: None };
             match self.servers[ack.slot.index()] {
-                // It was replaced while the answer was on its way, or before: has its successor got the write?
+                // The node was replaced before its reply arrived. Check whether its successor has the write.
                 Some(server) if Some(server.host) != by => match has(world, server.host, &key) {
-                    true => fate.holder = Some(server.host),
-                    false => fate.lost = Some(Loss::Overruled),
+                    true => entry.holder = Some(server.host),
+                    false => entry.lost = Some(Loss::Overruled),
                 },
-                _ => fate.position = by.and_then(|by| self.position(world, by, sent)),
+                _ => entry.position = by.and_then(|by| self.position(world, by, sent)),
             }
-            self.writes[place].push(fate);
+            self.writes[index].push(entry);
         }
     }
 
-    /// How far a node is in a history that it writes itself, and has since `sent` or longer.
+    /// The position of a master, if it has kept the same replication ID since `sent`.
     fn position(&self, world: &World<'_>, host: HostId, sent: Millis) -> Option<Position> {
         let (id, since) = self.seen.get(&host)?.writes?;
         let node = rules::node(world, host)?;
@@ -161,7 +159,7 @@ impl Custody {
         (same && since <= sent).then(|| Position { id, offset: node.replication_offset() })
     }
 
-    /// A node, after each event: does it begin to serve?
+    /// Checks after each event whether a node has begun to serve slots.
     pub(super) fn look(
         &mut self,
         world: &World<'_>,
@@ -173,41 +171,41 @@ impl Custody {
         let Some(node) = rules::node(world, host).filter(|node| !node.is_loading()) else { return Ok(()) };
         for (slot, _) in view.marks() {
             let server = self.servers[slot.index()].map(|server| server.host);
-            self.travels.entry(slot).or_default().extend(server.into_iter().chain([host]));
+            self.migrations.entry(slot).or_default().extend(server.into_iter().chain([host]));
         }
         let (myself, now, starts) = (view.myself(), world.now(), world.starts(host));
         let (master, epoch) = (myself.is_master(), myself.config_epoch());
         let before = self.seen.get(&host);
         let same_process = before.is_some_and(|before| before.starts == starts);
         let was_master = before.is_some_and(|before| before.master);
-        let still = same_process
+        let is_unchanged = same_process
             && master == was_master
             && before.is_some_and(|before| before.epoch == epoch && before.slots == *myself.slots());
         let id = node.replication_id();
         let writes = before.and_then(|before| before.writes).filter(|_| same_process && was_master);
         let writes = writes.filter(|(writes, _)| *writes == id).or(Some((id, now))).filter(|_| master);
-        if still {
+        if is_unchanged {
             if let Some(seen) = self.seen.get_mut(&host) {
                 seen.writes = writes;
             }
             return Ok(());
         }
         let how = match () {
-            () if !same_process => How::Anew,
+            () if !same_process => How::Start,
             () if !was_master => How::Successor,
             () => How::Claim,
         };
         let slots = if master { myself.slots().clone() } else { SlotSet::new() };
         self.seen.insert(host, Seen { starts, master, epoch, slots: slots.clone(), writes });
-        if how == How::Anew {
-            self.forget_what_it_forgot(world, clients, host, &slots, unvoted_epochs)?;
+        if how == How::Start {
+            self.revert_forgotten_slots(world, clients, host, &slots, unvoted_epochs)?;
         }
         self.begin(world, clients, &Beginning { host, slots, epoch, how, unvoted_epochs })
     }
 
-    /// A process begins that does not know of slots which the one before it served. The node that served them earlier has never
-    /// stopped to, or has begun anew meanwhile.
-    fn forget_what_it_forgot(
+    /// Handles a restarted node that has forgotten slots that it served. They return to their previous
+    /// server, which either never stopped serving them or has restarted since.
+    fn revert_forgotten_slots(
         &mut self,
         world: &World<'_>,
         clients: &[HostId],
@@ -223,12 +221,12 @@ impl Custody {
                 continue;
             };
             forgotten.insert(slot);
-            let fates = self.writes.iter_mut().flatten();
-            for fate in fates.filter(|fate| fate.slot == slot && fate.holder == Some(host)) {
-                match fate.at < since {
-                    true => (fate.holder, fate.position) = (before, None),
-                    // It may have answered clients before the disk had its takeover.
-                    false => fate.lost = Some(Loss::Restarted),
+            let entries = self.writes.iter_mut().flatten();
+            for entry in entries.filter(|entry| entry.slot == slot && entry.holder == Some(host)) {
+                match entry.at < since {
+                    true => (entry.holder, entry.position) = (before, None),
+                    // The node may have replied to clients before its takeover was durable.
+                    false => entry.lost = Some(Loss::Restarted),
                 }
             }
         }
@@ -236,7 +234,8 @@ impl Custody {
             self.seen.iter().filter(|(id, seen)| world.is_up(**id) && world.starts(**id) == seen.starts);
         let claims = claims.filter_map(|(id, seen)| {
             let slots: SlotSet = seen.slots.iter().filter(|slot| forgotten.contains(*slot)).collect();
-            let beginning = Beginning { host: *id, slots, epoch: seen.epoch, how: How::Anew, unvoted_epochs };
+            let beginning =
+                Beginning { host: *id, slots, epoch: seen.epoch, how: How::Start, unvoted_epochs };
             (!beginning.slots.is_empty()).then_some(beginning)
         });
         claims.collect::<Vec<_>>().iter().try_for_each(|beginning| self.begin(world, clients, beginning))
@@ -248,10 +247,10 @@ impl Custody {
         for slot in slots.iter() {
             let server = &mut self.servers[slot.index()];
             match server {
-                // It goes on.
+                // The same master continues to serve the slot.
                 Some(server) if server.host == host && how == How::Claim => server.epoch = epoch,
-                // It does not know that it was replaced. (A node that begins anew may have forgotten its own last epoch, which
-                // was not on the disk yet: nobody has replaced that one.)
+                // The node does not know that it was replaced. The host is compared too, because a restarted
+                // node may have forgotten its own last epoch without being replaced.
                 Some(server) if server.host != host && server.epoch > epoch => {}
                 _ => {
                     let before = server.and_then(|server| match server.host == host {
@@ -262,35 +261,35 @@ impl Custody {
                     begun.insert(slot);
                 }
             }
-            if let Some(travellers) = self.travels.get_mut(&slot) {
-                travellers.insert(host);
+            if let Some(participants) = self.migrations.get_mut(&slot) {
+                participants.insert(host);
             }
         }
         let Some(node) = rules::node(world, host).filter(|_| !begun.is_empty()) else { return Ok(()) };
         let history = node.history();
         let position = Position { id: history.id, offset: node.replication_offset() };
         self.origins.extend(history.earlier.map(|earlier| (history.id, earlier)));
-        let (travels, origins) = (&self.travels, &self.origins);
+        let origins = &self.origins;
+        let is_taken_over = |slot: Slot| begun.contains(slot) && !self.migrations.contains_key(&slot);
         for (client, writes) in clients.iter().zip(&mut self.writes) {
             let Some(client) = world.get::<ClusterClient>(*client) else { continue };
-            let writes = writes.iter_mut();
-            for fate in writes.filter(|fate| begun.contains(fate.slot) && !travels.contains_key(&fate.slot)) {
-                let key = client.key(fate.number);
+            for entry in writes.iter_mut().filter(|entry| is_taken_over(entry.slot)) {
+                let key = client.key(entry.number);
                 if node.keyspace().db(0).get(key.as_bytes()).is_some() {
-                    (fate.holder, fate.position, fate.lost) = (Some(host), Some(position), None);
+                    (entry.holder, entry.position, entry.lost) = (Some(host), Some(position), None);
                     continue;
                 }
-                if fate.lost.is_some() {
+                if entry.lost.is_some() {
                     continue;
                 }
-                let own = fate.holder == Some(host);
+                let own = entry.holder == Some(host);
                 let name = world.name(host);
-                fate.lost = Some(match how {
+                entry.lost = Some(match how {
                     How::Successor => {
-                        // Its own history, and its master's up to where it took over.
+                        // The successor holds its own history, and its master's up to the promotion.
                         let received = history.earlier.filter(|_| !own);
                         let both =
-                            received.zip(fate.position).and_then(|(at, write)| align(origins, at, write));
+                            received.zip(entry.position).and_then(|(at, write)| align(origins, at, write));
                         if let Some((received, position)) = both
                             && position.offset <= received.offset
                         {
@@ -302,16 +301,16 @@ impl Custody {
                         }
                         Loss::Unreceived { behind: both.is_some() }
                     }
-                    How::Anew if own => {
-                        if world.died_at(host).is_none_or(|died| died < fate.sent) {
+                    How::Start if own => {
+                        if world.died_at(host).is_none_or(|died| died < entry.sent) {
                             let detail =
                                 format!("{name} has begun anew before {key} was sent, and has it no more");
                             return Err(Broken::new(EXPLAINED, detail));
                         }
                         Loss::Restarted
                     }
-                    How::Claim | How::Anew if unvoted_epochs => Loss::Overruled,
-                    How::Claim | How::Anew => {
+                    How::Claim | How::Start if unvoted_epochs => Loss::Overruled,
+                    How::Claim | How::Start => {
                         let detail = format!(
                             "{name} has got the slot of {key} in {epoch} without votes, and not the key"
                         );
@@ -325,23 +324,23 @@ impl Custody {
 }
 
 impl Audit {
-    /// At the end: what became of each write that was acknowledged.
+    /// Counts the acknowledged and lost writes at the end of a run.
     ///
     /// # Errors
-    /// If one is gone and no event has lost it.
+    /// If a write is missing and no event explains it.
     pub fn count_losses(&self, world: &World<'_>, shards: &[Shard]) -> Result<Tally, Broken> {
         let mut tally = Tally::default();
         for (id, writes) in self.roster.clients.iter().zip(&self.custody.writes) {
             let Some(client) = world.get::<ClusterClient>(*id) else { continue };
-            for fate in writes {
+            for entry in writes {
                 tally.count("writes acknowledged", 1);
-                let key = client.key(fate.number);
-                let owner = shards.iter().find(|shard| shard.slots.contains(fate.slot));
+                let key = client.key(entry.number);
+                let owner = shards.iter().find(|shard| shard.slots.contains(entry.slot));
                 if owner.is_some_and(|shard| has(world, shard.master, &key)) {
                     continue;
                 }
-                let reason = match (self.custody.travels.get(&fate.slot), fate.lost) {
-                    (Some(travellers), _) if self.custody.has_any_ended(travellers, fate) => {
+                let reason = match (self.custody.migrations.get(&entry.slot), entry.lost) {
+                    (Some(participants), _) if self.custody.has_any_ended(participants, entry) => {
                         "writes lost while their slot moved"
                     }
                     (_, Some(Loss::Unreceived { behind: true })) => {
@@ -350,16 +349,16 @@ impl Audit {
                     (_, Some(Loss::Unreceived { behind: false })) => "writes lost in another history",
                     (_, Some(Loss::Overruled)) => "writes lost with an overruled owner",
                     (_, Some(Loss::Restarted)) => LOST_IN_RESTART,
-                    (travellers, None) => {
-                        let server = self.custody.servers[fate.slot.index()];
+                    (participants, None) => {
+                        let server = self.custody.servers[entry.slot.index()];
                         let name = |host: Option<HostId>| host.map_or("nobody", |host| world.name(host));
                         let detail = format!(
                             "{key}, acknowledged at {}, was held by {}; {} has served its slot since {}{}",
-                            fate.at,
-                            name(fate.holder),
+                            entry.at,
+                            name(entry.holder),
                             name(server.map(|server| server.host)),
                             server.map_or(Millis::ZERO, |server| server.since),
-                            if travellers.is_some() { ", which was moved" } else { "" }
+                            if participants.is_some() { ", which was moved" } else { "" }
                         );
                         return Err(Broken::new(EXPLAINED, detail));
                     }
@@ -373,14 +372,15 @@ impl Audit {
 }
 
 impl Custody {
-    /// Has one of these been replaced or begun anew since the write was sent?
-    fn has_any_ended(&self, travellers: &BTreeSet<HostId>, fate: &Fate) -> bool {
-        let hosts = travellers.iter().chain(&fate.holder);
-        hosts.filter_map(|host| self.ends.get(host)).any(|end| *end >= fate.sent)
+    /// True if one of these nodes was replaced or restarted after the write was sent.
+    fn has_any_ended(&self, participants: &BTreeSet<HostId>, entry: &Entry) -> bool {
+        let hosts = participants.iter().chain(&entry.holder);
+        hosts.filter_map(|host| self.ends.get(host)).any(|end| *end >= entry.sent)
     }
 }
 
-/// Expresses what a replica has `received` and the position of a `write` under one replication ID, if there is one.
+/// Expresses what a replica has `received` and the position of a `write` under one replication ID, if there
+/// is one.
 fn align(
     origins: &BTreeMap<ReplId, Position>,
     received: Position,

@@ -1,7 +1,7 @@
-//! An operator who moves slots between masters, one after the other, while clients go on.
+//! An operator that migrates slots between masters, one at a time, while clients keep running.
 //!
-//! The order of things is chapter 8's [`Transfer`]; here are a connection and some patience. A move that does not come to
-//! its end is given up, and leaves its marks; whoever finds them begins the same move again.
+//! Chapter 8's [`Transfer`] decides the steps; this module adds a connection and timeouts. An abandoned
+//! migration leaves its slot importing or migrating, and has to be started again.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -9,61 +9,61 @@ use bytes::Bytes;
 use core_types::{ArgsBuf, Endpoint, Frame, Millis, NodeId};
 use node::layers::redirection::transfer::{Order, Progress, Stage, Told, Transfer};
 
-use crate::nodes::line::{Line, hang_up};
+use crate::nodes::link::{Link, disconnect};
 use crate::world::{Boot, Host, Input, Io};
 
-/// The operator. Nodes are named by their place in `nodes`.
+/// The operator. Nodes are identified by their index in `nodes`.
 #[derive(Default)]
 pub struct Mover {
     nodes: Vec<Endpoint>,
     jobs: VecDeque<Job>,
-    line: Option<Line>,
-    /// The node at the other end of the line.
+    link: Option<Link>,
+    /// The node that the connection leads to.
     peer: usize,
-    /// An order is out.
+    /// Whether a command is in flight.
     waiting: bool,
     next: Option<Millis>,
-    /// It waits for a sign before each order.
+    /// Whether each command waits for a call of `step`.
     by_hand: bool,
     given_up: u64,
     /// Keys whose last `MIGRATE` has not succeeded.
     unconfirmed: BTreeSet<Bytes>,
 }
 
-/// A slot on its way.
+/// One slot migration.
 struct Job {
     transfer: Transfer<usize>,
-    /// The ids of source and target.
+    /// The IDs of the source and the target.
     ids: [NodeId; 2],
     tries: u32,
 }
 
-/// After so long without an answer it tries again.
+/// The operator retries after this long without a reply.
 const TIMEOUT: Millis = Millis(800);
-/// Before it does.
+/// The delay before a retry.
 const PAUSE: Millis = Millis(100);
-/// How often one move may fail.
+/// The maximum number of retries per migration.
 const TRIES: u32 = 12;
 
 impl Mover {
-    /// An operator of these nodes, with nothing to do yet.
+    /// Creates an idle operator of these nodes.
     pub fn new(nodes: Vec<Endpoint>, _: &Boot) -> Mover {
         Mover { nodes, ..Mover::default() }
     }
 
-    /// An operator who gives one order at each [`step`](Mover::step), and moves one key at a time.
+    /// Creates an operator that sends one command per [`step`](Mover::step), and moves one key at a time.
     pub fn by_hand(nodes: Vec<Endpoint>, boot: &Boot) -> Mover {
         Mover { by_hand: true, ..Mover::new(nodes, boot) }
     }
 
-    /// The next order, unless one is out.
+    /// Sends the next command, unless one is in flight.
     pub fn step(&mut self, io: &mut Io<'_, '_>) {
         if !self.jobs.is_empty() && self.next.is_none() {
-            self.go_on(io);
+            self.send_next(io);
         }
     }
 
-    /// One more slot to move. `ids` are the source's and the target's.
+    /// Queues a slot migration. `ids` are the IDs of the source and the target.
     pub fn give(&mut self, now: Millis, transfer: Transfer<usize>, ids: [NodeId; 2]) {
         self.jobs.push_back(Job { transfer, ids, tries: 0 });
         if !self.by_hand {
@@ -71,12 +71,12 @@ impl Mover {
         }
     }
 
-    /// Has it anything left to do?
+    /// True if no migration is left.
     pub fn is_idle(&self) -> bool {
         self.jobs.is_empty()
     }
 
-    /// How many moves it has given up.
+    /// The number of abandoned migrations.
     pub fn given_up(&self) -> u64 {
         self.given_up
     }
@@ -86,33 +86,33 @@ impl Mover {
         self.unconfirmed.contains(key)
     }
 
-    fn go_on(&mut self, io: &mut Io<'_, '_>) {
+    fn send_next(&mut self, io: &mut Io<'_, '_>) {
         let Some(job) = self.jobs.front() else {
             self.next = None;
-            return hang_up(self.line.take(), io);
+            return disconnect(self.link.take(), io);
         };
-        let Some(order) = job.transfer.order() else { return self.judge(io, Progress::Done) };
+        let Some(order) = job.transfer.order() else { return self.advance(io, Progress::Done) };
         let (at, command) = self.command(job, &order);
         if let Order::Send { keys, .. } = order {
             self.unconfirmed.extend(keys);
         }
         self.next = Some(io.now() + TIMEOUT);
-        if self.line.is_none() || self.peer != at {
-            hang_up(self.line.take(), io);
-            (self.line, self.peer) = (Some(Line::connect(io, &self.nodes[at])), at);
+        if self.link.is_none() || self.peer != at {
+            disconnect(self.link.take(), io);
+            (self.link, self.peer) = (Some(Link::connect(io, &self.nodes[at])), at);
         }
-        let Some(line) = self.line.as_mut().filter(|line| line.is_open) else { return };
+        let Some(link) = self.link.as_mut().filter(|link| link.is_open) else { return };
         self.waiting = true;
-        line.queue(&command);
-        if !line.flush(io) {
+        link.queue(&command);
+        if !link.flush(io) {
             self.answered(io, Told::Lost);
         }
     }
 
-    /// To whom an order goes, and how it is said.
+    /// Returns the receiver's index and the command for an order.
     fn command(&self, job: &Job, order: &Order<usize>) -> (usize, ArgsBuf) {
         let slot = job.transfer.slot.number().to_string();
-        let id = |place: usize| job.ids[usize::from(place == job.transfer.target)];
+        let id = |index: usize| job.ids[usize::from(index == job.transfer.target)];
         let set = |what: &str, other: usize| {
             ArgsBuf::from_parts(["CLUSTER", "SETSLOT", &slot, what, id(other).as_str()])
         };
@@ -140,7 +140,7 @@ impl Mover {
 
     fn answered(&mut self, io: &mut Io<'_, '_>, reply: Told) {
         if reply == Told::Lost {
-            hang_up(self.line.take(), io);
+            disconnect(self.link.take(), io);
         }
         self.waiting = false;
         let Some(job) = self.jobs.front_mut() else { return };
@@ -148,10 +148,10 @@ impl Mover {
             self.unconfirmed.retain(|key| !keys.contains(key));
         }
         let progress = job.transfer.answered(reply);
-        self.judge(io, progress);
+        self.advance(io, progress);
     }
 
-    fn judge(&mut self, io: &mut Io<'_, '_>, progress: Progress) {
+    fn advance(&mut self, io: &mut Io<'_, '_>, progress: Progress) {
         let Some(job) = self.jobs.front_mut() else { return };
         match progress {
             Progress::GoOn => {}
@@ -165,10 +165,10 @@ impl Mover {
                 self.jobs.pop_front();
             }
         }
-        // A list of keys is no step of its own.
+        // Listing the keys does not count as a separate step.
         let sends = self.jobs.front().is_some_and(|job| matches!(job.transfer.stage, Stage::Send { .. }));
         if !self.by_hand || sends {
-            self.go_on(io);
+            self.send_next(io);
         } else {
             self.next = None;
         }
@@ -188,20 +188,20 @@ fn outcome(reply: &Frame) -> Told {
 
 impl Host for Mover {
     fn handle(&mut self, input: Input<'_>, io: &mut Io<'_, '_>) {
-        match (input, &mut self.line) {
-            (Input::Connected { .. }, Some(line)) => {
-                line.is_open = true;
-                self.go_on(io);
+        match (input, &mut self.link) {
+            (Input::Connected { .. }, Some(link)) => {
+                link.is_open = true;
+                self.send_next(io);
             }
             (Input::Refused { .. } | Input::Closed { .. }, _) => self.answered(io, Told::Lost),
-            (Input::Received { bytes, .. }, Some(line)) => {
-                for reply in line.receive(io, bytes) {
+            (Input::Received { bytes, .. }, Some(link)) => {
+                for reply in link.receive(io, bytes) {
                     self.answered(io, outcome(&reply));
                 }
             }
-            (Input::Tick, line) if self.next.is_some_and(|next| io.now() >= next) => {
-                let is_pausing = line.as_ref().is_none_or(|line| line.is_open && !self.waiting);
-                if is_pausing { self.go_on(io) } else { self.answered(io, Told::Lost) }
+            (Input::Tick, link) if self.next.is_some_and(|next| io.now() >= next) => {
+                let is_pausing = link.as_ref().is_none_or(|link| link.is_open && !self.waiting);
+                if is_pausing { self.send_next(io) } else { self.answered(io, Told::Lost) }
             }
             _ => {}
         }

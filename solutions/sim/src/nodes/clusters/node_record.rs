@@ -1,4 +1,4 @@
-//! What was seen of one node: its view after each event, and what it must not forget across a crash.
+//! The record of one node: its view after each event, and the epochs that must survive a crash.
 
 use std::collections::BTreeMap;
 
@@ -10,78 +10,77 @@ use super::wiretap::Ballot;
 use crate::nodes::NodeHost;
 use crate::world::{Conn, HostId, World};
 
-/// A replica looks at its rank so often at least, and is late when it stands still.
-const LOOK: Millis = Millis(400);
+/// The longest time between a replica's rank updates, with a margin for pauses.
+const RANK_WINDOW: Millis = Millis(400);
 
-/// What was last seen of a node, and all that it has promised.
+/// The last observed state of a node, and the epochs that it has announced.
 #[derive(Debug, Default)]
 pub(super) struct NodeRecord {
     pub(super) host: HostId,
     pub(super) id: Option<NodeId>,
     pub(super) starts: u32,
-    /// How much of what it has told was looked at.
+    /// The number of its sent packets that have been checked.
     pub(super) packets_seen: usize,
-    /// The current epoch that it told last on each connection.
-    pub(super) said: BTreeMap<Conn, Epoch>,
+    /// The current epoch that it last sent on each connection.
+    pub(super) sent_epochs: BTreeMap<Conn, Epoch>,
     pub(super) current_epoch: Epoch,
     pub(super) last_vote: Epoch,
-    /// The greatest epoch in which it has asked for votes or owned slots, and told it. Kept across crashes, as is what
-    /// follows.
+    /// The greatest epoch in which it has sent a vote request or claimed slots. This and the following epochs
+    /// are kept across crashes.
     pub(super) promised: Epoch,
-    /// The greatest epoch in which it has voted, and told it.
+    /// The greatest epoch in which it has sent a vote.
     pub(super) voted: Epoch,
     /// The greatest epoch in which it has claimed slots.
     pub(super) owned: Epoch,
-    /// Epochs in which it has been a master: from the first to the second, for one event can make it take
-    /// several.
+    /// The epoch ranges in which it was a master. A single event can take it through several epochs.
     owns: Vec<(Epoch, Epoch)>,
     /// The greatest epoch of a master that it has followed.
     pub(super) followed: Epoch,
     pub(super) is_master: bool,
     pub(super) master: Option<NodeId>,
     pub(super) size: usize,
-    /// Whom it has held for down while it was a master, and when last.
+    /// When it last considered each node down, while it was a master.
     pub(super) held_down: BTreeMap<NodeId, Millis>,
-    /// Whom it takes for failed, and since when.
+    /// The nodes that it flags `FAIL`, and since when.
     failed: BTreeMap<NodeId, Millis>,
-    /// Whenever it began to take somebody for failed: how many masters had to agree, as it saw the cluster then.
+    /// Each time that it flagged a node `FAIL`, and the majority needed in its view at that time.
     verdicts: BTreeMap<NodeId, Vec<(Millis, usize)>>,
-    /// Whom it has announced as failed, and when last.
+    /// When it last broadcast `FAIL` for each node.
     pub(super) announced: BTreeMap<NodeId, Millis>,
-    /// Since when it has taken its own master for failed, if it does.
+    /// Since when it has flagged its own master `FAIL`, if it does.
     orphaned: Option<Millis>,
-    /// Whenever that began.
-    griefs: Vec<Grief>,
-    /// What was so when its epoch rose to this one: it may have stood for election.
-    pub(super) stood: BTreeMap<Epoch, Stand>,
-    /// How it stood among the replicas of its master, of late.
+    /// Each failure of its master.
+    outages: Vec<Outage>,
+    /// Its state when its current epoch reached each value, possibly as a candidate.
+    pub(super) candidacies: BTreeMap<Epoch, Candidacy>,
+    /// Its recent ranks among its master's replicas.
     ranks: Vec<(Millis, usize)>,
-    /// How many of its process's ballots were looked at.
+    /// The number of this process's ballots that have been recorded.
     decided: usize,
-    /// When it decided to vote, by its clock, and what it saw.
+    /// For each vote, the time of the decision by its clock, and its view then.
     pub(super) ballots: BTreeMap<Epoch, (Millis, Ballot)>,
-    /// When it voted for a replica of a master, by its clock, and for which.
+    /// For each master, when it last voted for one of its replicas (by its clock), and for which.
     pub(super) helped: BTreeMap<NodeId, (Millis, NodeId)>,
     /// The error of its clock when the process began.
     clock_error: i64,
 }
 
-/// A replica began to take its master for failed.
+/// A replica has flagged its master `FAIL`.
 #[derive(Clone, Copy, Debug)]
-struct Grief {
+struct Outage {
     master: NodeId,
     since: Millis,
-    /// How many had more of the data at worst, as long as that was so.
+    /// The replica's worst rank during the failure.
     rank: usize,
 }
 
-/// When a node's epoch rose, perhaps because it stands for election.
+/// A node's state when its epoch increased, possibly because it started an election.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Stand {
+pub(super) struct Candidacy {
     pub(super) at: Millis,
     /// Since when its master had failed, if it had.
     pub(super) orphaned: Option<Millis>,
-    /// How many had more of the data.
+    /// The number of replicas with a greater offset.
     pub(super) rank: usize,
 }
 
@@ -90,12 +89,12 @@ impl NodeRecord {
         NodeRecord { host, ..NodeRecord::default() }
     }
 
-    /// A new process, as it is.
+    /// Resets the record for a new process.
     pub(super) fn begin(&mut self, world: &World<'_>, view: &ClusterView<'_>) {
         self.id = Some(view.me());
         self.starts = world.starts(self.host);
         self.packets_seen = 0;
-        self.said.clear();
+        self.sent_epochs.clear();
         (self.current_epoch, self.last_vote) = (view.current_epoch(), view.last_vote_epoch());
         (self.is_master, self.master) = (view.myself().is_master(), view.myself().master());
         self.size = view.size();
@@ -103,21 +102,21 @@ impl NodeRecord {
         self.verdicts.clear();
         self.announced.clear();
         self.ranks.clear();
-        self.stood.clear();
+        self.candidacies.clear();
         self.orphaned = None;
-        self.griefs.clear();
+        self.outages.clear();
         self.helped.clear();
         self.decided = 0;
         self.clock_error = world.clock_error(self.host);
     }
 
-    /// True as long as nobody has set its clock since the process began.
+    /// True if the node's clock has not jumped since the process started.
     pub(super) fn clock_is_true(&self, world: &World<'_>) -> bool {
         self.clock_error == world.clock_error(self.host)
     }
 
-    /// Whom does it hold for down, whom for failed?
-    pub(super) fn note_the_silent(&mut self, now: Millis, view: &ClusterView<'_>) {
+    /// Records which members the node flags `PFAIL` or `FAIL`.
+    pub(super) fn note_failures(&mut self, now: Millis, view: &ClusterView<'_>) {
         let master = view.myself().is_master();
         let size = self.size;
         let needed = || view.members().filter(|member| member.votes()).count().min(size) / 2 + 1;
@@ -137,21 +136,21 @@ impl NodeRecord {
         }
     }
 
-    /// How many masters had to agree, at least, when it found since `oldest` that this member has failed. What it says of that
-    /// may have waited for a connection, and by then it may know more masters: a new node hears of one after the other.
+    /// The smallest majority with which the node has flagged `about` as `FAIL` since `oldest`. The message
+    /// may have waited for a connection, and a new node may have learned of more masters meanwhile.
     pub(super) fn needed_then(&self, about: NodeId, oldest: Millis) -> Option<usize> {
         let verdicts = self.verdicts.get(&about)?.iter();
         verdicts.filter(|(at, _)| *at >= oldest).map(|(_, needed)| *needed).min()
     }
 
-    /// Has its own master failed, and how many of the other replicas have more of the data, as far as it has heard?
+    /// Records whether the node's master has failed, and the node's rank in its own view.
     pub(super) fn note_rank(&mut self, now: Millis, world: &World<'_>, view: &ClusterView<'_>) {
-        self.ranks.retain(|(at, _)| now.since(*at) <= LOOK);
+        self.ranks.retain(|(at, _)| now.since(*at) <= RANK_WINDOW);
         let failed = view.myself().master().and_then(|master| Some((master, *self.failed.get(&master)?)));
         self.orphaned = failed.map(|(_, since)| since);
         let Some((master, since)) = failed else { return };
-        if self.griefs.last().is_none_or(|grief| (grief.master, grief.since) != (master, since)) {
-            self.griefs.push(Grief { master, since, rank: 0 });
+        if self.outages.last().is_none_or(|outage| (outage.master, outage.since) != (master, since)) {
+            self.outages.push(Outage { master, since, rank: 0 });
         }
         let Some(node) = world.get::<NodeHost>(self.host) else { return };
         let mine = node.node().replication_offset();
@@ -160,20 +159,20 @@ impl NodeRecord {
             .filter(|member| member.id() != view.me() && !member.is_no_failover() && member.offset() > mine);
         let rank = ahead.count();
         self.ranks.push((now, rank));
-        if let Some(grief) = self.griefs.last_mut() {
-            grief.rank = grief.rank.max(rank);
+        if let Some(outage) = self.outages.last_mut() {
+            outage.rank = outage.rank.max(rank);
         }
     }
 
-    /// Has this epoch ever been its own, as a master's?
+    /// True if the node has ever been a master in this epoch.
     pub(super) fn has_owned(&self, epoch: Epoch) -> bool {
         self.owns.iter().any(|(first, last)| (*first..=*last).contains(&epoch))
     }
 
-    /// Its epoch, if it is a master. To be called before its role is taken down.
+    /// Records a master's epoch. Call this before recording the node's new role.
     ///
-    /// `taken_by_hand`: it has stood for this epoch, and an operator may have given the same one to its master meanwhile,
-    /// without votes. Then it has followed it when it wins it, and the two collide as others do.
+    /// `taken_by_hand`: the node was a candidate in this epoch, and an operator may have given the same epoch
+    /// to its master. The node may then win an epoch that it has followed, which is an ordinary collision.
     pub(super) fn note_owned(&mut self, view: &ClusterView<'_>, taken_by_hand: bool) -> Result<(), Broken> {
         let (myself, before) = (view.myself(), self.owns.last().copied());
         let epoch = myself.config_epoch();
@@ -185,38 +184,38 @@ impl NodeRecord {
         if epoch != Epoch(0) && epoch <= known && !self.has_owned(epoch) && !rival {
             return Err(Broken::new(NEW_EPOCH, format!("it is a master in {epoch}, and knew of {known}")));
         }
-        // Who was a master before has left behind all between; who was a replica begins.
+        // A master may have passed through all epochs in between. A promoted replica starts at this one.
         let first = before.filter(|_| self.is_master).map_or(epoch, |(_, last)| last.next());
         self.owns.push((first.min(epoch), epoch));
         Ok(())
     }
 
-    /// Its epoch has risen. If it stands for election, then now; in any of the epochs between, for one event can make it
-    /// stand and then hear of a greater one.
+    /// Records each epoch up to `epoch` as a possible candidacy. One event can make a node start an election
+    /// and then receive a greater epoch.
     ///
-    /// The delay is drawn when its master fails, and not again when that has come back and fails once more before the
-    /// attempt is over: two node timeouts, two seconds at least, behind the delay. (In Redis only `auth_retry_time` lets
-    /// `clusterHandleSlaveFailover` draw another.) So the earliest failure counts that can have set it, with the rank that
-    /// it had then.
-    pub(super) fn note_stand(&mut self, epoch: Epoch, now: Millis, timeout: Millis) {
+    /// The election delay is drawn when the master fails. It is not drawn again if the master recovers and
+    /// fails during the same attempt, which lasts two node timeouts (at least 2 s) after the delay. (In
+    /// Redis, only `auth_retry_time` lets `clusterHandleSlaveFailover` draw another.) So the earliest failure
+    /// that could have set the delay counts, with the rank at that time.
+    pub(super) fn note_candidacy(&mut self, epoch: Epoch, now: Millis, timeout: Millis) {
         let rank = self.ranks.iter().map(|(_, rank)| *rank).min().unwrap_or(0);
         let attempt = (timeout.0 * 2).max(2000);
         let orphaned = self.orphaned.map(|since| {
-            let of = self.griefs.last().map(|grief| grief.master);
-            let delay = |grief: &Grief| 1000 * (grief.rank.max(rank) as u64 + 1);
-            let may_count = |grief: &&Grief| {
-                Some(grief.master) == of && now.since(grief.since) <= Millis(delay(grief) + attempt)
+            let of = self.outages.last().map(|outage| outage.master);
+            let delay = |outage: &Outage| 1000 * (outage.rank.max(rank) as u64 + 1);
+            let may_count = |outage: &&Outage| {
+                Some(outage.master) == of && now.since(outage.since) <= Millis(delay(outage) + attempt)
             };
-            self.griefs.iter().find(may_count).map_or(since, |grief| grief.since)
+            self.outages.iter().find(may_count).map_or(since, |outage| outage.since)
         });
-        let stand = Stand { at: now, orphaned, rank };
+        let candidacy = Candidacy { at: now, orphaned, rank };
         while self.current_epoch < epoch {
             self.current_epoch = self.current_epoch.next();
-            self.stood.insert(self.current_epoch, stand);
+            self.candidacies.insert(self.current_epoch, candidacy);
         }
     }
 
-    /// It may have decided to vote.
+    /// Records the node's new voting decisions.
     pub(super) fn note_ballots(&mut self, world: &World<'_>, all: &[Ballot]) {
         let clock = world.clock(self.host);
         let new = &all[std::mem::replace(&mut self.decided, all.len())..];

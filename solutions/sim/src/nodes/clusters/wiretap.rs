@@ -1,6 +1,6 @@
-//! What a node of a cluster tells the others on the bus, and what it saw when it decided to.
+//! Records the packets that a cluster node sends on the bus, and its view when it decides to vote.
 //!
-//! Only what is told counts. A vote that is in memory and on no wire may be forgotten in a crash, and no harm is done.
+//! Only sent packets count. A crash may safely lose a vote that was never sent.
 
 use std::collections::BTreeMap;
 
@@ -11,20 +11,20 @@ use node::{ConnId, Node};
 
 use crate::world::Conn;
 
-/// One packet that has left.
+/// A sent packet.
 #[derive(Clone, Debug)]
 pub(super) struct SentPacket {
-    /// On which connection.
+    /// The connection.
     pub(super) conn: Conn,
-    /// Who it says has sent it.
+    /// The sender that the header names.
     pub(super) sender: NodeId,
     /// What kind of packet.
     pub(super) what: Message,
-    /// The greatest epoch that the sender has heard of.
+    /// The greatest epoch that the sender knows.
     pub(super) current_epoch: Epoch,
     /// The epoch of its slots, or of its master's.
     pub(super) config_epoch: Epoch,
-    /// It calls itself a master.
+    /// Whether the header has the master flag.
     pub(super) master: bool,
     /// Its master, if it is a replica.
     pub(super) replica_of: Option<NodeId>,
@@ -34,19 +34,19 @@ pub(super) struct SentPacket {
     pub(super) slots: u32,
 }
 
-/// What it is for.
+/// The kind of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Message {
-    /// A heartbeat. One that says the same as the last one is not kept.
+    /// A heartbeat. It is recorded only if it differs from the previous one.
     Beat,
-    /// This node is down, the cluster has agreed on it.
+    /// A `FAIL` message about this node.
     Fail(NodeId),
-    /// A replica asks for a vote; `forced`: even if its master is well.
+    /// A vote request. `forced` applies even if the master has not failed.
     Ask {
-        /// By order of an operator.
+        /// An operator ordered the failover.
         forced: bool,
     },
-    /// A vote, for whoever is at the other end.
+    /// A vote for the receiver.
     Vote,
     /// Anything else.
     Other,
@@ -55,9 +55,9 @@ pub(super) enum Message {
 /// What a voter saw when it decided to vote.
 #[derive(Clone, Debug)]
 pub(super) struct Ballot {
-    /// In which epoch.
+    /// The epoch of the vote.
     pub(super) epoch: Epoch,
-    /// It was a master with slots.
+    /// Whether the voter was a master with slots.
     pub(super) voter: bool,
     /// Each replica, its master, and whether that had failed.
     pub(super) replicas: Vec<(NodeId, NodeId, bool)>,
@@ -75,27 +75,27 @@ impl Ballot {
     }
 }
 
-/// What one process has told since it started.
+/// What one process has sent since it started.
 #[derive(Debug, Default)]
 pub(in crate::nodes) struct Wiretap {
-    /// Packets that have left, in order; of heartbeats those that told something else than the one before.
+    /// The sent packets in order, without repeated heartbeats.
     pub(super) sent: Vec<SentPacket>,
-    /// What it saw each time that it decided to vote, in order.
+    /// The node's view at each decision to vote, in order.
     pub(super) ballots: Vec<Ballot>,
     incoming: BTreeMap<Conn, Decoder>,
     outgoing: BTreeMap<Conn, Decoder>,
     last_heartbeat: Bytes,
 }
 
-/// Where a packet describes its sender: the epochs, the slots with the master's id after them, and the flags (`WIRE.md`).
+/// The header bytes that describe the sender: epochs, slots and master ID, and flags (`WIRE.md`).
 const SENDER: [std::ops::Range<usize>; 3] = [16..32, 80..2168, 2250..2252];
 
 /// No test publishes a longer message, in bytes.
 const LONGEST_MESSAGE: u64 = 1 << 20;
 
 impl Wiretap {
-    /// Gives the node the bytes that arrive, one packet at a time: a packet after a request for a vote may change what the voter
-    /// sees. That makes no difference to the node, which takes packets out of a stream one by one.
+    /// Delivers bytes one packet at a time, because a packet after a vote request may change the voter's
+    /// view. The node handles packets one by one anyway.
     pub(in crate::nodes) fn deliver(
         &mut self,
         node: &mut Node,
@@ -120,10 +120,10 @@ impl Wiretap {
         }
     }
 
-    /// Bytes leave.
-    pub(in crate::nodes) fn said(&mut self, conn: Conn, bytes: &[u8]) {
+    /// Records bytes that the node has sent.
+    pub(in crate::nodes) fn note_sent(&mut self, conn: Conn, bytes: &[u8]) {
         self.outgoing.entry(conn).or_insert_with(|| Decoder::new(LONGEST_MESSAGE)).feed(bytes);
-        // Only tampering makes bytes that are no packet.
+        // Only tampering produces invalid packets.
         while let Some(Ok(Some(arrival))) = self.outgoing.get_mut(&conn).map(Decoder::next) {
             if let Arrival::Packet(packet) = arrival {
                 self.record(conn, &packet);
@@ -131,7 +131,7 @@ impl Wiretap {
         }
     }
 
-    /// This connection is gone.
+    /// Forgets a closed connection.
     pub(in crate::nodes) fn closed(&mut self, conn: Conn) {
         self.incoming.remove(&conn);
         self.outgoing.remove(&conn);
@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn packets_are_told_apart_however_they_are_cut() {
+    fn packets_are_recorded_however_the_stream_is_split() {
         let mut rng = Rng::new(1);
         let mut bitmap = [0; 2048];
         (bitmap[0], bitmap[2047]) = (0b101, 0x80);
@@ -208,7 +208,7 @@ mod tests {
         let mut rest = &bytes[..];
         while !rest.is_empty() {
             let (piece, behind) = rest.split_at(rng.between(1, rest.len().min(3000) as u64) as usize);
-            tap.said(Conn { link: 0, end: 0 }, piece);
+            tap.note_sent(Conn { link: 0, end: 0 }, piece);
             rest = behind;
         }
         let kinds: Vec<(Message, u64)> =

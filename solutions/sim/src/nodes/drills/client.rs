@@ -1,4 +1,4 @@
-//! A client that remembers what it said and what came of it.
+//! A client that records its commands and their replies.
 
 use std::collections::VecDeque;
 
@@ -9,53 +9,53 @@ use crate::nodes::console::words;
 use crate::nodes::load::{data_set, write_of};
 use crate::world::{Boot, Host, Input, Io};
 
-/// A command and its answer. Times are the client's, whose clock nobody sets.
+/// A command and its reply. Times are by the client's clock, which never jumps.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Exchange {
     /// The command as it was typed.
     pub command: String,
-    /// When.
+    /// When the command was typed.
     pub at: Millis,
     /// False if there was no connection to send it on.
     pub sent: bool,
-    /// When the answer came, and what it was. `None` if the connection broke before, or it never came.
+    /// The reply and its arrival time. `None` if no reply arrived.
     pub answer: Option<(Millis, Frame)>,
-    /// The node that it was said to; of an answer, the one that gave it.
+    /// The node that the command was sent to, or the node that replied.
     pub to: Endpoint,
 }
 
-/// How often a load writes. Its commands are as long as its rate makes them.
+/// The interval between writes of a load. The rate determines their length.
 const LOAD_PACE: Millis = Millis(100);
 
-/// A client of one node that is told what to say, and can write steadily.
+/// A client of one node that sends scripted commands, and can add a steady write load.
 pub struct ScriptedClient {
     target: Endpoint,
     client: Client,
     said: Vec<Exchange>,
-    /// Places in `said` of what waits for an answer; `None`: a write of the load.
+    /// The indexes in `said` of the pending commands. `None` is a write of the load.
     open: VecDeque<Option<usize>>,
     load: Option<(Millis, usize)>,
     written: u64,
 }
 
 impl ScriptedClient {
-    /// A client of `target` that says nothing by itself.
+    /// Creates an idle client of `target`.
     pub fn new(target: Endpoint, boot: &Boot) -> ScriptedClient {
         let client = Client::new(target.clone(), boot);
         ScriptedClient { target, client, said: Vec::new(), open: VecDeque::new(), load: None, written: 0 }
     }
 
-    /// All that it was told to say, in order.
+    /// All scripted commands with their replies, in order.
     pub fn said(&self) -> &[Exchange] {
         &self.said
     }
 
-    /// Says it, if there is a connection.
+    /// Sends a command, if there is a connection.
     pub fn say(&mut self, io: &mut Io<'_, '_>, command: &str) {
         self.say_words(io, command, words(command));
     }
 
-    /// The same with words that somebody else has taken apart.
+    /// Like [`say`](ScriptedClient::say), with arguments that are already parsed.
     pub fn say_words(&mut self, io: &mut Io<'_, '_>, command: &str, words: ArgsBuf) {
         let sent = self.client.send_command(io, words);
         if sent {
@@ -65,7 +65,7 @@ impl ScriptedClient {
         self.said.push(Exchange { command: command.into(), at: io.now(), sent, answer: None, to });
     }
 
-    /// Writes a data set of so many bytes, at once.
+    /// Writes a data set of this size in one burst.
     pub fn fill(&mut self, io: &mut Io<'_, '_>, bytes: u64) {
         for command in data_set(bytes) {
             if self.client.send_command(io, command) {
@@ -74,12 +74,12 @@ impl ScriptedClient {
         }
     }
 
-    /// Has every command of its an answer?
+    /// True if no command is pending.
     pub fn is_idle(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// Writes so many bytes a second from now on; fewer than a command needs means none.
+    /// Writes `rate` bytes per second from now on. A rate too low for one command stops the load.
     pub fn load(&mut self, io: &Io<'_, '_>, rate: u64) {
         let length = usize::try_from(rate.saturating_mul(LOAD_PACE.0) / 1000).unwrap_or(usize::MAX);
         self.load = (length >= SHORTEST).then(|| (io.now() + LOAD_PACE, length));
@@ -87,8 +87,8 @@ impl ScriptedClient {
 
     fn read_replies(&mut self, now: Millis, before: u64) {
         for (_, reply) in self.client.replies_since(before) {
-            if let Some(place) = self.open.pop_front().flatten() {
-                self.said[place].answer = Some((now, reply.clone()));
+            if let Some(index) = self.open.pop_front().flatten() {
+                self.said[index].answer = Some((now, reply.clone()));
             }
         }
         if !self.client.is_connected() {
@@ -110,7 +110,7 @@ impl ScriptedClient {
     }
 }
 
-/// No command of a load is shorter.
+/// The minimum length of a write of the load, in bytes.
 const SHORTEST: usize = 64;
 
 impl Host for ScriptedClient {

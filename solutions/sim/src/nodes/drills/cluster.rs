@@ -1,12 +1,10 @@
-//! A cluster to be broken: whole nodes by name, formed from files, and everything that an exercise asks about them.
+//! A cluster for drills: named nodes that start from prepared files, and the queries that exercises need.
 //!
-//! - [`Cluster`] sets it up and asks who serves what.
-//! - [`stop`] plays a partition and sees who goes on (10.7); [`racks`] takes one rack after the other (10.8); [`fixes`]
-//!   lets a master die in a cluster with wrong lines in its files (10.9); [`survey`] is a cluster full of uneven data
-//!   (10.10).
+//! - [`Cluster`] builds it, and finds the node that serves each shard.
+//! - [`stop`] plays a partition (10.7), and [`racks`] fails one rack at a time (10.8).
+//! - [`fixes`] kills a master in a misconfigured cluster (10.9), and [`survey`] has skewed data (10.10).
 //!
-//! Nodes here have no client of their own that could be cut off: whoever asks sits on the node's own machine, so that a
-//! node that would still take a write cannot hide.
+//! Commands run on each node's own machine, so a partition cannot hide a node that still accepts writes.
 
 pub mod fixes;
 pub mod racks;
@@ -24,19 +22,19 @@ use crate::nodes::clusters::{self, Layout};
 use crate::nodes::{NODES_FILE, NodeHost, PORT};
 use crate::world::{Profile, World};
 
-/// The rule that lines break which a node does not take.
+/// The rule that an invalid configuration line breaks.
 pub const READABLE: &str = "Every line of a configuration file is one that the node takes.";
-/// The rule of the workbook itself: before anything breaks, there is a cluster.
+/// An internal rule of the workbook: the cluster forms before any fault.
 const FORMED: &str = "before anything breaks, the cluster serves (a fault of the workbook)";
 
-/// What is to be set up.
+/// The description of a cluster to build.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Who there is.
+    /// The masters and their replicas.
     pub map: Map,
     /// `cluster-node-timeout` of all nodes, unless a line says otherwise.
     pub timeout: Millis,
-    /// Lines that stand in the nodes' files besides.
+    /// Additional lines for the nodes' configuration files.
     pub settings: Settings,
     /// The longest time that a message takes.
     pub latency: Millis,
@@ -49,34 +47,34 @@ impl Plan {
     }
 }
 
-/// A cluster that is being played with.
+/// A running cluster.
 pub struct Cluster<'t> {
-    /// Who plays schedules, and has the world.
+    /// The drill, which plays schedules and owns the world.
     pub drill: Drill<'t>,
     map: Map,
     /// In the order of [`Map::nodes`].
     layout: Layout,
-    /// For each shard, what makes a key its own.
+    /// A hash tag for each shard.
     tags: Vec<String>,
     writes: u64,
 }
 
 impl<'t> Cluster<'t> {
-    /// Puts all nodes into a world; none of them runs yet. With a trace the run is recorded.
+    /// Adds all nodes to a world, without starting them. With a trace, the run is recorded.
     ///
     /// # Errors
-    /// [`READABLE`] for a line that a node does not take; or a fault of the workbook.
+    /// [`READABLE`] for an invalid configuration line, or an internal error of the workbook.
     pub fn new(plan: &Plan, seed: u64, trace: Option<&'t mut Trace>) -> Result<Cluster<'t>, Broken> {
         let mut rng = Rng::new(seed);
         let mut world =
             World::new(rng.next_u64(), Profile { split_percent: 0, ..Profile::lan(plan.latency) }, trace);
         let shards = &plan.map.shards;
-        let replicas = shards.iter().enumerate().flat_map(|(place, shard)| vec![place; shard.replicas.len()]);
+        let replicas = shards.iter().enumerate().flat_map(|(index, shard)| vec![index; shard.replicas.len()]);
         let layout = Layout::draw(&mut rng, shards.len(), replicas);
-        for (place, name) in plan.map.nodes().into_iter().enumerate() {
-            let file = layout.file(place);
+        for (index, name) in plan.map.nodes().into_iter().enumerate() {
+            let file = layout.file(index);
             world.add_node(name, config(plan, name)?, move |config, boot| {
-                // What a node checks about itself after each step is not what a drill is about.
+                // Drills do not need the node's own invariant checks.
                 let host = NodeHost::with_files(config, boot).with_log(LogLevel::Notice).without_checks();
                 if boot.disk.read(NODES_FILE).is_some() { host } else { host.with_file(NODES_FILE, &file) }
             });
@@ -87,10 +85,10 @@ impl<'t> Cluster<'t> {
         Ok(Cluster { drill, map: plan.map.clone(), layout, tags, writes: 0 })
     }
 
-    /// Starts everybody and waits until all agree and serve.
+    /// Starts all nodes, and waits until the cluster has converged.
     ///
     /// # Errors
-    /// A fault of the workbook.
+    /// If a rule of the simulator breaks, which is a bug in the workbook.
     pub fn form(&mut self) -> Result<(), Broken> {
         self.drill.world.start_all()?;
         self.wait_to(Millis::from_secs(60), |cluster| {
@@ -104,15 +102,15 @@ impl<'t> Cluster<'t> {
         Ok(())
     }
 
-    /// Who is who.
+    /// The masters and their replicas.
     pub fn map(&self) -> &Map {
         &self.map
     }
 
-    /// Lets time pass until something is so, looked at four times a second. `None` if it never is.
+    /// Runs until `condition` holds, checking every 250 ms. Returns the time taken, or `None` at `limit`.
     ///
     /// # Errors
-    /// A rule of the simulator that broke.
+    /// If a rule of the simulator breaks.
     pub fn wait_to(
         &mut self,
         limit: Millis,
@@ -130,13 +128,13 @@ impl<'t> Cluster<'t> {
         }
     }
 
-    /// An operator on a node's own machine gives it an order. Returns the reply in RESP; empty if the node is down or paused.
+    /// Runs a command on a node's own machine. Returns the RESP reply, or "" if the node is down or paused.
     pub fn order(&mut self, name: &str, command: &str) -> String {
         let host = self.drill.id(name);
         if self.drill.world.is_paused(host) {
             return String::new();
         }
-        // A rule of the simulator would show in the next step, too.
+        // Ignoring the error is safe: a broken rule fails the next step too.
         self.drill.world.order(host, command).unwrap_or_default()
     }
 
@@ -146,18 +144,18 @@ impl<'t> Cluster<'t> {
         self.order(name, &format!("SET {}probe {}", self.tags[shard], self.writes)) == "+OK\r\n"
     }
 
-    /// A key of a shard: with `name` behind what makes it the shard's own.
+    /// A key in a shard: the shard's hash tag, followed by `name`.
     pub fn key(&self, shard: usize, name: &str) -> String {
         format!("{}{name}", self.tags[shard])
     }
 
-    /// Who takes a write to this shard, if anybody does.
+    /// The node that accepts writes for this shard, if any.
     pub fn server(&mut self, shard: usize) -> Option<String> {
         let names: Vec<String> = self.map.nodes().iter().map(|name| (*name).to_string()).collect();
         names.into_iter().find(|name| self.write(name, shard))
     }
 
-    /// The masters of the first hour whose slots nobody serves now.
+    /// The original masters whose slots no node serves now.
     pub fn unserved(&mut self) -> Vec<String> {
         let masters: Vec<String> = self.map.masters().iter().map(|name| (*name).to_string()).collect();
         let mut without = Vec::new();
@@ -170,7 +168,7 @@ impl<'t> Cluster<'t> {
     }
 }
 
-/// How a node is set: the lines that every node needs, then the plan's. What comes later wins.
+/// A node's configuration: the required lines, then the plan's. Later lines override earlier ones.
 fn config(plan: &Plan, name: &str) -> Result<Config, Broken> {
     let mut text = format!(
         "port {PORT}\ndatabases 1\ncluster-enabled yes\ncluster-config-file {NODES_FILE}\ncluster-node-timeout {}\n\
@@ -178,9 +176,9 @@ fn config(plan: &Plan, name: &str) -> Result<Config, Broken> {
         plan.timeout.0
     );
     for line in plan.settings.lines_of(name) {
-        // One line is one line: what stands behind a break in it would not be counted.
+        // Remove line breaks, which would let one counted line hold several directives.
         text += &line.replace(['\n', '\r'], " ");
         text.push('\n');
     }
-    read_config(name, &["node.conf"], &text).map_err(|why| Broken::new(READABLE, why))
+    read_config(name, &["node.conf"], &text, READABLE)
 }

@@ -10,12 +10,12 @@ use crate::nodes::setup::sentinel_directives;
 use crate::nodes::{NodeHost, PORT, SENTINEL_PORT, SHOP};
 use crate::world::{HostId, Profile, World};
 
-/// What a host is.
+/// The role of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// A data node; it follows another one, or nobody.
+    /// A data node.
     Node {
-        /// The other one's name.
+        /// The name of its master, if it is a replica.
         follows: Option<String>,
     },
     /// A sentinel that watches [`SHOP`], whose master is at the host `master`.
@@ -36,22 +36,22 @@ pub struct Deployment {
     /// The longest time that a message takes.
     latency: Millis,
     parts: Vec<(String, Part)>,
-    /// What stands in the files before anybody adds lines.
+    /// The configuration lines that the exercise provides.
     given: Settings,
     settings: Settings,
-    /// What a host can send in a second, where that is limited.
+    /// The hosts with limited bandwidth, in bytes per second.
     wires: Vec<(String, u64)>,
-    /// The first node's data set, in bytes, before anybody follows it.
+    /// The size of the first node's data set before its replicas start, in bytes.
     pub(super) data: u64,
-    /// The replicas are started, and nobody waits for them.
+    /// The drill starts without waiting for the replicas to synchronise.
     pub(super) alone: bool,
 }
 
-/// A line that the node does not take.
+/// The rule that an invalid configuration line breaks.
 const UNDERSTOOD: &str = "A node takes the lines of its configuration file, or it does not start.";
 
 impl Deployment {
-    /// Nobody yet. Messages take between one and `latency` milliseconds.
+    /// Creates an empty deployment. Messages take between one and `latency` milliseconds.
     pub fn new(latency: Millis) -> Deployment {
         Deployment {
             latency: latency.max(Millis(1)),
@@ -73,8 +73,8 @@ impl Deployment {
         deployment.part("client", Part::Client { of: "master".into() })
     }
 
-    /// A star, and sentinels `s1`, `s2`, … of which a majority must agree. Every node keeps an append-only file that is
-    /// synced with each write, so that what is lost is not lost by a disk.
+    /// A star with sentinels `s1`, `s2`, … and a majority quorum. Every node syncs its append-only file on
+    /// each write, so no loss is due to a disk.
     pub fn watched(replicas: usize, sentinels: usize, latency: Millis) -> Deployment {
         let mut deployment = Deployment::star(replicas, latency);
         deployment.given = deployment
@@ -103,28 +103,28 @@ impl Deployment {
         self
     }
 
-    /// These lines stand in the files, after the given ones.
+    /// Sets the configuration lines that follow the given ones.
     #[must_use]
     pub fn settings(mut self, settings: Settings) -> Deployment {
         self.settings = settings;
         self
     }
 
-    /// A host can send no more than so many bytes a second.
+    /// Limits a host's outgoing bandwidth.
     #[must_use]
     pub fn wire(mut self, host: &str, bytes_a_second: u64) -> Deployment {
         self.wires.push((host.into(), bytes_a_second));
         self
     }
 
-    /// The master holds a data set of so many bytes before anybody follows it.
+    /// Gives the master a data set of this size before its replicas start.
     #[must_use]
     pub fn filled(mut self, bytes: u64) -> Deployment {
         self.data = bytes;
         self
     }
 
-    /// The drill begins as soon as everybody runs: the replicas' first synchronisation is a part of the drill.
+    /// Starts the drill as soon as the nodes run, so that it includes the replicas' first synchronisation.
     #[must_use]
     pub fn from_the_start(mut self) -> Deployment {
         self.alone = true;
@@ -138,25 +138,25 @@ impl Deployment {
 
     /// The hosts that play a certain part, as [`build`](Deployment::build) numbers them.
     pub(super) fn ids(&self, wanted: impl Fn(&Part) -> bool) -> Vec<HostId> {
-        (0..self.parts.len()).filter(|place| wanted(&self.parts[*place].1)).map(HostId).collect()
+        (0..self.parts.len()).filter(|index| wanted(&self.parts[*index].1)).map(HostId).collect()
     }
 
     /// Puts all hosts into a world. None of them runs yet.
     ///
     /// # Errors
-    /// The first line that a host does not take, in the node's own words; or a line for a host that is not there.
+    /// The node's error for the first invalid line, or an error for a line that names an unknown host.
     pub(super) fn build<'t>(&self, seed: u64, trace: Option<&'t mut Trace>) -> Result<World<'t>, Broken> {
         self.check_names()?;
-        // What is counted in whole seconds begins anywhere in one.
+        // Start at a varying point within a second, because some timers count whole seconds.
         let epoch = Profile::WALL_CLOCK + Millis(seed.wrapping_mul(373) % 1000);
         let mut world = World::new(seed, Profile { epoch, ..Profile::lan(self.latency) }, trace);
-        for (place, (name, part)) in self.parts.iter().enumerate() {
+        for (index, (name, part)) in self.parts.iter().enumerate() {
             let (port, args, text): (_, &[&str], _) = match part {
                 Part::Node { follows } => (PORT, &["redis.conf"], self.node_file(name, follows.as_deref())),
                 Part::Sentinel { quorum } => (
                     SENTINEL_PORT,
                     &["sentinel.conf", "--sentinel"],
-                    self.sentinel_file(name, place, *quorum),
+                    self.sentinel_file(name, index, *quorum),
                 ),
                 Part::Client { of } => {
                     let target = Endpoint::new(of.clone(), PORT);
@@ -164,7 +164,7 @@ impl Deployment {
                     continue;
                 }
             };
-            read_config(name, args, &text).map_err(|why| Broken::new(UNDERSTOOD, why))?;
+            read_config(name, args, &text, UNDERSTOOD)?;
             world.add(name, &[port], move |boot| {
                 let host = NodeHost::configured(boot, args[0], &text, port == SENTINEL_PORT);
                 host.with_log(LogLevel::Notice).without_checks()
@@ -176,7 +176,7 @@ impl Deployment {
         Ok(world)
     }
 
-    /// Does each host that the settings name have a file?
+    /// Checks that each host named in the settings has a configuration file.
     fn check_names(&self) -> Result<(), Broken> {
         let hosts = self.parts.iter().filter(|(_, part)| !matches!(part, Part::Client { .. }));
         let hosts: Vec<&str> = hosts.map(|(name, _)| name.as_str()).collect();
@@ -203,9 +203,9 @@ impl Deployment {
         lines.join("\n")
     }
 
-    fn sentinel_file(&self, name: &str, place: usize, quorum: usize) -> String {
+    fn sentinel_file(&self, name: &str, index: usize, quorum: usize) -> String {
         let sentinels =
-            self.parts.iter().take(place).filter(|(_, part)| matches!(part, Part::Sentinel { .. }));
+            self.parts.iter().take(index).filter(|(_, part)| matches!(part, Part::Sentinel { .. }));
         let fixed =
             sentinel_directives(name, sentinels.count(), quorum).map(|line| format!("sentinel {line}"));
         let mut lines = vec![format!("port {SENTINEL_PORT}")];
@@ -216,12 +216,13 @@ impl Deployment {
     }
 }
 
-/// Reads the configuration file of the host `name`. The error is what the node prints when it refuses to start.
-pub(super) fn read_config(name: &str, args: &[&str], text: &str) -> Result<Config, String> {
-    Config::from_args(args, &mut |_| Ok(text.to_string().into())).map_err(|error| match &error {
-        LoadError::Lines(lines) => {
-            format!("{name} does not start:\n>>> '{}'\n{}", lines[0].text, lines[0].why)
-        }
-        LoadError::File { .. } | LoadError::Users(_) => format!("{name} does not start: {error}"),
+/// Parses the configuration of the host `name`. An invalid one breaks `rule`, with the node's own message.
+pub(super) fn read_config(name: &str, args: &[&str], text: &str, rule: &str) -> Result<Config, Broken> {
+    Config::from_args(args, &mut |_| Ok(text.to_string().into())).map_err(|error| {
+        let why = match &error {
+            LoadError::Lines(lines) => format!("\n>>> '{}'\n{}", lines[0].text, lines[0].why),
+            LoadError::File { .. } | LoadError::Users(_) => format!(" {error}"),
+        };
+        Broken::new(rule, format!("{name} does not start:{why}"))
     })
 }

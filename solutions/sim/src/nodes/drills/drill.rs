@@ -12,7 +12,7 @@ use crate::world::{Fault, HostId, World};
 
 /// A running drill.
 pub struct Drill<'t> {
-    /// The world, for whatever else a judge wants to see.
+    /// The world, for any further checks.
     pub world: World<'t>,
     /// The data nodes.
     pub(super) nodes: Vec<HostId>,
@@ -21,7 +21,7 @@ pub struct Drill<'t> {
     begin: Millis,
 }
 
-/// A write of a client, and what became of it.
+/// A client's write and its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
     /// Its key.
@@ -30,30 +30,30 @@ pub struct Write {
     pub value: String,
     /// When it was typed.
     pub at: Millis,
-    /// When the client had its `OK`; `None` if it never had.
+    /// When the client received `OK`, if it did.
     pub acknowledged: Option<Millis>,
     /// What the next `WAIT` on the same connection answered, if there was one before the next write.
     pub confirmed: Option<i64>,
 }
 
-/// Sentinels find each other by their second hello, and hear an `INFO` of everybody within ten seconds.
+/// The time limit for discovery. Sentinels need two hellos, and an `INFO` that comes every ten seconds.
 const DISCOVERED: Millis = Millis::from_secs(60);
 
-/// Faults that nobody has repaired are left alone for so long after the last event.
+/// How long remaining faults persist after the last event.
 const AFTERMATH: Millis = Millis::from_secs(60);
 
-/// And after the repair everybody has this long to agree.
+/// The time limit for convergence after the repair.
 const TIMEOUT: Millis = Millis::from_secs(400);
 
-/// How often a condition that costs something is looked at.
+/// How often an expensive condition is checked.
 const POLL: Millis = Millis(50);
 
 impl<'t> Drill<'t> {
-    /// Builds a deployment, starts everybody, and waits until all nodes are in sync and all sentinels know everybody. With a
-    /// trace the run is recorded.
+    /// Builds and starts a deployment, and waits until all nodes are in sync and the sentinels have
+    /// discovered them. With a trace, the run is recorded.
     ///
     /// # Errors
-    /// A line of a file that a node does not take; or they do not come together, if the settings prevent it.
+    /// If a configuration line is invalid, or the settings prevent convergence.
     pub fn set(
         deployment: &Deployment,
         seed: u64,
@@ -79,8 +79,7 @@ impl<'t> Drill<'t> {
         Ok(drill)
     }
 
-    /// A drill in a world that is built already, to play schedules in. No host is started, and none counts for
-    /// [`agreed`](Drill::agreed).
+    /// Wraps an existing world. Starts no host, and includes none in [`agreed`](Drill::agreed).
     pub fn around(world: World<'t>) -> Drill<'t> {
         Drill { world, nodes: Vec::new(), sentinels: Vec::new(), begin: Millis::ZERO }
     }
@@ -95,13 +94,13 @@ impl<'t> Drill<'t> {
         hosts.retain(|id| !self.world.is_up(*id));
         for id in hosts {
             self.world.start(id)?;
-            // Sentinels that start in the same moment do everything in the same moment.
+            // Stagger the starts, or the sentinels would act in lockstep.
             self.world.run_for(Millis(130))?;
         }
         Ok(())
     }
 
-    /// A client gives its node a data set of so many bytes.
+    /// Makes a client write a data set of this size to its node.
     fn fill(&mut self, client: HostId, bytes: u64) -> Result<(), Broken> {
         if bytes == 0 {
             return Ok(());
@@ -135,7 +134,7 @@ impl<'t> Drill<'t> {
     /// Plays a schedule; times count from the moment at which the drill began.
     ///
     /// # Errors
-    /// If a rule of the simulator's own breaks: that is nobody's fault but the workbook's.
+    /// If a rule of the simulator breaks, which is a bug in the workbook.
     pub fn play(&mut self, schedule: &Schedule) -> Result<(), Broken> {
         for (time, event) in schedule.moments() {
             self.world.run_until(self.begin + *time)?;
@@ -152,7 +151,7 @@ impl<'t> Drill<'t> {
         self.world.run_for(time)
     }
 
-    /// Something happens now. An event that breaks or repairs is a [`Fault`] by the names of hosts, perhaps on many links at once.
+    /// Applies an event now. An event names its hosts, and may become a [`Fault`] on many links.
     ///
     /// # Errors
     /// As [`play`](Drill::play).
@@ -203,16 +202,16 @@ impl<'t> Drill<'t> {
         self.world.inflict_as(&event.to_string(), faults)
     }
 
-    /// A minute passes as things are; then everything that is still broken is repaired, and everybody agrees again.
+    /// Waits for a minute, repairs all remaining faults, and waits for convergence.
     ///
     /// # Errors
-    /// If they don't within several minutes.
+    /// If the hosts do not converge within several minutes.
     pub fn calm_down(&mut self) -> Result<(), Broken> {
         self.world.run_for(AFTERMATH)?;
         self.world.note("everything is repaired");
         self.world.heal_all()?;
         self.wait_until_all_agree(TIMEOUT, "Once everything is repaired, all agree on one master.")?;
-        // What the last one to come back had to load has arrived; one more round of acknowledgements.
+        // All nodes have loaded their data. Wait for one more round of acknowledgements.
         self.world.run_for(Millis(2000))
     }
 
@@ -227,7 +226,7 @@ impl<'t> Drill<'t> {
         Ok(())
     }
 
-    /// The one master that all sentinels name and all other nodes follow; `None` while there is no such.
+    /// The master that all sentinels name and all other nodes follow, if there is one.
     pub fn agreed(&self) -> Option<&str> {
         let node = |id: &HostId| rules::node(&self.world, *id);
         let is_master = |id: &&HostId| node(id).is_some_and(|node| *node.role() == Role::Master);
@@ -260,10 +259,10 @@ impl<'t> Drill<'t> {
         self.node(node).is_some_and(|node| node.keyspace().db(0).get(key.as_bytes()).is_some())
     }
 
-    /// All that a client was told to say, in order. Times count from the moment at which the drill began.
+    /// A client's commands and replies, in order. Times count from the start of the drill.
     pub fn said(&self, client: &str) -> Vec<Exchange> {
         let id = self.id(client);
-        // Nobody sets a client's clock, but it does not begin at zero.
+        // A client's clock never jumps, but it does not start at zero.
         let ahead = self.world.clock(id).since(self.world.now()) + self.begin;
         let Some(scripted) = self.world.get::<ScriptedClient>(id) else { return Vec::new() };
         let since = |said: &Exchange| Exchange {
@@ -274,7 +273,7 @@ impl<'t> Drill<'t> {
         scripted.said().iter().map(since).collect()
     }
 
-    /// The `SET key value` commands of a client, and what it was told about each.
+    /// A client's `SET key value` commands and their outcomes.
     pub fn writes(&self, client: &str) -> Vec<Write> {
         let mut writes: Vec<Write> = Vec::new();
         for said in self.said(client) {

@@ -1,4 +1,4 @@
-//! A price is written at the master all the time, and somebody reads it at a replica.
+//! Measures stale reads: one client keeps writing a price to the master, and another reads the replica.
 
 use core_types::{Broken, Frame, Millis, Rng};
 use drill::{Limits, Schedule, Sort, say};
@@ -9,27 +9,27 @@ use crate::Trace;
 
 /// `repl-timeout` in this drill, in seconds.
 pub const REPL_TIMEOUT: u64 = 15;
-/// The price is written so often, and read as often.
+/// The interval between writes, and between reads.
 pub const PACE: Millis = Millis(250);
-/// No event happens later.
+/// The latest time for an event.
 pub const LENGTH: Millis = Millis::from_secs(60);
-/// So long the drill lasts.
+/// The duration of the drill.
 const END: Millis = Millis::from_secs(90);
 
-/// An answer of the replica.
+/// One read from the replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Read {
-    /// When.
+    /// When the reply arrived.
     pub at: Millis,
-    /// For how long a newer price had been acknowledged by the master by then. Zero if there was none.
+    /// How long ago the master had acknowledged a newer price. Zero if there was none.
     pub age: Millis,
-    /// What its `INFO` said in the same moment: `master_link_status:up`.
+    /// Whether the replica's `INFO` showed `master_link_status:up` at that time.
     pub up: bool,
-    /// And `master_last_io_seconds_ago`.
+    /// The replica's `master_last_io_seconds_ago` at that time.
     pub last_io: u64,
 }
 
-/// What was read.
+/// The result of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// All reads that were answered, in order.
@@ -37,12 +37,12 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// The stalest read that `which` takes.
+    /// The stalest read that matches `which`.
     pub fn stalest(&self, which: impl Fn(&Read) -> bool) -> Option<&Read> {
         self.reads.iter().filter(|read| which(read)).max_by_key(|read| read.age)
     }
 
-    /// The first read at which the replica said that its link was down.
+    /// The first read at which the replica reported its link as down.
     pub fn first_down(&self) -> Option<&Read> {
         self.reads.iter().find(|read| !read.up)
     }
@@ -58,7 +58,7 @@ impl Outcome {
     }
 }
 
-/// Who is there: the master with a client that writes, `replica-1` with a reader.
+/// The hosts: a master with a writing client, and `replica-1` with a reader.
 fn deployment(seed: u64) -> Deployment {
     let latency = Millis(Rng::new(seed).between(1, 8));
     Deployment::star(1, latency).part("reader", Part::Client { of: "replica-1".into() }).given(|lines| {
@@ -77,10 +77,10 @@ pub fn limits() -> Limits<'static> {
     }
 }
 
-/// Plays a schedule. With a trace the run is recorded, from the moment on at which the drill begins.
+/// Plays a schedule. With a trace, the run is recorded from the start of the drill.
 ///
 /// # Errors
-/// A fault of the workbook.
+/// If a rule of the simulator breaks, which is a bug in the workbook.
 pub fn play(schedule: &Schedule, seed: u64, mut trace: Option<&mut Trace>) -> Result<Outcome, Broken> {
     let mut drill = Drill::set(&deployment(seed), seed, trace.as_deref_mut())?;
     let mut moments = schedule.moments().iter().peekable();

@@ -1,4 +1,4 @@
-//! A recorded run, shortened to what tells why it went as it went.
+//! Shortens a trace to the events that explain its outcome.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use core_types::Millis;
 use crate::Trace;
 use crate::trace::{Event, Kind};
 
-/// Log lines that are worth a line of the story; they begin so.
+/// The prefixes of the log lines that a summary keeps.
 const NOTABLE: [&str; 9] = [
     "+sdown master",
     "+odown",
@@ -20,16 +20,16 @@ const NOTABLE: [&str; 9] = [
     "Client id=",
 ];
 
-/// The run from `begin` on, counted from there: what broke, what these clients said and heard, what sentinels decided, who
-/// became a master and who ceased to be one. Where several sentinels tell the same, the first does.
+/// Summarises a run from `begin`, with times counted from there. Keeps faults, these clients' messages,
+/// sentinel decisions and role changes. An event that several sentinels log appears only once.
 pub fn summary(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
     let mut short = Trace::new(whole.title.clone());
-    let mut heard: Vec<String> = Vec::new();
+    let mut seen: Vec<String> = Vec::new();
     let mut shown = Vec::new();
     for event in whole.events.iter().filter(|event| event.at >= begin) {
         let keep = match &event.kind {
             Kind::Send { id, from, to, label } => {
-                // A client that tries to connect every half second tells nothing new.
+                // Skip connection attempts, which repeat every half second.
                 let theirs =
                     clients.iter().any(|client| client == from || client == to) && !label.starts_with('(');
                 if theirs {
@@ -38,13 +38,13 @@ pub fn summary(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
                 theirs
             }
             Kind::Receive { id } | Kind::Drop { id, .. } => shown.contains(id),
-            // What the judge says.
+            // A note about the whole run.
             Kind::Note { host: None, .. } => true,
             Kind::Note { label, .. } => {
                 let event = label.starts_with(['+', '-']);
-                let notable = NOTABLE.iter().any(|start| label.starts_with(start)) && !heard.contains(label);
+                let notable = NOTABLE.iter().any(|start| label.starts_with(start)) && !seen.contains(label);
                 if notable && event {
-                    heard.push(label.clone());
+                    seen.push(label.clone());
                 }
                 notable
             }
@@ -63,7 +63,7 @@ pub fn summary(whole: &Trace, begin: Millis, clients: &[&str]) -> Trace {
     short
 }
 
-/// All of a run from `begin` on, counted from there. It begins with what each host is at that time.
+/// The whole run from `begin`, with times counted from there. It starts with each host's state.
 pub(super) fn since(whole: &Trace, begin: Millis) -> Trace {
     let (before, after) = whole.events.split_at(whole.events.partition_point(|event| event.at < begin));
     let mut states = BTreeMap::new();
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_summary_has_the_whole_run_and_what_hosts_were_in_the_beginning() {
+    fn a_summary_keeps_the_whole_run_with_the_initial_host_states() {
         let mut run = Trace::new("a run");
         run.state(Millis(1), "a", "Loading files ⇨ Master");
         run.state(Millis(2), "b", "Connecting ⇨ Handshake");

@@ -7,24 +7,22 @@ use super::{KIB, MIB};
 use crate::nodes::Group;
 use crate::world::Fault;
 
-/// Sizes are tried in steps of this: the backlog is made of blocks of it.
+/// Sizes are tried in multiples of the backlog's block size.
 const STEP: u64 = 16 * KIB;
 
-/// What came of trying.
+/// The result of [`outage`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outage {
-    /// From the break of the connection until the replica asked to go on: the outage, and the time until the
-    /// replica's next attempt got through.
+    /// The time from the disconnect to the next `PSYNC`: the outage plus the replica's reconnect delay.
     pub silence: Millis,
-    /// Bytes written meanwhile that the replica had not got.
+    /// The bytes that the replica missed meanwhile.
     pub missed: u64,
     /// The smallest backlog, in steps of 16 KiB, with which a run ended in a partial resynchronisation.
     pub smallest: u64,
 }
 
-/// The connection between a master and its replica breaks, and for so long nothing gets through, as when a firewall
-/// restarts and forgets its connections. All the while the master's stream grows by `rate` bytes a second. Tries one
-/// size after the other, each in a run of its own.
+/// Finds the smallest backlog that survives an outage, with one run per size. The link is reset and then
+/// blocked for `length`, as when a firewall restarts. The master's stream grows by `rate` bytes per second.
 pub fn outage(length: Millis, rate: u64) -> Outage {
     let (silence, missed, healed) = run(length, rate, 64 * MIB);
     assert!(healed, "64 MiB are enough");
@@ -39,7 +37,7 @@ pub fn outage(length: Millis, rate: u64) -> Outage {
     Outage { silence, missed, smallest: steps * STEP }
 }
 
-/// One outage with one size. Returns the silence, what was missed, and whether a partial resynchronisation ended it.
+/// Runs one outage. Returns its duration, the missed bytes, and whether the resync was partial.
 fn run(length: Millis, rate: u64, size: u64) -> (Millis, u64, bool) {
     let mut group = pair(|config| config.repl_backlog_size = size as usize);
     group.start_replicas();
@@ -66,9 +64,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_smallest_backlog_is_what_was_missed_and_not_what_the_outage_lasted() {
+    fn the_backlog_must_cover_the_outage_and_the_reconnect_delay() {
         let outage = outage(Millis::from_secs(5), 64 * KIB);
-        // TCP tries again after one second, two more, four more: after five seconds of outage at the seventh.
+        // TCP retries after 1, 2 and 4 seconds, so a five-second outage ends at second seven.
         assert!((Millis(6900)..Millis(7200)).contains(&outage.silence), "{outage:?}");
         let by_silence = 64 * KIB * outage.silence.0 / 1000;
         assert!(

@@ -10,9 +10,9 @@ use crate::nodes::Group;
 /// A moment in a replica's first synchronisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sample {
-    /// Since the replica was started.
+    /// The time since the replica started.
     pub at: Millis,
-    /// Bytes of the stream that wait at the master for the replica.
+    /// The master's pending output for the replica, in bytes.
     pub waiting: u64,
     /// Bytes that the master has sent to it since the beginning.
     pub sent: u64,
@@ -21,7 +21,7 @@ pub struct Sample {
 /// A replica's first synchronisation, over time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyncProgress {
-    /// From the start to the end, at equal distances.
+    /// Samples at equal intervals.
     pub samples: Vec<Sample>,
     /// Full synchronisations that the master has begun.
     pub full_syncs: u64,
@@ -29,16 +29,16 @@ pub struct SyncProgress {
     pub in_sync: Option<Millis>,
 }
 
-/// Data set of the master, what it can send in a second, and what is written to it in a second: the transfer takes
-/// eight seconds, and half a mebibyte is written meanwhile.
+/// The master's data set, its bandwidth, and its write rate, in bytes and bytes per second. The transfer
+/// takes eight seconds, during which 512 KiB are written.
 pub const SETTING: [u64; 3] = [8 * MIB, MIB, 64 * KIB];
 
-/// A replica without data meets such a master, which cuts off any replica for which more than `limit` bytes wait.
-/// Watched for so long, every so often.
+/// Synchronises an empty replica, with an output buffer limit of `limit` bytes. Samples the progress at
+/// intervals of `every`, for `length`.
 pub fn sync_progress(limit: u64, length: Millis, every: Millis) -> SyncProgress {
     let [data, wire, rate] = SETTING;
     let mut group = pair(|config| {
-        // The limit is never below the backlog's size: a small one, so that the limit counts.
+        // The effective limit is at least the backlog size, so keep the backlog small.
         config.repl_backlog_size = 64 * KIB as usize;
         config.client_output_buffer_limit[1] = OutputLimit { hard: limit, soft: 0, patience: Millis::ZERO };
     });
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_limit_below_what_is_written_meanwhile_loops_and_one_above_does_not() {
+    fn a_small_output_limit_makes_the_full_sync_loop() {
         let (length, every) = (Millis::from_secs(20), Millis(500));
         let small = sync_progress(256 * KIB, length, every);
         assert!(small.full_syncs >= 3 && small.in_sync.is_none(), "{small:?}");

@@ -7,23 +7,23 @@ use super::tree::{MASTER, network, tree};
 use crate::nodes::Group;
 use crate::world::{HostId, Profile};
 
-/// Who follows whom.
+/// The replication topology.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tree {
     /// All follow the master.
     Star,
-    /// Every node has at most so many replicas, and the upper layers are full.
+    /// Every node has at most this many replicas, and the upper layers are full.
     Layers(usize),
 }
 
 impl Tree {
-    /// Whom each node follows, the master first.
+    /// The index of each node's master, starting with the root.
     pub fn upstream(self, replicas: usize) -> Vec<Option<usize>> {
-        let above = |place: usize| match self {
+        let above = |index: usize| match self {
             Tree::Star => 0,
-            Tree::Layers(each) => (place - 1) / each,
+            Tree::Layers(each) => (index - 1) / each,
         };
-        std::iter::once(None).chain((1..=replicas).map(|place| Some(above(place)))).collect()
+        std::iter::once(None).chain((1..=replicas).map(|index| Some(above(index)))).collect()
     }
 }
 
@@ -32,16 +32,16 @@ pub fn outgoing(shape: Tree, replicas: usize, written: u64) -> u64 {
     let upstream = shape.upstream(replicas);
     let mut group = tree(network(), &upstream, |_, _| {});
     group.start_replicas();
-    let direct: Vec<usize> = (1..=replicas).filter(|&place| upstream[place] == Some(0)).collect();
-    let so_far = |group: &Group<'_>| direct.iter().map(|&place| group.sent_to(HostId(place))).sum::<u64>();
+    let direct: Vec<usize> = (1..=replicas).filter(|&index| upstream[index] == Some(0)).collect();
+    let so_far = |group: &Group<'_>| direct.iter().map(|&index| group.sent_to(HostId(index))).sum::<u64>();
     let before = so_far(&group);
     group.write(writes(written));
     group.wait_for_replicas();
     so_far(&group) - before
 }
 
-/// How long it takes until the last replica has `written` bytes that the master is sent at once, when every node can
-/// send [`WIRE`](super::WIRE).
+/// The time until a burst of `written` bytes reaches the last replica. Each node's bandwidth is
+/// [`WIRE`](super::WIRE).
 pub fn spread(shape: Tree, replicas: usize, written: u64) -> Millis {
     let mut group = tree(network(), &shape.upstream(replicas), |_, _| {});
     group.start_replicas();
@@ -51,7 +51,7 @@ pub fn spread(shape: Tree, replicas: usize, written: u64) -> Millis {
     group.world.now().since(begin)
 }
 
-/// Commands that make about so many bytes of stream.
+/// Commands that add about this many bytes to the stream.
 fn writes(bytes: u64) -> impl Iterator<Item = ArgsBuf> {
     let value = "w".repeat(16 * KIB as usize);
     (0..bytes / (16 * KIB)).map(move |number| ArgsBuf::from_parts(["SET", &format!("key:{number}"), &value]))
@@ -60,21 +60,21 @@ fn writes(bytes: u64) -> impl Iterator<Item = ArgsBuf> {
 /// How far behind the master one layer of a chain is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layer {
-    /// Half of the writes arrive no later than this.
+    /// The median delay of a write.
     pub median: Millis,
-    /// 99 of 100 writes do.
+    /// The 99th percentile of the delay.
     pub slow: Millis,
 }
 
-/// How long a small write takes from the master to each layer of a chain, over `writes` writes. Each message takes
-/// between one millisecond and five.
+/// How long a small write takes from the master to each layer of a chain, over `writes` writes. Each message
+/// takes between one millisecond and five.
 pub fn layers(depth: usize, writes: usize) -> Vec<Layer> {
     let profile = Profile { latency: (Millis(1), Millis(5)), split_percent: 0, ..network() };
     let mut group = tree(profile, &Tree::Layers(1).upstream(depth), |_, _| {});
     group.start_replicas();
     let mut delays: Vec<Vec<Millis>> = vec![Vec::new(); depth];
     for number in 0..writes {
-        // A gap that is no multiple of anything, so that writes meet the heartbeats in every phase.
+        // Vary the gap, so that writes fall in every phase of the heartbeats.
         group.wait(37 + number as u64 % 11);
         let before = group.offset(MASTER);
         group.say(group.world.id("client"), "INCR counter");

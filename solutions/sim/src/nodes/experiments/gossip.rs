@@ -1,11 +1,11 @@
-//! What gossip costs and how fast it is, against the size of the cluster.
+//! Measures gossip bandwidth and failure detection time by cluster size.
 //!
-//! Two ways to find out. [`whole`] runs whole nodes, each connected to each other one over the simulated network; that is
-//! the truth, and at 200 nodes it takes 40,000 connections. [`bare`] runs the same code of the bus without the nodes around it,
-//! so that a thousand fit into the memory of one machine. Where both can be run they have to agree, and a test sees to it.
+//! [`whole`] runs whole nodes on the simulated network. It is the reference, but needs 40,000 connections for
+//! 200 nodes. [`bare`] runs only the bus code, so a thousand nodes fit in memory. A test checks that the two
+//! agree.
 //!
-//! Half of the nodes are masters, and share the slots; each has a replica. Nodes are dealt out to the machines like cards, so
-//! that a replica is never beside its master.
+//! Half of the nodes are masters, each with one replica. Nodes are assigned to machines round-robin, so a
+//! replica never shares a machine with its master.
 
 mod bare;
 pub mod record;
@@ -26,7 +26,7 @@ pub use whole::{whole, whole_deaths};
 pub struct Size {
     /// Nodes, half of them replicas.
     pub nodes: usize,
-    /// Machines that they are on.
+    /// The number of machines.
     pub machines: usize,
     /// The node timeout.
     pub timeout: Millis,
@@ -48,19 +48,19 @@ impl Size {
         node < self.masters()
     }
 
-    /// Whose replica a node is.
+    /// The master of a node, if it is a replica.
     pub fn master_of(&self, node: usize) -> Option<usize> {
-        // The next one's, so that the two are on different machines.
-        node.checked_sub(self.masters()).map(|place| (place + 1) % self.masters())
+        // Use the next master, so that the two are on different machines.
+        node.checked_sub(self.masters()).map(|index| (index + 1) % self.masters())
     }
 
-    /// What the nodes know when they start: all the others. The ids are the same in every run.
+    /// The layout that all nodes know at startup. The IDs are the same in every run.
     fn layout(&self) -> Layout {
         let replicas = (0..self.nodes).filter_map(|node| self.master_of(node));
         Layout::draw(&mut Rng::new(7), self.masters(), replicas)
     }
 
-    /// Nothing but heartbeats: no elections, and replicas that say little.
+    /// A configuration without elections, so that the bus carries only heartbeats.
     fn config(&self) -> Config {
         Config {
             cluster_enabled: true,
@@ -72,7 +72,7 @@ impl Size {
     }
 }
 
-/// What the heartbeats of a quiet cluster cost, as counted over a while.
+/// The heartbeat traffic of a healthy cluster.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Traffic {
     /// Pings that one node sends in a second, on average. It sends as many pongs.
@@ -86,7 +86,7 @@ pub struct Traffic {
 }
 
 impl Traffic {
-    /// From what was counted: `bytes` from one node to another, `pings` in all, in so many seconds.
+    /// Computes the rates from the `bytes` between each pair of nodes and the total `pings`.
     fn of(size: &Size, bytes: impl Fn(usize, usize) -> u64, pings: u64, seconds: f64) -> Traffic {
         let mut out = vec![0; size.machines];
         let mut inside = 0;
@@ -109,19 +109,19 @@ impl Traffic {
     }
 }
 
-/// When a death is noticed, counted from the death.
+/// Failure detection times, counted from the crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Detection {
-    /// The first node suspects (`PFAIL`).
+    /// The first node flags `PFAIL`.
     pub suspected: Millis,
-    /// A first node has heard enough masters: it is agreed (`FAIL`).
+    /// The first node has enough reports to flag `FAIL`.
     pub agreed: Millis,
-    /// Every node that is up knows.
+    /// Every running node flags `FAIL`.
     pub known: Millis,
 }
 
 /// A cluster whose nodes can be killed: [`whole`] nodes, or [`bare`] ones.
-trait Mortal {
+trait Killable {
     /// Lets time pass.
     fn wait(&mut self, time: Millis);
     fn kill(&mut self, node: usize);
@@ -135,8 +135,8 @@ trait Mortal {
         flagged.fold((0, 0), |(any, failed), view| (any + 1, failed + usize::from(view.has_failed())))
     }
 
-    /// A node dies, and comes back when every other one knows. When was it noticed? Ends when no node flags it any more, so
-    /// that the next death finds a quiet cluster. `first` is the time that the first millisecond counts as.
+    /// Kills a node, measures the detection times, and restarts it. Returns once no node flags it, so that
+    /// the next crash hits a healthy cluster. The first millisecond is counted as the time `first`.
     fn detect(&mut self, size: Size, victim: usize, first: Millis) -> Detection {
         let limit = Millis(size.timeout.0 * 10);
         let (mut since, mut suspected, mut agreed) = (first, None, None);
@@ -166,7 +166,7 @@ trait Mortal {
     }
 }
 
-/// Who starts together pings together. It takes a few timeouts until that has worn off.
+/// Nodes that start together ping in lockstep, which takes a few timeouts to wear off.
 fn warm_up(timeout: Millis) -> Millis {
     Millis(timeout.0 * 4)
 }

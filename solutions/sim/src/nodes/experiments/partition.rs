@@ -1,5 +1,5 @@
-//! A master is cut off together with one of its clients, and another one is promoted on the other side. What was the
-//! old master's `OK` worth?
+//! Measures the writes lost in a split brain: a master is partitioned with one client, and a replica is
+//! promoted on the other side.
 
 use core_types::{Endpoint, Frame, Millis};
 use node::config::Config;
@@ -8,27 +8,27 @@ use crate::Trace;
 use crate::nodes::{Group, PORT};
 use crate::world::{HostId, Profile};
 
-/// What is set in such a run.
+/// The settings of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Partition {
-    /// With `min-replicas-to-write 1`: `min-replicas-max-lag`. `None`: the old master takes every write.
+    /// `min-replicas-max-lag`, used with `min-replicas-to-write 1`. `None` accepts every write.
     pub gate: Option<Millis>,
-    /// How long the cable is broken.
+    /// The duration of the partition.
     pub lasts: Millis,
-    /// Each client writes once in so long.
+    /// The interval between each client's writes.
     pub every: Millis,
     /// One more replica is on the old master's side.
     pub replica_beside: bool,
 }
 
-/// What came of it. Times count from the cut.
+/// The result of a run. Times count from the start of the partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
     /// Writes that the old master answered with `OK`, from the cut on.
     pub acknowledged: usize,
-    /// Those of them that are nowhere once there is one master again.
+    /// How many of those writes are missing once there is one master again.
     pub lost: usize,
-    /// When it last answered one with `OK`.
+    /// When the old master last replied `OK`.
     pub last_ok: Millis,
     /// When the other side had a new master.
     pub promoted: Millis,
@@ -36,9 +36,9 @@ pub struct Loss {
     pub converted: Millis,
 }
 
-/// The cable breaks between master and client A on one side, two replicas, three sentinels and client B on the other. B
-/// writes to whom the sentinels name, A to whom it knows. `down-after` is a second. With a trace the run is recorded, and
-/// begins with the cut.
+/// Partitions the master and client A from two replicas, three sentinels and client B. Client B follows the
+/// sentinels, while A stays with the old master. `down-after` is one second. With a trace, the run is
+/// recorded.
 ///
 /// # Panics
 /// If there is no failover, or the old master is never converted.
@@ -107,7 +107,7 @@ pub fn partition(setting: Partition, trace: Option<&mut Trace>) -> Loss {
         }
     }
     group.wait(2000);
-    // At most once refused: the connection was closed with the change of role.
+    // This write may fail, because the role change closed the connection.
     write(&mut group, ours, "order:late");
     let command = acknowledged.iter().fold("EXISTS".to_string(), |command, key| command + " " + key);
     let left = match group.ask(theirs, &command) {
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn with_a_replica_beside_the_old_master_the_gate_bounds_nothing() {
+    fn min_replicas_does_not_limit_the_loss_if_the_old_master_keeps_a_replica() {
         let lasts = Millis::from_secs(40);
         let gate = Some(Millis::from_secs(2));
         let loss = partition(Partition { gate, lasts, every: Millis(100), replica_beside: true }, None);
@@ -143,18 +143,18 @@ mod tests {
     }
 
     #[test]
-    fn without_a_gate_all_is_lost_that_was_acknowledged_behind_the_partition() {
+    fn without_min_replicas_all_writes_to_the_partitioned_master_are_lost() {
         let (short, long) = (run(None, 10), run(None, 40));
         assert_eq!(short.lost, short.acknowledged, "{short:?}");
         assert_eq!(long.lost, long.acknowledged, "{long:?}");
-        // As long as the partition lasts; until a sentinel gets through to the old master, which tries again each 15 s
-        // at the latest; and eight seconds in which it calls itself a master, seen by an `INFO` each ten.
+        // The loss lasts for the partition, up to 15 s until a sentinel reconnects, and 8 s in which the node
+        // reports itself as a master, seen by an `INFO` every 10 s.
         assert!(long.lost > 400 && long.lost > short.lost + 250, "{short:?} {long:?}");
         assert!((Millis(48_000)..Millis(68_000)).contains(&long.converted), "{long:?}");
     }
 
     #[test]
-    fn the_gate_bounds_the_loss_by_its_lag_and_two_seconds() {
+    fn min_replicas_limits_the_loss_to_max_lag_plus_two_seconds() {
         for (lag, seconds) in [(2, 10), (2, 40), (10, 40)] {
             let loss = run(Some(lag), seconds);
             assert!(loss.last_ok <= Millis::from_secs(lag + 2), "{loss:?}");

@@ -1,4 +1,4 @@
-//! What a synchronisation costs: everything again, or only what was missed.
+//! Compares the cost of full and partial resynchronisation.
 
 use core_types::Millis;
 use node::layers::one_replica::LinkState;
@@ -8,27 +8,26 @@ use super::tree::{MASTER, REPLICA, pair};
 use crate::nodes::Group;
 use crate::world::Fault;
 
-/// What went over the wire, and how long it took, from the replica's first word to the moment it has everything.
+/// The bytes and the time from the start of the handshake until the replica is in sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cost {
-    /// From master to replica.
+    /// Bytes sent from the master to the replica.
     pub bytes: u64,
     /// Virtual time. Making and loading a snapshot takes none.
     pub time: Millis,
 }
 
-/// A replica without data meets a master that holds `data` bytes, while nobody writes.
+/// Synchronises an empty replica with an idle master that holds `data` bytes.
 pub fn full(data: u64) -> Cost {
     let mut group = pair(|_| {});
     group.fill(data);
     group.start(&[REPLICA]);
-    group.wait_to("the handshake begins", is_talking);
+    group.wait_to("the handshake begins", has_started_handshake);
     let time = group.wait_for_replicas();
     Cost { bytes: group.sent_to(REPLICA), time }
 }
 
-/// A replica in sync loses its connection to a master that holds `data` bytes, and finds it again a second later.
-/// Meanwhile about 64 KiB are written.
+/// Disconnects a replica for a second from a master with `data` bytes. About 64 KiB are written meanwhile.
 pub fn partial(data: u64) -> Cost {
     let mut group = pair(|_| {});
     group.fill(data);
@@ -38,8 +37,8 @@ pub fn partial(data: u64) -> Cost {
     group.reset_and_cut(MASTER, REPLICA);
     group.wait(900);
     group.inflict(Fault::Heal(MASTER, REPLICA));
-    group.wait_to("the handshake begins", is_talking);
-    // What the master has meanwhile written into the dead connection never went over the wire.
+    group.wait_to("the handshake begins", has_started_handshake);
+    // Exclude the bytes written to the dead connection, which were never transmitted.
     let before = group.sent_to(REPLICA);
     group.stop_writing();
     let time = group.wait_for_replicas();
@@ -52,25 +51,24 @@ pub fn partial(data: u64) -> Cost {
 pub struct Parts {
     /// Bytes of the snapshot, with its frame.
     pub snapshot: u64,
-    /// Bytes of the stream that were written meanwhile, and wait behind it.
+    /// Bytes of the stream that accumulated during the transfer.
     pub stream: u64,
-    /// From the replica's first word to the end of the snapshot.
+    /// The time from the start of the handshake to the end of the snapshot.
     pub transfer: Millis,
-    /// From there until the replica has caught up.
+    /// The time from the end of the snapshot until the replica has caught up.
     pub catching_up: Millis,
 }
 
-/// A replica without data meets a master that holds `data` bytes, and whose stream grows by `rate` bytes a second all
-/// the while.
+/// Synchronises an empty replica with a master that holds `data` bytes and writes `rate` bytes per second.
 pub fn parts(data: u64, rate: u64) -> Parts {
     let mut group = pair(|_| {});
     group.fill(data);
     group.write_steadily(rate, Millis(10));
     group.wait(500);
     group.start(&[REPLICA]);
-    group.wait_to("the handshake begins", is_talking);
+    group.wait_to("the handshake begins", has_started_handshake);
     let transfer = group.wait_to("the replica is online", |group| group.is_online());
-    // All that the master has written by now must still be fetched; what comes later is ordinary replication.
+    // Catching up ends at the master's current offset. Later writes are ordinary replication.
     let (goal, begin) = (group.offset(MASTER), group.offset(REPLICA));
     let reached = |group: &Group<'_>| group.offset(REPLICA) >= goal;
     let catching_up = group.wait_to("the replica has caught up", reached);
@@ -79,8 +77,8 @@ pub fn parts(data: u64, rate: u64) -> Parts {
     Parts { snapshot: group.sent_to(REPLICA).saturating_sub(applied), stream, transfer, catching_up }
 }
 
-/// True once the replica has said its first word.
-fn is_talking(group: &Group<'_>) -> bool {
+/// True once the replica has started the handshake.
+fn has_started_handshake(group: &Group<'_>) -> bool {
     matches!(
         group.get(REPLICA).link_state(),
         Some(LinkState::Handshake(_) | LinkState::Transfer | LinkState::Online)
@@ -104,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longer_the_transfer_the_more_waits_behind_it() {
+    fn a_longer_transfer_accumulates_more_of_the_stream() {
         let (small, large) = (parts(MIB, 256 * KIB), parts(4 * MIB, 256 * KIB));
         assert!(large.stream > 2 * small.stream && large.transfer > small.transfer, "{small:?} {large:?}");
         assert!((4 * MIB..4 * MIB + 200 * KIB).contains(&large.snapshot), "{large:?}");

@@ -1,4 +1,4 @@
-//! Rules of thumb in circulation, put to the test.
+//! Tests common rules of thumb for replication settings.
 
 use core_types::Millis;
 
@@ -6,26 +6,26 @@ use super::tree::{REPLICA, network, tree};
 use super::{Outage, outage};
 use crate::world::Profile;
 
-/// A backlog of a given size, and what one outage would have taken.
+/// A backlog size, compared with the size that an outage needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Healing {
     /// The size that was tried.
     pub size: u64,
-    /// The smallest that heals.
+    /// The smallest size that allows a partial resynchronisation.
     pub smallest: u64,
     /// Whether the size was enough.
     pub healed: bool,
 }
 
-/// A backlog of `percent` hundredths of the data set, against an outage with so many bytes written in a second.
+/// Tests a backlog of `percent` percent of the data set against an outage at `rate` bytes per second.
 pub fn heals(data: u64, percent: u64, length: Millis, rate: u64) -> Healing {
     let Outage { smallest, .. } = outage(length, rate);
     let size = data * percent / 100;
     Healing { size, smallest, healed: size >= smallest }
 }
 
-/// How often in a minute a replica gives its link up although nothing is broken: nobody writes, a message takes
-/// `delay`, and `repl-timeout` is `timeout`. The master's pings come every ten seconds, as by default.
+/// Counts how often a replica drops a healthy, idle link in a minute. Messages take `delay`, `repl-timeout`
+/// is `timeout`, and the master pings every ten seconds (the default).
 pub fn flapping(delay: Millis, timeout: Millis) -> u64 {
     let profile = Profile { latency: (delay, delay), ..network() };
     let mut group = tree(profile, &[None, Some(0)], |node, config| {
@@ -45,7 +45,7 @@ mod tests {
     use crate::nodes::experiments::{KIB, MIB};
 
     #[test]
-    fn hundredths_of_memory_say_nothing_about_an_outage() {
+    fn the_needed_backlog_size_does_not_depend_on_the_data_size() {
         let busy = heals(MIB, 10, Millis::from_secs(3), 64 * KIB);
         assert!(!busy.healed, "{busy:?}");
         let quiet = heals(64 * MIB, 10, Millis::from_secs(3), KIB);

@@ -1,4 +1,4 @@
-//! What the experiments on replication begin with: nodes that follow each other, and clients that write to the master.
+//! The common setup of the replication experiments: a tree of nodes, and clients that write to its root.
 
 use core_types::{ArgsBuf, Endpoint, Millis, Rng};
 use node::config::Config;
@@ -10,7 +10,7 @@ use crate::nodes::load::{data_set, write_of};
 use crate::nodes::{Client, Group, Load, NodeHost, PORT, config, rules};
 use crate::world::{HostId, Profile};
 
-/// What a host can send in a second, unless an experiment says otherwise: a link of about 100 Mbit/s.
+/// A host's default bandwidth in bytes per second: about 100 Mbit/s.
 pub const WIRE: u64 = 12 * MIB;
 
 /// The root of a [`tree`].
@@ -23,22 +23,22 @@ pub(super) fn network() -> Profile {
     Profile { bandwidth: Some(WIRE), ..Profile::calm() }
 }
 
-/// A node for each entry of `upstream`, which says whom it follows, and a client of the first one. `tune` changes the
-/// configuration of a node. Only the master and the client run yet.
+/// Builds a node for each master index in `upstream`, and a client of the root. `tune` changes a node's
+/// configuration. Only the root and the client are started.
 pub(super) fn tree(
     profile: Profile,
     upstream: &[Option<usize>],
     tune: impl Fn(HostId, &mut Config),
 ) -> Group<'static> {
     let mut group = Group::new(profile, None);
-    let name = |place: usize| format!("node{place}");
-    for (place, above) in upstream.iter().enumerate() {
+    let name = |index: usize| format!("node{index}");
+    for (index, above) in upstream.iter().enumerate() {
         let mut config = config(above.map(name).as_deref());
-        tune(HostId(place), &mut config);
-        group.world.add_node(&name(place), config, NodeHost::new);
+        tune(HostId(index), &mut config);
+        group.world.add_node(&name(index), config, NodeHost::new);
     }
     let client = group.client("client", "node0");
-    // What clients send is not what is measured.
+    // Client traffic is not measured, so it is not limited.
     group.world.set_bandwidth(client, None);
     group.start(&[MASTER, client]);
     group.wait(20);
@@ -58,16 +58,17 @@ impl Group<'_> {
         self.wait_for_replicas();
     }
 
-    /// Lets time pass until each replica has applied the master's whole stream, and returns how long that took.
+    /// Lets time pass until each replica has applied the master's whole stream, and returns how long that
+    /// took.
     pub(super) fn wait_for_replicas(&mut self) -> Millis {
         // The nodes were added before the client.
         let replicas = REPLICA.0..self.world.id("client").0;
         self.wait_to("all replicas are in sync", |group| {
-            replicas.clone().all(|place| rules::is_level(&group.world, MASTER, HostId(place)))
+            replicas.clone().all(|index| rules::is_level(&group.world, MASTER, HostId(index)))
         })
     }
 
-    /// Gives the master a data set of so many bytes.
+    /// Gives the master a data set of this size.
     pub(super) fn fill(&mut self, bytes: u64) {
         self.write(data_set(bytes));
     }
@@ -79,7 +80,7 @@ impl Group<'_> {
         self.wait_for_replies(client);
     }
 
-    /// From now on the master is sent a write every so often, so that its stream grows by `rate` bytes a second.
+    /// Starts periodic writes that grow the master's stream by `rate` bytes per second.
     pub(super) fn write_steadily(&mut self, rate: u64, every: Millis) {
         let length = (rate * every.0 / 1000) as usize;
         let writer = self.world.add("writer", &[], move |boot| {
@@ -114,7 +115,7 @@ impl Group<'_> {
         self.world.sent_between(MASTER, replica)
     }
 
-    /// Full synchronisations, and partial ones given and refused, by the master so far.
+    /// The master's counts of full, partial, and refused partial synchronisations.
     pub(super) fn syncs(&self) -> [u64; 3] {
         self.get(MASTER).sync_counts().into()
     }

@@ -16,23 +16,23 @@ use crate::Tally;
 use crate::nodes::{NodeHost, rules};
 use crate::world::{HostId, World};
 
-/// Nothing that was said takes longer than this to arrive.
-const MEMORY: Millis = Millis::from_secs(10);
+/// The maximum delay of a message.
+const MAX_DELAY: Millis = Millis::from_secs(10);
 
 const SWITCHES: &str = "changes of master seen by a sentinel";
 
-/// Who takes part, and what a sentinel was told to go by.
+/// The participants of a run, and their settings.
 #[derive(Clone, Debug)]
 pub struct Roster {
-    /// Who watches.
+    /// The sentinels.
     pub sentinels: Vec<HostId>,
-    /// Who is watched; the first one is the master when the run begins.
+    /// The monitored nodes. The first one is the initial master.
     pub nodes: Vec<HostId>,
     /// The `replica-priority` of each of those.
     pub priorities: Vec<u32>,
     /// The client.
     pub client: HostId,
-    /// The sentinels' rhythm.
+    /// The sentinels' timer periods.
     pub periods: Periods,
     /// `down-after-milliseconds`
     pub down_after: Millis,
@@ -40,7 +40,7 @@ pub struct Roster {
     pub quorum: usize,
 }
 
-/// What was last seen of a sentinel.
+/// The last observed state of a sentinel.
 #[derive(Debug, Default)]
 struct SentinelRecord {
     host: HostId,
@@ -56,23 +56,23 @@ struct SentinelRecord {
     coordinated: bool,
     config_epoch: Epoch,
     current_epoch: Epoch,
-    /// When it last held a master for down, by its address.
+    /// When it last considered each master down, by address.
     held_down: BTreeMap<String, Millis>,
 }
 
-/// What was last seen of a node that is watched.
+/// The last observed state of a monitored node.
 #[derive(Debug, Default)]
 pub(super) struct NodeRecord {
     host: HostId,
     starts: u32,
     /// The run ids of all its processes.
     pub(super) run_ids: BTreeSet<String>,
-    /// Since when a replica that was once online has not been.
+    /// When the replica lost its link, if it was online before.
     pub(super) apart_since: Option<Millis>,
     was_online: bool,
 }
 
-/// What has been seen so far. Shared with the world, which checks it after every step.
+/// The history of a run. The world checks it after every step.
 #[derive(Debug)]
 pub struct Audit {
     pub(super) roster: Roster,
@@ -85,14 +85,14 @@ pub struct Audit {
     /// Epochs that a sentinel has taken without an election.
     forced: BTreeSet<Epoch>,
     pub(super) data: DataRecord,
-    /// What has happened so far, except for the [`elections`](Audit::elections).
+    /// The statistics so far, except for the [`elections`](Audit::elections).
     pub tally: Tally,
     pub(super) stopwatch: Stopwatch,
     newest_voter: Option<HostId>,
 }
 
 impl Audit {
-    /// Begins to look at these hosts, and makes what it sees a rule of the world.
+    /// Checks these hosts after every step of the world.
     pub fn watch(world: &mut World<'_>, roster: Roster) -> Rc<RefCell<Audit>> {
         let sentinels =
             roster.sentinels.iter().map(|&host| SentinelRecord { host, ..SentinelRecord::default() });
@@ -114,22 +114,22 @@ impl Audit {
         world.always_with(audit, Audit::check)
     }
 
-    /// The sentinel that has just told its vote in an epoch for the first time; asked for once.
+    /// Returns the sentinel that last sent a new vote, and clears that record.
     pub fn take_newest_voter(&mut self) -> Option<HostId> {
         self.newest_voter.take()
     }
 
-    /// True if somebody has voted since that was last asked.
+    /// True if a sentinel has voted since the last call of `take_newest_voter`.
     pub fn has_new_voter(&self) -> bool {
         self.newest_voter.is_some()
     }
 
-    /// How often a sentinel has switched to another master, whoever it was.
+    /// The number of `+switch-master` events over all sentinels.
     pub fn switches(&self) -> u64 {
         self.tally.get(SWITCHES)
     }
 
-    /// What elections there have been.
+    /// Statistics of the elections so far.
     pub fn elections(&self) -> Tally {
         let mut tally = Tally::default();
         for (epoch, candidates) in &self.candidates {
@@ -147,10 +147,10 @@ impl Audit {
         let id = world.last_stepped();
         if self.roster.client == id {
             self.note_writes(world, id);
-        } else if let Some(place) = self.sentinels.iter().position(|record| record.host == id) {
-            self.check_sentinel(world, place)?;
-        } else if let Some(place) = self.nodes.iter().position(|node_record| node_record.host == id) {
-            self.look_at_node(world, place);
+        } else if let Some(index) = self.sentinels.iter().position(|record| record.host == id) {
+            self.check_sentinel(world, index)?;
+        } else if let Some(index) = self.nodes.iter().position(|node_record| node_record.host == id) {
+            self.look_at_node(world, index);
             self.data.look_at(world, id);
         }
         let newest = self.claims.last_key_value().map(|(_, (at, _))| at);
@@ -163,8 +163,8 @@ impl Audit {
         Ok(())
     }
 
-    fn look_at_node(&mut self, world: &World<'_>, place: usize) {
-        let node_record = &mut self.nodes[place];
+    fn look_at_node(&mut self, world: &World<'_>, index: usize) {
+        let node_record = &mut self.nodes[index];
         let Some(node) = rules::node(world, node_record.host) else { return };
         if node_record.starts != world.starts(node_record.host) {
             node_record.starts = world.starts(node_record.host);
@@ -180,30 +180,30 @@ impl Audit {
         }
     }
 
-    fn check_sentinel(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
-        let Some(host) = world.get::<NodeHost>(self.sentinels[place].host) else { return Ok(()) };
+    fn check_sentinel(&mut self, world: &World<'_>, index: usize) -> Result<(), Broken> {
+        let Some(host) = world.get::<NodeHost>(self.sentinels[index].host) else { return Ok(()) };
         let Some(sentinel_tap) = host.sentinel_tap() else { return Ok(()) };
         let node = host.node();
-        self.begin_process(world, place, node)?;
+        self.begin_process(world, index, node)?;
         let Some(watched) = node.watched(NAME) else { return Ok(()) };
-        self.look_into(world, place, node, &watched)?;
-        let record = &mut self.sentinels[place];
+        self.check_view(world, index, node, &watched)?;
+        let record = &mut self.sentinels[index];
         let votes =
             sentinel_tap.votes()[std::mem::replace(&mut record.votes, sentinel_tap.votes().len())..].to_vec();
         for (candidate, epoch) in votes {
-            self.note_vote(place, epoch, candidate)?;
+            self.note_vote(index, epoch, candidate)?;
         }
-        let record = &mut self.sentinels[place];
+        let record = &mut self.sentinels[index];
         let from = std::mem::replace(&mut record.events, sentinel_tap.events().len());
         for event in &sentinel_tap.events()[from..] {
-            self.hear(world, place, event)?;
+            self.check_event(world, index, event)?;
         }
         Ok(())
     }
 
-    /// A process that was not seen before: the same sentinel, if it is what it should be.
-    fn begin_process(&mut self, world: &World<'_>, place: usize, node: &Node) -> Result<(), Broken> {
-        let record = &mut self.sentinels[place];
+    /// After a restart, resets the record and checks that the sentinel has kept its ID.
+    fn begin_process(&mut self, world: &World<'_>, index: usize, node: &Node) -> Result<(), Broken> {
+        let record = &mut self.sentinels[index];
         if record.starts == world.starts(record.host) {
             return Ok(());
         }
@@ -219,17 +219,17 @@ impl Audit {
         Ok(())
     }
 
-    /// What has changed in its view.
-    fn look_into(
+    /// Checks and records the changes in a sentinel's view.
+    fn check_view(
         &mut self,
         world: &World<'_>,
-        place: usize,
+        index: usize,
         node: &Node,
         watched: &Watched<'_>,
     ) -> Result<(), Broken> {
         let now = world.now();
         let current = node.sentinel_epoch().unwrap_or_default();
-        let record = &mut self.sentinels[place];
+        let record = &mut self.sentinels[index];
         if watched.config_epoch() < record.config_epoch || current < record.current_epoch {
             let detail = format!(
                 "from {}/{} to {}/{current}",
@@ -256,19 +256,19 @@ impl Audit {
             if record.forced {
                 self.forced.insert(epoch);
             } else if is_new {
-                self.candidates.entry(epoch).or_default().insert(place);
+                self.candidates.entry(epoch).or_default().insert(index);
             }
             if just_chosen {
-                self.check_choice(world, self.sentinels[place].host, watched)?;
+                self.check_choice(world, self.sentinels[index].host, watched)?;
             }
         }
         self.data.look_at_master(world, watched);
-        let record = &mut self.sentinels[place];
+        let record = &mut self.sentinels[index];
         if record.config_epoch != watched.config_epoch() {
             record.config_epoch = watched.config_epoch();
             let at = watched.address();
             let (before, by) =
-                self.claims.entry(watched.config_epoch()).or_insert_with(|| (at.clone(), place));
+                self.claims.entry(watched.config_epoch()).or_insert_with(|| (at.clone(), index));
             if *before != at && !self.forced.contains(&watched.config_epoch()) {
                 let other = world.name(self.sentinels[*by].host);
                 let detail = format!("{at} in epoch {}, {other} says {before}", watched.config_epoch());
@@ -278,11 +278,11 @@ impl Audit {
         Ok(())
     }
 
-    fn note_vote(&mut self, place: usize, epoch: Epoch, candidate: RunId) -> Result<(), Broken> {
-        if !self.votes.contains_key(&(epoch, place)) {
-            self.newest_voter = Some(self.sentinels[place].host);
+    fn note_vote(&mut self, index: usize, epoch: Epoch, candidate: RunId) -> Result<(), Broken> {
+        if !self.votes.contains_key(&(epoch, index)) {
+            self.newest_voter = Some(self.sentinels[index].host);
         }
-        let before = *self.votes.entry((epoch, place)).or_insert(candidate);
+        let before = *self.votes.entry((epoch, index)).or_insert(candidate);
         if before != candidate {
             let detail =
                 format!("in epoch {epoch} for {}, and then for {}", before.short(), candidate.short());
@@ -291,30 +291,30 @@ impl Audit {
         Ok(())
     }
 
-    /// An event of the log.
-    fn hear(&mut self, world: &World<'_>, place: usize, event: &str) -> Result<(), Broken> {
-        let words: Vec<&str> = event.split(' ').collect();
-        match words[..] {
+    /// Checks an event that a sentinel has logged.
+    fn check_event(&mut self, world: &World<'_>, index: usize, event: &str) -> Result<(), Broken> {
+        let fields: Vec<&str> = event.split(' ').collect();
+        match fields[..] {
             ["+vote-for-leader", candidate, epoch, ..] => {
                 if let (Ok(candidate), Ok(epoch)) = (RunId::parse(candidate.as_bytes()), epoch.parse()) {
-                    self.note_vote(place, Epoch(epoch), candidate)?;
+                    self.note_vote(index, Epoch(epoch), candidate)?;
                 }
             }
-            ["+elected-leader", ..] => self.check_leader(world, place)?,
+            ["+elected-leader", ..] => self.check_leader(world, index)?,
             // It may have switched to another master in the same step.
             ["+sdown", "master", _, ip, ..] => {
-                self.sentinels[place].held_down.insert(ip.into(), world.now());
+                self.sentinels[index].held_down.insert(ip.into(), world.now());
             }
             ["+promoted-slave", ..] => {
-                self.tally.count("coordinated failovers", u64::from(self.sentinels[place].coordinated));
+                self.tally.count("coordinated failovers", u64::from(self.sentinels[index].coordinated));
             }
-            ["+odown", "master", _, ip, ..] => self.check_agreement(world, place, ip)?,
+            ["+odown", "master", _, ip, ..] => self.check_agreement(world, index, ip)?,
             ["+odown", ..] => return Err(Broken::new(ONLY_MASTERS, event)),
             ["+switch-master", _, from, ..] => {
                 self.tally.count(SWITCHES, 1);
-                // Who leads has made this configuration; the others have been told of it.
-                let record = &self.sentinels[place];
-                if self.leaders.get(&record.config_epoch) == Some(&place) {
+                // Time only the leader's switch. The other sentinels learn of it later.
+                let record = &self.sentinels[index];
+                if self.leaders.get(&record.config_epoch) == Some(&index) {
                     self.note_switch(world, from);
                 }
             }
@@ -323,14 +323,14 @@ impl Audit {
         Ok(())
     }
 
-    fn check_leader(&mut self, world: &World<'_>, place: usize) -> Result<(), Broken> {
-        let record = &self.sentinels[place];
+    fn check_leader(&mut self, world: &World<'_>, index: usize) -> Result<(), Broken> {
+        let record = &self.sentinels[index];
         let (Some(epoch), Some(id)) = (record.attempt, record.id) else { return Ok(()) };
         if record.forced {
             return Ok(());
         }
-        let other = *self.leaders.entry(epoch).or_insert(place);
-        if other != place {
+        let other = *self.leaders.entry(epoch).or_insert(index);
+        if other != index {
             let other = world.name(self.sentinels[other].host);
             return Err(Broken::new(ONE_LEADER, format!("in epoch {epoch} it was elected, and {other}")));
         }
@@ -343,16 +343,16 @@ impl Audit {
         Ok(())
     }
 
-    /// It holds the master at `ip` for objectively down. Have enough others held it for down themselves? What they
-    /// said may be old by now, and may have been about an earlier master, but not by more than [`MEMORY`].
-    fn check_agreement(&self, world: &World<'_>, place: usize, ip: &str) -> Result<(), Broken> {
-        let oldest = Millis(world.now().0.saturating_sub(MEMORY.0));
+    /// Checks `+odown` for the master at `ip`: enough sentinels must have considered it down. Their reports
+    /// may be old. One about an earlier master counts if it is at most [`MAX_DELAY`] old.
+    fn check_agreement(&self, world: &World<'_>, index: usize, ip: &str) -> Result<(), Broken> {
+        let oldest = Millis(world.now().0.saturating_sub(MAX_DELAY.0));
         let agrees = |record: &&SentinelRecord| {
             record.held_down.contains_key(ip) || record.held_down.values().any(|at| *at >= oldest)
         };
-        let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
+        let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != index);
         let count = 1 + others.map(|(_, record)| record).filter(agrees).count();
-        if count < self.roster.quorum || !self.sentinels[place].held_down.contains_key(ip) {
+        if count < self.roster.quorum || !self.sentinels[index].held_down.contains_key(ip) {
             let detail = format!("{count} of {} have considered {ip} down", self.roster.quorum);
             return Err(Broken::new(QUORUM, detail));
         }

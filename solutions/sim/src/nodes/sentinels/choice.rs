@@ -1,4 +1,4 @@
-//! The replica that a leader has chosen: had it a right to be promoted, and was there no better one?
+//! Checks that a leader has chosen an eligible replica, and that there was no better one.
 
 use std::cmp::Reverse;
 
@@ -14,7 +14,7 @@ use crate::world::{HostId, World};
 const SLACK: Millis = Millis(2500);
 
 impl Audit {
-    /// To be called in the step in which the choice was made: the sentinel still sees what it decided by.
+    /// Call this in the step that made the choice, while the sentinel's view is unchanged.
     pub(super) fn check_choice(
         &self,
         world: &World<'_>,
@@ -41,9 +41,10 @@ impl Audit {
         };
         let able: Vec<&WatchedReplica> = replicas.iter().filter(is_able).collect();
         self.data.check_choice(world, watched, replica, &able)?;
-        // A sentinel that has not heard the master cannot tell its history from another.
+        // A sentinel without an `INFO` from the master cannot compare histories.
         let id = |replica: &WatchedReplica| watched.history().and(replica.history).map(|its| its.id);
-        // A former master may pass on a history of its own, and a replica that has only that one is not eligible.
+        // A former master may pass on a history of its own, and a replica that has only that one is not
+        // eligible.
         let is_eligible = |other: &WatchedReplica| {
             other.says_master || !replica.says_master || id(other) == watched.history().map(|its| its.id)
         };
@@ -60,7 +61,7 @@ impl Audit {
         }
     }
 
-    /// Why a replica may not be promoted, by what the sentinel knows.
+    /// Why a replica is ineligible in the sentinel's view, if it is.
     fn objection(&self, now: Millis, watched: &Watched<'_>, replica: &WatchedReplica) -> Option<String> {
         let periods = &self.roster.periods;
         let fresh = match watched.down_since() {
@@ -83,7 +84,7 @@ impl Audit {
         }
     }
 
-    /// Why it should not be, by what the replica really is; a sentinel can know that, if a little late.
+    /// Why a replica is ineligible by its real state, allowing for the delay of the sentinel's view.
     fn truth_against(
         &self,
         world: &World<'_>,
@@ -91,30 +92,30 @@ impl Audit {
         watched: &Watched<'_>,
         replica: &WatchedReplica,
     ) -> Option<String> {
-        let place = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
-        // A master's `INFO` says nothing of its priority. An old one that is back counts as 100 until it is a replica,
-        // in Redis too, and may be promoted although its file says 0.
-        if self.roster.priorities[place] == 0 && !replica.says_master {
+        let index = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
+        // A master's `INFO` has no priority. As in Redis, a returning old master counts as 100 until it is a
+        // replica, and may be promoted although its file says 0.
+        if self.roster.priorities[index] == 0 && !replica.says_master {
             return Some("its priority is 0, in truth".into());
         }
-        let apart = world.now().since(self.nodes[place].apart_since?);
+        let apart = world.now().since(self.nodes[index].apart_since?);
         let down = watched.outage_began().map_or(Millis::ZERO, |since| world.clock(sentinel).since(since));
         let old = Millis(self.roster.periods.ping.0 * 5).max(Millis(self.roster.periods.info.0 * 3));
         let limit = down + Millis(self.roster.down_after.0 * 10) + old + SLACK;
-        let clocks_tell =
-            world.clock_error(sentinel) == 0 && world.clock_error(self.roster.nodes[place]) == 0;
+        let clocks_are_exact =
+            world.clock_error(sentinel) == 0 && world.clock_error(self.roster.nodes[index]) == 0;
         let lost = format!("it lost its master {apart} ago, in truth; the limit is {limit}");
-        (clocks_tell && apart > limit).then_some(lost)
+        (clocks_are_exact && apart > limit).then_some(lost)
     }
 
-    /// The run id of the process that told the sentinel about itself, whatever the sentinel made of it.
+    /// The replica's real run ID, even if the sentinel has recorded a wrong one.
     fn true_id(&self, world: &World<'_>, replica: &WatchedReplica) -> Option<String> {
         let believed = replica.run_id.map(|id| id.as_str().to_string());
-        let place = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
-        let known = &self.nodes[place].run_ids;
+        let index = self.roster.nodes.iter().position(|id| world.host_at(&replica.at.host) == Some(*id))?;
+        let known = &self.nodes[index].run_ids;
         if believed.as_ref().is_some_and(|id| known.contains(id)) {
             return believed;
         }
-        rules::node(world, self.roster.nodes[place]).map(|node| node.run_id().to_string())
+        rules::node(world, self.roster.nodes[index]).map(|node| node.run_id().to_string())
     }
 }

@@ -79,7 +79,7 @@ impl DataRecord {
         }
     }
 
-    /// `able`: the replicas that could have been chosen by the rules of chapter 5.
+    /// Checks the data of the chosen replica. `able` are the replicas that chapter 5's rules allow.
     pub(super) fn check_choice(
         &self,
         world: &World<'_>,
@@ -87,7 +87,7 @@ impl DataRecord {
         chosen: &WatchedReplica,
         able: &[&WatchedReplica],
     ) -> Result<(), Broken> {
-        // A sentinel that has not heard the master since its own start can only guess.
+        // A sentinel without an `INFO` from the master since its own start can only guess.
         let Some(history) = watched.history().filter(|_| !self.master_was_empty) else { return Ok(()) };
         let mut holders = able.iter().filter(|other| self.holds_data(world, other) == Some(true));
         if self.holds_data(world, chosen) == Some(false)

@@ -1,4 +1,4 @@
-//! How long it takes from a master's death until there is another.
+//! Measures the time from a master's crash until it is replaced.
 
 use core_types::{Endpoint, Millis};
 
@@ -6,7 +6,7 @@ use super::Audit;
 use crate::nodes::SentinelClient;
 use crate::world::{HostId, World};
 
-/// A death that is being watched.
+/// A crash whose failover is being timed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Death {
     host: HostId,
@@ -15,11 +15,11 @@ pub(super) struct Death {
     written: Option<Millis>,
 }
 
-/// What is measured.
+/// The state of the measurement.
 #[derive(Debug, Default)]
 pub(super) struct Stopwatch {
     death: Option<Death>,
-    /// How many of the client's acknowledged writes have been looked at.
+    /// The number of the client's acknowledged writes that have been checked.
     read: usize,
 }
 
@@ -29,11 +29,11 @@ impl Audit {
         self.tally.get("failovers")
     }
 
-    /// Has the master died? `at`: where the newest configuration says it is.
+    /// Starts or cancels the measurement. `at` is the master in the newest configuration.
     pub(super) fn watch_master(&mut self, world: &World<'_>, at: HostId) {
         let watch = &mut self.stopwatch;
         match watch.death {
-            // It came back before anybody took its place.
+            // The master came back before it was replaced.
             Some(death) if death.switched.is_none() && world.is_up(death.host) => watch.death = None,
             Some(_) => {}
             None => {
@@ -54,7 +54,7 @@ impl Audit {
         self.close_watch();
     }
 
-    /// The client has had answers.
+    /// Records the writes newly acknowledged to the client.
     pub(super) fn note_writes(&mut self, world: &World<'_>, client: HostId) {
         let Some(client) = world.get::<SentinelClient>(client) else { return };
         let news: &[(u64, Endpoint)] = &client.acknowledged()[self.stopwatch.read..];

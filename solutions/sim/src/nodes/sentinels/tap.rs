@@ -1,10 +1,10 @@
-//! What a sentinel tells others: the events in its log, and the votes in its answers.
+//! Records the events that a sentinel logs, and the votes that it sends.
 //!
-//! Only what is told counts. A vote that is in memory and on no wire may be forgotten in a crash, and no harm is done.
+//! Only sent votes count. A crash may safely lose a vote that was never sent.
 
 use core_types::{Epoch, RunId};
 
-/// What one process has told since it started.
+/// What one process has logged and sent since it started.
 #[derive(Clone, Debug, Default)]
 pub struct SentinelTap {
     events: Vec<String>,
@@ -17,7 +17,7 @@ impl SentinelTap {
         &self.events
     }
 
-    /// Votes that it has told others who asked, old ones repeated.
+    /// The votes that it has sent, including repeats.
     pub fn votes(&self) -> &[(RunId, Epoch)] {
         &self.votes
     }
@@ -28,8 +28,8 @@ impl SentinelTap {
         }
     }
 
-    /// Bytes that leave. A vote is the answer to `is-master-down-by-addr`: an opinion, a run id, an epoch.
-    pub(in crate::nodes) fn said(&mut self, bytes: &[u8]) {
+    /// Scans sent bytes for votes: replies to `is-master-down-by-addr`, with a flag, a run ID and an epoch.
+    pub(in crate::nodes) fn note_sent(&mut self, bytes: &[u8]) {
         const BEGIN: &[u8] = b"*3\r\n:";
         let mut rest = bytes;
         while let Some(at) = rest.windows(BEGIN.len()).position(|window| window == BEGIN) {
@@ -54,11 +54,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn votes_are_told_from_other_answers() {
+    fn votes_are_distinguished_from_other_replies() {
         let id = "0123456789012345678901234567890123456789";
         let text = format!("+PONG\r\n*3\r\n:1\r\n$1\r\n*\r\n:0\r\n*3\r\n:0\r\n$40\r\n{id}\r\n:12\r\n:1\r\n");
         let mut sentinel_tap = SentinelTap::default();
-        sentinel_tap.said(text.as_bytes());
+        sentinel_tap.note_sent(text.as_bytes());
         assert_eq!(sentinel_tap.votes(), [(RunId::parse(id.as_bytes()).unwrap(), Epoch(12))]);
         sentinel_tap.logged("+odown master m 10.0.0.1 7000 #quorum 2/2");
         sentinel_tap.logged("Sentinel ID is …");

@@ -25,7 +25,7 @@ pub(super) enum Action {
     Isolate,
     /// It is cut off from one other node.
     Cut,
-    /// To most other nodes, one of its connections is slow.
+    /// One of its connections to most other nodes is slow.
     Lag,
     /// `CLUSTER FAILOVER`
     Failover,
@@ -129,7 +129,7 @@ impl Run {
         world.run_for(Millis::ZERO)
     }
 
-    /// One of these hosts that is up: usually one in the shard of the focus.
+    /// Picks a running host, usually from the same shard as `focus`.
     fn draw_target(&mut self, world: &World<'_>, hosts: &[HostId]) -> Option<HostId> {
         let lineage = self.lineage.borrow();
         let up: Vec<HostId> = hosts.iter().copied().filter(|host| world.is_up(*host)).collect();
@@ -187,7 +187,8 @@ impl Run {
         }
     }
 
-    /// Begins to move a slot that has keys. Each slot is moved only once: a migration that was given up stays open.
+    /// Begins to move a slot that has keys. Each slot is moved only once: a migration that was given up stays
+    /// open.
     fn move_slot(&mut self, world: &mut World<'_>, source: HostId, target: HostId) -> Result<(), Broken> {
         let (Some(from), Some(to)) = (rules::cluster_view(world, source), rules::cluster_view(world, target))
         else {

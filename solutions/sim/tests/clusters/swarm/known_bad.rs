@@ -1,7 +1,8 @@
-//! Each of these bugs of Redis 7.0, switched on alone, is found by a random schedule: `cargo test -p sim --features switch`.
+//! Each of these bugs of Redis 7.0, switched on alone, is found by a random schedule:
+//! `cargo test -p sim --features switch`.
 //!
-//! The seed is the one that found it. What a seed plays shifts when a node sends one packet more, so the search goes on
-//! from there if it must. It skips seeds that do not enable the actions without which the bug cannot show.
+//! Each test starts at the seed that found the bug. One extra packet can change what a seed does, so the
+//! search continues from there. It skips seeds that do not enable the actions that the bug needs.
 
 use core_types::Rng;
 use sim::family::check_caught;
@@ -42,7 +43,7 @@ fn a_master_that_is_never_replaced_after_losing_its_disk_is_caught() {
 }
 
 #[test]
-fn a_copy_from_a_stranger_is_caught() {
+fn a_sync_from_the_wrong_node_is_caught() {
     check("11.3/syncs-from-any-node", 2, &[LoseDisk], &[OWN_MASTER]);
 }
 

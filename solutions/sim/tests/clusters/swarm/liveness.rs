@@ -1,7 +1,7 @@
-//! What must happen, and within how many node timeouts.
+//! Liveness rules, with deadlines in node timeouts.
 //!
-//! Time counts from the end of the last fault. Nodes that have crashed may stay down, as long as a majority of the
-//! masters is running.
+//! Time counts from the end of the last fault. Nodes that have crashed may stay down, as long as a majority
+//! of the masters is running.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,7 @@ pub(super) struct Deadlines {
     vacant: BTreeMap<ShardId, Millis>,
     /// Candidates that know that they cannot win this epoch.
     beaten: BTreeMap<(HostId, Epoch), Millis>,
-    /// Until then a manual failover whose outcome nobody has checked may be in progress.
+    /// An unchecked manual failover may be in progress until this time.
     manual_until: Millis,
 }
 
@@ -46,7 +46,7 @@ impl Deadlines {
     }
 }
 
-/// Keeps the start time of each entry that is still `pending`, and returns one that began before `oldest`.
+/// Keeps the start time of each entry that is still `pending`, and returns one that is older than `limit`.
 fn overdue<K: Ord + Copy>(
     since: &mut BTreeMap<K, Millis>,
     pending: impl IntoIterator<Item = K>,
@@ -117,7 +117,7 @@ impl Run {
         })
     }
 
-    /// Do more than half of the shards have a running master? A drained shard counts as one without.
+    /// True if more than half of the shards have a running master. A drained shard counts as having none.
     fn has_majority(&self, world: &World<'_>) -> bool {
         let lineage = self.lineage.borrow();
         let running: BTreeSet<_> = self.masters(world).into_iter().map(|host| lineage.shard(host)).collect();
@@ -166,7 +166,8 @@ impl Run {
         }
     }
 
-    /// Why the cluster has not converged. Shards that nobody can take over, and open migrations, are left to an operator.
+    /// Why the cluster has not converged. Shards that nobody can take over, and open migrations, are left to
+    /// an operator.
     fn disagreement(&self, world: &World<'_>) -> Option<String> {
         let mut views = Vec::new();
         for host in &self.nodes {
@@ -176,8 +177,8 @@ impl Run {
             let Some(view) = view else { return Some(format!("{} is loading", world.name(*host))) };
             views.push((*host, view));
         }
-        // A node that has lost its disk is no member until it has met one, and that one remembers it. If that member crashes
-        // before it has saved or announced the newcomer, the operator has to repeat `CLUSTER MEET`.
+        // A node that lost its disk is a member only once another member has met it and remembers it. If that
+        // member crashes before it saves or announces the newcomer, the operator must repeat `CLUSTER MEET`.
         views.retain(|(_, view)| view.members().filter(MemberView::is_known).count() > 1);
         let is_remembered = |id| views.iter().any(|(_, view)| view.me() != id && view.member(id).is_some());
         let views: Vec<_> = views.iter().filter(|(_, view)| is_remembered(view.me())).collect();

@@ -1,7 +1,8 @@
 //! What must hold for the keys of a slot that was being moved during the faults.
 //!
-//! A migration is replicated asynchronously, like any write. A promoted replica that had not received a key's deletion has a
-//! second copy through no fault of its own. So these rules apply only to shards that have lost no part of their stream.
+//! A migration is replicated asynchronously, like any write. A promoted replica that had not received a key's
+//! deletion has a second copy through no fault of its own. So these rules apply only to shards that have lost
+//! no part of their stream.
 
 use core_types::{Broken, Slot, show_bytes};
 use sim::nodes::clusters::Mover;
@@ -31,7 +32,7 @@ impl Run {
         Ok(())
     }
 
-    /// `holder` does not own the slot. If it has keys of that slot, they have no copy on the owner, and clients can reach them.
+    /// Checks that the slot's keys on `holder` have no copy on `owner`, and that clients can reach them.
     fn check_holder(
         &mut self,
         world: &mut World<'_>,
@@ -58,7 +59,7 @@ impl Run {
             return Err(Broken::new(REDIRECTED, format!("{names}, but is not importing it")));
         }
         let reply = world.order(owner, &format!("GET {key}"))?;
-        // A reply may wait for the disk, and a shard that nobody can take over may keep the whole cluster down.
+        // A reply may wait for the disk, and a shard without a candidate may keep the cluster down.
         let is_excused = reply.is_empty() || reply.starts_with("-CLUSTERDOWN");
         if !is_excused && reply != format!("-ASK {slot} {}:{PORT}\r\n", world.ip(holder)) {
             return Err(Broken::new(REDIRECTED, format!("{names}: GET {key} answers {reply:?}")));

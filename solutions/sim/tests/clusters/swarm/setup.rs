@@ -27,19 +27,20 @@ pub(super) struct Setup {
     pub(super) reacts_percent: u64,
     /// The time between two commands of a slot migration.
     pub(super) move_pace: Millis,
-    /// The hash tags of the client's keys: one for each master. Some are listed twice, so that offsets differ.
+    /// The hash tags of the client's keys: one for each master. Some are listed twice, so that offsets
+    /// differ.
     pub(super) tags: Vec<String>,
     config: Config,
     /// The nodes' own invariants take a third of the time, so only some runs check them.
     checks_nodes: bool,
     /// The longest time that a disk takes for a request.
     disk: Millis,
-    /// `repl-diskless-sync-delay` once the cluster is formed, in seconds. It stands for a large data set.
+    /// `repl-diskless-sync-delay` once the cluster is formed, in seconds. It simulates a large data set.
     sync_delay: u64,
 }
 
 impl Setup {
-    /// The first thing that a seed decides.
+    /// Draws the enabled actions. This is the first use of the seed.
     pub(super) fn draw_actions(rng: &mut Rng) -> Vec<Action> {
         (0..rng.between(2, 5)).map(|_| choose(rng, Action::ALL)).collect()
     }

@@ -1,4 +1,4 @@
-//! The least that replication's state machine needs around it: connections, a few commands, and data that are one number.
+//! A minimal host for the replication state machine: connections, a few commands, and a checksum as data.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -13,7 +13,7 @@ use sim::{Boot, Conn, Host, Input, Io};
 
 const CRON: Millis = Millis(100);
 
-/// A snapshot is the checksum, so many times. One of them is made at each tick of the cron, so that writes come in between.
+/// A snapshot repeats the checksum this many times, once per cron tick, so that writes can interleave.
 const PIECES: usize = 4;
 
 /// One connection.
@@ -22,7 +22,7 @@ struct Peer {
     hello: Hello,
     input: BytesMut,
     output: BytesMut,
-    /// It is closed when its output has left.
+    /// Close the connection once its output is sent.
     closing: bool,
 }
 
@@ -34,7 +34,7 @@ pub(crate) struct Bare {
     rng: Rng,
     peers: BTreeMap<Conn, Peer>,
     master: Option<Conn>,
-    /// The data at the begin of the snapshot that is being made, and how many pieces are left.
+    /// The data at the start of the current snapshot, and the number of pieces left.
     saving: Option<(u64, usize)>,
     /// What has arrived of the master's snapshot.
     loading: Option<Vec<u8>>,

@@ -1,12 +1,12 @@
-//! Faults, as they are drawn: of each alone, of groups, and those that hurt sentinels most.
+//! Draws random faults for a Sentinel group: of single hosts, of groups, and of sentinels.
 
 use core_types::{Millis, Rng};
 use sim::nodes::sentinels::Roster;
 use sim::{Fault, FaultPlan, HostId};
 
-/// While faults happen.
+/// The period in which faults begin.
 pub(crate) const BUSY: Millis = Millis(5000);
-/// No fault lasts longer.
+/// The maximum duration of a fault, in milliseconds.
 const LONGEST: u64 = 3500;
 
 /// A plan of random faults from the time `begin`.
@@ -14,7 +14,7 @@ pub(crate) fn random_faults(rng: &mut Rng, begin: Millis, roster: &Roster) -> Fa
     let all: Vec<HostId> =
         roster.nodes.iter().chain(&roster.sentinels).chain([&roster.client]).copied().collect();
     let mut plan = FaultPlan::none();
-    // Without a master's end there is little to see.
+    // Most runs lose the master, because little happens otherwise.
     if rng.chance(75) {
         let at = begin + Millis(rng.below(BUSY.0 / 4));
         let span = (at, at + Millis(rng.between(500, BUSY.0)));
@@ -38,7 +38,7 @@ pub(crate) fn add_fault(
     all: &[HostId],
 ) {
     let sentinel = *rng.pick(&roster.sentinels).expect("there are sentinels");
-    // The client is not worth a fault of its own.
+    // Exclude the client from single-host faults.
     let servers = all.len() as u64 - 1;
     let (one, other) = (all[rng.below(servers) as usize], all[rng.below(servers) as usize]);
     match rng.below(20) {
@@ -51,7 +51,7 @@ pub(crate) fn add_fault(
         7 if one != other => plan.during(span, Fault::CutOneWay(one, other)),
         8..=9 => plan.during(span, Fault::Pause(one)),
         10..=11 => {
-            // About as long as a sentinel may miss before it does not trust its clock.
+            // Pause for about as long as it takes to trigger TILT.
             let end = span.0 + Millis(rng.between(1900, 2100));
             plan.during((span.0, end), Fault::Pause(sentinel));
         }

@@ -1,4 +1,4 @@
-//! Sentinels with a known wrong answer, each of which the family must catch: `cargo test -p sim --features switch`.
+//! Faulty sentinels that the family must catch: `cargo test -p sim --features switch`.
 
 use core_types::{Broken, Millis};
 use sim::family::check_caught;
@@ -22,7 +22,7 @@ fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play(seed, trace, |host, _| host)
 }
 
-/// No exercise decides that a sentinel waits for its disk. So here the disk says that it is done, and takes its time.
+/// No wrong answer makes a sentinel skip the wait for its disk, so a disk that lies simulates that bug.
 fn lying_disks(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     play(seed, trace, |host, seed| host.with_lying_disk((Millis(100), Millis(600)), seed))
 }

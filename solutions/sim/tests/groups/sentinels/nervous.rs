@@ -20,7 +20,7 @@ fn replaced_with_quorum(quorum: usize) -> bool {
 }
 
 #[test]
-fn it_sets_the_pace_only_with_quorum_1() {
+fn one_sentinel_with_a_short_timeout_causes_a_failover_only_with_quorum_1() {
     assert!(replaced_with_quorum(1));
     assert!(!replaced_with_quorum(2));
 }

@@ -93,7 +93,7 @@ impl Run {
         world.run_for(Millis(self.rng.below(1500)))
     }
 
-    /// Faults at random times, and orders between them. `gently`: fewer faults, and only coordinated failovers.
+    /// Mixes random faults with operator commands. `gently`: fewer faults, and only coordinated failovers.
     fn operate(&mut self, world: &mut World<'_>, gently: bool) -> Result<(), Broken> {
         let other = start_other_master(world)?;
         let begin = world.now();
@@ -176,7 +176,7 @@ impl Run {
         // The master must come back with fewer than half of the keys, although the client goes on writing.
         let keys: String = (0..400).map(|key| format!(" old:{key} 1")).collect();
         world.order(master, &format!("MSET{keys}"))?;
-        // A sentinel can notice the loss only if it has heard of the master's history. That has changed when the
+        // A sentinel can notice the loss only if it knows the master's replication ID, which changed when the
         // first replica attached.
         world.run_for(self.setting.periods.info + Millis(500))?;
         world.inflict(Fault::LoseDisk(master))?;
@@ -216,8 +216,8 @@ impl Run {
         Ok(())
     }
 
-    /// Ends all faults, and does what sentinels leave to the operator: it introduces nodes that have a new address,
-    /// and forces a failover when no replica is eligible. False if that cannot bring a master back.
+    /// Ends all faults, and does the operator's part: reconfigures nodes that have a new address, and forces
+    /// a failover if no replica is eligible. Returns false if that cannot restore a master.
     fn repair(&mut self, world: &mut World<'_>) -> Result<bool, Broken> {
         world.heal_all()?;
         let nodes = self.roster.nodes.clone();

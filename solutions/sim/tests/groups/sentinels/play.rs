@@ -1,4 +1,4 @@
-//! One run: they get to know each other, something happens, everything is repaired, and all agree.
+//! One run: discovery, faults, repair, and convergence.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -46,24 +46,24 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Resu
     Ok(Tally::of(&world).and(&run.tally).and(&audit.tally).and(&audit.elections()))
 }
 
-/// Puts everybody into the world.
+/// Adds all hosts to the world.
 fn stage(world: &mut World<'_>, setting: &Rc<Setting>, defect: Defect) -> Roster {
     let nodes: Vec<HostId> = (0..setting.nodes.len())
-        .map(|place| {
+        .map(|index| {
             let setting = Rc::clone(setting);
-            world.add(&format!("n{place}"), &[PORT], move |boot| {
-                let file = setting.node_file(place);
+            world.add(&format!("n{index}"), &[PORT], move |boot| {
+                let file = setting.node_file(index);
                 let fresh = Boot { disk: sim::Disk::default(), ..boot.clone() };
-                let boot = if setting.nodes[place].forgets { &fresh } else { boot };
+                let boot = if setting.nodes[index].forgets { &fresh } else { boot };
                 NodeHost::configured(boot, CONF, &file, false)
             })
         })
         .collect();
     let sentinels: Vec<HostId> = (0..setting.sentinels.len())
-        .map(|place| {
+        .map(|index| {
             let setting = Rc::clone(setting);
-            world.add(&format!("s{place}"), &[SENTINEL_PORT], move |boot| {
-                let host = NodeHost::configured(boot, CONF, &setting.sentinel_file(place), true)
+            world.add(&format!("s{index}"), &[SENTINEL_PORT], move |boot| {
+                let host = NodeHost::configured(boot, CONF, &setting.sentinel_file(index), true)
                     .with_slow_disk((Millis(0), setting.disk), boot.seed)
                     .with_log(LogLevel::Warning)
                     .with_order(&setting.periods_order());
@@ -95,7 +95,7 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    /// Starts everybody. Nothing is broken yet: all sentinels find all others, and hear from every replica.
+    /// Starts all hosts, and waits until every sentinel knows all other sentinels and all replicas.
     pub(crate) fn start(
         setting: Setting,
         mut rng: Rng,
@@ -140,7 +140,7 @@ impl Run {
         let plan = chaos::random_faults(&mut self.rng, begin, &self.roster);
         world.plan(&plan);
         let end = begin + chaos::BUSY;
-        // In some runs a sentinel that has just voted is in danger.
+        // Some runs kill sentinels that have just voted.
         let kills_voters = self.rng.chance(45);
         while world.now() < end {
             let event = |world: &World<'_>| {
@@ -155,7 +155,7 @@ impl Run {
         Ok(())
     }
 
-    /// A sentinel dies in the very moment in which its vote has left, and is back soon.
+    /// Kills a sentinel just after it has sent its vote, and restarts it soon.
     fn kill_voter(&mut self, world: &mut World<'_>, voter: HostId) -> Result<(), Broken> {
         world.inflict(Fault::Kill(voter))?;
         self.tally.count("voters killed", 1);
@@ -164,7 +164,7 @@ impl Run {
         Ok(())
     }
 
-    /// Safety first, then liveness.
+    /// Repairs all faults, and checks liveness.
     pub(crate) fn settle(&mut self, world: &mut World<'_>) -> Result<(), Broken> {
         world.heal_all()?;
         let roster = self.roster.clone();

@@ -1,4 +1,4 @@
-//! What a seed decides before the run begins: how many, how they are set, the network.
+//! The settings that a seed determines before the run: hosts, configuration and network.
 
 use core_types::{Millis, Periods, Rng};
 use sim::nodes::sentinels::NAME;
@@ -17,13 +17,13 @@ pub(crate) struct Setting {
     pub(crate) down_after: Millis,
     pub(crate) failover_timeout: Millis,
     pub(crate) parallel_syncs: u64,
-    /// Nothing but the master's death happens.
+    /// The master's crash is the only fault.
     pub(crate) calm: bool,
-    /// The sentinels' files know all there is to know, as after a long life.
+    /// The sentinels' files already list all replicas and sentinels.
     pub(crate) preconfigured: bool,
-    /// How long the disks take for each thing, at most.
+    /// The maximum duration of a disk request.
     pub(crate) disk: Millis,
-    /// Between two writes of the client.
+    /// The range of the delay between the client's writes.
     pub(crate) pace: (Millis, Millis),
 }
 
@@ -32,7 +32,7 @@ pub(crate) struct Setting {
 pub(crate) struct NodeSetting {
     pub(crate) priority: u32,
     directives: Vec<String>,
-    /// It comes back from a crash as it was installed: without its data, and with its first configuration.
+    /// After a crash, the node restarts without data and with its initial configuration.
     pub(crate) forgets: bool,
 }
 
@@ -42,7 +42,7 @@ impl Setting {
         let nodes = if rng.chance(70) { 3 } else { 4 };
         let calm = rng.chance(33);
         let majority = sentinels / 2 + 1;
-        // A quorum above the majority is rare in life and legal.
+        // A quorum above the majority is rare in practice, but valid.
         let quorum = if rng.chance(50) { majority } else { rng.between(1, sentinels) };
         let slow = rng.between(2, 20);
         let ping = Millis(rng.between(300, 1000));
@@ -75,7 +75,8 @@ impl Setting {
         }
     }
 
-    /// For a scenario: a master, two replicas, and three sentinels with Redis's own rhythm, except for the length of TILT.
+    /// A setting for scenarios: a master, two replicas, and three sentinels with Redis's periods, except
+    /// `tilt`.
     pub(crate) fn plain(rng: &mut Rng, tilt: Millis) -> Setting {
         let directives = vec!["save \"\"".into(), "repl-diskless-sync-delay 0".into()];
         let node = |_| NodeSetting { priority: 100, directives: directives.clone(), forgets: false };
@@ -91,37 +92,37 @@ impl Setting {
         }
     }
 
-    /// Can anybody take the master's place?
+    /// True if any replica can be promoted.
     pub(crate) fn has_candidate(&self) -> bool {
         self.nodes[1..].iter().any(|node| node.priority > 0)
     }
 
     /// The configuration file of a node, as it was installed.
-    pub(crate) fn node_file(&self, place: usize) -> String {
-        let node = &self.nodes[place];
+    pub(crate) fn node_file(&self, index: usize) -> String {
+        let node = &self.nodes[index];
         let mut lines = node.directives.clone();
         lines.push(format!("port {PORT}"));
         lines.push(format!("replica-priority {}", node.priority));
-        if place > 0 {
+        if index > 0 {
             lines.push(format!("replicaof {} {PORT}", HostId(0).ip()));
         }
         lines.join("\n")
     }
 
     /// The configuration file of a sentinel, as it was installed.
-    pub(crate) fn sentinel_file(&self, place: usize) -> String {
+    pub(crate) fn sentinel_file(&self, index: usize) -> String {
         let mut lines = vec![
             format!("port {SENTINEL_PORT}"),
-            format!("sentinel myid {}", self.sentinels[place]),
+            format!("sentinel myid {}", self.sentinels[index]),
             format!("sentinel monitor {NAME} {} {PORT} {}", HostId(0).ip(), self.quorum),
             format!("sentinel down-after-milliseconds {NAME} {}", self.down_after.0),
             format!("sentinel failover-timeout {NAME} {}", self.failover_timeout.0),
             format!("sentinel parallel-syncs {NAME} {}", self.parallel_syncs),
         ];
         if self.preconfigured {
-            let replicas = (1..self.nodes.len()).map(|place| HostId(place).ip());
+            let replicas = (1..self.nodes.len()).map(|index| HostId(index).ip());
             lines.extend(replicas.map(|ip| format!("sentinel known-replica {NAME} {ip} {PORT}")));
-            let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != place);
+            let others = self.sentinels.iter().enumerate().filter(|(other, _)| *other != index);
             lines.extend(others.map(|(other, id)| {
                 let ip = HostId(self.nodes.len() + other).ip();
                 format!("sentinel known-sentinel {NAME} {ip} {SENTINEL_PORT} {id}")
@@ -130,7 +131,7 @@ impl Setting {
         lines.join("\n")
     }
 
-    /// The order that gives a sentinel its rhythm; no file can.
+    /// The command that sets a sentinel's periods, which have no configuration directive.
     pub(crate) fn periods_order(&self) -> String {
         let periods = &self.periods;
         let all = [
@@ -144,8 +145,8 @@ impl Setting {
             ("min-link-reconnect-period", periods.link_min_age),
             ("election-timeout", periods.election_timeout),
         ];
-        let words = all.iter().map(|(name, value)| format!(" {name} {}", value.0));
-        format!("SENTINEL DEBUG{}", words.collect::<String>())
+        let args = all.iter().map(|(name, value)| format!(" {name} {}", value.0));
+        format!("SENTINEL DEBUG{}", args.collect::<String>())
     }
 }
 

@@ -1,12 +1,12 @@
-//! A sentinel that stands still, and what it makes of it afterwards.
+//! Tests how a sentinel behaves after a pause.
 //!
-//! Redis looks at the gap between two runs of its timer: more than two seconds (`SENTINEL_TILT_TRIGGER`), and it judges
-//! nobody for a while. The timer has run up to a tenth of a second before the stall began, so a stall of 2 s is nearly always
-//! TILT, and one of 1.8 s never. A shorter one is longer than a `down-after-milliseconds` of 1000 all the same. It
-//! does no harm, because silence counts from a `PING` that has no answer: what was asked before the stall was answered
-//! during it, and those answers are read before anything is judged. Redis reads them a moment *after* its timer when it wakes from `SIGSTOP`
-//! (the wait for sockets is cut short by the signal), so it can wrongly consider an instance down for one run of
-//! the timer, if the stall began in the instant between a `PING` and its answer. Here the bytes that wait come first.
+//! Redis enters TILT when two runs of its timer are over two seconds apart (`SENTINEL_TILT_TRIGGER`). The
+//! timer last ran up to 0.1 s before the pause, so a pause of 2 s nearly always causes TILT, and 1.8 s never
+//! does. The shorter pause still exceeds a `down-after-milliseconds` of 1000. That is harmless: downtime
+//! counts from an unanswered `PING`, and replies that arrived during the pause are read first. After
+//! `SIGSTOP`, Redis runs its timer *before* it reads them, because the signal interrupts its wait for
+//! sockets. So it can wrongly flag an instance for one timer run, if it was paused between a `PING` and the
+//! reply.
 
 use core_types::{Broken, Millis, Rng};
 use node::layers::failover::Stage;
@@ -24,7 +24,7 @@ fn calm_world(seed: u64, tilt: Millis) -> Result<(World<'static>, Roster), Broke
     Ok((world, run.roster))
 }
 
-/// What a sentinel says after it has stood still for so long.
+/// The events that a sentinel logs after a pause of this length.
 fn events_after_stall(seed: u64, stall: Millis) -> Result<Vec<String>, Broken> {
     let (mut world, roster) = calm_world(seed, Millis::from_secs(30))?;
     let mut rng = Rng::new(seed);
@@ -43,7 +43,7 @@ fn events_after_stall(seed: u64, stall: Millis) -> Result<Vec<String>, Broken> {
 }
 
 #[test]
-fn a_stall_of_two_seconds_is_tilt_and_a_shorter_one_is_nothing() -> Result<(), Broken> {
+fn a_stall_of_two_seconds_causes_tilt_and_a_shorter_one_does_not() -> Result<(), Broken> {
     for seed in 0..6 {
         let long = events_after_stall(seed, Millis(2000))?;
         assert_eq!(long, ["+tilt #tilt mode entered"], "seed {seed}");
@@ -53,10 +53,10 @@ fn a_stall_of_two_seconds_is_tilt_and_a_shorter_one_is_nothing() -> Result<(), B
     Ok(())
 }
 
-/// The replica that was chosen says that it is a master while the leader is in TILT and makes nothing of it. When TILT
-/// is over it says so again, and only then does the failover go on, with a configuration of its own epoch.
+/// The leader is in TILT when the chosen replica first reports that it is a master, and ignores the report.
+/// The failover continues at the next report after TILT, with a configuration in its own epoch.
 #[test]
-fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() -> Result<(), Broken> {
+fn a_leader_paused_during_the_promotion_finishes_it_with_a_new_epoch() -> Result<(), Broken> {
     for seed in 0..3 {
         let (mut world, roster) = calm_world(seed, Millis::from_secs(1))?;
         world.inflict(Fault::Kill(roster.nodes[0]))?;
@@ -78,7 +78,7 @@ fn a_leader_that_sleeps_through_the_promotion_finishes_it_with_a_new_epoch() -> 
             let watched = rules::node(world, leader).and_then(|node| node.watched(NAME));
             watched.map_or(0, |watched| watched.config_epoch().0)
         };
-        // Nobody else begins before twice failover-timeout is over.
+        // No other sentinel starts a failover before twice `failover-timeout` has passed.
         world.run_to(Millis::from_secs(15), "the leader goes on", |world| epoch(world) > 0)?;
         world.heal_all()?;
         let settled = |world: &World<'_>| sentinels::settled(world, &roster).is_some();

@@ -1,4 +1,4 @@
-//! Nodes with a known wrong answer, each of which the family must catch: `cargo test -p sim --features switch`.
+//! Faulty nodes that the family must catch: `cargo test -p sim --features switch`.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ fn any_run(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
 }
 
 #[test]
-fn a_promoted_replica_that_keeps_the_old_id_without_an_end_is_caught() {
+fn a_promoted_replica_that_keeps_the_old_replication_id_is_caught() {
     check_caught(
         &["3.6/keeps-the-old-name"],
         0..SEEDS,
@@ -35,7 +35,7 @@ fn a_promoted_replica_that_keeps_the_old_id_without_an_end_is_caught() {
 }
 
 #[test]
-fn a_replica_that_resumes_behind_what_it_received_is_caught() {
+fn a_replica_that_resumes_after_unapplied_bytes_is_caught() {
     check_caught(
         &["2.4/asks-behind-what-it-received", "3.7/offers-what-it-has-received"],
         0..SEEDS,
@@ -49,7 +49,8 @@ fn a_middle_node_that_adds_a_ping_of_its_own_is_caught() {
     check_caught(&[], 0..SEEDS, &[NOT_AHEAD, ONE_DATA_SET], |seed, trace| play(seed, trace, adds_pings));
 }
 
-/// Adds them on the wire. With the wrong answer of 3.5, the node's own invariants would end the run before the ledger could.
+/// Injects pings on the wire. The wrong answer of 3.5 would fail the node's own invariants before the
+/// ledger's.
 fn adds_pings(node: NodeHost) -> NodeHost {
     let (mut replicas, mut count) = (BTreeSet::new(), 0);
     node.with_tampering(move |passing: Passing<'_>| {

@@ -15,7 +15,8 @@ pub(crate) fn play(seed: u64, trace: Option<&mut Trace>, defect: Defect) -> Resu
     play_with(seed, trace, defect, |_, _, _| FaultPlan::none())
 }
 
-/// Plays the run of a seed with more faults: hosts lose their disks and change their addresses, and connections lag.
+/// Plays the run of a seed with more faults: hosts lose their disks and change their addresses, and
+/// connections lag.
 pub(crate) fn play_with_lost_hosts(seed: u64, trace: Option<&mut Trace>) -> Result<Tally, Broken> {
     let draw = |rng: &mut Rng, nodes: &[HostId], busy: Millis| {
         let mut plan = FaultPlan::none();
@@ -53,7 +54,7 @@ fn play_with(
     Ok(Tally::of(&world).and(&ledger.borrow().tally))
 }
 
-/// Who takes part.
+/// The participants of a run.
 struct Run {
     nodes: Vec<HostId>,
     clients: [HostId; 2],
@@ -84,7 +85,7 @@ impl Run {
         Run { nodes, clients, wait_client }
     }
 
-    /// An operator on the machine of a node gives it an order, if its process is there to hear it.
+    /// Runs a command on a node's own machine, unless the node is paused.
     fn order(&self, world: &mut World<'_>, index: usize, command: &str) -> Result<(), Broken> {
         let id = self.nodes[index];
         if !world.is_paused(id) {
@@ -98,12 +99,12 @@ impl Run {
         self.order(world, index, &command)
     }
 
-    /// Something that operators do.
+    /// Performs a random operator action.
     fn rearrange(&mut self, world: &mut World<'_>, rng: &mut Rng) -> Result<(), Broken> {
         let count = self.nodes.len() as u64;
         let (one, other) = (rng.below(count) as usize, rng.below(count) as usize);
         match rng.below(12) {
-            // Loops come about in this way too.
+            // This can also create replication cycles.
             0..=2 => self.follow(world, one, other)?,
             3 => self.order(world, one, "REPLICAOF NO ONE")?,
             4..=5 => self.fail_over(world, rng, one)?,
@@ -120,7 +121,7 @@ impl Run {
         Ok(())
     }
 
-    /// A replica of `master` takes its place, and the others are told.
+    /// Promotes a replica of `master`, and reconfigures the others to follow it.
     fn fail_over(&mut self, world: &mut World<'_>, rng: &mut Rng, master: usize) -> Result<(), Broken> {
         let follows = |index: &usize| rules::follows(world, self.nodes[*index], self.nodes[master]);
         let replicas: Vec<usize> = (0..self.nodes.len()).filter(follows).collect();
@@ -137,7 +138,7 @@ impl Run {
         self.send_clients(world, rng, successor)
     }
 
-    /// Some of the clients turn to a node.
+    /// Switches some of the clients to a node.
     fn send_clients(&self, world: &mut World<'_>, rng: &mut Rng, index: usize) -> Result<(), Broken> {
         let target = Endpoint::new(world.name(self.nodes[index]), PORT);
         for client in self.clients {
@@ -153,17 +154,17 @@ impl Run {
         Ok(())
     }
 
-    /// Safety first, then liveness: all is repaired, and one root is left; everybody becomes equal to it.
+    /// Repairs all faults, builds a tree with one root, and checks that all nodes become equal to it.
     fn settle(&self, world: &mut World<'_>, rng: &mut Rng) -> Result<(), Broken> {
         world.heal_all()?;
         let count = self.nodes.len();
         for index in 0..count {
-            // With limits as small as these a full synchronisation may never get through: that is what they do.
+            // Remove the small output limits, which could prevent a full synchronisation from ever finishing.
             self.order(world, index, "CONFIG SET client-output-buffer-limit \"replica 0 0 0\"")?;
         }
         let root = rng.below(count as u64) as usize;
         self.order(world, root, "REPLICAOF NO ONE")?;
-        // A new tree, in which each follows one that was placed before it: so there is no loop left.
+        // Each node follows one that was placed earlier, so the new tree has no cycle.
         let mut placed = vec![root];
         for index in (0..count).filter(|index| *index != root) {
             let master = rng.pick(&placed).copied().unwrap_or(root);

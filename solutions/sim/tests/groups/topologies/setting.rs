@@ -9,7 +9,7 @@ use sim::{FaultMix, Profile};
 pub(crate) struct Setting {
     pub(crate) profile: Profile,
     pub(crate) nodes: Vec<Member>,
-    /// While faults happen and operators give orders.
+    /// The period in which faults and operator commands happen.
     pub(crate) busy: Millis,
     pub(crate) faults: FaultMix,
     /// Time between two orders of the operators.
@@ -31,9 +31,9 @@ pub(crate) struct Member {
 
 impl Setting {
     pub(crate) fn draw(rng: &mut Rng) -> Setting {
-        // Small trees are quick, and most of what can go wrong goes wrong in them.
-        let most = rng.between(3, 12);
-        let count = rng.between(2, most) as usize;
+        // Prefer small trees: they are fast, and expose most bugs.
+        let max_count = rng.between(3, 12);
+        let count = rng.between(2, max_count) as usize;
         let slow = rng.between(1, 30);
         let busy = Millis::from_secs(rng.between(4, 16));
         let common = common_directives(rng);
@@ -82,7 +82,7 @@ impl Setting {
     }
 }
 
-/// Chains, stars, and everything between.
+/// Draws a node's master, to form chains, stars and mixed trees.
 fn draw_master(rng: &mut Rng, shape: u64, index: usize) -> Option<usize> {
     let last = index.checked_sub(1)?;
     Some(match shape {
@@ -106,7 +106,7 @@ fn common_directives(rng: &mut Rng) -> Vec<String> {
     lines
 }
 
-/// What each node has for itself.
+/// Draws the directives that differ between nodes.
 fn own_directives(rng: &mut Rng) -> Vec<String> {
     // The log is kept in blocks of 16 KiB: sizes below, at and above one block, and one that is never full.
     let sizes = [1, 4000, 16_383, 16_384, 16_385, 33_000, 1 << 20];

@@ -1,4 +1,4 @@
-//! A master dies in a cluster whose files have been changed by a line or two.
+//! Kills a master in a misconfigured cluster, to test a learner's fix.
 
 use core_types::{Broken, Millis, Rng};
 use drill::{NODE_TIMEOUT, Settings, Sick, Whose};
@@ -8,31 +8,30 @@ use crate::Trace;
 use crate::nodes::drills::timeline::since;
 use crate::trace::Kind;
 
-/// After so long without its master the shard must have another one.
+/// The shard must have a new master within this time.
 pub const LIMIT: Millis = Millis::from_secs(45);
 
-/// A cluster whose nodes have just started has found itself after so long.
+/// The time that a newly started cluster needs to form.
 const AWAKE: Millis = Millis::from_secs(15);
 
-/// Writes that the master takes before anything happens.
+/// The number of writes before the first fault.
 const WRITES: usize = 20;
 
-/// What became of it.
+/// The result of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
-    /// Who took the dead master's place, and how long after its death.
+    /// The promoted node, and the time from the crash to its promotion.
     pub successor: Option<(String, Millis)>,
     /// Masters whose slots nobody served at the end.
     pub unserved: Vec<String>,
-    /// How many of the writes from before anything happened were there at the end.
+    /// How many of the initial writes survived.
     pub kept: usize,
-    /// What the dead master's replicas have written into their logs since: who, when after the death, and what. Only in a run
-    /// that is recorded.
+    /// The log lines of the dead master's replicas: node, time since the crash, and text. Needs a trace.
     pub log: Vec<(String, Millis, String)>,
 }
 
 impl Outcome {
-    /// Is the cluster whole again, with its data?
+    /// True if all slots are served again, and no write was lost.
     pub fn has_recovered(&self) -> bool {
         self.successor.is_some() && self.unserved.is_empty() && self.kept == WRITES
     }
@@ -53,11 +52,11 @@ pub fn lines(stuck: &Sick, fix: &Settings) -> usize {
     fix.lines().iter().map(|(whose, _)| count(whose)).sum()
 }
 
-/// Plays the schedule of a cluster with these lines in its files. With a trace the run is recorded, from the moment on at which the
-/// drill begins, and the replicas' log lines are kept.
+/// Plays a cluster's schedule with the `fix` lines added to its files. With a trace, the run is recorded from
+/// the start of the drill, and the replicas' log lines are returned.
 ///
 /// # Errors
-/// [`READABLE`](super::READABLE); or a fault of the workbook.
+/// [`READABLE`](super::READABLE), or an internal error of the workbook.
 pub fn play(
     stuck: &Sick,
     fix: &Settings,
@@ -72,7 +71,7 @@ pub fn play(
     Ok(outcome)
 }
 
-/// What became of it, when the drill began, and when the master died.
+/// Returns the outcome, the start of the drill, and the time of the master's crash.
 fn play_in(
     stuck: &Sick,
     fix: &Settings,
@@ -94,7 +93,7 @@ fn play_in(
     let (begin, death) = (cluster.drill.begin(), cluster.drill.world.now());
     let mut outcome = Outcome::default();
     if taken < WRITES {
-        // With these lines the cluster does not even serve while everybody lives.
+        // With these lines, the cluster does not serve even while all nodes are up.
         outcome.unserved = cluster.unserved();
         return Ok((outcome, begin, death));
     }
@@ -114,7 +113,7 @@ fn play_in(
     Ok((outcome, begin, death))
 }
 
-/// A replica without its master says so once a second.
+/// Log lines that a replica without a master repeats every second.
 const REPEATED: [&str; 4] =
     ["Connecting to MASTER", "Reconnecting to MASTER", "sync started", "Error condition on socket for SYNC"];
 
@@ -141,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn none_of_them_recovers_by_itself() {
+    fn no_stuck_cluster_recovers_without_a_fix() {
         for stuck in ward() {
             for seed in 0..3 {
                 let outcome = play(&stuck, &Settings::new(), seed, Some(&mut Trace::default()))

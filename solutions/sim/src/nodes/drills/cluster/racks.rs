@@ -1,4 +1,4 @@
-//! One rack after the other loses its power.
+//! Cuts the power to one rack at a time.
 
 use core_types::{Broken, Millis, Rng};
 use drill::{Map, Site, Spot, kill};
@@ -6,8 +6,8 @@ use drill::{Map, Site, Spot, kill};
 use super::{Cluster, Plan};
 use crate::nodes::rules;
 
-/// After so long without a rack all slots must be served again: a node timeout until the dead are noticed, and some
-/// elections one after the other.
+/// All slots must be served again within this time. It allows for a node timeout to detect the failures, and
+/// for several elections in a row.
 pub const LIMIT: Millis = Millis::from_secs(45);
 
 /// What the loss of a rack has done to a cluster.
@@ -21,13 +21,13 @@ pub struct Loss {
     pub left: usize,
     /// Masters whose slots nobody served at the end.
     pub unserved: Vec<String>,
-    /// Those of them that had no node outside of the rack.
+    /// Masters whose shard had no node outside the rack.
     pub wiped_out: Vec<String>,
-    /// What was served again, by whom and when after the loss.
+    /// The recovered shards: old master, new master, and time since the failure.
     pub served: Vec<(String, String, Millis)>,
 }
 
-/// The rule, in short: what is wrong with a placement, if anything is. It must fit the site.
+/// Finds a flaw in a placement without running it. The placement must fit the site.
 pub fn weakness(site: &Site, spots: &[Spot]) -> Option<Weakness> {
     let majority = site.shards / 2 + 1;
     for rack in 0..site.racks {
@@ -43,39 +43,39 @@ pub fn weakness(site: &Site, spots: &[Spot]) -> Option<Weakness> {
     None
 }
 
-/// Is there a placement without a [`weakness`] at all? (Of sites whose racks have one place more than an equal part needs, or
-/// not enough.)
+/// True if a placement without a [`weakness`] exists. Only valid for sites whose racks have one slot more
+/// than an equal share of the nodes needs, or too few.
 pub fn is_possible(site: &Site) -> bool {
-    let places = site.racks.saturating_mul(site.room);
+    let capacity = site.racks.saturating_mul(site.room);
     let masters_at_most = site.racks.saturating_mul((site.shards.max(1) - 1) / 2);
-    masters_at_most >= site.shards && places >= site.nodes() && site.replicas >= 1
+    masters_at_most >= site.shards && capacity >= site.nodes() && site.replicas >= 1
 }
 
-/// Why the loss of a rack is the end.
+/// Why a cluster cannot survive the loss of a rack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Weakness {
-    /// All nodes of a shard stand there.
+    /// All nodes of a shard are in the rack.
     Together {
         /// The rack.
         rack: usize,
         /// The shard.
         shard: usize,
     },
-    /// So many masters stand there that no majority is left.
+    /// The masters outside the rack are not a majority.
     Masters {
         /// The rack.
         rack: usize,
         /// Masters elsewhere.
         left: usize,
-        /// How many it takes.
+        /// The size of a majority.
         majority: usize,
     },
 }
 
-/// Plays the loss of each rack, each in a cluster of its own, until one is not survived.
+/// Plays the loss of each rack in a fresh cluster. Returns the first loss that it does not survive.
 ///
 /// # Errors
-/// A fault of the workbook.
+/// If a rule of the simulator breaks, which is a bug in the workbook.
 ///
 /// # Panics
 /// If the placement names a rack that is not there.
@@ -92,7 +92,7 @@ pub fn lose_each(site: &Site, spots: &[Spot], seed: u64) -> Result<Option<Loss>,
 /// Plays the loss of one rack.
 ///
 /// # Errors
-/// A fault of the workbook.
+/// If a rule of the simulator breaks, which is a bug in the workbook.
 pub fn lose(site: &Site, spots: &[Spot], rack: usize, seed: u64) -> Result<Loss, Broken> {
     assert!(rack < site.racks && spots.iter().flat_map(Spot::nodes).all(|node| node < site.racks));
     let mut rng = Rng::new(seed);
@@ -104,15 +104,15 @@ pub fn lose(site: &Site, spots: &[Spot], rack: usize, seed: u64) -> Result<Loss,
     let mut loss = Loss { rack, ..Loss::default() };
     for (shard, spot) in map.shards.iter().zip(spots) {
         let names = std::iter::once(&shard.master).chain(&shard.replicas);
-        for (name, place) in names.zip(spot.nodes()) {
-            if place == rack {
+        for (name, node_rack) in names.zip(spot.nodes()) {
+            if node_rack == rack {
                 cluster.drill.happen(&kill(name))?;
             }
         }
         if spot.master == rack {
             loss.died.push(shard.master.clone());
         }
-        if spot.nodes().all(|place| place == rack) {
+        if spot.nodes().all(|node_rack| node_rack == rack) {
             loss.wiped_out.push(shard.master.clone());
         }
     }
@@ -129,7 +129,7 @@ pub fn lose(site: &Site, spots: &[Spot], rack: usize, seed: u64) -> Result<Loss,
                 loss.served.push((master.clone(), by, since));
             }
         }
-        // Those that were far from it must go on, too; and it may take them a moment to agree.
+        // The unaffected shards must serve too, and may need a moment to agree.
         loss.served.len() == loss.died.len() && cluster.all_serve()
     })?;
     loss.unserved = cluster.unserved();
@@ -137,7 +137,7 @@ pub fn lose(site: &Site, spots: &[Spot], rack: usize, seed: u64) -> Result<Loss,
 }
 
 impl Cluster<'_> {
-    /// Every node that is up takes the cluster for one that serves.
+    /// True if every running node considers the cluster up.
     fn all_serve(&self) -> bool {
         let mut views =
             self.drill.nodes.iter().filter_map(|host| rules::cluster_view(&self.drill.world, *host));
@@ -153,9 +153,9 @@ mod tests {
         Spot { master, replicas: vec![replica] }
     }
 
-    /// The short rule says what a play shows.
+    /// The prediction of `weakness` matches the simulation.
     #[test]
-    fn the_rule_and_the_play_agree() {
+    fn predicted_weaknesses_match_the_simulation() {
         let mut rng = Rng::new(10);
         let (mut good, mut bad) = (0, 0);
         for seed in 0..16 {
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rack_with_half_of_the_masters_ends_it() {
+    fn losing_a_rack_with_half_of_the_masters_stops_the_cluster() {
         let site = Site { racks: 3, room: 3, shards: 4, replicas: 1 };
         let spots = [spot(0, 1), spot(0, 2), spot(1, 2), spot(2, 1)];
         let loss = lose_each(&site, &spots, 1).expect("no rule is broken").expect("two of four are gone");

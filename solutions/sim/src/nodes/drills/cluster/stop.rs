@@ -1,4 +1,4 @@
-//! A partition is played, and somebody sits on every node's machine and writes.
+//! Plays a partition, and tries a local write on every node.
 
 use core_types::{Broken, Millis, Rng};
 use drill::{Map, Schedule, Settings};
@@ -10,32 +10,31 @@ use crate::world::HostId;
 
 /// `cluster-node-timeout` of all nodes.
 pub const TIMEOUT: Millis = Millis(5000);
-/// What a cluster does is settled so long after the last event.
+/// The cluster is considered stable this long after the last event.
 pub const SETTLED: Millis = Millis::from_secs(30);
-/// And then it is watched for so long.
+/// How long the stable cluster is observed.
 pub const WATCHED: Millis = Millis::from_secs(20);
 
-/// What became of a cluster while it was in pieces.
+/// The behaviour of a cluster during a partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
-    /// The largest group of nodes that all hear each other, both ways, at the end.
+    /// The largest fully connected group of nodes at the end.
     pub connected: Vec<String>,
     /// The largest such group of masters alone.
     pub voters: Vec<String>,
-    /// Who took writes at the end, in order of the names: the node, and the master whose slots they were for.
+    /// The nodes that accepted writes at the end, sorted, each with the original master of the slots.
     pub accepting: Vec<(String, String)>,
-    /// The first of those writes: when after the last event.
+    /// The time from the last event to the first of those writes.
     pub first: Option<Millis>,
-    /// Once all was repaired, all slots were served after so long. `None`: not within two minutes.
+    /// The time from the repair until all slots were served. `None` if that took over two minutes.
     pub healed: Option<Millis>,
 }
 
-/// Plays a schedule with a cluster in which every node serves its own slots whatever becomes of the others
-/// (`cluster-require-full-coverage no`), watches, and repairs everything. With a trace the run is recorded, from the moment on at
-/// which the drill begins.
+/// Plays a schedule with `cluster-require-full-coverage no`, observes the cluster, and repairs all faults.
+/// With a trace, the run is recorded from the start of the drill.
 ///
 /// # Errors
-/// A fault of the workbook.
+/// If a rule of the simulator breaks, which is a bug in the workbook.
 pub fn play(
     map: &Map,
     schedule: &Schedule,
@@ -86,29 +85,29 @@ pub fn play(
 }
 
 impl Cluster<'_> {
-    /// The largest group of these nodes that all hear each other, both ways. There are fewer than 32 of them.
+    /// The largest fully connected group among these nodes. There must be fewer than 32 nodes.
     fn connected(&self, names: &[&str]) -> Vec<String> {
         let hosts: Vec<HostId> = names.iter().map(|name| self.drill.id(name)).collect();
-        let hears = |one: HostId, other: HostId| {
+        let are_connected = |one: HostId, other: HostId| {
             let world = &self.drill.world;
             one != other && !world.is_blocked(one, other) && !world.is_blocked(other, one)
         };
-        // For each node those that it can be in one group with, as bits.
+        // Each node's neighbours, as a bit set.
         let neighbours: Vec<u32> = hosts
             .iter()
             .map(|one| {
-                let places = hosts.iter().enumerate().filter(|(_, other)| hears(*one, **other));
-                places.map(|(place, _)| 1_u32 << place).sum()
+                let adjacent = hosts.iter().enumerate().filter(|(_, other)| are_connected(*one, **other));
+                adjacent.map(|(index, _)| 1_u32 << index).sum()
             })
             .collect();
         let everybody = (1_u32 << hosts.len()) - 1;
         let group = largest(&neighbours, 0, everybody);
-        let inside = names.iter().enumerate().filter(|(place, _)| group & (1 << place) != 0);
+        let inside = names.iter().enumerate().filter(|(index, _)| group & (1 << index) != 0);
         inside.map(|(_, name)| (*name).into()).collect()
     }
 }
 
-/// The largest set in which all are friends: `group`, and more of `open`, each a friend of all in `group`.
+/// The largest clique that extends `group` with nodes from `open`, which are all adjacent to `group`.
 fn largest(neighbours: &[u32], group: u32, open: u32) -> u32 {
     if open == 0 {
         return group;
@@ -116,7 +115,7 @@ fn largest(neighbours: &[u32], group: u32, open: u32) -> u32 {
     let first = open.trailing_zeros() as usize;
     let with = largest(neighbours, group | 1 << first, open & neighbours[first]);
     let rest = open & !(1 << first);
-    // Who is a friend of all others may always be taken.
+    // A node that is adjacent to all other candidates can always be included.
     if open & !neighbours[first] == 1 << first || with.count_ones() >= (group | rest).count_ones() {
         return with;
     }
@@ -132,13 +131,13 @@ mod tests {
 
     #[test]
     fn the_largest_group_is_found() {
-        // 0-1-2 all hear each other, and so do 2-3.
+        // Nodes 0, 1 and 2 are all connected, and so are 2 and 3.
         assert_eq!(largest(&[0b0110, 0b0101, 0b1011, 0b0100], 0, 0b1111), 0b0111);
         assert_eq!(largest(&[0, 0], 0, 0b11).count_ones(), 1);
     }
 
     #[test]
-    fn a_majority_of_masters_goes_on() {
+    fn the_side_with_a_majority_of_masters_keeps_serving() {
         let schedule = Schedule::new().at(Millis(1000), cut(&["A", "a1"], &[REST]));
         let outcome = play(&Map::new(&[1, 1, 1]), &schedule, 1, None).expect("no rule is broken");
         assert_eq!(outcome.connected, ["B", "C", "b1", "c1"]);

@@ -1,4 +1,4 @@
-//! A cluster whose data are uneven, and somebody who looks at it with few commands.
+//! A cluster with skewed data, which the learner inspects with a limited number of commands.
 
 mod skewed;
 
@@ -16,15 +16,15 @@ use crate::nodes::{PORT, rules};
 
 pub use skewed::SkewedCluster;
 
-/// A node that moves slots to even the memory may end this much above the bound, in percent.
+/// How far a master's memory may exceed the bound after rebalancing, in percent.
 pub const SLACK: u64 = 10;
 /// No plan moves more than this much of all memory, in percent.
 pub const MOVED: u64 = 50;
-/// A walk takes so many keys at a time, and no more: while a node lists them, all its clients wait.
+/// The maximum number of keys per listing command. Listing keys blocks the node's other clients.
 pub const PAGE: u64 = 100;
 
-/// What may be asked. Everything else is not sent.
-const HARMLESS: [&str; 21] = [
+/// The allowed commands. Others are not sent.
+const ALLOWED: [&str; 21] = [
     "CLUSTER COUNTKEYSINSLOT",
     "CLUSTER GETKEYSINSLOT",
     "CLUSTER INFO",
@@ -48,10 +48,10 @@ const HARMLESS: [&str; 21] = [
     "ZCARD",
 ];
 
-/// What there really is.
+/// The actual distribution of the data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Truth {
-    /// Of each slot that has keys: whose it is, how many keys it has, and their memory in bytes.
+    /// For each slot with keys: its owner, its number of keys, and their memory in bytes.
     pub slots: BTreeMap<Slot, (usize, usize, u64)>,
     /// The key that takes the most memory, and how many bytes.
     pub big: (String, u64),
@@ -65,20 +65,20 @@ impl Truth {
         let mut loads = vec![0; masters];
         for (slot, (owner, _, bytes)) in &self.slots {
             let moved = moves.iter().find(|one| one.slot == *slot);
-            let place = moved.map_or(*owner, |one| one.to);
-            loads[place.min(masters - 1)] += bytes;
+            let index = moved.map_or(*owner, |one| one.to);
+            loads[index.min(masters - 1)] += bytes;
         }
         loads
     }
 
-    /// What no master should have more than: an equal part, or the heaviest slot if that is more. A slot cannot be split.
+    /// The target for a master's memory: an equal share or, since slots cannot be split, the largest slot.
     pub fn bound(&self, masters: usize) -> u64 {
         let total: u64 = self.slots.values().map(|(.., bytes)| bytes).sum();
         let heaviest = self.slots.values().map(|(.., bytes)| *bytes).max().unwrap_or(0);
         (total / masters as u64).max(heaviest)
     }
 
-    /// The slots with the most keys, so many of them.
+    /// The `count` slots with the most keys.
     pub fn heavy(&self, count: usize) -> Vec<Slot> {
         let mut slots: Vec<(usize, Slot)> =
             self.slots.iter().map(|(slot, (_, keys, _))| (*keys, *slot)).collect();
@@ -87,39 +87,39 @@ impl Truth {
     }
 }
 
-/// Somebody asks, and is counted.
+/// A [`Probe`] that counts and limits commands.
 pub struct Asker<'c, 't> {
     cluster: &'c mut Cluster<'t>,
     left: usize,
     asked: usize,
     refused: Vec<String>,
-    /// Of each master that was walked through: the last cursor that it gave.
+    /// The last `SCAN` cursor that each master returned.
     cursors: BTreeMap<usize, String>,
 }
 
 impl<'c, 't> Asker<'c, 't> {
-    /// With so many commands to ask.
+    /// Creates a probe that allows `budget` commands.
     pub fn new(cluster: &'c mut Cluster<'t>, budget: usize) -> Asker<'c, 't> {
         Asker { cluster, left: budget, asked: 0, refused: Vec::new(), cursors: BTreeMap::new() }
     }
 
-    /// Commands that were asked for, those included that were not sent.
+    /// The number of requested commands, including refused ones.
     pub fn asked(&self) -> usize {
         self.asked
     }
 
-    /// Why commands were not sent, the first reason first.
+    /// The reasons for refused commands, in order.
     pub fn refused(&self) -> &[String] {
         &self.refused
     }
 
-    /// A master at which a `SCAN` was begun and did not come to its end, if there is one.
+    /// A master with an unfinished `SCAN`, if there is one.
     pub fn unfinished(&self) -> Option<usize> {
         self.cursors.iter().find(|(_, cursor)| *cursor != "0").map(|(master, _)| *master)
     }
 
     fn refuse(&mut self, why: String) -> Frame {
-        // Somebody who asks for ever must not fill the memory.
+        // Limit the list, so that an endless loop cannot exhaust memory.
         if self.refused.len() < 100 {
             self.refused.push(why.clone());
         }
@@ -159,12 +159,12 @@ impl Probe for Asker<'_, '_> {
     }
 }
 
-/// Why a command is not sent, if it is not.
+/// The reason to refuse a command, if there is one.
 fn objection(command: &str) -> Option<String> {
     let words: Vec<String> = command.split_whitespace().map(str::to_ascii_uppercase).collect();
     let first = words.first().map_or("", String::as_str);
     let two = words.get(..2).map(|words| words.join(" ")).unwrap_or_default();
-    if !HARMLESS.contains(&first) && !HARMLESS.contains(&two.as_str()) {
+    if !ALLOWED.contains(&first) && !ALLOWED.contains(&two.as_str()) {
         let shown = if two.starts_with("CLUSTER") || two.starts_with("OBJECT") { &two } else { first };
         return Some(match first {
             "KEYS" => "KEYS holds up all clients until it has seen every key".into(),
@@ -173,7 +173,7 @@ fn objection(command: &str) -> Option<String> {
     }
     // `SCAN 0 COUNT 100`, `CLUSTER GETKEYSINSLOT 1 100`
     let count = match first {
-        "SCAN" => words.iter().position(|word| word == "COUNT").and_then(|place| words.get(place + 1)),
+        "SCAN" => words.iter().position(|word| word == "COUNT").and_then(|index| words.get(index + 1)),
         "CLUSTER" if two.ends_with("GETKEYSINSLOT") => words.get(3),
         _ => None,
     };
@@ -182,10 +182,10 @@ fn objection(command: &str) -> Option<String> {
 }
 
 impl Cluster<'_> {
-    /// A master's answer. An error that says so if it gives none.
+    /// Returns a master's reply, or an error frame if it gives none.
     fn frame(&mut self, master: usize, command: &str) -> Frame {
-        let said = self.drill.world.order(self.drill.nodes[master], command).unwrap_or_default();
-        let mut bytes = bytes::BytesMut::from(said.as_bytes());
+        let reply = self.drill.world.order(self.drill.nodes[master], command).unwrap_or_default();
+        let mut bytes = bytes::BytesMut::from(reply.as_bytes());
         let nothing = || Frame::Error("ERR no answer".into());
         FrameDecoder::new().decode(&mut bytes).ok().flatten().unwrap_or_else(nothing)
     }
@@ -197,7 +197,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// What there really is, from every key of every master.
+    /// Measures the actual distribution from every key of every master.
     pub fn truth(&mut self) -> Truth {
         let mut truth = Truth::default();
         for master in 0..self.map.shards.len() {
@@ -223,10 +223,10 @@ impl Cluster<'_> {
         keys.map(|(key, _)| String::from_utf8_lossy(key).into_owned()).collect()
     }
 
-    /// Moves slots as a plan says, one after the other, and says how much memory each master's keys take then.
+    /// Performs these slot migrations in order, and returns the memory of each master's keys afterwards.
     ///
     /// # Errors
-    /// If a slot does not arrive.
+    /// If a migration does not finish.
     pub fn carry_out(&mut self, moves: &[Move]) -> Result<Vec<u64>, Broken> {
         let world = &mut self.drill.world;
         let nodes: Vec<Endpoint> =
@@ -235,8 +235,8 @@ impl Cluster<'_> {
         world.start(mover)?;
         for one in moves {
             let others =
-                (0..self.map.shards.len()).filter(|place| ![one.from, one.to].contains(place)).collect();
-            let ids = [one.from, one.to].map(|place| self.layout.0[place].id);
+                (0..self.map.shards.len()).filter(|index| ![one.from, one.to].contains(index)).collect();
+            let ids = [one.from, one.to].map(|index| self.layout.0[index].id);
             let transfer = Transfer::new(one.slot, one.from, one.to, others);
             world.act(mover, |mover: &mut Mover, io| mover.give(io.now(), transfer, ids))?;
         }
@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_hold_up_others_is_not_sent() {
+    fn slow_and_writing_commands_are_refused() {
         for command in [
             "KEYS *",
             "SCAN 0 COUNT 101",
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_too_much_hears_so() {
+    fn commands_beyond_the_budget_are_refused() {
         let mut skewed = SkewedCluster::build(1).expect("no rule is broken");
         let mut asker = Asker::new(&mut skewed.cluster, 2);
         assert!(matches!(asker.ask(0, "DBSIZE"), Frame::Integer(_)));
@@ -286,7 +286,7 @@ mod tests {
         assert_eq!((asker.left(), asker.asked(), asker.refused().len()), (0, 3, 2));
     }
 
-    /// The cluster is as its description says: three slots stand out, one key is big, one is hot, one master holds too much.
+    /// Three slots have many keys, one key is big, one is hot, and one master holds too much.
     #[test]
     fn skewed_clusters_are_uneven() {
         for seed in 0..10 {
@@ -298,7 +298,7 @@ mod tests {
             assert!(count(&heavy[2]) > 2 * count(&heavy[3]), "seed {seed}: {heavy:?}");
             assert_eq!((&truth.big.0, &truth.hot.0), (&skewed.big, &skewed.hot), "seed {seed}: {truth:?}");
             let loads = truth.loads(masters, &[]);
-            // Clearly too much: whoever moves nothing does not get by.
+            // The imbalance must be large enough that an empty plan fails.
             assert!(loads.iter().max() > Some(&(truth.bound(masters) * 11 / 10)), "seed {seed}: {loads:?}");
         }
     }

@@ -1,5 +1,4 @@
-//! Nodes with nothing but their bus: the cluster's own code, without data, connections to speak of or files. Every packet takes
-//! a millisecond.
+//! Nodes that run only the cluster bus code, without data, TCP or files. Every packet takes a millisecond.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,20 +7,20 @@ use core_types::{Millis, Rng};
 use node::layers::gossip::heartbeat::LOOK_AROUND;
 use node::{BusEffect, BusNode, MemberView};
 
-use super::{Detection, Mortal, Size, Traffic};
+use super::{Detection, Killable, Size, Traffic};
 use crate::nodes::clusters::Layout;
 use crate::world::{HostId, Profile};
 
-/// Whether a node believes what others say of the time at which a third one has answered.
+/// Whether a node trusts the pong times in gossip entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hearsay {
-    /// That counts like an answer to itself, as since Redis 4.0: fewer pings are needed.
+    /// A gossiped pong time counts like a direct pong, as since Redis 4.0. This saves pings.
     Believed,
-    /// It does not, as before: every node pings every other one in half a timeout. Here those times are erased on their way.
+    /// Pong times are erased in transit. As before 4.0, each node pings every other once per half timeout.
     Ignored,
 }
 
-/// Runs a cluster and counts its heartbeats for `counted`, once the first rush is over.
+/// Runs a cluster, and counts its heartbeats for `counted` after a warm-up.
 pub fn bare(size: Size, hearsay: Hearsay, counted: Millis, seed: u64) -> Traffic {
     let mut cluster = Bare::new(size, hearsay, seed);
     cluster.wait(super::warm_up(size.timeout));
@@ -32,16 +31,16 @@ pub fn bare(size: Size, hearsay: Hearsay, counted: Millis, seed: u64) -> Traffic
     Traffic::of(&size, between, cluster.pings, counted.0 as f64 / 1000.0)
 }
 
-/// Kills a master so many times, each time another one, and lets it come back when all know.
+/// Kills `count` masters in turn, and restarts each once all nodes flag it `FAIL`.
 pub fn deaths(size: Size, count: usize, seed: u64) -> Vec<Detection> {
     let mut cluster = Bare::new(size, Hearsay::Believed, seed);
     cluster.wait(super::warm_up(size.timeout));
-    let die = |place: usize| {
-        // Not always at the same moment of a timeout.
+    let die = |index: usize| {
+        // Vary the phase of the crash within the timeout.
         let pause = size.timeout.0 + cluster.rng.below(size.timeout.0);
         cluster.wait(Millis(pause));
-        // What arrives at the time of the death is handled in the first millisecond.
-        cluster.detect(size, place % size.masters(), Millis::ZERO)
+        // Events that arrive at the time of the crash are handled in the first millisecond.
+        cluster.detect(size, index % size.masters(), Millis::ZERO)
     };
     (0..count).map(die).collect()
 }
@@ -62,21 +61,21 @@ struct Bare {
     hearsay: Hearsay,
     now: Millis,
     rng: Rng,
-    /// `None`: it is down.
+    /// `None` for a node that is down.
     nodes: Vec<Option<BusNode>>,
     /// When the next cron tick of each node comes.
     ticks: Vec<Millis>,
-    places: BTreeMap<String, usize>,
-    /// The other end of each end.
+    indexes: BTreeMap<String, usize>,
+    /// Maps each end of a connection to the other end.
     peers: BTreeMap<End, End>,
-    /// All take the same time, so that they arrive in the order in which they left.
+    /// Events in transit. All have the same delay, so they arrive in order.
     wire: VecDeque<(Millis, End, Event)>,
     bytes: Vec<u64>,
     pings: u64,
 }
 
 impl Bare {
-    /// All nodes. They begin to talk one after the other, within half a timeout.
+    /// Creates all nodes, with their first ticks spread over half a timeout.
     fn new(size: Size, hearsay: Hearsay, seed: u64) -> Bare {
         let now = Profile::WALL_CLOCK;
         let apart = size.timeout.0 / 2 / size.nodes as u64;
@@ -85,9 +84,9 @@ impl Bare {
             layout: size.layout(),
             hearsay,
             now,
-            ticks: (0..size.nodes as u64).map(|place| now + Millis(place * apart)).collect(),
+            ticks: (0..size.nodes as u64).map(|index| now + Millis(index * apart)).collect(),
             nodes: (0..size.nodes).map(|_| None).collect(),
-            places: (0..size.nodes).map(|node| (address(node), node)).collect(),
+            indexes: (0..size.nodes).map(|node| (address(node), node)).collect(),
             peers: BTreeMap::new(),
             wire: VecDeque::new(),
             bytes: vec![0; size.nodes * size.nodes],
@@ -105,12 +104,12 @@ impl Bare {
         {
             self.arrive(from, event);
         }
-        for place in 0..self.size.nodes {
-            if self.ticks[place] <= self.now {
-                self.ticks[place] = self.now + LOOK_AROUND;
-                if let Some(node) = &mut self.nodes[place] {
+        for index in 0..self.size.nodes {
+            if self.ticks[index] <= self.now {
+                self.ticks[index] = self.now + LOOK_AROUND;
+                if let Some(node) = &mut self.nodes[index] {
                     node.tick(self.now);
-                    self.serve(place);
+                    self.serve(index);
                 }
             }
         }
@@ -153,11 +152,11 @@ impl Bare {
     }
 
     /// Carries out what a node asks for.
-    fn serve(&mut self, place: usize) {
-        let effects = self.nodes[place].as_mut().map(BusNode::effects).unwrap_or_default();
+    fn serve(&mut self, index: usize) {
+        let effects = self.nodes[index].as_mut().map(BusNode::effects).unwrap_or_default();
         for effect in effects {
             let (link, event) = match effect {
-                BusEffect::Connect { link, to } => (link, Event::Open { to: self.places[&to.host] }),
+                BusEffect::Connect { link, to } => (link, Event::Open { to: self.indexes[&to.host] }),
                 BusEffect::Send { link, mut packet } => {
                     if self.hearsay == Hearsay::Ignored {
                         erase_hearsay(&mut packet);
@@ -166,12 +165,12 @@ impl Bare {
                 }
                 BusEffect::Close { link } => (link, Event::Closed),
             };
-            self.wire.push_back((self.now + Millis(1), (place, link), event));
+            self.wire.push_back((self.now + Millis(1), (index, link), event));
         }
     }
 }
 
-impl Mortal for Bare {
+impl Killable for Bare {
     fn wait(&mut self, time: Millis) {
         (0..time.0).for_each(|_| self.millisecond());
     }
@@ -198,9 +197,9 @@ fn address(node: usize) -> String {
     HostId(node).ip()
 }
 
-/// Says of every gossip entry that its sender has never had an answer.
+/// Clears the pong time of every gossip entry.
 fn erase_hearsay(packet: &mut [u8]) {
-    /// Behind the id and the time of the last ping.
+    /// The field follows the node ID and the ping time.
     const PONG_RECEIVED: std::ops::Range<usize> = 44..48;
     if bus::number_of_kind(packet) <= bus::Kind::Meet as u16 {
         for entry in packet[bus::HEADER_LEN..].chunks_exact_mut(bus::GOSSIP_LEN) {

@@ -1,21 +1,21 @@
-//! The runs at size, kept in a file: they take minutes, and the book takes its numbers from there.
+//! Recorded results of the large runs, which take minutes. The book reads its numbers from this file.
 //!
-//! A line of the file is a run and, behind a colon, what came out. Runs of few nodes take no time: they are run again
-//! wherever the file is used, and must come out the same.
+//! Each line has a run's name, a colon, and its results. Small runs are fast, so they are repeated wherever
+//! the file is used, and must match.
 
 use core_types::Millis;
 
 use super::{Detection, Hearsay, Size, Traffic, bare, deaths, whole, whole_deaths};
 
-/// Where the file is, for whoever writes it.
+/// The path of the file, for writing it.
 pub const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/gossip-size.txt");
 
 const RECORDED: &str = include_str!("../../../../data/gossip-size.txt");
 
-/// The bandwidth is counted over so long.
+/// How long the bandwidth is measured.
 const COUNTED: Millis = Millis::from_secs(60);
 
-/// Runs with up to so many nodes take no time.
+/// Runs with up to this many nodes are fast enough to repeat.
 const FEW: usize = 20;
 
 /// One run.
@@ -23,20 +23,20 @@ const FEW: usize = 20;
 pub enum Run {
     /// A quiet cluster of whole nodes.
     Whole(Size),
-    /// A quiet cluster of nodes with nothing but their bus.
+    /// A healthy cluster of nodes that run only the bus code.
     Bare(Size, Hearsay),
-    /// A cluster in which so many masters die, one after the other.
+    /// A cluster in which this many masters crash, one after the other.
     Deaths(Size, usize),
     /// The same with whole nodes.
     WholeDeaths(Size, usize),
 }
 
-/// What came out.
+/// The result of a run.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Outcome {
-    /// Of a quiet cluster.
+    /// The traffic of a healthy cluster.
     Traffic(Traffic),
-    /// Of one with deaths.
+    /// The detection times of each crash.
     Deaths(Vec<Detection>),
 }
 
@@ -78,7 +78,7 @@ impl Run {
             Run::Deaths(size, count) => Outcome::Deaths(deaths(size, count, 1)),
             Run::WholeDeaths(size, count) => Outcome::Deaths(whole_deaths(size, count, 1)),
         };
-        let words = match outcome {
+        let fields = match outcome {
             Outcome::Traffic(Traffic { pings, out, inside, busiest }) => {
                 format!("{pings:.2} {out:.0} {inside:.0} {busiest:.0}")
             }
@@ -89,12 +89,12 @@ impl Run {
                 deaths.iter().map(word).collect::<Vec<_>>().join(" ")
             }
         };
-        format!("{}: {words}", self.name())
+        format!("{}: {fields}", self.name())
     }
 
-    /// What came out when it was recorded. `None`: it is not in the file, or the line is none of ours.
+    /// The recorded result. `None` if the line is missing or malformed.
     pub fn recorded(self) -> Option<Outcome> {
-        let words = self.recorded_line()?.split_once(": ")?.1.split(' ');
+        let fields = self.recorded_line()?.split_once(": ")?.1.split(' ');
         if let Run::Deaths(..) | Run::WholeDeaths(..) = self {
             let death = |word: &str| {
                 let times: Result<Vec<u64>, _> = word.split('/').map(str::parse).collect();
@@ -102,14 +102,14 @@ impl Run {
                 let [suspected, agreed, known] = [suspected, agreed, known].map(Millis);
                 Some(Detection { suspected, agreed, known })
             };
-            return Some(Outcome::Deaths(words.map(death).collect::<Option<_>>()?));
+            return Some(Outcome::Deaths(fields.map(death).collect::<Option<_>>()?));
         }
-        let numbers: Result<Vec<f64>, _> = words.map(str::parse).collect();
+        let numbers: Result<Vec<f64>, _> = fields.map(str::parse).collect();
         let [pings, out, inside, busiest] = numbers.ok()?.try_into().ok()?;
         Some(Outcome::Traffic(Traffic { pings, out, inside, busiest }))
     }
 
-    /// Runs it again, if that takes no time. What differs from the file, if anything does.
+    /// Repeats a small run, and describes any difference from the file.
     pub fn difference(self) -> Option<String> {
         match self {
             Run::Bare(size, _) | Run::Deaths(size, _) if size.nodes <= FEW => {}
@@ -124,7 +124,7 @@ impl Run {
         RECORDED.lines().find(|line| line.starts_with(&name))
     }
 
-    /// What the line begins with.
+    /// The run's name, which starts its line.
     pub fn name(self) -> String {
         let (what, Size { nodes, machines, timeout }) = match self {
             Run::Whole(size) => ("whole nodes".to_string(), size),
@@ -137,7 +137,7 @@ impl Run {
     }
 }
 
-/// What the file says in its first lines.
+/// The header of the file.
 pub const HEAD: &str = "\
 # Written by `cargo run --release -p sim --features nodes --example gossip_size`; see experiments::gossip.
 # Quiet clusters: pings a second of one node; bytes a second that a machine sends to others, that stay on it, and that
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_is_recorded_and_small_runs_come_out_the_same() {
+    fn all_runs_are_recorded_and_small_ones_reproduce() {
         for run in plan() {
             assert!(run.recorded().is_some(), "`{}` is to be recorded", run.name());
             if let Some(difference) = run.difference() {
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn bare_nodes_cost_what_whole_nodes_cost() {
+    fn bare_and_whole_nodes_use_the_same_bandwidth() {
         for timeout in [15, 20].map(Millis::from_secs) {
             let size = of(200, timeout);
             let [Some(Outcome::Traffic(whole)), Some(Outcome::Traffic(bare))] =
@@ -169,7 +169,7 @@ mod tests {
             };
             assert!((whole.out / bare.out - 1.0).abs() < 0.05, "{whole:?} {bare:?}");
         }
-        // And so they do today, in a small cluster.
+        // Check the current code too, with a small cluster.
         let size = Size { nodes: 10, machines: 2, timeout: Millis::from_secs(5) };
         let whole = whole(size, COUNTED, 1);
         let bare = bare(size, Hearsay::Believed, COUNTED, 1);
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn hearsay_spares_pings_and_without_it_the_bound_is_reached() {
+    fn gossiped_pong_times_keep_pings_below_the_bound() {
         let size = of(20, Millis::from_secs(15));
         let [believed, ignored] =
             [Hearsay::Believed, Hearsay::Ignored].map(|hearsay| bare(size, hearsay, COUNTED, 1));
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_failed_before_the_timeout_and_all_know_at_once() {
+    fn fail_is_flagged_after_the_timeout_and_broadcast_at_once() {
         let size = of(20, Millis::from_secs(15));
         for Detection { suspected, agreed, known } in deaths(size, 3, 2) {
             let (least, most) = (size.timeout, Millis(size.timeout.0 * 2));
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_nodes_notice_a_death_as_bare_ones_do() {
+    fn bare_and_whole_nodes_detect_a_crash_equally_fast() {
         let median = |deaths: &[Detection], time: fn(&Detection) -> Millis| {
             let mut times: Vec<Millis> = deaths.iter().map(time).collect();
             times.sort();
@@ -217,7 +217,7 @@ mod tests {
             panic!("both are recorded");
         };
         alike(&whole, &bare, 0.05);
-        // And so they do today, in a small cluster.
+        // Check the current code too, with a small cluster.
         let size = Size { nodes: 10, machines: 2, timeout: Millis::from_secs(5) };
         alike(&whole_deaths(size, 8, 1), &deaths(size, 20, 1), 0.2);
     }

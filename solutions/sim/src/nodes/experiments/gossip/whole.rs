@@ -3,12 +3,12 @@
 use core_types::{Millis, Rng};
 use node::MemberView;
 
-use super::{Detection, Mortal, Size, Traffic, warm_up};
+use super::{Detection, Killable, Size, Traffic, warm_up};
 use crate::nodes::clusters::Layout;
 use crate::nodes::{Group, NODES_FILE, NodeHost, rules};
 use crate::world::{Fault, HostId, Profile};
 
-/// Runs a cluster of whole nodes and counts what they say to each other for `counted`, once the first rush is over.
+/// Runs a cluster of whole nodes, and counts its bus traffic for `counted` after a warm-up.
 pub fn whole(size: Size, counted: Millis, seed: u64) -> Traffic {
     let mut cluster = Whole::new(size, seed);
     cluster.wait(warm_up(size.timeout));
@@ -16,22 +16,21 @@ pub fn whole(size: Size, counted: Millis, seed: u64) -> Traffic {
     cluster.wait(counted);
     let (bytes_now, pings_now) = (cluster.bytes(), cluster.pings());
     let between = |from: usize, to: usize| {
-        let place = from * size.nodes + to;
-        bytes_now[place] - bytes[place]
+        let index = from * size.nodes + to;
+        bytes_now[index] - bytes[index]
     };
     Traffic::of(&size, between, pings_now - pings, counted.0 as f64 / 1000.0)
 }
 
-/// Kills a master so many times, each time another one, and lets it come back when all know: what
-/// [`deaths`](super::deaths) does with decisions alone.
+/// Like [`deaths`](super::deaths), but with whole nodes.
 pub fn whole_deaths(size: Size, count: usize, seed: u64) -> Vec<Detection> {
     let mut cluster = Whole::new(size, seed);
     let mut rng = Rng::new(seed);
     cluster.wait(warm_up(size.timeout));
-    let die = |place: usize| {
-        // Not always at the same moment of a timeout.
+    let die = |index: usize| {
+        // Vary the phase of the crash within the timeout.
         cluster.wait(Millis(size.timeout.0 + rng.below(size.timeout.0)));
-        cluster.detect(size, place % size.masters(), Millis(1))
+        cluster.detect(size, index % size.masters(), Millis(1))
     };
     (0..count).map(die).collect()
 }
@@ -77,7 +76,7 @@ impl Whole {
     }
 }
 
-impl Mortal for Whole {
+impl Killable for Whole {
     fn wait(&mut self, time: Millis) {
         self.group.wait(time.0);
     }

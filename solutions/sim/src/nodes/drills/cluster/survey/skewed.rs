@@ -1,4 +1,4 @@
-//! Uneven data, made from a seed.
+//! Generates skewed data from a seed.
 
 use core_types::{Broken, Frame, Rng};
 use drill::{Map, Settings};
@@ -7,8 +7,8 @@ use super::super::{Cluster, Plan};
 
 /// A cluster of three or four masters, full of a shop's data.
 ///
-/// Three hash tags have many keys each; one master holds larger pages than the others; one key is far larger than all
-/// others, and another one has more elements; one key is read all the time, and some others now and then. Keys are counted by use
+/// Three hash tags have many keys each, and one master holds most of the large pages. One key is far larger
+/// than the others, another has the most elements, and one is hot. Accesses are counted
 /// (`maxmemory-policy allkeys-lfu`).
 pub struct SkewedCluster {
     /// The nodes.
@@ -17,15 +17,15 @@ pub struct SkewedCluster {
     pub keys: usize,
     /// The largest key.
     pub big: String,
-    /// The hottest.
+    /// The hottest key.
     pub hot: String,
 }
 
 impl SkewedCluster {
-    /// The cluster of a seed.
+    /// Builds the cluster for a seed.
     ///
     /// # Errors
-    /// A fault of the workbook.
+    /// If a rule of the simulator breaks, which is a bug in the workbook.
     pub fn build(seed: u64) -> Result<SkewedCluster, Broken> {
         let mut rng = Rng::new(seed);
         let masters = rng.between(3, 4) as usize;
@@ -57,7 +57,7 @@ impl SkewedCluster {
         let wanted = rng.between(30, 45);
         for number in 0.. {
             let key = format!("page:{number}");
-            // Some stand elsewhere, too.
+            // A few pages go to other masters.
             if self.cluster.layout.owner(&key) != rich && !rng.chance(5) {
                 continue;
             }
@@ -73,14 +73,11 @@ impl SkewedCluster {
         self.use_some(rng, &users);
     }
 
-    /// The key that takes the most: few elements, each of them long.
+    /// Writes the largest key, which has a few long elements.
     fn put_big(&mut self, rng: &mut Rng, rich: usize) {
         let at_home = rng.chance(50);
-        let names = (2000..).map(|year| format!("report:{year}"));
-        self.big = names
-            .into_iter()
-            .find(|key| !at_home || self.cluster.layout.owner(key) == rich)
-            .unwrap_or_default();
+        let mut names = (2000..).map(|year| format!("report:{year}"));
+        self.big = names.find(|key| !at_home || self.cluster.layout.owner(key) == rich).unwrap_or_default();
         let key = self.big.clone();
         let piece = text(rng.between(9000, 16_000));
         let sort = rng.below(3);
@@ -90,7 +87,7 @@ impl SkewedCluster {
                 1 => format!("RPUSH {key} {piece}{element}"),
                 _ => format!("APPEND {key} {piece}"),
             };
-            self.say(&command, &key);
+            self.send(&command, &key);
         }
         self.keys += 1;
     }
@@ -102,30 +99,30 @@ impl SkewedCluster {
         self.put(&format!("SADD {key} {}", members.join(" ")), &key);
     }
 
-    /// One key is used all the time, some others now and then.
+    /// Reads one key very often, and a few others occasionally.
     fn use_some(&mut self, rng: &mut Rng, users: &[String]) {
-        for place in 0..6 {
+        for index in 0..6 {
             let key = rng.pick(users).cloned().unwrap_or_default();
-            let rounds = if place == 0 { 60 } else { rng.between(1, 3) };
-            if place > 0 && key == self.hot {
+            let rounds = if index == 0 { 60 } else { rng.between(1, 3) };
+            if index > 0 && key == self.hot {
                 continue;
             }
             for _ in 0..rounds {
                 let many = vec![key.as_str(); 100].join(" ");
-                self.say(&format!("MGET {many}"), &key);
+                self.send(&format!("MGET {many}"), &key);
             }
-            if place == 0 {
+            if index == 0 {
                 self.hot = key;
             }
         }
     }
 
     fn put(&mut self, command: &str, key: &str) {
-        self.say(command, key);
+        self.send(command, key);
         self.keys += 1;
     }
 
-    fn say(&mut self, command: &str, key: &str) {
+    fn send(&mut self, command: &str, key: &str) {
         let master = self.cluster.layout.owner(key);
         let answer = self.cluster.frame(master, command);
         debug_assert!(!matches!(answer, Frame::Error(_)), "{command:.60}: {answer:?}");

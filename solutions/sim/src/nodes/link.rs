@@ -9,7 +9,7 @@ use crate::world::{Conn, Io};
 /// The rule that a node breaks with a reply that is malformed, or of the wrong type.
 pub(super) const READABLE: &str = "a client can read a node's replies";
 
-pub(super) struct Line {
+pub(super) struct Link {
     pub(super) conn: Conn,
     /// The node has accepted the connection.
     pub(super) is_open: bool,
@@ -19,10 +19,10 @@ pub(super) struct Line {
     decoder: FrameDecoder,
 }
 
-impl Line {
-    pub(super) fn connect(io: &mut Io<'_, '_>, to: &Endpoint) -> Line {
+impl Link {
+    pub(super) fn connect(io: &mut Io<'_, '_>, to: &Endpoint) -> Link {
         let (unsent, received, decoder) = (BytesMut::new(), BytesMut::new(), FrameDecoder::new());
-        Line { conn: io.connect(to), is_open: false, unsent, received, decoder }
+        Link { conn: io.connect(to), is_open: false, unsent, received, decoder }
     }
 
     /// Adds a command to the next write.
@@ -30,7 +30,7 @@ impl Line {
         write_command(&mut self.unsent, command.as_args().iter());
     }
 
-    /// Writes what is queued. False if the connection had no room for all of it.
+    /// Writes the queued bytes. Returns false if they did not all fit.
     pub(super) fn flush(&mut self, io: &mut Io<'_, '_>) -> bool {
         let taken = io.write(self.conn, &self.unsent);
         self.unsent.advance(taken);
@@ -55,8 +55,8 @@ impl Line {
 }
 
 /// Closes a connection, if there is one.
-pub(super) fn hang_up(line: Option<Line>, io: &mut Io<'_, '_>) {
-    if let Some(line) = line {
-        io.close(line.conn);
+pub(super) fn disconnect(link: Option<Link>, io: &mut Io<'_, '_>) {
+    if let Some(link) = link {
+        io.close(link.conn);
     }
 }
