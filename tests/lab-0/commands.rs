@@ -1,6 +1,6 @@
-// 0.4: commands out of a growing buffer.
+// 0.4: decoding commands from a growing buffer.
 
-/// A server's end of one connection: a decoder, its buffer, and a trace of what came of each piece.
+/// The server's end of one connection: a decoder, its buffer, and a trace of the results.
 struct Server<'a> {
     trace: &'a mut Trace,
     now: Millis,
@@ -98,9 +98,9 @@ fn commands(trace: &mut Trace) -> Result<(), Broken> {
     server
         .receive(b"*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n*1\r\n$4\r\nPING\r\n*2\r\n$3\r\nGE")?;
     server.receive(b"T\r\n$4\r\nname\r\n")?;
-    // An argument is counted, not searched: it may look like anything.
+    // An argument is delimited by its length, so it may contain any bytes.
     server.receive(b"*3\r\n$3\r\nSET\r\n$4\r\n\r\n$3\r\n$14\r\n*1\r\n$4\r\nPING\r\n\r\n")?;
-    // In pieces, so that whoever forgets that the length was read takes the argument for the next length.
+    // In pieces, so that a decoder that forgets the length misreads the argument as the next length.
     server.receive(b"*2\r\n$4\r\nECHO\r\n$14\r\n")?;
     server.receive(b"*1\r\n$4\r\nPI")?;
     server.receive(b"NG\r\n\r\n")?;
@@ -154,7 +154,7 @@ fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::new("commands");
     let mut rng = Rng::new(seed);
     let mut bytes = Vec::new();
-    // Everywhere but between the CR and the LF of a line: that is find_line's ground.
+    // Split anywhere except between the CR and LF of a line, which exercise 0.2 tests.
     let mut cuts = Vec::new();
     for _ in 0..rng.between(1, 4) {
         let count = rng.between(1, 4);
@@ -174,7 +174,7 @@ fn random_commands(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Writes a line such as `*3` and notes where it may be cut.
+/// Writes a line such as `*3`, and records where it may be split.
 fn head(bytes: &mut Vec<u8>, cuts: &mut Vec<usize>, kind: u8, number: u64) {
     let line = format!("{}{number}", char::from(kind));
     cuts.extend(bytes.len()..=bytes.len() + line.len());

@@ -1,4 +1,4 @@
-// 0.8: replies out of a growing buffer.
+// 0.8: decoding replies from a growing buffer.
 
 /// A client's end of one connection.
 struct Client<'a> {
@@ -26,7 +26,7 @@ impl<'a> Client<'a> {
         self.now += Millis(1);
         self.trace.message(self.now, "server", "client", shown);
         self.buffer.extend_from_slice(piece);
-        // Every reply takes at least three bytes, except one that swallowed nothing.
+        // Every reply consumes bytes, so only a decoder that makes no progress exhausts this loop.
         for _ in 0..=self.buffer.len() {
             if self.closed {
                 return Ok(());
@@ -51,7 +51,7 @@ impl<'a> Client<'a> {
     }
 }
 
-/// A reply on one line, its types told apart by their marks.
+/// Formats a reply on one line, with a distinct notation for each type.
 fn show_frame(frame: &Frame) -> String {
     let list = |frames: &[Frame]| frames.iter().map(show_frame).collect::<Vec<_>>().join(", ");
     match frame {
@@ -135,7 +135,7 @@ fn random_replies(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Writes a reply, `depth` collections deep at most, and notes where it may be cut.
+/// Writes a random reply, at most `depth` collections deep, and records where it may be split.
 fn random_reply(depth: u64, bytes: &mut Vec<u8>, cuts: &mut Vec<usize>, rng: &mut Rng) {
     let collection = depth > 0 && rng.chance(50);
     let kind = if collection { rng.pick(b"*~>%") } else { rng.pick(b":$$=#") };

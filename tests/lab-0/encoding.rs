@@ -1,9 +1,9 @@
-// 0.6 and 0.7: replies as bytes.
+// 0.6 and 0.7: encoding replies.
 
 /// One or more calls of an encoder.
 type Write = fn(&mut lab::Encoder<'_>);
 
-/// One row: what was asked for, and the bytes that were appended to a buffer that was not empty.
+/// Traces one row: the call, and the bytes that it appended to a non-empty buffer.
 fn reply_row(
     trace: &mut Trace,
     shown: String,

@@ -1,7 +1,7 @@
 // 0.9: HELLO.
 
 fn hello_row(trace: &mut Trace, words: &[&str]) {
-    // One buffer with the words behind each other, as a decoder leaves them.
+    // All arguments are in one buffer, as they are after decoding.
     let buffer = words.concat();
     let mut start = 0;
     let mut spans = Vec::new();

@@ -1,4 +1,4 @@
-// 0.5: what a person types.
+// 0.5: inline commands.
 
 fn inline_row(trace: &mut Trace, buffer: &[u8], limits: &lab::Limits) {
     let shown = match lab::find_inline(buffer, limits) {
@@ -21,7 +21,7 @@ fn split_row(trace: &mut Trace, line: &[u8]) {
     trace.call(format!("split_inline {}", show_raw(line)), shown);
 }
 
-/// Between typographic marks, since both kinds of plain ones mean something here.
+/// Shows a line between ‹ and ›, because both kinds of ASCII quotes are part of the syntax.
 fn show_raw(line: &[u8]) -> String {
     let shown = line.iter().map(|&byte| match byte {
         b'\t' => "⇥".to_string(),

@@ -111,7 +111,7 @@ fn random_lines(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A client as the rows of 0.3 name it.
+/// The suffix that marks an unauthenticated client in the rows of 0.3.
 fn whose(limits: &lab::Limits) -> &'static str {
     if limits.authenticated { "" } else { " from an unauthenticated client" }
 }
@@ -120,7 +120,7 @@ fn claim<T: ToString>(answer: Result<T, lab::ProtocolError>) -> String {
     answer.map_or_else(|error| format!("-ERR Protocol error: {error}"), |value| value.to_string())
 }
 
-/// A claim that is too much for everybody is too much for a client without a password, too: it is refused for either reason.
+/// False if a length exceeds both the general and the unauthenticated limit: either error would be correct.
 fn has_one_reason(text: &str, most: i64, limits: &lab::Limits) -> bool {
     limits.authenticated || text.parse::<i64>().map_or(true, |claimed| claimed <= most)
 }

@@ -1,8 +1,8 @@
-// The scored suite of lab 0. It is included twice into each score binary: once with `lab` being the
-// answers under test, once with `lab` being the reference (see labs/lab-0-wire/tests/score.rs).
+// The scored suite of lab 0. Each score binary includes it twice, with `lab` as the answers under test and as
+// the reference (see labs/lab-0-wire/tests/score.rs).
 //
-// Each scenario keeps to its own exercise's ground: where it has to pass through an earlier exercise, it
-// uses only what even a wrong answer there gets right. So a mistake turns one exercise red, not four.
+// Where a scenario depends on an earlier exercise, it uses only inputs that even a wrong answer to that
+// exercise handles. So one mistake fails one exercise.
 
 use core_types::{Args, Broken, Frame, Millis, Protocol, Reply, Rng, Span, show_bytes, show_command};
 use score::Check;
@@ -29,17 +29,17 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// Bytes between quotation marks, as a row or a message shows them.
+/// Formats bytes in quotation marks, for a row or a message.
 fn quoted(bytes: &[u8]) -> String {
     format!("\"{}\"", show_bytes(bytes))
 }
 
-/// A rule of the chapter that the answer breaks, whatever the transcript looks like.
+/// Fails the scenario with a broken rule, regardless of the transcript.
 fn broken(rule: &str, detail: impl Into<String>) -> Result<(), Broken> {
     Err(Broken::new(rule, detail))
 }
 
-/// Cuts `bytes` at some of the places in `cuts`, at random.
+/// Splits `bytes` at a random subset of the indexes in `cuts`.
 fn cut<'a>(bytes: &'a [u8], cuts: &[usize], rng: &mut Rng) -> Vec<&'a [u8]> {
     let percent = [5, 30, 100][rng.below(3) as usize];
     let mut pieces = Vec::new();
@@ -54,7 +54,7 @@ fn cut<'a>(bytes: &'a [u8], cuts: &[usize], rng: &mut Rng) -> Vec<&'a [u8]> {
     pieces
 }
 
-/// Bytes of which some mean something to RESP.
+/// Random bytes, some of which are special in RESP.
 fn random_bytes(longest: u64, rng: &mut Rng) -> Vec<u8> {
     let alphabet = b"ab0$*\r\n\xff";
     (0..rng.below(longest + 1)).filter_map(|_| rng.pick(alphabet).copied()).collect()

@@ -5,7 +5,7 @@ struct Feeding<'t> {
     trace: &'t mut Trace,
     replica: Attachment,
     stream: Vec<u8>,
-    /// Where the stream stood when the snapshot was started.
+    /// The stream's offset when the snapshot was started.
     start: usize,
     sent: Vec<u8>,
 }
@@ -17,8 +17,7 @@ impl<'t> Feeding<'t> {
         Feeding { trace, replica: Attachment::new(eof), stream: Vec::new(), start: 0, sent: Vec::new() }
     }
 
-    /// One call, and what it changed and sent. Into how many pieces an answer cuts what it sends does not
-    /// matter.
+    /// Makes one call, and traces its phase change and output. How the output is split does not matter.
     fn act(&mut self, call: impl FnOnce(&mut Attachment, &mut Vec<Bytes>)) {
         let (before, at) = (self.replica.phase(), self.trace.now());
         let mut out = Vec::new();
@@ -147,8 +146,7 @@ fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
                 _ => feeding.ack(rng.below(1 + feeding.stream.len() as u64))?,
             },
         }
-        // A replica that has not got its snapshot has no business to acknowledge anything; a confused or
-        // hostile one may, and must not be taken for one that has it.
+        // Only a faulty or hostile replica sends an ACK before its snapshot. It must not come online.
         if !sent && rng.chance(5) {
             feeding.ack(0)?;
         }

@@ -1,4 +1,4 @@
-// 1.7 and 1.8: what a replica refuses, and what becomes of expired keys.
+// 1.7 and 1.8: the commands that a replica refuses, and expired keys.
 
 const MASTER: Gate =
     Gate { role_is_replica: false, read_only: true, link_up: false, serve_stale: true, loading: false };
@@ -38,7 +38,7 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// The seed's bits are the case: all 512 are tried.
+/// The seed's bits select the case, so all 512 cases are tested.
 fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let bit = |index: u32| seed >> index & 1 == 1;
@@ -52,7 +52,7 @@ fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let command = CommandTraits { write: bit(5), while_stale: bit(6), while_loading: bit(7) };
     let origin = if bit(8) { Origin::MasterLink } else { Origin::Client };
     if origin == Origin::MasterLink && (!gate.role_is_replica || !gate.link_up) {
-        // Nothing comes from a master that there is no link to.
+        // Without a link, no command can come from the master.
         return Ok(());
     }
     knock(trace, format!("{gate:?}, {command:?}, {origin:?}"), &gate, origin, command);

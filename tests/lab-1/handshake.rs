@@ -1,7 +1,6 @@
-// 1.1 and 1.2: what the replica says first, and what it makes of the answers.
+// 1.1 and 1.2: the handshake, and the reply to PSYNC.
 
-/// Plays the handshake with a master that gives `replies` in turn, until the answer decides to
-/// synchronise or to give up, or the replies run out.
+/// Runs the handshake against a master that answers with `reply`, until the replica synchronises or gives up.
 fn converse(
     trace: &mut Trace,
     config: &LinkConfig,
@@ -161,7 +160,7 @@ fn psync_replies_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     trace.timeless = true;
     let id = ReplId::random(&mut rng).to_string();
     let cut = rng.below(41) as usize;
-    // No Redis counts beyond 63 bits. What an answer makes of more is not scored.
+    // Redis's offsets have at most 63 bits, so larger ones are not scored.
     let offset = rng.next_u64() >> rng.below(64).max(1);
     let mut line = match rng.below(6) {
         0 | 1 => format!("+FULLRESYNC {id} {offset}"),

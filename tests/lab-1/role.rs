@@ -1,6 +1,6 @@
 // 1.9: what REPLICAOF changes.
 
-/// Carries out the steps on a model of a node. Their order matters only where the model says so.
+/// Applies the steps to a model of a node. Their order matters only where the model checks it.
 fn change_role(trace: &mut Trace, role: &Role, request: &ReplicaOf) -> Result<(), Broken> {
     let show = |role: &Role| match role {
         Role::Master => "a master".to_string(),

@@ -1,6 +1,6 @@
 // 1.5 and 1.6: commands become the stream, and the stream becomes commands.
 
-/// Bytes of the stream as commands, `SELECT 0 · SET a 1`; as they are if they are none.
+/// Formats stream bytes as commands (`SELECT 0 · SET a 1`), or as raw bytes if they do not parse.
 fn show_stream(bytes: &[u8]) -> String {
     let mut rest = bytes;
     let mut shown = Vec::new();

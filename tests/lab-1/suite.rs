@@ -1,6 +1,5 @@
-// The scored suite of chapter 1. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of lab 1. Each `tests/score.rs` includes it twice, with `lab` as the answers under test
+// and as the reference. A scenario calls only its own exercise, so one wrong answer fails one exercise.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{

@@ -1,6 +1,6 @@
 // 1.3: where the snapshot ends and the stream begins.
 
-/// Bytes for the transcript; of many, the first.
+/// Formats bytes for the transcript, truncating long input.
 fn brief(bytes: &[u8]) -> String {
     match bytes.len() {
         0..=100 => show_bytes(bytes),
@@ -8,8 +8,7 @@ fn brief(bytes: &[u8]) -> String {
     }
 }
 
-/// Feeds `chunks` to a transfer. What counts is where the snapshot begins and ends; into how many parts
-/// an answer cuts the payload does not.
+/// Feeds `chunks` to a transfer. Only the snapshot's boundaries are checked, not how the payload is split.
 fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result<(), Broken> {
     let (mut transfer, mut buffer, mut snapshot) = (Transfer::new(), BytesMut::new(), Vec::new());
     for chunk in chunks {
@@ -129,7 +128,7 @@ fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             _ => payload.push(rng.below(256) as u8),
         }
     }
-    // By chance the pieces could make up the delimiter, in the payload or across its end.
+    // The random pieces may form the delimiter by chance, inside the payload or across its end.
     let whole = [&payload[..], &mark[..]].concat();
     if whole.windows(mark.len()).position(|window| window == mark) != Some(payload.len()) {
         payload.clear();

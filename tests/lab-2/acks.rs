@@ -1,6 +1,6 @@
 // 2.7: acknowledgements and WAIT.
 
-/// A master's book of acknowledgements, and one client that may be waiting.
+/// A master's acknowledgements, and one client that may be blocked in `WAIT`.
 struct Book<'t> {
     trace: &'t mut Trace,
     now: Millis,
@@ -39,7 +39,7 @@ impl<'t> Book<'t> {
         self.look();
     }
 
-    /// `WAIT replicas timeout`, of a client after whose last command the stream stood at `offset`.
+    /// Calls `WAIT replicas timeout` for a client whose last command ended at `offset`.
     fn wait(&mut self, replicas: usize, offset: u64, timeout: u64, may_block: bool) {
         let deadline = (timeout > 0).then_some(self.now + Millis(timeout));
         let wait = Wait { replicas, offset: Offset(offset), deadline };
@@ -53,7 +53,7 @@ impl<'t> Book<'t> {
         self.step(wait, Moment::Called { may_block });
     }
 
-    /// Something has happened: is it what the client waits for?
+    /// Checks again whether the blocked client can be answered.
     fn look(&mut self) {
         if let Some(wait) = self.waiting {
             self.step(wait, Moment::Waiting);

@@ -1,9 +1,9 @@
 // 2.1 and 2.2: how much of the stream is kept, and how it is read again.
 
-/// After how many bytes the stream used here repeats itself: a prime, so that no block looks like another.
+/// The period of the test stream in bytes: a prime, so that no two blocks are equal.
 const PERIOD: usize = 65_521;
 
-/// The bytes of a stream behind `from`, each recognisable by its place.
+/// The test stream's bytes after `from`. Each byte depends on its offset.
 fn stream(from: Offset, length: usize) -> Vec<u8> {
     static PATTERN: std::sync::OnceLock<Vec<u8>> = std::sync::OnceLock::new();
     let pattern = PATTERN.get_or_init(|| {
@@ -22,7 +22,7 @@ fn extent(backlog: &Backlog) -> String {
     format!("start {}, end {}", backlog.start(), backlog.end())
 }
 
-/// What is kept is what was written, in blocks of equal length.
+/// Checks that the backlog holds what was written, in blocks of equal length.
 fn check_pieces(backlog: &Backlog, end: Offset) -> Result<(), Broken> {
     let kept: Vec<&[u8]> = backlog.pieces().collect();
     let (tail, full) = kept.split_last().expect("there is always a tail");
@@ -83,7 +83,7 @@ fn backlog_keeps(trace: &mut Trace) -> Result<(), Broken> {
     trim(trace, &mut backlog, end, Some(Offset(1000 + BLOCK as u64 - 1)))?;
     append(trace, &mut backlog, &mut end, 1)?;
     trim(trace, &mut backlog, end, Some(Offset(1000 + BLOCK as u64)))?;
-    // Without the first block exactly as much remains as must.
+    // Exactly `size` bytes remain without the first block.
     append(trace, &mut backlog, &mut end, BLOCK - 1)?;
     trim(trace, &mut backlog, end, None)?;
     append(trace, &mut backlog, &mut end, 5 * BLOCK + 7)?;
@@ -115,7 +115,7 @@ fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             backlog.set_size(any_of(&mut rng, &sizes));
         }
         if rng.chance(60) {
-            // A reader may stand anywhere, but most telling are the seams between blocks.
+            // Prefer readers at block boundaries, where mistakes are most likely.
             let seam = BLOCK as u64 * rng.below(3);
             let anywhere = rng.below(90_000);
             let distance = any_of(&mut rng, &[0, seam, seam.saturating_sub(1), seam + 1, anywhere]);
@@ -126,7 +126,7 @@ fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Asks for the piece behind `at`, and says which bytes of the stream came.
+/// Reads the piece after `at`, and traces which bytes were returned.
 fn read(trace: &mut Trace, backlog: &Backlog, at: Offset) -> Result<usize, Broken> {
     let covered = if backlog.covers(at) { "covered" } else { "not covered" };
     let piece = backlog.read(at);
@@ -193,7 +193,7 @@ fn backlog_is_read_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken>
         let around = start.plus(rng.below(backlog.len() as u64 + 20) as usize);
         read(trace, &backlog, Offset(around.0.saturating_sub(10)))?;
     }
-    // From anywhere to the end, piece by piece.
+    // Read from a random offset to the end.
     let mut at = start.plus(rng.below(backlog.len() as u64 + 1) as usize);
     while at < backlog.end() {
         match read(trace, &backlog, at)? {

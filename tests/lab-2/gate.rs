@@ -3,7 +3,7 @@
 const FIRST: &str = "alpha";
 const SECOND: &str = "bravo";
 
-/// Two replicas that were last heard at these times, and whether the master may write.
+/// Traces whether the master may write, given the times of two replicas' last ACKs.
 fn knock(trace: &mut Trace, now: Millis, heard: [Millis; 2], gate: &WriteGate) {
     let mut acks = Acks::new();
     acks.attach(heard[0], FIRST);

@@ -1,8 +1,8 @@
-// 2.5 and 2.6: how each side shows that it is there, and notices that the other is not.
+// 2.5 and 2.6: heartbeats and timeouts of master and replica.
 
 const TIMERS: Timers = Timers { ping_period: Millis::from_secs(10), timeout: Millis::from_secs(60) };
 
-/// A master's beat at `at`, and what it made the master do.
+/// Calls `master_beat` at `at`, and traces the resulting actions.
 fn beat(
     trace: &mut Trace,
     at: Millis,
@@ -74,7 +74,7 @@ fn master_beats(trace: &mut Trace) -> Result<(), Broken> {
             }
         }
         let may_ping = !(42..47).contains(&second);
-        // Signs of life of every second would fill the page: a few are enough.
+        // Show only a few keepalives, because one per second would flood the transcript.
         let quiet = ![13, 14, 15, 47, 120, 121].contains(&second);
         let shown: Vec<_> =
             peers.iter().copied().filter(|peer| !quiet || peer.state != PeerState::Waiting).collect();
@@ -97,7 +97,7 @@ fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut pinged_at = Millis(now.0 - rng.below(15_000));
     let mut peers = Vec::new();
     for _ in 0..40 {
-        // The timer of a busy node is late now and then.
+        // A busy node's timer is sometimes late.
         now += secs(1) + Millis(if rng.chance(20) { rng.below(4000) } else { 0 });
         if rng.chance(15) {
             let name = any_of(&mut rng, &NAMES);
@@ -122,8 +122,7 @@ fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// The replica's side, woken exactly when it asks to be. `beats` says when the master is heard and when
-/// the replica is asked for an ACK, in milliseconds.
+/// A replica that is woken exactly at its deadlines.
 struct Following<'t> {
     trace: &'t mut Trace,
     pulse: Keepalive,
@@ -131,7 +130,7 @@ struct Following<'t> {
 }
 
 impl Following<'_> {
-    /// Lets time pass up to `until`, and wakes the replica whenever it wants to be. False: it gave up.
+    /// Advances to `until`, waking the replica at each deadline. Returns false if it closed the link.
     fn run(&mut self, until: Millis) -> Result<bool, Broken> {
         loop {
             let due = self.pulse.next_deadline(&TIMERS).max(self.now);
@@ -169,7 +168,7 @@ impl Following<'_> {
         }
     }
 
-    /// Extra ticks do nothing: there is nothing to say before the deadline.
+    /// Checks that an extra tick before the deadline does nothing.
     fn silent(&mut self, at: Millis) -> Result<(), Broken> {
         match self.pulse.beat(at.max(self.now), &TIMERS) {
             Some(beat) if self.pulse.next_deadline(&TIMERS) > at.max(self.now) => Err(Broken::new(
@@ -213,7 +212,7 @@ fn replica_beats(trace: &mut Trace) -> Result<(), Broken> {
     trace.host("master");
     follow(trace, &[(1500, "SET a 1"), (2700, "REPLCONF GETACK *"), (3100, "PING")], secs(6))?;
     heading(trace, "a master that has gone silent");
-    // Sixty acknowledgements would fill the page: the node sends one itself just before the end.
+    // Sixty ACKs would flood the transcript, so record just one shortly before the timeout.
     let begin = secs(trace.now().as_secs() + 1);
     let mut pulse = Keepalive::new(begin);
     for (after, acked) in [(0, true), (59_500, true), (60_000, false), (60_001, false), (60_400, false)] {

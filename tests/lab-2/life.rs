@@ -1,4 +1,4 @@
-// 2.9: when there is a backlog, and under which name.
+// 2.9: when a backlog is created and freed, and with which replication ID.
 
 fn show_history(history: &History) -> String {
     let past = history.earlier.map_or(String::new(), |past| {

@@ -1,4 +1,4 @@
-// 2.3 and 2.4: the master's decision and the replica's question.
+// 2.3 and 2.4: the master's PSYNC decision and the replica's request.
 
 fn show_verdict(verdict: Verdict) -> String {
     match verdict {
@@ -23,7 +23,7 @@ fn decide(trace: &mut Trace, history: &History, window: Option<Window>, asked: &
     trace.call(format!("PSYNC {} {offset}", short(asked)), show_verdict(verdict));
 }
 
-/// An id in a few characters, if it is one.
+/// Abbreviates an ID for the transcript.
 fn short(asked: &str) -> String {
     match asked.parse::<ReplId>() {
         Ok(_) => format!("{}…", &asked[..4]),

@@ -1,6 +1,5 @@
-// The scored suite of chapter 2. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of lab 2. Each `tests/score.rs` includes it twice, with `lab` as the answers under test
+// and as the reference. A scenario calls only its own exercise, so one wrong answer fails one exercise.
 
 use core_types::{Broken, History, Millis, Offset, Position, ReplId, Rng, show_command};
 use lab::{
@@ -41,17 +40,16 @@ fn heading(trace: &mut Trace, text: &str) {
     trace.note(at, None, text);
 }
 
-/// Seconds, for scenarios that think in them.
 fn secs(seconds: u64) -> Millis {
     Millis::from_secs(seconds)
 }
 
-/// An id of one digit, forty times.
+/// An ID that repeats one digit forty times.
 fn id(digit: char) -> ReplId {
     digit.to_string().repeat(ReplId::LEN).parse().expect("it has 40 characters")
 }
 
-/// One of several, by chance.
+/// A random element of `choices`.
 fn any_of<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     choices[rng.below(choices.len() as u64) as usize]
 }

@@ -1,4 +1,4 @@
-// 3.1 and 3.2: what the log must keep, and who is sent what next.
+// 3.1 and 3.2: what the log must keep, and what each replica is sent next.
 
 /// One row: what the log must keep now, and how far each of the three replicas is behind.
 fn show_cursors(trace: &mut Trace, event: String, fanout: &Fanout<char>, end: Offset) {
@@ -53,7 +53,7 @@ fn cursors_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A log whose every byte can be told: some pieces of one stream, the oldest perhaps already gone.
+/// A test log whose bytes depend on their offsets. Its oldest pieces may have been dropped.
 struct Tape {
     start: Offset,
     pieces: Vec<Bytes>,
@@ -95,7 +95,7 @@ impl Tape {
     }
 }
 
-/// The byte behind `offset`: letters in an order that does not repeat soon.
+/// The byte after `offset`: letters in a sequence with a long period.
 fn byte_at(offset: u64) -> u8 {
     b'a' + ((offset + offset / 26 + offset / 676) % 26) as u8
 }
@@ -117,7 +117,7 @@ impl StreamLog for Tape {
     }
 }
 
-/// Calls `take` and writes down what came out of it; checks what a row cannot show.
+/// Calls `take`, traces the result, and checks that no bytes were copied.
 fn take(
     trace: &mut Trace,
     fanout: &mut Fanout<char>,
@@ -193,7 +193,7 @@ fn pieces_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             take(trace, &mut fanout, replica, &tape, rng.below(14) as usize)?;
         }
     }
-    // Whatever happened before: with room enough each of them ends at the end.
+    // With an unlimited budget, every replica must reach the end of the log.
     for (replica, _) in wanted {
         take(trace, &mut fanout, replica, &tape, usize::MAX)?;
     }

@@ -1,4 +1,4 @@
-// 3.6 and 3.7: the names of a history, and what a node can offer a new master.
+// 3.6 and 3.7: replication IDs, and the position that a node offers a new master.
 
 fn at(id: char, offset: u64) -> Position {
     Position { id: named(id), offset: Offset(offset) }
@@ -42,7 +42,7 @@ fn promotions(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A node of a small world in which data are only the numbers of writes.
+/// A simulated node, whose data is a list of numbered writes.
 struct Peer {
     history: History,
     data: Vec<u64>,
@@ -54,7 +54,7 @@ impl Peer {
         Offset(self.data.len() as u64)
     }
 
-    /// What `PSYNC` answers: may somebody who stands there go on?
+    /// Decides `PSYNC`: can a replica at `asked` continue?
     fn covers(&self, asked: Position) -> bool {
         let present = asked.id == self.history.id && asked.offset <= self.offset();
         let past =
@@ -63,8 +63,8 @@ impl Peer {
     }
 }
 
-/// Nodes write, are promoted, and follow one another. Whoever is told to continue holds a beginning of what
-/// its master holds, or a name has been given to two histories.
+/// Nodes write, are promoted, and change masters. A node that may continue must hold a prefix of its master's
+/// data. Otherwise two histories share one ID.
 fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("promotions");
     let mut rng = Rng::new(seed);

@@ -1,4 +1,4 @@
-// 3.4: when a reader that is too slow is let go.
+// 3.4: when a slow reader is disconnected.
 
 fn show_limit(limit: &OutputLimit) -> String {
     format!("hard {}, soft {} for {}", limit.hard, limit.soft, limit.patience)

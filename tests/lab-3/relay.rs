@@ -1,6 +1,6 @@
-// 3.5: what a replica passes on to the replicas below.
+// 3.5: what a replica forwards to its own replicas.
 
-/// A node in the middle. `wanted` is what it has applied: what those below must have been passed.
+/// A replica with sub-replicas. It must forward (`passed`) exactly what it has `applied`.
 struct Middle<'t> {
     trace: &'t mut Trace,
     relay: Relay,

@@ -18,7 +18,7 @@ fn show_waiters(waiting: &[Waiter<char>]) -> String {
     if waiting.is_empty() { "nobody".into() } else { waiting.iter().map(show).collect::<Vec<_>>().join(", ") }
 }
 
-/// A list of replicas. Their order is nobody's business.
+/// Formats a list of replicas, sorted because their order is not specified.
 fn show_group(mut replicas: Vec<char>) -> String {
     replicas.sort_unstable();
     if replicas.is_empty() { "nobody".into() } else { String::from_iter(replicas) }

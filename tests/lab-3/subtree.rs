@@ -1,4 +1,4 @@
-// 3.8: what becomes of a node's replicas when its own master changes.
+// 3.8: what happens to a node's replicas when its own master changes.
 
 fn subtrees(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a node and the replicas below it");

@@ -1,6 +1,5 @@
-// The scored suite of chapter 3. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of lab 3. Each `tests/score.rs` includes it twice, with `lab` as the answers under test
+// and as the reference. A scenario calls only its own exercise, so one wrong answer fails one exercise.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{
@@ -33,12 +32,12 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A row that says what the rows below it are about.
+/// Traces a row that describes the setup for the following rows.
 fn given(trace: &mut Trace, what: &str, is: impl Into<String>) {
     trace.call(format!("given {what}"), is);
 }
 
-/// An id that can be told apart at a glance: forty times the same letter.
+/// An easily recognised ID: the same letter forty times.
 fn named(letter: char) -> ReplId {
     ReplId::parse(letter.to_string().repeat(ReplId::LEN).as_bytes()).expect("forty letters are an id")
 }

@@ -9,7 +9,7 @@ fn show_contact(now: Millis, contact: &Contact) -> String {
     format!("{waits}; last reply {} ago, valid {} ago", ago(contact.heard_at), ago(contact.alive_at))
 }
 
-/// `None`: a `PING` is sent; otherwise its answer comes.
+/// Sends a `PING` if `answer` is `None`, and otherwise receives the reply.
 fn talk(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Frame>) {
     let now = Millis(at);
     let text = match &answer {

@@ -1,6 +1,6 @@
-// 4.4: who has sent a hello.
+// 4.4: identifying the sender of a hello.
 
-/// The list from here on.
+/// Traces the list of known sentinels for the following rows.
 fn note_known(trace: &mut Trace, known: &[Peer]) {
     let list: Vec<String> = known
         .iter()

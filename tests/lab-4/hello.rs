@@ -71,7 +71,7 @@ fn hello_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             ));
         }
     }
-    // One field is spoilt.
+    // Corrupt one field.
     let mut fields: Vec<String> = text.split(',').map(String::from).collect();
     let field = rng.below(8) as usize;
     let spoilt = ["", "x", "-1", "65536", "1,2"][rng.below(5) as usize];

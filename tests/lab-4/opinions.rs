@@ -1,4 +1,4 @@
-// 4.7 and 4.8: from one opinion to an agreement.
+// 4.7 and 4.8: objectively down, and asking other sentinels.
 
 fn agree(trace: &mut Trace, now: u64, opinions: &Opinions, quorum: usize, periods: &Periods) {
     let others = opinions.down(Millis(now), periods);
@@ -76,7 +76,7 @@ fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// The others, as they are from here on.
+/// Traces the state of the other sentinels for the following rows.
 fn note_others(trace: &mut Trace, others: &[(bool, Option<u64>)]) {
     let shown: Vec<String> = others
         .iter()

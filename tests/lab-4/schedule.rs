@@ -1,4 +1,4 @@
-// 4.1: what is due.
+// 4.1: when INFO, PING and hello are due.
 
 fn ask_due(
     trace: &mut Trace,
@@ -162,7 +162,7 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A time of around `period` ago.
+/// A random time, usually about `period` ago.
 fn around(rng: &mut Rng, period: Millis) -> Millis {
     let near = rng.between(0, 4) + period.0.saturating_sub(2);
     ago(if rng.chance(70) { near } else { rng.below(40_000) })

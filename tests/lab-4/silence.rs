@@ -1,4 +1,4 @@
-// 4.5 and 4.6: when silence means down, and when the connection is the cause.
+// 4.5 and 4.6: subjectively down, and dead connections.
 
 fn judge(
     trace: &mut Trace,

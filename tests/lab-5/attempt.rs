@@ -1,4 +1,4 @@
-// 5.3: when to try, when to give up, when to try again.
+// 5.3: when to start, abort and retry a failover.
 
 fn timing(failover_timeout: u64) -> Timing {
     Timing { failover_timeout: Millis(failover_timeout), periods: Periods::default() }
@@ -25,7 +25,7 @@ fn over(trace: &mut Trace, since: u64, timing: &Timing) {
     trace.call(text, if over { "give up" } else { "go on" });
 }
 
-/// The random delays of some attempts: all below the bound, and not all the same.
+/// Checks that the random delays of several attempts are below the bound, and not all equal.
 fn delays(seed: u64) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let mut delays = Vec::new();

@@ -1,4 +1,4 @@
-// 5.1: one vote an epoch, on disk first.
+// 5.1: one vote per epoch, saved before the reply.
 
 fn ask_for_vote(trace: &mut Trace, ballot: &mut Ballot, epoch: u64, candidate: char) {
     let answer = ballot.request(Vote { epoch: Epoch(epoch), candidate: id(candidate) });
@@ -28,7 +28,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
 fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("votes");
     let mut rng = Rng::new(seed);
-    // What came back from the disk.
+    // Start with a ballot as loaded from disk.
     let leader_epoch = rng.below(5);
     let mut ballot = Ballot {
         current: Epoch(leader_epoch + rng.below(3)),

@@ -1,4 +1,4 @@
-// 5.4: which replica takes over.
+// 5.4: which replica is promoted.
 
 fn good(letter: char) -> Candidate {
     Candidate {

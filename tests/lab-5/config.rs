@@ -1,4 +1,4 @@
-// 5.7 and 5.8: which configuration is newer, and who does not live up to it.
+// 5.7 and 5.8: configuration epochs, and reconfiguring instances with the wrong role or master.
 
 fn claims(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is theirs newer?");

@@ -1,8 +1,8 @@
-// 5.2: how many votes make a leader, and who has them.
+// 5.2: counting votes in a leader election.
 
 fn tallies(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("votes, counted");
-    // Four first: it is where the usual mistakes part.
+    // Test four sentinels first, because each common mistake gives a different result there.
     for known in [4, 1, 2, 3, 5, 6, 7] {
         for quorum in std::collections::BTreeSet::from([1, known / 2 + 1, known]) {
             trace.call(

@@ -1,4 +1,4 @@
-// 5.6: the other replicas, some at a time.
+// 5.6: reconfiguring the other replicas, a few at a time.
 
 fn show_reconfiguration(state: Reconfiguration) -> String {
     match state {

@@ -1,4 +1,4 @@
-// 5.5: the failover, step by step.
+// 5.5: the failover state machine.
 
 fn act_word(act: Act) -> String {
     match act {
@@ -15,7 +15,7 @@ fn act_word(act: Act) -> String {
     }
 }
 
-/// One step; false if the failover is over.
+/// Runs one step. Returns false if the failover is over.
 fn step(trace: &mut Trace, failover: &mut Failover, now: u64, facts: Facts, timing: &Timing) -> bool {
     let before = failover.stage;
     let act = failover.step(Millis(now), &facts, timing);

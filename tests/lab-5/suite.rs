@@ -1,6 +1,5 @@
-// The scored suite of chapter 5. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of lab 5. Each `tests/score.rs` includes it twice, with `lab` as the answers under test
+// and as the reference. A scenario calls only its own exercise, so one wrong answer fails one exercise.
 
 use core_types::{Broken, Endpoint, Epoch, Millis, Offset, Periods, Rng, RunId};
 use lab::{
@@ -31,7 +30,7 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A run id of one letter, as far as a reader is concerned.
+/// An easily recognised run ID: the same letter forty times.
 fn id(letter: char) -> RunId {
     RunId::parse(letter.to_string().repeat(RunId::LEN).as_bytes()).expect("forty characters")
 }
@@ -40,14 +39,14 @@ fn letter(id: &RunId) -> char {
     id.as_str().chars().next().unwrap_or('?')
 }
 
-/// The time at which the scenarios happen: late enough that everything has been long ago.
+/// The current time in all scenarios, large enough that `ago` never underflows.
 const NOW: Millis = Millis(1_000_000);
 
 fn ago(millis: u64) -> Millis {
     Millis(NOW.0 - millis)
 }
 
-/// Mostly around a bound, where mistakes live.
+/// A random number, usually close to `bound`, to catch off-by-one mistakes.
 fn near(rng: &mut Rng, bound: u64) -> u64 {
     if rng.chance(60) { (bound + rng.between(0, 4)).saturating_sub(2) } else { rng.below(2 * bound + 10) }
 }

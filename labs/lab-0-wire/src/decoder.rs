@@ -1,8 +1,8 @@
 //! How a server reads commands from a growing buffer.
 //!
-//! The decoder owns no bytes. The caller keeps all bytes that it has received and not yet used in one buffer. The
-//! decoder remembers how far it got, and where the arguments lie. So it reads each length once, never looks into an
-//! argument, and copies nothing.
+//! The decoder owns no bytes: the caller keeps all unprocessed input in one buffer. The decoder remembers its
+//! position and the spans of the arguments. So it reads each length once, never scans an argument, and copies
+//! nothing.
 
 use core_types::{Args, ArgsBuf, Span};
 
@@ -72,14 +72,14 @@ impl CommandDecoder {
         }
     }
 
-    /// Returns how many bytes of memory the decoder uses to note where arguments lie. They grow with the arguments that
-    /// have arrived, not with the number that was announced.
+    /// Returns how many bytes the decoder uses for argument spans. This grows with the arguments that have
+    /// arrived, not with the announced count.
     pub fn memory(&self) -> usize {
         self.spans.capacity() * size_of::<Span>()
     }
 
-    /// Returns where in the buffer the rest of an incomplete command will lie: from the first byte that has not
-    /// been read to the end of the next argument, if its length is known.
+    /// Returns where in the buffer the rest of an incomplete command will lie: from the first byte that has
+    /// not been read to the end of the next argument, if its length is known.
     pub fn arriving(&self) -> Span {
         let start = if self.missing.is_some() { self.position } else { 0 };
         Span { start, end: self.bulk.map_or(start, |length| start + length + 2) }
@@ -95,25 +95,27 @@ impl CommandDecoder {
         }
     }
 
-    /// Reads the line `*<count>` at the start of `buffer`, and returns the number of arguments that follow, or
-    /// `Ok(None)` while the line is incomplete. Afterwards `position` is after the line.
+    /// Reads the line `*<count>` at the start of `buffer`, and returns the number of arguments that follow,
+    /// or `Ok(None)` while the line is incomplete. Afterwards `position` is after the line.
     ///
-    /// Look for the line only in the part of the buffer that [`window`] returns. If no line ends there, there are two
-    /// cases: with at most [`Limits::inline`] bytes, wait for more; with one byte more, the line is too long:
-    /// [`ProtocolError::TooBigMultibulkLine`].
+    /// Look for the line only in the part of the buffer that [`window`] returns. If no line ends there, there
+    /// are two cases: with at most [`Limits::inline`] bytes, wait for more; with one byte more, the line is
+    /// too long: [`ProtocolError::TooBigMultibulkLine`].
     fn read_count(&mut self, buffer: &[u8], limits: &Limits) -> Result<Option<usize>, ProtocolError> {
         // <exercise 0.4 read_count>
         todo!("lab 0.4: Commands from a growing buffer")
         // </exercise>
     }
 
-    /// Reads those of the missing arguments that have arrived. Returns true when none is missing any more; then
-    /// `position` is after the last one. `missing` has been set before the first call.
+    /// Reads the missing arguments that have arrived. Returns true when the command is complete; then
+    /// `position` is after its last argument. `missing` is set before the first call.
     ///
-    /// - An argument is a line `$<length>`, then that many bytes, then CR LF. These two bytes need not be checked.
-    /// - If the line starts with another byte than `$`, the error is [`ProtocolError::ExpectedBulk`] with that byte.
+    /// - An argument is a line `$<length>`, then that many bytes, then CR LF. These two bytes need not be
+    ///   checked.
+    /// - If the line starts with another byte than `$`, the error is [`ProtocolError::ExpectedBulk`] with
+    ///   that byte.
     /// - A line that is too long, counted from its start, is [`ProtocolError::TooBigBulkLine`].
-    /// - Keep `missing`, `bulk`, `position` and `spans` up to date: the next call goes on from them.
+    /// - Keep `missing`, `bulk`, `position` and `spans` up to date: the next call resumes from them.
     /// - Never reserve memory for arguments that have not arrived.
     fn read_arguments(&mut self, buffer: &[u8], limits: &Limits) -> Result<bool, ProtocolError> {
         // <exercise 0.4 read_arguments>

@@ -1,7 +1,7 @@
 //! How a server writes replies: it appends them to a connection's output buffer.
 //!
-//! A command decides what to answer, and this module decides how to write it. RESP2 has five types. RESP3 has more, and
-//! each of them is written as an older type for clients that speak RESP2.
+//! A command decides what to answer, and this module decides how to write it. RESP2 has five types. RESP3 has
+//! more, and each of them is written as an older type for clients that speak RESP2.
 
 use bytes::{BufMut, BytesMut};
 use core_types::{Protocol, Reply, format_double};

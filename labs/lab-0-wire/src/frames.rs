@@ -1,8 +1,7 @@
 //! How a client reads replies, in RESP2 or RESP3, from a growing buffer.
 //!
-//! A reply is a tree. The decoder keeps the path from the root to the place of the next value on a stack of its own. So
-//! a hostile server cannot overflow the call stack, and the decoder does not start the tree again with each piece that
-//! arrives.
+//! A reply is a tree. The decoder keeps the open collections on an explicit stack. So a hostile server cannot
+//! overflow the call stack, and the decoder does not parse the tree again each time more bytes arrive.
 
 use bytes::{Buf, BytesMut};
 use core_types::Frame;
@@ -19,7 +18,7 @@ pub struct FrameDecoder {
     text: Option<(u8, usize)>,
 }
 
-/// A collection that waits for more values.
+/// A collection whose values have not all arrived.
 #[derive(Debug)]
 struct Open {
     /// `*`, `~`, `>`, `%`, or `|` for attributes.
@@ -31,7 +30,7 @@ struct Open {
 
 /// What comes next in the buffer.
 enum Piece {
-    /// A value without others inside.
+    /// A complete value that contains no other values.
     Value(Frame),
     /// The head of a collection with at least one value.
     Head(Open),
@@ -45,7 +44,7 @@ impl FrameDecoder {
     /// Longest line, in bytes: a status, an error, a number or a length.
     pub const MAX_LINE: usize = 64 * 1024;
 
-    /// Longest text in a reply, in bytes, and most values in one collection. The decoder reserves no memory for them in
+    /// The maximum length of a string in bytes, or of a collection in values. No memory is reserved in
     /// advance.
     pub const MAX_LENGTH: i64 = i32::MAX as i64;
 
@@ -54,8 +53,8 @@ impl FrameDecoder {
         FrameDecoder::default()
     }
 
-    /// Takes one reply from the front of `buffer`, or returns `Ok(None)` while it is incomplete. Even then, the
-    /// decoder takes the pieces that are complete off the buffer, and remembers them.
+    /// Takes one reply from the front of `buffer`, or returns `Ok(None)` while it is incomplete. Even then,
+    /// the decoder takes the pieces that are complete off the buffer, and remembers them.
     ///
     /// `next_piece` returns the next value, or the head of the next collection. More than
     /// [`FrameDecoder::MAX_DEPTH`] open collections are [`FrameError::TooDeep`].
@@ -68,10 +67,12 @@ impl FrameDecoder {
         // </exercise>
     }
 
-    /// Adds a value to the innermost open collection, and closes every collection that is now complete; `close`
-    /// turns it into a value. Returns the reply if the outermost collection is complete, or if none was open.
+    /// Adds a value to the innermost open collection, and closes every collection that is now complete;
+    /// `close` turns it into a value. Returns the reply if the outermost collection is complete, or if none
+    /// was open.
     ///
-    /// `close` returns `None` for attributes. They are no part of the reply: drop them, and wait for the next value.
+    /// `close` returns `None` for attributes. They are not part of the reply: drop them, and wait for the
+    /// next value.
     fn place(&mut self, value: Frame) -> Option<Frame> {
         // <exercise 0.8 place>
         todo!("lab 0.8: The client's side")
@@ -117,11 +118,11 @@ impl FrameDecoder {
         Ok(Some(piece))
     }
 
-    /// Takes a text off the buffer whose head has been read, as soon as the whole text and its CR LF have arrived.
-    /// These two bytes need not be checked.
+    /// Takes the text whose head has been read, once all of it and its CR LF are in `buffer`. The CR LF need
+    /// not be checked.
     ///
-    /// `$` is a bulk string, `!` is an error, and `=` is a verbatim text: three letters for the format, a colon,
-    /// then the text itself. If the fourth byte is not a colon, that is a [`FrameError::BadValue`].
+    /// `$` is a bulk string, `!` is an error, and `=` is a verbatim text: three letters for the format, a
+    /// colon, then the text itself. If the fourth byte is not a colon, that is a [`FrameError::BadValue`].
     fn take_text(
         &mut self,
         kind: u8,
@@ -158,8 +159,8 @@ fn scalar(kind: u8, content: &[u8]) -> Result<Frame, FrameError> {
     })
 }
 
-/// Turns a complete collection into a value. Returns `None` for attributes: they describe the reply that follows, and a
-/// client that does not use them drops them.
+/// Turns a complete collection into a value. Returns `None` for attributes: they describe the reply that
+/// follows, and a client that does not use them drops them.
 fn close(kind: u8, values: Vec<Frame>) -> Option<Frame> {
     match kind {
         b'*' => Some(Frame::Array(values)),

@@ -1,4 +1,4 @@
-//! `HELLO`: with it a client chooses the protocol, logs in, and gives its connection a name.
+//! `HELLO`, with which a client chooses the protocol, authenticates, and names its connection.
 
 use core_types::{Args, Protocol};
 
@@ -17,17 +17,17 @@ pub struct Hello<'a> {
 }
 // ANCHOR_END: hello
 
-/// Reads `HELLO [version [AUTH user password] [SETNAME name]]`. `args` includes the command's name. This function only
-/// reads: after a mistake anywhere in the command, the connection must stay as it was.
+/// Parses `HELLO [version [AUTH user password] [SETNAME name]]`. `args` includes the command's name. This
+/// function changes nothing, because an error anywhere in the command must leave the connection as it was.
 ///
-/// Read the words from left to right, and return an error at the first mistake:
+/// Read the arguments from left to right, and return the first error:
 ///
-/// - The version comes first. If it is not a number, the error is [`HelloError::NotANumber`]. If it is neither 2
-///   nor 3, the error is [`HelloError::UnsupportedVersion`].
-/// - Options follow in any order, in upper or lower case. If an option is repeated, the last one counts. An unknown
-///   option, or one without all its words, is a [`HelloError::Syntax`] with the option as it was written.
-/// - A name consists of the characters `!` to `~`, that is printable ASCII without spaces, and may be empty. Any
-///   other name is a [`HelloError::BadName`].
+/// - The version comes first. If it is not a number, the error is [`HelloError::NotANumber`]. If it is
+///   neither 2 nor 3, the error is [`HelloError::UnsupportedVersion`].
+/// - Options follow in any order, and are case-insensitive. If an option is repeated, the last one counts. An
+///   unknown or incomplete option is a [`HelloError::Syntax`] with the option as it was written.
+/// - A name consists of the characters `!` to `~`, that is printable ASCII without spaces, and may be empty.
+///   Any other name is a [`HelloError::BadName`].
 pub fn parse_hello<'a>(args: Args<'a>) -> Result<Hello<'a>, HelloError> {
     // <exercise 0.9 parse_hello>
     todo!("lab 0.9: HELLO")

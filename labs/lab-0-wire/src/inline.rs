@@ -1,5 +1,4 @@
-//! Inline commands, as a person types them: one line, with spaces between words, and quotes around words that contain
-//! spaces.
+//! Inline commands, as a person types them: one line of words, with quotes around words that contain spaces.
 
 use core_types::{ArgsBuf, Span};
 
@@ -7,8 +6,9 @@ use crate::{Limits, Line, ProtocolError};
 
 /// Finds the inline command at the start of `buffer`, or returns `Ok(None)` while it is incomplete.
 ///
-/// The command ends at the first LF. A CR right before the LF is not part of it. The LF must be among the first
-/// [`Limits::inline`] + 1 bytes. If these have arrived without an LF, the error is [`ProtocolError::TooBigInline`].
+/// The command ends at the first LF. A CR right before the LF is not part of it. The LF must be among the
+/// first [`Limits::inline`] + 1 bytes. If these have arrived without an LF, the error is
+/// [`ProtocolError::TooBigInline`].
 pub fn find_inline(buffer: &[u8], limits: &Limits) -> Result<Option<Line>, ProtocolError> {
     // <exercise 0.5 find_inline>
     todo!("lab 0.5: What a person types")
@@ -18,10 +18,11 @@ pub fn find_inline(buffer: &[u8], limits: &Limits) -> Result<Option<Line>, Proto
 /// Splits an inline command into its words, as `sdssplitargs` in Redis's `sds.c` does.
 ///
 /// - Spaces and tabs separate words.
-/// - Inside `"…"`, `\n`, `\r`, `\t`, `\b` and `\a` stand for control characters, and `\xHH` for the byte with this
-///   hexadecimal value. A backslash before any other character stands for that character.
+/// - Inside `"…"`, `\n`, `\r`, `\t`, `\b` and `\a` stand for control characters, and `\xHH` for the byte with
+///   this hexadecimal value. A backslash before any other character stands for that character.
 /// - Inside `'…'`, only `\'` is special. Outside quotes, a backslash is an ordinary character.
-/// - A quote may open in the middle of a word. After a closing quote there must be a space or the end of the line.
+/// - A quote may open in the middle of a word. After a closing quote there must be a space or the end of the
+///   line.
 ///
 /// Redis also accepts CR as a space, and between words vertical tab and form feed. You may do the same.
 pub fn split_inline(line: &[u8]) -> Result<ArgsBuf, ProtocolError> {

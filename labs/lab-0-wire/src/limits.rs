@@ -1,4 +1,4 @@
-//! A length on the wire is a claim. The server checks it before it acts on it.
+//! Limits on the lengths that a client announces. The server checks a length before it uses it.
 
 use crate::{ProtocolError, parse_integer};
 
@@ -8,12 +8,12 @@ use crate::{ProtocolError, parse_integer};
 pub struct Limits {
     /// Longest line in bytes: an inline command, or the line that holds a length.
     pub inline: usize,
-    /// Most arguments of one command.
+    /// The maximum number of arguments of one command.
     pub multibulk: i64,
     /// Longest argument in bytes (`proto-max-bulk-len`).
     pub bulk: i64,
-    /// False for an unauthenticated client: it still has to log in. Then `STRANGER_MULTIBULK`
-    /// and `STRANGER_BULK` apply, too.
+    /// False until the client has logged in. Until then, `STRANGER_MULTIBULK` and
+    /// `STRANGER_BULK` also apply.
     pub authenticated: bool,
 }
 
@@ -30,7 +30,7 @@ impl Limits {
     /// What Redis allows an unauthenticated client.
     pub const UNAUTHENTICATED: Limits = Limits { authenticated: false, ..Limits::DEFAULT };
 
-    /// Most arguments of an unauthenticated client's command: more than any `HELLO` needs.
+    /// The argument limit for an unauthenticated client: more than any `HELLO` needs.
     pub const STRANGER_MULTIBULK: i64 = 10;
 
     /// Longest argument of an unauthenticated client, in bytes.
@@ -45,7 +45,7 @@ impl Default for Limits {
 }
 
 /// Reads the number of arguments. `line` is the text between `*` and the end of its line, and may be
-/// anything. The chapter has the rules, under "Lengths are claims".
+/// anything. The chapter's section on length limits gives the rules.
 ///
 /// The limits are `limits.multibulk` and [`Limits::STRANGER_MULTIBULK`]; each is the greatest count that is
 /// allowed. The errors are [`ProtocolError::InvalidMultibulkLength`] and

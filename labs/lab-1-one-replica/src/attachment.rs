@@ -22,17 +22,17 @@ use core_types::{Offset, ReplId};
 use crate::transfer::MARK_LEN;
 
 // ANCHOR: phase
-/// How far the synchronisation of one replica has come.
+/// The progress of one replica's synchronisation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
     /// It has asked for a snapshot. The master has not started one yet.
     WaitSnapshot,
-    /// The master is making the snapshot. It shows the data as they were
-    /// when the master started it.
+    /// The master is creating the snapshot, which has the data as of its
+    /// start.
     Snapshotting,
-    /// The snapshot is on its way to the replica.
+    /// The snapshot is being sent to the replica.
     Sending,
-    /// A snapshot with an EOF delimiter has left. The replica has not
+    /// A snapshot with an EOF delimiter has been sent. The replica has not
     /// confirmed yet that it found the delimiter.
     AwaitAck,
     /// The replica has the snapshot, and follows the stream.
@@ -54,18 +54,18 @@ pub struct Attachment {
 }
 
 impl Attachment {
-    /// A replica that has just asked for a full synchronisation. `eof`: the master will send a snapshot that ends with
+    /// A replica that has just requested a full synchronisation. If `eof` is set, its snapshot will end with
     /// an EOF delimiter.
     pub fn new(eof: bool) -> Attachment {
         Attachment { eof, phase: Phase::WaitSnapshot, held: Vec::new(), acked: Offset(0) }
     }
 
-    /// A replica that continues where its stream broke off, and needs no snapshot (chapter 2).
+    /// A replica that continues from its offset, and needs no snapshot (chapter 2).
     pub fn resumed() -> Attachment {
         Attachment { eof: false, phase: Phase::Online, held: Vec::new(), acked: Offset(0) }
     }
 
-    /// How far the synchronisation has come.
+    /// The progress of the synchronisation.
     pub fn phase(&self) -> Phase {
         self.phase
     }
@@ -85,25 +85,24 @@ impl Attachment {
         self.held.iter().map(Bytes::len).sum()
     }
 
-    /// Sends a keepalive, `\n`, to a replica that is waiting for its snapshot. The node calls this once a second.
+    /// Sends a keepalive, `\n`, to a replica that is waiting for its snapshot. The node calls this once a
+    /// second.
     pub fn keep_alive(&self, out: &mut Vec<Bytes>) {
         if matches!(self.phase, Phase::WaitSnapshot | Phase::Snapshotting) {
             out.push(Bytes::from_static(b"\n"));
         }
     }
 
-    /// The master starts a snapshot for this replica. At this moment its stream has the replication ID `id` and stands
-    /// at `offset`.
-    ///
-    /// Sends the line `+FULLRESYNC id offset`, which ends with CR LF.
+    /// The master starts a snapshot for this replica, at replication ID `id` and `offset`. Sends the line
+    /// `+FULLRESYNC id offset`, which ends with CR LF.
     pub fn snapshot_started(&mut self, id: ReplId, offset: Offset, out: &mut Vec<Bytes>) {
         // <exercise 1.4 snapshot_started>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
     }
 
-    /// The master has written `bytes` to the stream. Depending on the phase, the replica must get them now, later or not
-    /// at all.
+    /// The master has written `bytes` to the stream. Depending on the phase, the replica must get them now,
+    /// later or not at all.
     pub fn written(&mut self, bytes: &Bytes, out: &mut Vec<Bytes>) {
         // <exercise 1.4 written>
         todo!("lab 1.4: Snapshot and stream meet")
@@ -119,16 +118,16 @@ impl Attachment {
         // </exercise>
     }
 
-    /// The last byte of the snapshot has left. Moves on to the next phase, and sends what the replica may get
-    /// in it.
+    /// The last byte of the snapshot has been sent. Enters the next phase, and sends any writes that this
+    /// phase allows.
     pub fn payload_sent(&mut self, out: &mut Vec<Bytes>) {
         // <exercise 1.4 payload_sent>
         todo!("lab 1.4: Snapshot and stream meet")
         // </exercise>
     }
 
-    /// The replica acknowledges that it has applied the stream up to `offset`. Keeps
-    /// [`acked`](Attachment::acked) up to date, and sends what the replica may get now.
+    /// The replica acknowledges that it has applied the stream up to `offset`. Updates
+    /// [`acked`](Attachment::acked), and sends any writes that the replica may now receive.
     ///
     /// An acknowledgement may come in any phase, and with a smaller offset than an earlier one.
     pub fn ack(&mut self, offset: Offset, out: &mut Vec<Bytes>) {

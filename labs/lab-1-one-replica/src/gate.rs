@@ -1,7 +1,7 @@
-//! The gate: which commands a node refuses because of its role, and who deletes expired keys.
+//! Which commands a node refuses because of its role, and which node deletes expired keys.
 //!
-//! A replica that accepts writes of its own stops being a copy, and nothing repairs it. That is why replicas are
-//! read-only by default. Even time must not change their data: an expired key is deleted when the master says so.
+//! A replica that accepts its own writes diverges from its master, and nothing repairs that. So replicas are
+//! read-only by default. They do not even expire keys: they wait for the master's `DEL`.
 
 use std::fmt;
 
@@ -62,10 +62,10 @@ impl fmt::Display for Refusal {
 
 /// Decides whether a command may run.
 ///
-/// Never refuse a command from the node's own master ([`Origin::MasterLink`]): a replica that skips one stops being a
-/// copy. For clients, check the refusals in the order of [`Refusal`], and return the first that applies. `READONLY` and
-/// `MASTERDOWN` are for replicas only: a master has no link that could be down. `LOADING` is for both, because a master
-/// loads its own file when it starts.
+/// Never refuse a command from the node's own master ([`Origin::MasterLink`]): a replica that skips one
+/// diverges. For clients, check the refusals in the order of [`Refusal`], and return the first that applies.
+/// `READONLY` and `MASTERDOWN` apply only to replicas. `LOADING` also applies to a master, which loads its
+/// own file at startup.
 pub fn may_run(gate: &Gate, origin: Origin, command: CommandTraits) -> Result<(), Refusal> {
     // <exercise 1.7>
     todo!("lab 1.7: What a replica refuses")
@@ -74,9 +74,9 @@ pub fn may_run(gate: &Gate, origin: Origin, command: CommandTraits) -> Result<()
 
 /// Decides what happens to an expired key when a command touches it.
 ///
-/// Only the master deletes it, and sends a `DEL` in the stream. Until the `DEL` arrives, a replica hides the key from its
-/// clients. A command from the master's stream still finds it, because the key existed when the master ran that command.
-/// (A master follows no stream, so that combination does not occur.)
+/// Only the master deletes it, and sends a `DEL` in the stream. Until the `DEL` arrives, a replica hides the
+/// key from its clients. A command from the master's stream still finds it, because the key existed when the
+/// master ran that command. (A master follows no stream, so that combination does not occur.)
 pub fn expired_key(role: &Role, origin: Origin) -> ExpiredKey {
     // <exercise 1.8>
     todo!("lab 1.8: Keys whose time is up")

@@ -1,4 +1,4 @@
-//! The handshake: what a replica and its master settle before the master sends any data.
+//! The handshake: the commands that a replica sends before its master sends any data.
 //!
 //! ```text
 //! replica → master   PING
@@ -18,13 +18,13 @@ use core_types::{ArgsBuf, Millis, Offset, ReplId};
 pub struct LinkConfig {
     /// `masteruser`: the user to log in as. Without one, the replica logs in as the default user.
     pub user: Option<String>,
-    /// `masterauth`: the password to log in with. Without one the replica sends no `AUTH`, whatever `user` says.
+    /// `masterauth`: the password. Without one, the replica sends no `AUTH`, even if `user` is set.
     pub password: Option<String>,
     /// The port that this node's clients connect to. The master shows it in `INFO` and `ROLE`.
     pub listening_port: u16,
-    /// `replica-announce-ip`: the address that the master should show, if the one it sees is wrong.
+    /// `replica-announce-ip`: the address that the master should show instead of the connection's.
     pub announce_ip: Option<String>,
-    /// `repl-timeout`: how long the master may be silent before the replica gives up the link. 60 s in Redis.
+    /// `repl-timeout`: how long the master may be silent before the replica closes the link. 60 s in Redis.
     pub timeout: Millis,
     /// How long to wait before the next attempt. Redis tries once a second (`replicationCron`).
     pub retry: Millis,
@@ -59,7 +59,7 @@ pub enum Step {
     /// snapshot that ends with a delimiter, and a `+CONTINUE` that
     /// carries a new replication ID.
     Capa,
-    /// `PSYNC ? -1`: I have no data, send everything.
+    /// `PSYNC ? -1`: requests a full synchronisation.
     Psync,
 }
 // ANCHOR_END: step
@@ -86,12 +86,11 @@ pub enum PsyncReply {
     FullResync {
         /// The replication ID of the master's history.
         id: ReplId,
-        /// How long the stream was, in bytes, when the master started the
-        /// snapshot.
+        /// The stream's offset when the master started the snapshot.
         offset: Offset,
     },
-    /// `+CONTINUE [id]`: no snapshot; the stream goes on from where the
-    /// replica asked for it (chapter 2).
+    /// `+CONTINUE [id]`: no snapshot; the stream continues at the requested
+    /// offset (chapter 2).
     Continue {
         /// The new replication ID, if it has changed.
         id: Option<ReplId>,
@@ -99,8 +98,7 @@ pub enum PsyncReply {
     /// `-LOADING …` or `-NOMASTERLINK …`: the master is still starting,
     /// or has lost its own master. It will be able to answer soon.
     TryLater,
-    /// An empty line: the master is alive and still busy. The reply
-    /// itself is yet to come.
+    /// An empty line: the master is alive but busy, and will reply later.
     KeepAlive,
     /// Anything else.
     Refused,
@@ -124,12 +122,12 @@ pub fn command(step: Step, config: &LinkConfig) -> ArgsBuf {
     ArgsBuf::from_parts(parts)
 }
 
-/// Decides what the replica does when `reply` has answered the command of `step`. The chapter has the rules,
-/// under "The handshake".
+/// Decides what the replica does after `reply` to the command of `step`. The chapter's section on the
+/// handshake gives the rules.
 ///
-/// `reply` is a line without its line end, and may be anything, even empty. Only its beginning matters: an
-/// error begins with `-`, and more text may follow its code. The reply to `PSYNC` is not judged here:
-/// [`parse_psync_reply`] reads it.
+/// `reply` is a line without its line end, and may be anything, even empty. Only its prefix matters: an error
+/// begins with `-`, and more text may follow its code. [`parse_psync_reply`], not this function, checks the
+/// reply to `PSYNC`.
 pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
     // <exercise 1.1>
     todo!("lab 1.1: The handshake")
@@ -138,14 +136,14 @@ pub fn on_reply(step: Step, reply: &[u8], config: &LinkConfig) -> Next {
 
 /// Reads the master's reply to `PSYNC`: a line without its line end, its words separated by single spaces.
 ///
-/// - `+FULLRESYNC` needs a replication ID and an offset. [`ReplId::parse`] takes the bytes of the ID, and returns a
-///   `Result`. The offset consists of decimal digits only, without a sign, and is at most [`Offset::MAX`]; `Offset(n)`
-///   makes one from a number.
-/// - `+CONTINUE` may stand alone, or carry a replication ID.
-/// - `-LOADING` and `-NOMASTERLINK` count whatever follows them.
+/// - `+FULLRESYNC` needs a replication ID and an offset. [`ReplId::parse`] takes the bytes of the ID, and
+///   returns a `Result`. The offset consists of decimal digits only, without a sign, and is at most
+///   [`Offset::MAX`]; `Offset(n)` makes one from a number.
+/// - `+CONTINUE` may be followed by a replication ID.
+/// - `-LOADING` and `-NOMASTERLINK` may be followed by any text.
 ///
-/// A line that breaks these rules is [`PsyncReply::Refused`]. No Redis sends further words; you may ignore them or
-/// refuse the line.
+/// A line that breaks these rules is [`PsyncReply::Refused`]. No Redis sends further words; you may ignore
+/// them or refuse the line.
 pub fn parse_psync_reply(line: &[u8]) -> PsyncReply {
     // <exercise 1.2>
     todo!("lab 1.2: The answer to PSYNC")

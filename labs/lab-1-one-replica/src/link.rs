@@ -1,15 +1,15 @@
-//! The replica's side of the link, as one state machine: it connects, introduces itself, receives the snapshot and follows
-//! the stream. If any of that fails, it starts again.
+//! The replica's side of the link, as one state machine: it connects, performs the handshake, receives the
+//! snapshot and follows the stream. If any step fails, it starts again.
 //!
 //! ```text
 //!            Connect        Connected           last reply          payload complete      loaded
 //! Waiting ───────▶ Connecting ─────▶ Handshake ──────────▶ Transfer ───────▶ Loading ─────▶ Online
 //!    ▲                  │                │                    │                 │             │
-//!    └──────────────────┴── refused, closed, silent for `timeout`, nonsense ────┴─────────────┘
+//!    └──────────────────┴── refused, closed, silent for `timeout`, bad input ───┴─────────────┘
 //! ```
 //!
-//! This file is given: it calls the functions of the exercises, watches the timeouts and writes the log. The log lines are
-//! Redis's own, because operators search for them.
+//! This file is given: it calls the exercises' functions, handles timeouts and writes the log. The log lines
+//! are the same as Redis's, because operators search for them.
 
 use std::fmt;
 
@@ -19,19 +19,19 @@ use core_types::{ArgsBuf, Broken, Endpoint, LogLevel, Machine, Millis, Offset, R
 use crate::handshake::{LinkConfig, Next, PsyncReply, Step, command, on_reply, parse_psync_reply};
 use crate::transfer::{Chunk, Framing, Transfer};
 
-/// The longest reply that the handshake accepts, in bytes, its line end included. A master that never ends a line must not
-/// fill our memory. Redis's own replies are shorter than 300 bytes.
+/// The longest reply that the handshake accepts, in bytes, including its line end. The limit keeps an endless
+/// line from exhausting memory. Redis's own replies are shorter than 300 bytes.
 pub const MAX_REPLY: usize = 1024;
 
 const SILENT: &str = "MASTER timeout: no data nor PING received...";
 
 // ANCHOR: state
-/// How far the link has come.
+/// The state of the replication link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkState {
     /// Not connected. The next attempt begins at this time.
     Waiting(Millis),
-    /// A connection has been asked for.
+    /// The connection is being opened.
     Connecting,
     /// Connected, and waiting for the reply to this step's command.
     Handshake(Step),
@@ -67,7 +67,7 @@ impl fmt::Display for LinkState {
 }
 
 // ANCHOR: events
-/// What can happen to the link.
+/// An event for the link to handle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkInput {
     /// Time has passed.
@@ -82,24 +82,24 @@ pub enum LinkInput {
     Closed,
 }
 
-/// What the link asks of its node.
+/// An effect that the node must perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkOutput {
     /// Open a connection.
     Connect(Endpoint),
     /// Send this command.
     Send(ArgsBuf),
-    /// Close the connection. Pass on nothing that still arrives on it.
+    /// Close the connection, and discard any further input from it.
     Disconnect,
-    /// The stream goes on from where [`Link::ask_with`] asked for it. The
-    /// replication ID may change at this point (chapter 3).
+    /// The stream continues at the offset set by [`Link::ask_with`]. The
+    /// replication ID may change here (chapter 3).
     Continue {
         /// The new replication ID, if the master sent one.
         id: Option<ReplId>,
     },
     /// A snapshot of the master's history `id` at `offset` will follow.
     BeginSync {
-        /// The replication ID to take over once the snapshot is loaded.
+        /// The replication ID to adopt once the snapshot is loaded.
         id: ReplId,
         /// The offset to count from.
         offset: Offset,
@@ -121,9 +121,9 @@ pub struct Link {
     master: Endpoint,
     config: LinkConfig,
     state: LinkState,
-    /// When something last arrived from the master, or the current state began.
+    /// When data last arrived from the master, or the current state began.
     last_io: Millis,
-    /// What has arrived and has not been processed yet.
+    /// Input that has not been processed yet.
     buffer: BytesMut,
     transfer: Transfer,
     /// The master's offset when it started the snapshot.
@@ -134,7 +134,7 @@ pub struct Link {
     length: Option<u64>,
     /// The `PSYNC` to send, if the node has data to continue from.
     request: Option<ArgsBuf>,
-    /// While the link is online, the node itself decides when the master has been silent for too long.
+    /// While the link is online, the node handles the replication timeout instead of the link.
     node_watches: bool,
 }
 
@@ -156,19 +156,18 @@ impl Link {
         }
     }
 
-    /// Sends this request instead of `PSYNC ? -1` from now on: a node that has a part of a history asks for the rest of it
-    /// (chapter 2). Only then does the link accept `+CONTINUE`.
+    /// Sends `request` instead of `PSYNC ? -1` from now on, to request a partial resynchronisation (chapter
+    /// 2). The link accepts `+CONTINUE` only after this call.
     pub fn ask_with(&mut self, request: ArgsBuf) {
         self.request = Some(request);
     }
 
-    /// From now on, while the link is online, the node decides when the master has been silent for too long, and calls
-    /// [`Link::give_up`] (chapter 2).
+    /// Leaves the timeout of an online link to the node, which then calls [`Link::give_up`] (chapter 2).
     pub fn let_node_watch(&mut self) {
         self.node_watches = true;
     }
 
-    /// The node has decided that the master has been silent for too long.
+    /// Closes an online link because the node has detected a timeout.
     pub fn give_up(&mut self, now: Millis, out: &mut Vec<LinkOutput>) {
         if self.state == LinkState::Online {
             warning(out, SILENT.into());
@@ -176,17 +175,17 @@ impl Link {
         }
     }
 
-    /// How far the link has come.
+    /// The state of the link.
     pub fn state(&self) -> LinkState {
         self.state
     }
 
-    /// The master that it follows or tries to follow.
+    /// The address of the master.
     pub fn master(&self) -> &Endpoint {
         &self.master
     }
 
-    /// When something last arrived from the master (`master_last_io_seconds_ago` in `INFO`).
+    /// When data last arrived from the master (`master_last_io_seconds_ago` in `INFO`).
     pub fn last_io(&self) -> Millis {
         self.last_io
     }
@@ -201,8 +200,8 @@ impl Link {
         self.length
     }
 
-    /// How many bytes wait for more to arrive: at most a line of the handshake or a delimiter. While the node is loading,
-    /// everything that arrives waits here.
+    /// The number of buffered input bytes: at most an incomplete handshake line or delimiter. While the node
+    /// is loading, all input is buffered.
     pub fn buffered(&self) -> usize {
         self.buffer.len()
     }
@@ -212,8 +211,8 @@ impl Link {
         self.config = config;
     }
 
-    /// The node has carried out [`LinkOutput::Load`]. If it has the new data set, the replica sends its master an ACK, and the
-    /// stream begins. Otherwise it starts over.
+    /// Reports the result of [`LinkOutput::Load`]. On success, the replica sends an ACK and the stream
+    /// begins. Otherwise the link starts over.
     pub fn loaded(&mut self, now: Millis, result: Result<(), String>, out: &mut Vec<LinkOutput>) {
         if self.state != LinkState::Loading {
             return;
@@ -232,13 +231,13 @@ impl Link {
         }
     }
 
-    /// Something arrived from the master while the link is online. A node that reads the stream itself calls this instead of
-    /// passing the bytes through [`LinkInput::Received`].
+    /// Records that data has arrived on an online link. A node that reads the stream itself calls this
+    /// instead of passing the bytes through [`LinkInput::Received`].
     pub fn touch(&mut self, now: Millis) {
         self.last_io = now;
     }
 
-    /// Connects if an attempt is due, and gives up if the master has been silent for too long.
+    /// Connects if an attempt is due, and closes the link after a timeout.
     fn tick(&mut self, now: Millis, out: &mut Vec<LinkOutput>) {
         if let LinkState::Waiting(at) = self.state {
             if now >= at {
@@ -325,7 +324,7 @@ impl Link {
         }
     }
 
-    /// The master has answered a command of the handshake.
+    /// Handles the reply to a handshake command.
     fn replied(&mut self, now: Millis, step: Step, reply: &[u8], out: &mut Vec<LinkOutput>) {
         let next = on_reply(step, reply, &self.config);
         let shown = show_bytes(reply);
@@ -355,7 +354,7 @@ impl Link {
         }
     }
 
-    /// The master has answered `PSYNC`.
+    /// Handles the reply to `PSYNC`.
     fn synchronise(&mut self, now: Millis, reply: &[u8], out: &mut Vec<LinkOutput>) {
         let shown = show_bytes(reply);
         let asked_to_continue = self.request.as_ref().is_some_and(|request| !request.as_args().is(1, "?"));
@@ -399,7 +398,7 @@ impl Link {
         self.start_over(now, out);
     }
 
-    /// A part of the transfer has arrived.
+    /// Handles a part of the snapshot transfer.
     fn transferred(&mut self, chunk: Chunk, out: &mut Vec<LinkOutput>) {
         match chunk {
             Chunk::Begin(framing) => {
@@ -422,7 +421,7 @@ impl Link {
         }
     }
 
-    /// The master or the network has closed the connection.
+    /// Handles a connection that the master or the network has closed.
     fn closed(&mut self, now: Millis, out: &mut Vec<LinkOutput>) {
         match self.state {
             LinkState::Waiting(_) => {}

@@ -1,21 +1,21 @@
-//! Your design: a copy that is a copy.
+//! Design task: keeping a replica in sync.
 //!
-//! Clients write to a master ([`MASTER`]), which has to keep one replica ([`REPLICA`]) up to date. Both run the code
-//! below; `io.me()` says which of the two this process is.
+//! Clients write to a master ([`MASTER`]), which has to keep one replica ([`REPLICA`]) up to date. Both run
+//! the code below; `io.me()` returns which of the two this process is.
 //!
 //! **The promise.** Whatever the network does, once it is quiet the replica has exactly what its master has.
 //!
-//! The replica reports its data when it starts and whenever they have changed: `io.report(data)`. A report may be
-//! late, but at some moment the master must have had exactly these data.
+//! The replica reports its data when it starts and whenever the data changes: `io.report(data)`. A report may
+//! be stale, but the master must have had exactly that data at some time.
 //!
-//! The replica may crash, the master does not. Each value counts as 200 bytes in a message, although it is printed as
-//! a small number.
+//! The replica may crash, the master does not. Each value counts as 200 bytes in a message, although it is
+//! printed as a small number.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `true_copy.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `true_copy.rs` for this task's types.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,9 @@
 //! Acknowledgements, and what is built on them: `WAIT` and the write gate.
 //!
-//! A replica sends `REPLCONF ACK <offset>` once a second, and when the master asks for it (`REPLCONF GETACK *`, a
-//! command in the stream). The master notes the offset and the time. `WAIT` looks at the offset, and tells how many
-//! replicas have *one* write. The write gate looks at the time, and knows nothing about any write.
+//! A replica sends `REPLCONF ACK <offset>` once a second, and when the master asks with `REPLCONF GETACK *`
+//! in the stream. The master records the offset and the time. `WAIT` uses the offset to count the replicas
+//! that have *one* write. The write gate (`min-replicas-to-write`) uses only the time, so it guarantees no
+//! write.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,8 +11,7 @@ use std::fmt;
 use core_types::{Millis, Offset};
 
 // ANCHOR: acks
-/// What each replica that is online has acknowledged. `K` says which
-/// replica it is.
+/// The ACKs of all online replicas. `K` identifies a replica.
 #[derive(Clone, Debug)]
 pub struct Acks<K> {
     replicas: BTreeMap<K, Ack>,
@@ -28,17 +28,17 @@ struct Ack {
 // ANCHOR_END: acks
 
 impl<K: Ord + Copy> Acks<K> {
-    /// Begins without replicas.
+    /// Creates an empty table.
     pub fn new() -> Acks<K> {
         Acks { replicas: BTreeMap::new() }
     }
 
-    /// `replica` comes online. It has acknowledged nothing yet.
+    /// Adds `replica`, which has come online and has acknowledged nothing yet.
     pub fn attach(&mut self, now: Millis, replica: K) {
         self.replicas.insert(replica, Ack { offset: Offset(0), heard: now });
     }
 
-    /// `replica` is gone.
+    /// Removes `replica`, which has disconnected.
     pub fn detach(&mut self, replica: K) {
         self.replicas.remove(&replica);
     }
@@ -58,7 +58,7 @@ impl<K: Ord + Copy> Acks<K> {
         self.replicas.get(&replica).map(|ack| ack.heard)
     }
 
-    /// Notes that `replica` has sent `REPLCONF ACK offset`.
+    /// Records that `replica` has sent `REPLCONF ACK offset`.
     ///
     /// The offset may be the same as in its last ACK, or even smaller. An ACK from a replica that is not
     /// online changes nothing.
@@ -75,10 +75,10 @@ impl<K: Ord + Copy> Acks<K> {
         // </exercise>
     }
 
-    /// How many seconds ago `replica` was last heard (`lag` in `INFO`); `None` if it is not online.
+    /// Seconds since the last ACK of `replica` (`lag` in `INFO`); `None` if it is not online.
     ///
-    /// Read both times from a clock that shows whole seconds, and subtract: from 8.999 s to 9.000 s the lag is 1.
-    /// It is never below 0.
+    /// Round both times down to whole seconds, then subtract: from 8.999 s to 9.000 s the lag is 1. It is
+    /// never below 0.
     pub fn lag(&self, now: Millis, replica: K) -> Option<u64> {
         // <exercise 2.8 lag>
         todo!("lab 2.8: The write gate")
@@ -105,24 +105,23 @@ impl<K: Ord + Copy> Default for Acks<K> {
 pub struct Wait {
     /// How many replicas it asks for.
     pub replicas: usize,
-    /// How many bytes the stream had after this client's last command; 0
-    /// if it has sent none.
+    /// The stream's offset after this client's last command; 0 if it has
+    /// sent none.
     pub offset: Offset,
-    /// When it must have its answer; `None` if it can wait for ever
-    /// (timeout 0).
+    /// When `WAIT` times out; `None` if never (timeout 0).
     pub deadline: Option<Millis>,
 }
 
-/// When the master decides.
+/// Why the master is checking a `WAIT`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
     /// The client has just called `WAIT`.
     Called {
-        /// False in a transaction, where no client may wait.
+        /// False in a transaction, where a client may not block.
         may_block: bool,
     },
-    /// The client is waiting, and something may have changed: an ACK has
-    /// arrived, a replica has come or gone, time has passed.
+    /// The client is blocked, and an ACK has arrived, a replica has
+    /// connected or disconnected, or time has passed.
     Waiting,
 }
 
@@ -131,18 +130,17 @@ pub enum Moment {
 pub enum WaitStep {
     /// Answer with this number.
     Answer(usize),
-    /// Let the client wait, and ask the replicas for their offsets
-    /// (`REPLCONF GETACK *` in the stream).
+    /// Block the client, and ask the replicas for their offsets (`REPLCONF
+    /// GETACK *` in the stream).
     Ask,
-    /// Let the client go on waiting.
+    /// Keep the client blocked.
     Keep,
 }
 // ANCHOR_END: wait
 
-/// Decides what to do for a client that has called `WAIT`. The chapter has the rules, under "Who has what".
+/// Decides what to do for a client that has called `WAIT`. The chapter's section on `WAIT` gives the rules.
 ///
-/// The number in an answer may be greater or smaller than the one asked for. At exactly the deadline, the
-/// time is up.
+/// The reply may be greater or smaller than the number requested. `WAIT` times out exactly at the deadline.
 pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: &Acks<K>) -> WaitStep {
     // <exercise 2.7 wait_step>
     todo!("lab 2.7: Who has what: WAIT")
@@ -150,7 +148,7 @@ pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: 
 }
 
 // ANCHOR: gate
-/// When a master refuses writes.
+/// The settings that make a master refuse writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteGate {
     /// `min-replicas-to-write`: how many good replicas a write needs. 0,

@@ -1,4 +1,4 @@
-//! The backlog: the end of the stream, kept for replicas that come back.
+//! The backlog: the most recent part of the stream, kept for replicas that reconnect.
 //!
 //! ```text
 //!           start                                              end
@@ -8,9 +8,9 @@
 //!             └────────────┴────────────┴────────────┴────────────┘
 //! ```
 //!
-//! The stream is kept in blocks of equal length. New bytes go into the last one, the tail. At the front, the oldest
-//! block is dropped as soon as the others are enough. A full block is reference counted, so any number of readers
-//! can share pieces of it without a copy, even after the backlog has dropped it.
+//! The stream is stored in blocks of equal length. New bytes go into the last block, the tail. The oldest
+//! block is dropped once the others hold `size` bytes. Full blocks are reference counted, so any number of
+//! readers can share them without copying, even after the backlog has dropped them.
 
 use std::collections::VecDeque;
 
@@ -19,12 +19,11 @@ use core_types::{Offset, StreamLog};
 
 use crate::psync::Window;
 
-/// How many bytes a full block holds. Redis's blocks are at least this long, too (`PROTO_REPLY_CHUNK_BYTES` in
-/// `server.h`).
+/// The size of a full block in bytes, which is Redis's minimum (`PROTO_REPLY_CHUNK_BYTES` in `server.h`).
 pub const BLOCK: usize = 16 * 1024;
 
 // ANCHOR: backlog
-/// The end of the stream.
+/// The most recent part of the replication stream.
 #[derive(Clone, Debug)]
 pub struct Backlog {
     /// `repl-backlog-size`: how many bytes to keep at least.
@@ -63,14 +62,14 @@ impl Backlog {
         self.size
     }
 
-    /// Changes how many bytes to keep at least. A smaller size takes effect with the next [`Backlog::trim`], and a
-    /// larger one as the stream grows: dropped bytes do not come back.
+    /// Changes how many bytes to keep at least. A smaller size takes effect with the next [`Backlog::trim`],
+    /// and a larger one as the stream grows: dropped bytes do not come back.
     pub fn set_size(&mut self, size: usize) {
         self.size = size;
     }
 
-    /// The backlog holds the bytes after this offset. (`repl_backlog_first_byte_offset` in `INFO` is the number of
-    /// the first byte, which is one more.)
+    /// The backlog holds the bytes after this offset. (`repl_backlog_first_byte_offset` in `INFO` is the
+    /// number of the first byte, which is one more.)
     pub fn start(&self) -> Offset {
         self.start
     }
@@ -85,7 +84,7 @@ impl Backlog {
         self.full.len() * BLOCK + self.tail.len()
     }
 
-    /// How many bytes of memory the list of the blocks takes. It has room for as many as there ever were.
+    /// The memory used by the list of blocks, in bytes. Its capacity never shrinks.
     pub fn list_size(&self) -> usize {
         self.full.capacity() * size_of::<Bytes>()
     }
@@ -102,8 +101,9 @@ impl Backlog {
 
     /// Adds `bytes` to the end of the stream.
     ///
-    /// A tail that reaches [`BLOCK`] bytes becomes a full block, and an empty tail begins. That can happen several
-    /// times in one call. Nothing is dropped here: that is for [`Backlog::trim`], which knows who still reads.
+    /// A tail that reaches [`BLOCK`] bytes becomes a full block, and a new, empty tail starts. That can
+    /// happen several times in one call. Only [`Backlog::trim`] drops blocks, because it knows the slowest
+    /// reader.
     pub fn append(&mut self, bytes: &[u8]) {
         // <exercise 2.1 append>
         todo!("lab 2.1: What the backlog keeps")
@@ -113,17 +113,16 @@ impl Backlog {
     /// Drops as many full blocks as possible, the oldest first.
     ///
     /// - At least [`Backlog::size`] bytes must remain.
-    /// - `needed` is the offset of the slowest reader, if there is one. It has everything up to there, and still
-    ///   needs every byte after it.
+    /// - `needed` is the offset of the slowest reader, if there is one. That reader needs every byte after
+    ///   it.
     pub fn trim(&mut self, needed: Option<Offset>) {
         // <exercise 2.1 trim>
         todo!("lab 2.1: What the backlog keeps")
         // </exercise>
     }
 
-    /// Can a reader that has everything up to `at` continue here?
-    ///
-    /// It can if the next byte is kept, and also if it already has everything.
+    /// Returns whether a reader that has everything up to `at` can continue from this backlog. It can if its
+    /// next byte is in the backlog, or if it is up to date.
     pub fn covers(&self, at: Offset) -> bool {
         // <exercise 2.2 covers>
         todo!("lab 2.2: Reading it again")
@@ -133,7 +132,8 @@ impl Backlog {
     /// The next piece of the stream after `at`: the rest of the block that contains the next byte.
     ///
     /// - Blocks begin at `start`, and then after every [`BLOCK`] bytes.
-    /// - A piece of a full block shares its memory. A piece of the tail is a copy, because the tail still changes.
+    /// - A piece of a full block shares its memory. A piece of the tail is a copy, because the tail still
+    ///   changes.
     /// - The piece is empty if `at` is the end of the stream, or not covered.
     pub fn read(&self, at: Offset) -> Bytes {
         // <exercise 2.2 read>

@@ -1,25 +1,25 @@
-//! Your design: catch up.
+//! Design task: partial resynchronisation.
 //!
-//! Three members have the same data, a list of writes. At the beginning member 0 is the master: it takes the writes
-//! of clients. Now and then an operator makes another member the master ([`Request::Lead`]) and tells the others
-//! ([`Request::Follow`]). Some hear of it only seconds later. Until then the old master stays at work, and some
-//! clients go on writing to it.
+//! Three members hold the same data, a list of writes. At first, member 0 is the master and accepts the
+//! clients' writes. Sometimes an operator promotes another member ([`Request::Lead`]) and reconfigures the
+//! others ([`Request::Follow`]). That request may arrive seconds later. Until then the old master keeps
+//! running, and some clients keep writing to it.
 //!
-//! **The promise.** A replica that comes back never continues a history that is not its own, and soon has exactly
-//! what its master has.
+//! **The promise.** A replica that comes back never continues a history that is not its own, and soon has
+//! exactly what its master has.
 //!
-//! A member reports its list when it starts and whenever the list has changed: `io.report(writes)`. A master never
-//! loses what it has reported, not even in a crash. Once another member is the master, only the list of that one
-//! counts, and everything else may be lost.
+//! A member reports its list when it starts and whenever the list changes: `io.report(writes)`. A master
+//! never loses what it has reported, even in a crash. After a promotion, only the new master's list counts,
+//! and all other writes may be lost.
 //!
-//! A member can crash in the middle of a call: what it had sent by then still arrives, and what it had not saved is
-//! forgotten. A write takes 200 bytes in a message.
+//! A member can crash in the middle of a call: messages that it has already sent still arrive, and unsaved
+//! state is lost. A write takes 200 bytes in a message.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `catch_up.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `catch_up.rs` for this task's types.
 
 use core_types::Millis;
 use design::catch_up::{CatchUp, Request, Write};

@@ -1,39 +1,37 @@
-//! Replication IDs: under which IDs a node's data are known.
+//! PSYNC2: the primary and the secondary replication ID.
 //!
-//! A replication ID names a history of writes, and an offset is a place in it. A promoted replica begins to write by
-//! itself, so it takes a new ID: its old master may still be alive, and writing under the old one. But up to the
-//! promotion both histories are the same, byte for byte. So the node also remembers the old ID, and up to which offset
-//! it is valid. Other replicas that are not further than that can continue.
+//! A replication ID identifies a history of writes, and an offset is a position in it. A promoted replica
+//! takes a new ID, because its old master may still be alive and writing under the old one. Up to the
+//! promotion, both histories are identical. So the node keeps the old ID as its secondary ID, with the offset
+//! up to which it is valid. Other replicas that are not beyond that offset can continue.
 //!
 //! In Redis: `shiftReplicationId`, `replicationCacheMasterUsingMyself` and the `+CONTINUE` branch of
-//! `slaveTryPartialResynchronization` in `replication.c`, and `loadDataFromDisk` in `server.c`. Tried with 7.0.15:
+//! `slaveTryPartialResynchronization` in `replication.c`, and `loadDataFromDisk` in `server.c`. In 7.0.15:
 //!
-//! - A replica that is told to follow another master while it receives a snapshot offers its old position, and its old
-//!   master continues it.
-//! - A replica that is promoted, writes nothing and is told to follow its old master again offers its new ID, and has
-//!   to copy everything.
-//! - A master that was saved at 209, wrote up to 242, was killed and started again has a new ID at 209, and
-//!   `second_repl_offset:210`. Its replica at 242 has to copy everything.
+//! - A replica that gets another master while it receives a snapshot offers its old position, and its old
+//!   master accepts a partial resynchronisation from there.
+//! - A replica that is promoted, writes nothing and then follows its old master again offers its new ID, and
+//!   needs a full synchronisation.
+//! - A master that was saved at 209, wrote up to 242, and was killed and restarted has a new ID at 209, and
+//!   `second_repl_offset:210`. Its replica at 242 needs a full synchronisation.
 
 use core_types::{History, Offset, Position, ReplId};
 
 // ANCHOR: past
-/// Where a node's data come from, at the moment when it is told to follow
-/// a master.
+/// The origin of a node's data when it starts to follow a master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Past {
     /// It was a master, and wrote the data itself.
     Master {
-        /// The IDs of what it wrote.
+        /// Its replication IDs.
         history: History,
         /// How many bytes it has written.
         offset: Offset,
     },
-    /// It was in step with a master. The link may be broken by now. A new
-    /// snapshot may even be on its way, but the node still has its old
-    /// data.
+    /// It was in sync with a master. The link may be down by now, or a new
+    /// snapshot may be arriving, but the node still has its old data.
     Replica {
-        /// The IDs of what it follows.
+        /// The replication IDs from its master.
         history: History,
         /// How many bytes of the stream it has applied.
         applied: Offset,
@@ -41,8 +39,7 @@ pub enum Past {
         /// transaction without its `EXEC`, is received and not applied.
         received: Offset,
     },
-    /// A new snapshot was replacing its data, and did not arrive
-    /// completely.
+    /// An incomplete snapshot has replaced part of its data.
     HalfReplaced,
     /// It has just been started, and has loaded its RDB file, if there is
     /// one.
@@ -54,18 +51,17 @@ pub enum Past {
 }
 // ANCHOR_END: past
 
-/// The history of a node that is promoted at `offset`. `history` is what it had until now, with or without a
-/// secondary ID, and `new` is a replication ID that no node has used.
-///
-/// The chapter has the rules, under "The secondary replication ID".
+/// Returns the history of a node that is promoted at `offset`. `history` is its previous history, with or
+/// without a secondary ID, and `new` is an unused replication ID. The chapter's section on the secondary
+/// replication ID gives the rules.
 pub fn promoted(history: History, offset: Offset, new: ReplId) -> History {
     // <exercise 3.6 promoted>
     todo!("lab 3.6: A second name")
     // </exercise>
 }
 
-/// The history of a replica at `offset` that has been answered `+CONTINUE`. `told` is the replication ID in
-/// that answer; an old master names none.
+/// Returns the history of a replica at `offset` after `+CONTINUE`. `told` is the replication ID in that
+/// reply; old masters send none.
 ///
 /// Returns `None` if the history stays as it is. After `Some`, the node disconnects its own replicas.
 pub fn continued(history: History, offset: Offset, told: Option<ReplId>) -> Option<History> {
@@ -74,25 +70,25 @@ pub fn continued(history: History, offset: Offset, told: Option<ReplId>) -> Opti
     // </exercise>
 }
 
-/// The history of a replica that has copied everything, after `+FULLRESYNC id`. Its old data are gone, so nobody needs
-/// their ID.
+/// Returns the history of a replica after `+FULLRESYNC id`. Its old data is gone, so it keeps no secondary
+/// ID.
 pub fn resynchronised(id: ReplId) -> History {
     History::new(id)
 }
 
-/// The history and the offset of a node that starts as a *master* with the data of its RDB file. `saved` is the
-/// position in that file, and `new` is a new replication ID.
+/// The history and the offset of a node that starts as a *master* with the data of its RDB file. `saved` is
+/// the position in that file, and `new` is a new replication ID.
 ///
-/// The node may have written more than the file has, and its replicas may have that. So the start counts as a
-/// promotion at the saved position. Without a position, a new history begins at offset 0.
+/// The node may have written more than the file contains, and its replicas may have those writes. So the
+/// start counts as a promotion at the saved position. Without a position, a new history begins at offset 0.
 pub fn restarted(saved: Option<Position>, new: ReplId) -> (History, Offset) {
     // <exercise 3.7 restarted>
     todo!("lab 3.7: What a node can offer")
     // </exercise>
 }
 
-/// The position of the data that a node holds when it is told to follow a master. It will ask the master to continue
-/// from there. `None`: it has to copy everything.
+/// Returns the position from which a node asks its new master to continue: that of the data it holds. `None`
+/// if it needs a full synchronisation.
 pub fn offer(past: &Past) -> Option<Position> {
     // <exercise 3.7 offer>
     todo!("lab 3.7: What a node can offer")

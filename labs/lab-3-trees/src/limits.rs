@@ -1,11 +1,12 @@
 //! Output-buffer limits: when to disconnect a reader that is too slow.
 //!
-//! What a slow reader has not taken yet is in the writer's memory. A limit ends that by closing the connection. There
-//! are two: a *hard* limit, which must never be reached, and a *soft* one, which may be reached for a moment.
+//! Output that a slow reader has not read yet stays in the writer's memory. Two limits close such a
+//! connection: the *hard* limit must never be reached, and the *soft* limit may be reached only for a limited
+//! time.
 //!
-//! In Redis: `checkClientOutputBufferLimits` in `networking.c`. Tried with 7.0.15 and a backlog of 1 MB: with a hard
-//! limit of 100 KB, a replica could be 0.8 MB behind, and was disconnected at 1 MB. With a soft limit of 100 KB for
-//! one second, it was disconnected at 0.8 MB. So Redis raises only the hard limit.
+//! In Redis: `checkClientOutputBufferLimits` in `networking.c`. Tried with 7.0.15 and a backlog of 1 MB: with
+//! a hard limit of 100 KB, a replica could be 0.8 MB behind, and was disconnected at 1 MB. With a soft limit
+//! of 100 KB for one second, it was disconnected at 0.8 MB. So Redis raises only the hard limit.
 
 use core_types::Millis;
 
@@ -16,14 +17,13 @@ use core_types::Millis;
 pub struct OutputLimit {
     /// A reader that reaches it is disconnected at once.
     pub hard: u64,
-    /// A reader that reaches it is disconnected if it does not get below
-    /// it in time.
+    /// A reader that stays at or above it for too long is disconnected.
     pub soft: u64,
-    /// How long the soft limit may be reached.
+    /// How long a reader may stay at or above the soft limit.
     pub patience: Millis,
 }
 
-/// Which limit it was.
+/// Which limit was exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exceeded {
     /// The hard limit.
@@ -32,7 +32,7 @@ pub enum Exceeded {
     Soft,
 }
 
-/// What must be remembered of one reader between two checks.
+/// One reader's state between two checks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OverLimit {
     since: Option<Millis>,
@@ -46,8 +46,8 @@ impl OutputLimit {
 
     /// This limit as it applies to a replica of a master whose backlog has `backlog` bytes.
     ///
-    /// A hard limit below the size of the backlog is raised to that size. The soft limit stays as it is, and a limit
-    /// that is switched off stays off.
+    /// A hard limit below the size of the backlog is raised to that size. The soft limit stays as it is, and
+    /// a limit that is switched off stays off.
     #[must_use]
     pub fn for_replica(self, backlog: u64) -> OutputLimit {
         // <exercise 3.4 for_replica>
@@ -57,13 +57,13 @@ impl OutputLimit {
 }
 
 impl OverLimit {
-    /// Decides whether to disconnect a reader for which `waiting` bytes are waiting now. The calls come at irregular
+    /// Decides whether to disconnect a reader with `waiting` bytes of pending output. Called at irregular
     /// times.
     ///
-    /// - A limit is reached if at least that many bytes are waiting.
-    /// - At the soft limit, the reader is disconnected if *more* time than `patience` has passed since the first call
-    ///   at which the limit was reached. A call at which it is not reached starts the time anew.
-    /// - If both limits are a reason to disconnect, the answer is [`Exceeded::Hard`].
+    /// - A limit is reached if at least that many bytes are pending.
+    /// - At the soft limit, the reader is disconnected if *more* than `patience` has passed since the first
+    ///   call at which the limit was reached. A call below the limit resets that timer.
+    /// - If both limits call for a disconnect, the result is [`Exceeded::Hard`].
     #[inline]
     pub fn check(&mut self, now: Millis, waiting: u64, limit: &OutputLimit) -> Option<Exceeded> {
         // <exercise 3.4 check>

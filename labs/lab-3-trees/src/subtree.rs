@@ -1,22 +1,21 @@
-//! The subtree: what becomes of a node's replicas when something happens to the node's own link.
+//! Sub-replicas: when a node keeps, disconnects or refuses its own replicas.
 //!
-//! A replica of a replica knows nothing of the master at the top. It only sees its connection to the node above. So
-//! that connection has a meaning: while it stands, the stream on it is one unbroken history with one replication ID.
-//! When the node above can no longer guarantee that, it closes the connection.
+//! A sub-replica knows only its direct master, not the top one. It relies on one guarantee: while it is
+//! connected, its stream is one unbroken history with one replication ID. When its master can no longer
+//! guarantee that, the master closes the connection.
 //!
-//! In Redis: the callers of `disconnectSlaves` in `replication.c`, and the first refusals of `syncCommand`. Each
-//! answer of [`fate`] was tried with 7.0.15.
+//! In Redis: the callers of `disconnectSlaves` in `replication.c`, and the first refusals of `syncCommand`.
+//! Each result of [`fate`] was checked against 7.0.15.
 //!
-//! Redis does not look for rings. If a master is told to follow its own replica, both offer the same position, both
-//! are accepted, and there is no master any more.
+//! Redis does not detect replication cycles. If a master is told to follow its own replica, both offer the
+//! same position, both are accepted, and no master remains.
 
 use std::fmt;
 
 use core_types::Role;
 
 // ANCHOR: upstream
-/// Something happened between a node that has replicas and the master that
-/// it follows itself.
+/// An event on the link between a node and its own master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Upstream {
     /// The link broke.
@@ -37,29 +36,29 @@ pub enum Upstream {
     Repointed,
 }
 
-/// What becomes of the node's own replicas.
+/// What happens to the node's own replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
     /// They stay connected, and notice nothing.
     Keep,
-    /// They are disconnected. They will come back and ask again.
+    /// They are disconnected. They will reconnect and send `PSYNC` again.
     Disconnect,
 }
 // ANCHOR_END: upstream
 
-/// Decides what becomes of a node's replicas.
+/// Decides whether a node's replicas stay connected after the event `upstream`.
 pub fn fate(upstream: Upstream) -> Fate {
     // <exercise 3.8 fate>
     todo!("lab 3.8: The subtree")
     // </exercise>
 }
 
-/// Why a node takes no new replicas now. Its `Display` is the error that they get.
+/// Why a node refuses new replicas. Displays as the error that they get.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoMasterLink {
-    /// It is a replica, and not in step with its own master.
+    /// It is a replica, and not in sync with its own master.
     LinkDown,
-    /// It is handing its place to a replica (`FAILOVER`).
+    /// It is failing over to a replica (`FAILOVER`).
     FailingOver,
 }
 
@@ -72,8 +71,8 @@ impl fmt::Display for NoMasterLink {
     }
 }
 
-/// Decides whether a node accepts a replica's `PSYNC` now. `link_online` means that the node is in step with its own
-/// master. A master needs no link. If both reasons for a refusal apply, the answer is [`NoMasterLink::FailingOver`].
+/// Decides whether a node accepts a replica's `PSYNC` now. `link_online` means that the node is in sync with
+/// its own master. A master needs no link. If both errors apply, return [`NoMasterLink::FailingOver`].
 pub fn accepts(role: &Role, link_online: bool, failing_over: bool) -> Result<(), NoMasterLink> {
     // <exercise 3.8 accepts>
     todo!("lab 3.8: The subtree")

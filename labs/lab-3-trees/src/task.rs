@@ -1,25 +1,25 @@
-//! Your design: feed thirty.
+//! Design task: replicating to thirty replicas.
 //!
-//! Clients write at the master ([`MASTER`], member 0), and the thirty others are replicas. Each node has a copy of
-//! the data, and reports each write that it adds to it: `io.report(write)`. The copy is in memory, so a node that
-//! restarts begins with an empty one, and reports everything again.
+//! Clients write to the master ([`MASTER`], member 0), and the thirty others are replicas. Each node has a
+//! copy of the data, and reports each write that it adds: `io.report(write)`. The copy is in memory, so a
+//! node that restarts begins with an empty one, and reports everything again.
 //!
-//! **The promise.** Every replica soon has all that the master has, in the same order, even when a node in the middle
-//! dies.
+//! **The promise.** Every replica soon has all that the master has, in the same order, even when a node in
+//! the middle dies.
 //!
-//! **The lines.** No node can send to more than a few others. Its line carries 5 bytes a millisecond, and each
-//! message needs 40 bytes in addition to its content. So one write to one node keeps the line busy for 9 ms, and the
-//! next message has to wait. Clients write every 100 ms.
+//! **Bandwidth.** A node can feed only a few others. It sends 5 bytes per millisecond, and each message has
+//! 40 bytes of overhead. So sending one write to one node takes 9 ms, and the next message has to wait.
+//! Clients write every 100 ms.
 //!
-//! **The storm.** For one second, replicas crash and restart, or stand still for a while. Links are cut, and lose
-//! their messages. Other messages arrive late or twice. Then everything works again, until one replica dies for good.
-//! None of this happens to the master itself, only to its links.
+//! **The storm.** For one second, replicas crash and restart, or pause. Links are cut and lose their
+//! messages. Other messages arrive late or twice. Then everything works again, until one replica dies
+//! permanently. The master itself never fails, but its links do.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `feed_thirty.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `feed_thirty.rs` for this task's types.
 
 use core_types::Millis;
 use design::feed_thirty::{FeedThirty, MASTER, Write};

@@ -6,10 +6,10 @@ use core_types::{Frame, Millis};
 /// What a sentinel remembers about one instance: a master, a replica or another sentinel.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// When the connection for commands was made. `None`: there is none.
+    /// When the command connection was opened. `None`: not connected.
     pub connected_at: Option<Millis>,
-    /// When the oldest `PING` was sent that still waits for a valid
-    /// reply. `None`: no `PING` is waiting.
+    /// When the oldest `PING` without a valid reply was sent. `None`: there is no such
+    /// `PING`.
     pub unanswered_since: Option<Millis>,
     /// When the last `PING` was sent.
     pub pinged_at: Millis,
@@ -19,13 +19,13 @@ pub struct Contact {
     pub alive_at: Millis,
     /// When the last reply to an `INFO` came.
     pub info_at: Option<Millis>,
-    /// When the last hello was delivered: the reply to its `PUBLISH` came.
+    /// When the last hello was delivered (its `PUBLISH` was answered).
     pub hello_at: Millis,
 }
 // ANCHOR_END: contact
 
 impl Contact {
-    /// An instance that was just discovered. It counts as asked at `now`, so its silence starts here and ends with its
+    /// An instance that was just discovered. It counts as pinged at `now`, so it is silent from now until its
     /// first valid reply.
     pub fn new(now: Millis) -> Contact {
         Contact {
@@ -39,39 +39,40 @@ impl Contact {
         }
     }
 
-    /// The connection for commands has been made.
+    /// Records that the command connection was opened.
     pub fn connected(&mut self, now: Millis) {
         self.connected_at = Some(now);
     }
 
-    /// The connection for commands is gone. Questions that were still open on it stay unanswered.
+    /// Records that the command connection was closed. Its pending requests stay unanswered.
     pub fn disconnected(&mut self) {
         self.connected_at = None;
     }
 
-    /// A `PING` was sent at `now`. Earlier ones may still be waiting for a valid reply.
+    /// Records a `PING` sent at `now`. Earlier ones may still be waiting for a valid reply.
     pub fn pinged(&mut self, now: Millis) {
         // <exercise 4.2 pinged>
         todo!("lab 4.2: What proves life")
         // </exercise>
     }
 
-    /// A reply to a `PING` came at `now`. The chapter says what a reply proves, under "What proves life".
+    /// Records a reply to a `PING` at `now`. The chapter's section on `PING` replies explains which are
+    /// valid.
     ///
     /// `reply` may be any frame. `PONG` counts only as a simple string with exactly that text. An error is
-    /// known by its code, which is the text before its first space.
+    /// identified by its code, which is the text before its first space.
     pub fn answered(&mut self, now: Millis, reply: &Frame) {
         // <exercise 4.2 answered>
         todo!("lab 4.2: What proves life")
         // </exercise>
     }
 
-    /// A reply to an `INFO` came.
+    /// Records a reply to `INFO`.
     pub fn informed(&mut self, now: Millis) {
         self.info_at = Some(now);
     }
 
-    /// A hello was delivered.
+    /// Records that a hello was delivered.
     pub fn greeted(&mut self, now: Millis) {
         self.hello_at = now;
     }

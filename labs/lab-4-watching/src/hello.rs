@@ -1,7 +1,7 @@
 //! Hello messages: how sentinels find each other, and how a new configuration spreads.
 //!
-//! Every sentinel publishes them on the channel `__sentinel__:hello` of each master and replica that it watches, and
-//! subscribes there. So no sentinel needs a configured list of the others.
+//! Every sentinel publishes them on the channel `__sentinel__:hello` of each master and replica that it
+//! watches, and subscribes there. So no sentinel needs a configured list of the others.
 
 use std::error::Error;
 use std::fmt;
@@ -9,7 +9,7 @@ use std::fmt;
 use core_types::{Endpoint, Epoch, RunId};
 
 // ANCHOR: hello
-/// What a sentinel says about itself, and about one master.
+/// What a sentinel announces about itself and one master.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hello {
     /// Where the sentinel listens.
@@ -20,7 +20,7 @@ pub struct Hello {
     pub current_epoch: Epoch,
     /// The name that the operator gave the master.
     pub master_name: String,
-    /// The address at which it believes that master to be.
+    /// That master's address, according to this sentinel.
     pub master: Endpoint,
     /// The epoch in which that address was decided.
     pub config_epoch: Epoch,
@@ -72,11 +72,12 @@ impl fmt::Display for Hello {
 }
 
 impl Hello {
-    /// Reads a hello: eight fields, separated by commas, in the order in which `Display` above writes them. Hosts and the
-    /// master's name are taken as they are.
+    /// Reads a hello: eight fields, separated by commas, in the order in which `Display` above writes them.
+    /// Hosts and the master's name are taken as they are.
     ///
     /// # Errors
-    /// [`HelloError::Fields`] if there are not eight fields. Otherwise the error of the first wrong field from the left.
+    /// [`HelloError::Fields`] if there are not eight fields. Otherwise the error of the first wrong field
+    /// from the left.
     pub fn parse(text: &str) -> Result<Hello, HelloError> {
         // <exercise 4.3>
         todo!("lab 4.3: Reading a hello")

@@ -1,32 +1,32 @@
 //! Chapter 4: Sentinel, first half: is the master down?
 //!
-//! **The problem.** A process that does not answer may be dead, slow, or cut off from one observer only. That observer
-//! cannot tell which.
+//! **The problem.** A process that does not answer may be dead, slow, or cut off from one observer only. That
+//! observer cannot tell which.
 //!
-//! **The idea.** Each sentinel asks every instance it watches, and forms an *opinion* when one stays silent:
-//! subjectively down. One opinion changes nothing. A master is objectively down when as many sentinels as the *quorum*
-//! asks for share the opinion; only masters are judged together.
+//! **The idea.** Each sentinel pings every instance that it monitors. If one stays silent, the sentinel
+//! considers it subjectively down (SDOWN). That is only one sentinel's *opinion*. A master is objectively
+//! down (ODOWN) when a *quorum* of sentinels share the opinion. Only masters can be objectively down.
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
 //! | [`schedule`] | what is sent when: `PING`, `INFO`, hello | 4.1 |
 //! | [`contact`] | which replies show that an instance is alive | 4.2 |
 //! | [`hello`] | reading a hello message, and refusing a malformed one | 4.3 |
 //! | [`discovery`] | whether a hello comes from a known sentinel, a new one, or one that has moved | 4.4 |
-//! | [`silence`] | when silence means down, and when the connection is the cause | 4.5, 4.6 |
+//! | [`silence`] | when an instance is subjectively down, and when to reconnect to it | 4.5, 4.6 |
 //! | [`opinions`] | counting the others' opinions, whom to ask, what to answer | 4.7, 4.8 |
 //! | [`tilt`] | when a sentinel must not trust its own clock | 4.9 |
 //!
 //! # Differences from Redis
 //!
-//! - [`Hello::parse`] refuses three things that Redis 7.0 accepts: an epoch that is not a number (Redis reads 0), a run ID
-//!   that does not have 40 characters, and port 0, for the sender and even for the master.
-//! - An opinion expires by its age ([`Opinions::down`]), and a vote expires with its epoch. Redis drops both together when a
-//!   sentinel has not answered for more than five seconds.
-//! - When a sentinel has moved, its address changes only for the master that its hello is about ([`sighting`]). Redis changes
-//!   it for every master that both watch.
-//! - `master-reboot-down-after-period` limits how long a restarted master may answer `LOADING`. The node applies it beside
-//!   this layer, so [`Contact::answered`] does not know it.
+//! - [`Hello::parse`] refuses three things that Redis 7.0 accepts: an epoch that is not a number (Redis reads
+//!   0), a run ID that does not have 40 characters, and port 0, for the sender and even for the master.
+//! - An opinion expires by its age ([`Opinions::down`]), and a vote expires with its epoch. Redis drops both
+//!   together when a sentinel has not answered for more than five seconds.
+//! - When a sentinel has moved, its address changes only for the master that its hello is about
+//!   ([`sighting`]). Redis changes it for every master that both watch.
+//! - `master-reboot-down-after-period` limits how long a restarted master may answer `LOADING`. The node
+//!   applies it outside this layer, so [`Contact::answered`] ignores it.
 
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
 // generated code: `cargo workbook reset N.M` puts a body back.

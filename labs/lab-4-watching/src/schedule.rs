@@ -1,11 +1,11 @@
-//! The three timers: what is sent to whom, and how often.
+//! The three periodic messages of a sentinel: `INFO`, `PING` and hello.
 
 use core_types::{Millis, Periods};
 
 use crate::contact::Contact;
 
 // ANCHOR: kind
-/// What a sentinel watches.
+/// The kind of instance that a sentinel monitors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     /// A master that the configuration names.
@@ -29,20 +29,22 @@ pub enum Probe {
 }
 // ANCHOR_END: kind
 
-/// Time between two `INFO`s to a replica in trouble: its master is objectively down or being failed over, or its own link to
-/// the master is down (`sentinelSendPeriodicCommands` in Redis's `sentinel.c`).
+/// Time between two `INFO`s to a replica in trouble: its master is objectively down or being failed over, or
+/// its own link to the master is down (`sentinelSendPeriodicCommands` in Redis's `sentinel.c`).
 pub const INFO_PERIOD_IN_TROUBLE: Millis = Millis(1000);
 
-/// What is due now for an instance that is connected, in the order `Info`, `Ping`, `Hello`.
+/// Returns the probes that are due for a connected instance, in the order `Info`, `Ping`, `Hello`.
 ///
-/// Something as old as its period is not due yet; it must be older.
+/// A probe is not due when exactly its period has passed, only after that.
 ///
 /// - `INFO` goes to masters and replicas. It is due if no reply ever came, or if the last reply is older than
-///   [`Periods::info`]. For a replica `in_trouble` the period is [`INFO_PERIOD_IN_TROUBLE`]; for a master `in_trouble` changes
-///   nothing.
-/// - `PING` goes to every kind. It is due if the last reply, valid or not, is older than the period *and* the last `PING` is
-///   older than half the period, rounded down. The period is [`Periods::ping`], or `down_after` if that is shorter.
-/// - A hello goes to every kind. It is due if the last one that was delivered is older than [`Periods::hello`].
+///   [`Periods::info`]. For a replica `in_trouble` the period is [`INFO_PERIOD_IN_TROUBLE`]; for a master
+///   `in_trouble` changes nothing.
+/// - `PING` goes to every kind. It is due if the last reply, valid or not, is older than the period *and* the
+///   last `PING` is older than half the period, rounded down. The period is [`Periods::ping`], or
+///   `down_after` if that is shorter.
+/// - A hello goes to every kind. It is due if the last one that was delivered is older than
+///   [`Periods::hello`].
 pub fn due(
     now: Millis,
     kind: Kind,

@@ -1,16 +1,14 @@
-//! Silence: when it means *down*, and when the connection is the cause.
+//! Subjectively down (SDOWN), and detecting dead connections.
 
 use core_types::{Millis, Periods};
 
 use crate::contact::Contact;
 use crate::schedule::Kind;
 
-/// One sentinel's opinion: is this instance subjectively down? The chapter has the rules, under "Subjectively
-/// down".
+/// Returns whether this instance is subjectively down. The chapter's section on SDOWN gives the rules.
 ///
 /// `claims_replica_since` is when the instance began to report the role of a replica; `None` if it does not.
-/// It may be set for an instance of any kind. An instance that has exactly reached a time limit is not down
-/// yet.
+/// It may be set for any kind of instance. An instance is down only after a time limit, not exactly at it.
 pub fn subjectively_down(
     now: Millis,
     kind: Kind,
@@ -24,7 +22,7 @@ pub fn subjectively_down(
     // </exercise>
 }
 
-/// Should the sentinel close the connection for commands and open a new one?
+/// Should the sentinel close the command connection and open a new one?
 ///
 /// Yes, if all three hold. Each limit is exclusive, and half of `down_after` is rounded down.
 ///
@@ -39,8 +37,8 @@ pub fn command_link_is_dead(now: Millis, contact: &Contact, down_after: Millis, 
 
 /// Should the sentinel replace the connection on which it receives hellos?
 ///
-/// Yes, if the connection is older than [`Periods::link_min_age`] and nothing has come for longer than three
-/// [`Periods::hello`].
+/// Yes, if the connection is older than [`Periods::link_min_age`] and nothing has arrived for longer than
+/// three [`Periods::hello`].
 pub fn hello_link_is_dead(now: Millis, connected_at: Millis, heard_at: Millis, periods: &Periods) -> bool {
     // <exercise 4.6 hellos>
     todo!("lab 4.6: Is the connection to blame?")

@@ -1,19 +1,20 @@
-//! Your design: dead or slow?
+//! Design task: failure detection.
 //!
-//! Member 0 is the master, and the other five are sentinels that watch it. A sentinel that considers the master dead
-//! calls `io.report(Master::Down)`. If the master turns out to be alive, it calls `io.report(Master::Up)`. Master and
-//! sentinels run the same code: `io.me() == MASTER` tells them apart.
+//! Member 0 is the master, and the other five are sentinels that monitor it. A sentinel that considers the
+//! master dead calls `io.report(Master::Down)`. If the master turns out to be alive, it calls
+//! `io.report(Master::Up)`. Master and sentinels run the same code: test for `io.me() == MASTER`.
 //!
-//! **The promise.** When the master has died, all sentinels say so within five seconds. A slow one is left alone.
+//! **The promise.** When the master dies, all sentinels report it within five seconds. A slow master is not
+//! reported.
 //!
-//! One message in ten is lost, always. The master can be slow, or stand still for seconds. Of the five sentinels, at
-//! most two have trouble of their own: their links are cut, they stand still, or they crash.
+//! One message in ten is always lost. The master can be slow, or pause for seconds. At most two of the five
+//! sentinels have faults: their links are cut, they pause, or they crash.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `dead_or_slow.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `dead_or_slow.rs` for this task's types.
 
 use core_types::Millis;
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};

@@ -1,4 +1,4 @@
-//! The vote: one per epoch, and on disk before the answer leaves.
+//! Voting: one vote per epoch, saved to disk before the reply is sent.
 
 use core_types::{Epoch, RunId};
 
@@ -6,8 +6,7 @@ use core_types::{Epoch, RunId};
 /// What a sentinel must remember about one master, even after a crash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ballot {
-    /// The greatest epoch that this sentinel has heard of. All its masters share this number (`current-epoch` in its
-    /// file).
+    /// The greatest epoch seen so far (`current-epoch`). It is shared by all monitored masters.
     pub current: Epoch,
     /// The candidate that got this sentinel's last vote.
     pub leader: Option<RunId>,
@@ -20,14 +19,14 @@ pub struct Ballot {
 pub struct Vote {
     /// The epoch of the candidate's attempt.
     pub epoch: Epoch,
-    /// The candidate: the sentinel that asks.
+    /// The sentinel that requests the vote.
     pub candidate: RunId,
 }
 
 /// The answer to a request, and what the request has changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VoteAnswer {
-    /// The candidate that has this sentinel's last vote. It need not be the one that asks.
+    /// The candidate that got the last vote. It may not be the requester.
     pub leader: Option<RunId>,
     /// The epoch of that vote.
     pub leader_epoch: Epoch,
@@ -39,19 +38,18 @@ pub struct VoteAnswer {
 // ANCHOR_END: ballot
 
 impl VoteAnswer {
-    /// Tells whether the ballot has changed, and must be on disk before the answer is sent. A sentinel that crashed and
-    /// forgot its vote would vote again in the same epoch, and two leaders could win it.
+    /// Returns whether the ballot has changed and must be saved before the reply is sent. A sentinel that
+    /// forgot its vote in a crash could vote twice in one epoch, and two leaders could be elected.
     pub fn must_be_saved(&self) -> bool {
         self.new_epoch || self.voted
     }
 }
 
 impl Ballot {
-    /// Answers a request for a vote, and updates the ballot. The chapter has the rule, under "One vote an
-    /// epoch".
+    /// Handles a vote request and updates the ballot. The chapter's section on voting gives the rule.
     ///
-    /// The request may be for any epoch: an old one, the current one or a new one. It may also be a
-    /// repetition, and then `voted` is false, because nothing has changed.
+    /// The request may be for an old, the current or a new epoch. For a repeated request, `voted` is false,
+    /// because nothing has changed.
     pub fn request(&mut self, vote: Vote) -> VoteAnswer {
         // <exercise 5.1>
         todo!("lab 5.1: One vote an epoch")

@@ -1,4 +1,4 @@
-//! Which replica becomes the new master.
+//! Replica selection: which replica to promote.
 
 use core_types::{Millis, Offset, Periods, RunId};
 
@@ -12,9 +12,9 @@ pub struct Candidate {
     pub down: bool,
     /// This sentinel is connected to it.
     pub connected: bool,
-    /// When its last valid reply to a `PING` came.
+    /// When its last valid `PING` reply arrived.
     pub alive_at: Millis,
-    /// When its last `INFO` came.
+    /// When its last `INFO` reply arrived.
     pub info_at: Option<Millis>,
     /// How long its link to the master had been down at that `INFO`; zero if the link was up.
     pub without_master: Millis,
@@ -24,7 +24,7 @@ pub struct Candidate {
     pub offset: Offset,
 }
 
-/// What the choice depends on besides the replicas.
+/// The state of the master, for replica selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Situation {
     /// Since when the master has been subjectively down; `None` if it is up.
@@ -42,16 +42,16 @@ pub struct Situation {
 /// - It is connected.
 /// - Its last valid reply is at most five [`Periods::ping`] old.
 /// - Its priority is not 0.
-/// - Its last `INFO` is at most five [`Periods::ping`] old, since `INFO` comes every second while the master is
-///   down. If the master is up, as in a failover by hand, three [`Periods::info`] are the limit.
-/// - Its `without_master` is at most the time that the master has been down, plus ten times `down_after`. Otherwise
-///   its data are too old.
+/// - Its last `INFO` is at most five [`Periods::ping`] old, since `INFO` is sent every second while the
+///   master is down. If the master is up, as in a manual failover, the limit is three [`Periods::info`].
+/// - Its `without_master` is at most the time that the master has been down, plus ten times `down_after`.
+///   Otherwise its data is too stale.
 ///
-/// Among the suitable replicas, the lowest priority wins. On a tie, the greatest offset wins, and on another tie the
-/// smallest run ID. A replica without a run ID comes last.
+/// Among the suitable replicas, the lowest priority wins. On a tie, the greatest offset wins, and on another
+/// tie the smallest run ID. A replica without a run ID comes last.
 ///
-/// Times can be added, subtracted and compared. `now - info_at` is an age, and zero if `info_at` lies in the future. Five
-/// pings are `Millis(5 * periods.ping.0)`.
+/// Times can be added, subtracted and compared. `now - info_at` is an age, and zero if `info_at` is in the
+/// future. Five ping periods are `Millis(5 * periods.ping.0)`.
 pub fn choose(
     now: Millis,
     situation: &Situation,

@@ -1,4 +1,4 @@
-//! The configuration: which one is newer, and what to do about an instance that contradicts it.
+//! Configuration epochs, and reconfiguring instances that have the wrong role or the wrong master.
 
 use core_types::{Endpoint, Epoch, Millis};
 
@@ -13,13 +13,13 @@ pub struct AdvertisedConfig {
 }
 // ANCHOR_END: claim
 
-/// Another name of [`AdvertisedConfig`], for answers that use it.
+/// An alias of [`AdvertisedConfig`], kept for existing answers.
 pub type Claim = AdvertisedConfig;
 
-/// Tells whether the configuration in a hello replaces ours: only if its epoch is greater.
+/// Returns whether the configuration in a hello replaces ours: only if its epoch is greater.
 ///
-/// Each epoch has at most one leader, and each leader makes one configuration. So two configurations of the same epoch
-/// should not differ, and if they do, neither is newer.
+/// Each epoch has at most one leader, and each leader creates one configuration. So two configurations with
+/// the same epoch should be equal. If they differ, neither is newer.
 pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
     // <exercise 5.7>
     todo!("lab 5.7: The newer configuration")
@@ -27,19 +27,19 @@ pub fn newer(ours: &AdvertisedConfig, theirs: &AdvertisedConfig) -> bool {
 }
 
 // ANCHOR: reported
-/// What an instance says about its own role. In our configuration it is a replica.
+/// The role reported by an instance that is a replica in our configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reported {
-    /// It says that it is a master.
+    /// It reports the role of a master.
     Master {
-        /// When its `INFO` first said so.
+        /// When its `INFO` first reported this.
         since: Millis,
     },
-    /// It says that it follows this master.
+    /// It reports that it is a replica.
     ReplicaOf {
         /// The master that its `INFO` names.
         master: Endpoint,
-        /// When its `INFO` first said so.
+        /// When its `INFO` first reported this.
         since: Millis,
     },
 }
@@ -47,22 +47,22 @@ pub enum Reported {
 /// What to do about an instance that contradicts our configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Correction {
-    /// Nothing, or nothing yet.
+    /// Do nothing for now.
     Leave,
-    /// It calls itself a master: tell it to follow ours (`+convert-to-slave`).
+    /// It reports being a master: make it a replica of ours (`+convert-to-slave`).
     Convert,
-    /// It follows another master: tell it to follow ours (`+fix-slave-config`).
+    /// It follows another master: point it to ours (`+fix-slave-config`).
     Fix,
 }
 // ANCHOR_END: reported
 
 // ANCHOR: standing
-/// What the decision about an instance depends on besides its own report.
+/// The sentinel's own state and settings, for [`correction`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
     /// The master of our configuration.
     pub master: Endpoint,
-    /// That master is up, says that it is a master, and has said so recently.
+    /// That master is up, and has recently reported the role of a master.
     pub master_is_sane: bool,
     /// This sentinel is promoting the instance right now.
     pub promoted: bool,
@@ -77,12 +77,12 @@ pub struct Standing {
 
 /// Decides whether to correct an instance that is a replica in our configuration.
 ///
-/// Our configuration may be the one that is out of date: perhaps another sentinel has just promoted the instance,
-/// and its hello is still on the way. So an instance is corrected only if all of this is true:
+/// Our own configuration may be stale: another sentinel may have just promoted the instance, and its hello
+/// may not have arrived yet. So an instance is corrected only if all of these hold:
 ///
-/// - The contradiction has lasted long enough. An instance that calls itself a master gets more than four
-///   `hello_period`s. One that follows another master gets more than `failover_timeout`, because that may be the
-///   new master of a failover in progress.
+/// - The mismatch has lasted long enough: more than four `hello_period`s if the instance reports being a
+///   master, and more than `failover_timeout` if it follows another master. (That may be the new master of a
+///   failover in progress.)
 /// - The instance has not gone down during that time.
 /// - Our own master is healthy (`master_is_sane`). Otherwise the instance would have no master to follow.
 /// - This sentinel is not promoting the instance itself.

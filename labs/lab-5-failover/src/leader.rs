@@ -1,29 +1,29 @@
-//! Counting votes.
+//! Leader election: counting votes.
 
 use std::collections::BTreeMap;
 
 use core_types::{Epoch, RunId};
 
-/// Returns the number of votes that a leader needs. The chapter has the rule, under "Who leads".
+/// Returns the number of votes that a leader needs. The chapter's section on leader election gives the rule.
 ///
-/// `known` counts all sentinels that this one knows, dead or alive, and itself. `quorum` is the operator's
-/// setting, and may be any number from 1.
+/// `known` counts all known sentinels, dead or alive, including this one. `quorum` is the configured quorum,
+/// which may be any number from 1.
 pub fn votes_needed(known: usize, quorum: usize) -> usize {
     // <exercise 5.2 votes_needed>
     todo!("lab 5.2: Who leads")
     // </exercise>
 }
 
-/// Returns how many of `known` sentinels may be lost with a failover still possible. Those that are left must reach the
-/// quorum, and must be able to elect a leader.
+/// Returns how many of `known` sentinels can fail without preventing a failover. The rest must still reach
+/// the quorum and elect a leader.
 pub fn losses_survived(known: usize, quorum: usize) -> usize {
     known.saturating_sub(votes_needed(known, quorum))
 }
 
-/// Returns the candidate that the sentinel `me` votes for when it stands for election in `epoch`.
+/// Returns the candidate that the sentinel `me` votes for in its own failover attempt in `epoch`.
 ///
-/// `votes` has the last known vote of each other sentinel: the candidate, and the epoch. It may be empty.
-/// Between equally good candidates, the smallest run ID wins, so that all sentinels choose the same one.
+/// `votes` has the last known vote (candidate and epoch) of each other sentinel, and may be empty. On a tie,
+/// the smallest run ID wins, so that all sentinels choose the same candidate.
 pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
     // <exercise 5.2 favourite>
     todo!("lab 5.2: Who leads")
@@ -33,7 +33,7 @@ pub fn favourite(epoch: Epoch, me: RunId, votes: &[(RunId, Epoch)]) -> RunId {
 /// Returns the leader of `epoch`, if there is one.
 ///
 /// `votes` has the last known vote of each other sentinel, and `own` is this sentinel's last vote. Any of
-/// them may be from another epoch. `known` and `quorum` are those of [`votes_needed`].
+/// them may be from another epoch. For `known` and `quorum`, see [`votes_needed`].
 pub fn leader(
     epoch: Epoch,
     own: Option<(RunId, Epoch)>,

@@ -1,28 +1,27 @@
 //! Chapter 5: Sentinel, second half: electing a leader and failing over.
 //!
-//! **The problem.** Enough sentinels agree that the master is down. Now exactly one of them must act, and must
-//! promote the best replica. In the end all sentinels must know the new master, even those that were down or cut
-//! off meanwhile.
+//! **The problem.** Enough sentinels agree that the master is down. Now exactly one of them must promote the
+//! best replica. Eventually all sentinels must learn the new master, even those that were down or cut off.
 //!
-//! **The idea.** Attempts are numbered, and the number is called *epoch*. In each epoch a sentinel has one vote. It
-//! goes to the first candidate that asks, and is on disk before the answer leaves. A candidate becomes the leader if
-//! it has the votes of a majority of *all known* sentinels, and at least as many as the quorum. The new
-//! configuration carries the epoch of its failover, and everywhere the configuration with the greater epoch wins.
+//! **The idea.** Each failover attempt has a number, its *epoch*. A sentinel has one vote per epoch. It votes
+//! for the first candidate that asks, and saves the vote before it replies. A candidate becomes the leader
+//! with the votes of a majority of *all known* sentinels, and at least the quorum. The new configuration
+//! carries the epoch of its failover, and the configuration with the greater epoch always wins.
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
 //! | [`ballot`] | one vote per epoch, on disk first | 5.1 |
 //! | [`leader`] | how many votes a leader needs, and which candidate has them | 5.2 |
-//! | [`attempt`] | when to try, when to give up, when to try again | 5.3 |
+//! | [`attempt`] | when to start, abort and retry a failover | 5.3 |
 //! | [`choice`] | which replica becomes the new master | 5.4 |
-//! | [`stages`] | the failover, step by step, with its time limits | 5.5 |
+//! | [`stages`] | the failover state machine and its timeouts | 5.5 |
 //! | [`rewire`] | when each of the other replicas is reconfigured | 5.6 |
 //! | [`config`] | which configuration is newer, and which instances to correct | 5.7, 5.8 |
 //!
 //! # Differences from Redis
 //!
-//! - If candidates have equally many votes, [`favourite`] takes the smallest run ID. Redis takes the first one in
-//!   its hash table.
+//! - If candidates have equally many votes, [`favourite`] takes the smallest run ID. Redis takes the first
+//!   one in its hash table.
 //! - A vote counts as long as its epoch is the current one ([`leader()`]). Redis forgets a sentinel's vote,
 //!   together with its opinion, when that sentinel has not answered for more than five seconds.
 

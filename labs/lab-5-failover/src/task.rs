@@ -1,18 +1,18 @@
-//! Your design: one leader.
+//! Design task: leader election.
 //!
-//! Five sentinels watch each other, and one of them leads. Each reports which member it considers the leader:
-//! `io.report(Leader { epoch, id })`.
+//! Five sentinels monitor each other, and one of them is the leader. Each reports which member it considers
+//! the leader: `io.report(Leader { epoch, id })`.
 //!
-//! **The promise.** There are never two leaders in one epoch. When the leader has died, the others soon have a new
-//! one, of an epoch of its own, and all agree on it.
+//! **The promise.** There are never two leaders in one epoch. When the leader dies, the others soon agree on
+//! a new leader, in a new epoch.
 //!
-//! You decide how they agree: what they send to each other, what they remember, and what they save on disk, and when.
+//! You design the protocol: the messages, the state, and what is saved to disk when.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `one_leader.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `one_leader.rs` for this task's types.
 
 use core_types::Millis;
 use design::one_leader::{Leader, OneLeader};

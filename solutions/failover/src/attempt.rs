@@ -1,9 +1,9 @@
-//! When to try, when to give up, and when to try again.
+//! Failover attempts: when to start, abort and retry.
 
 use core_types::{Millis, Periods, Rng};
 
-/// The random delay of an attempt is shorter than this. It keeps sentinels from trying again at the same moment
-/// (`SENTINEL_MAX_DESYNC` in Redis's `sentinel.c`).
+/// Upper bound (exclusive) of an attempt's random delay, which keeps sentinels from retrying at the same
+/// moment (`SENTINEL_MAX_DESYNC` in Redis's `sentinel.c`).
 pub const MAX_DESYNC: Millis = Millis(1000);
 
 // ANCHOR: attempt
@@ -19,17 +19,18 @@ pub struct Timing {
 /// When the last attempt began, by this sentinel or by another one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attempt {
-    /// The next attempt's waiting time counts from this moment. Because of the random delay it may lie in the
-    /// future. `None`: there has been no attempt.
+    /// The wait before the next attempt counts from this time. The random delay can put it in the future.
+    /// `None`: no attempt yet.
     pub at: Option<Millis>,
 }
 // ANCHOR_END: attempt
 
 impl Attempt {
-    /// This sentinel begins an attempt, or has just voted in the attempt of another sentinel. Either way, its own next
-    /// attempt has to wait.
+    /// Records that this sentinel has started an attempt, or has voted in another sentinel's attempt. Both
+    /// delay its own next attempt.
     ///
-    /// The attempt counts from `now` plus a random time below [`MAX_DESYNC`]. `rng.below(n)` gives a number below `n`.
+    /// The recorded time is `now` plus a random delay below [`MAX_DESYNC`]. `rng.below(n)` returns a number
+    /// below `n`.
     pub fn begins(now: Millis, rng: &mut Rng) -> Attempt {
         // <exercise 5.3 begins>
         Attempt { at: Some(now + Millis(rng.below(MAX_DESYNC.0))) }
@@ -37,12 +38,11 @@ impl Attempt {
     }
 }
 
-/// Tells whether an attempt may begin. All of this must be true:
+/// Returns whether an attempt may start. All of these must hold:
 ///
 /// - The master is objectively down.
 /// - No attempt is in progress.
-/// - The last attempt was at least twice `failover-timeout` ago, whether it was this sentinel's own or one that it
-///   voted in.
+/// - The last attempt that this sentinel started or voted in was at least twice `failover-timeout` ago.
 pub fn may_start(
     now: Millis,
     objectively_down: bool,
@@ -56,7 +56,7 @@ pub fn may_start(
     // </exercise>
 }
 
-/// Tells whether the time for an election is over: more than [`Periods::election_timeout`] has passed since
+/// Returns whether the election has timed out: more than [`Periods::election_timeout`] has passed since
 /// `attempt`, or more than `failover-timeout` if that is shorter.
 ///
 /// A failover that an operator has forced needs no election, so this limit does not apply to it.

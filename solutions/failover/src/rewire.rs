@@ -1,14 +1,14 @@
-//! The other replicas: they are told to follow the new master, a few at a time.
+//! Reconfiguring the other replicas to follow the new master, a few at a time.
 
 use core_types::{Millis, Periods};
 
 // ANCHOR: rewire
-/// How far the reconfiguration of one of the other replicas is.
+/// The reconfiguration state of one of the other replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reconfiguration {
-    /// It has not been told yet.
+    /// `REPLICAOF` has not been sent yet.
     Waiting,
-    /// It was told at this time (`+slave-reconf-sent`).
+    /// `REPLICAOF` was sent at this time (`+slave-reconf-sent`).
     Sent(Millis),
     /// Its `INFO` names the new master (`+slave-reconf-inprog`).
     InProgress,
@@ -16,27 +16,27 @@ pub enum Reconfiguration {
     Done,
 }
 
-/// What a replica's last `INFO` says about its master.
+/// What a replica's last `INFO` reports about its master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReconfigurationStep {
     /// The replica follows the new master.
     pub follows_new: bool,
-    /// The replica's link to the master that it follows is up.
+    /// The replica's link to its current master is up.
     pub link_up: bool,
 }
 // ANCHOR_END: rewire
 
-/// Another name of [`Reconfiguration`], for answers that use it.
+/// An alias of [`Reconfiguration`], kept for existing answers.
 pub type Rewire = Reconfiguration;
 
-/// Another name of [`ReconfigurationStep`], for answers that use it.
+/// An alias of [`ReconfigurationStep`], kept for existing answers.
 pub type RewireStep = ReconfigurationStep;
 
 /// Returns the state of a replica after its next `INFO`.
 ///
-/// A replica that is `Sent` and names the new master becomes `InProgress`. One that is `InProgress` and has its
-/// link up becomes `Done`. One `INFO` can do both. A replica that is `InProgress` has already named the new master,
-/// so `follows_new` no longer matters.
+/// A replica that is `Sent` and names the new master becomes `InProgress`. One that is `InProgress` and has
+/// its link up becomes `Done`. One `INFO` can do both. A replica that is `InProgress` has already named the
+/// new master, so `follows_new` no longer matters.
 pub fn rewired(state: Reconfiguration, info: ReconfigurationStep) -> Reconfiguration {
     // <exercise 5.6 rewired>
     let mut state = state;
@@ -50,12 +50,12 @@ pub fn rewired(state: Reconfiguration, info: ReconfigurationStep) -> Reconfigura
     // </exercise>
 }
 
-/// Returns which replicas to tell now, as indexes into `replicas`, in order. Each entry of `replicas` has the
-/// replica's state, and whether this sentinel is connected to it.
+/// Returns the replicas to send `REPLICAOF` to now, as ascending indexes into `replicas`. Each entry of
+/// `replicas` has the replica's state, and whether this sentinel is connected to it.
 ///
-/// Only a replica that is `Waiting` and connected can be told, and at most `parallel` replicas may be `Sent` or
-/// `InProgress` at a time. If a replica has been `Sent` for longer than [`Periods::reconf_timeout`], the command may
-/// have been lost, and the replica counts as `Waiting` again (`-slave-reconf-sent-timeout`).
+/// A replica is eligible if it is `Waiting` and connected. At most `parallel` replicas may be `Sent` or
+/// `InProgress` at a time. A replica that has been `Sent` for longer than [`Periods::reconf_timeout`] counts
+/// as `Waiting` again, because the command may have been lost (`-slave-reconf-sent-timeout`).
 pub fn next_to_rewire(
     now: Millis,
     parallel: usize,
@@ -77,10 +77,10 @@ pub fn next_to_rewire(
     // </exercise>
 }
 
-/// Tells whether every replica is `Done` or down. Each entry of `replicas` has the replica's state, and whether it
-/// is down.
+/// Returns whether every replica is `Done` or down. Each entry of `replicas` has the replica's state, and
+/// whether it is down.
 ///
-/// The failover does not wait for replicas that are down. When one is back, a sentinel will correct it.
+/// The failover does not wait for replicas that are down. A sentinel reconfigures them when they return.
 pub fn rewire_is_over(replicas: &[(Reconfiguration, bool)]) -> bool {
     // <exercise 5.6 rewire_is_over>
     replicas.iter().all(|(state, down)| *down || *state == Reconfiguration::Done)

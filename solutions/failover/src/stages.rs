@@ -1,15 +1,15 @@
-//! The failover, step by step.
+//! The failover state machine.
 //!
 //! ```text
-//!                 elected              chosen              sent                  it says "master"
-//! WaitElection ─────────▶ ChooseReplica ─────▶ SendNoOne ─────▶ WaitPromotion ──────────────────▶ Rewire ─────▶ SwitchOver
-//!      │ not in time          │ none             │ timeout          │ timeout                        all told, or timeout
-//!      ▼                      ▼                  ▼                  ▼
-//!    abort                  abort              abort              abort
+//!              elected             chosen          sent              role:master    done or timeout
+//! WaitElection ──────▶ ChooseReplica ───▶ SendNoOne ───▶ WaitPromotion ─────────▶ Rewire ─────▶ SwitchOver
+//!      │ timeout            │ no replica      │ timeout        │ timeout
+//!      ▼                    ▼                 ▼                ▼
+//!    abort                abort             abort            abort
 //! ```
 //!
-//! Until the end of `WaitPromotion` a failover can be given up. Once the replica says that it is a master, clients
-//! may write to it, and the failover has to be finished. From then on, a time limit only ends the waiting.
+//! A failover can be aborted until the end of `WaitPromotion`. Once the replica reports that it is a master,
+//! clients may write to it, so the failover must be completed. From then on, a timeout only ends the wait.
 
 use core_types::{Epoch, Millis};
 
@@ -19,32 +19,32 @@ use crate::attempt::Timing;
 /// The stages of a failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
-    /// This sentinel stands for election.
+    /// This sentinel is waiting to be elected.
     WaitElection,
     /// It is the leader, and has to choose a replica.
     ChooseReplica,
     /// It has to send `REPLICAOF NO ONE` to the chosen replica.
     SendNoOne,
-    /// It has sent the command, and waits until the replica's `INFO` says "master".
+    /// It has sent the command, and waits for `role:master` in `INFO`.
     WaitPromotion,
-    /// It tells the other replicas to follow the new master.
+    /// It reconfigures the other replicas to follow the new master.
     Rewire,
     /// The configuration has to be replaced.
     SwitchOver,
 }
 
-/// What the next step depends on.
+/// The inputs to one step of the failover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Facts {
     /// This sentinel is the leader of the attempt's epoch. A forced failover does not need this.
     pub elected: bool,
-    /// The time for the election is over.
+    /// The election has timed out.
     pub election_over: bool,
     /// The replica that would be chosen now.
     pub choice: Option<usize>,
     /// This sentinel is connected to the replica that it promotes.
     pub promoted_connected: bool,
-    /// That replica's last `INFO` says that it is a master.
+    /// That replica's last `INFO` reports that it is a master.
     pub promoted_is_master: bool,
     /// That replica is subjectively down.
     pub promoted_down: bool,
@@ -61,20 +61,20 @@ pub enum Act {
     Chosen(usize),
     /// Send `REPLICAOF NO ONE` to the chosen replica.
     SendNoOne,
-    /// The replica is a master now: adopt the attempt's epoch as the configuration epoch, and send hellos with it at
-    /// once (`+promoted-slave`).
+    /// The replica is a master now: adopt the attempt's epoch as the configuration epoch, and send hellos
+    /// with it at once (`+promoted-slave`).
     Promoted,
-    /// Tell the next replicas to follow the new master, up to `parallel-syncs` at a time.
+    /// Reconfigure the next replicas, up to `parallel-syncs` at a time.
     RewireNext,
-    /// Time is up: tell all remaining replicas at once (`+failover-end-for-timeout`).
+    /// Timeout: reconfigure all remaining replicas at once (`+failover-end-for-timeout`).
     RewireAll,
     /// The failover is over (`+failover-end`): replace the configuration (`+switch-master`).
     SwitchOver,
-    /// Give up: this sentinel was not elected (`-failover-abort-not-elected`).
+    /// Abort: this sentinel was not elected (`-failover-abort-not-elected`).
     NotElected,
-    /// Give up: there is no replica to promote (`-failover-abort-no-good-slave`).
+    /// Abort: there is no replica to promote (`-failover-abort-no-good-slave`).
     NoReplica,
-    /// Give up: the replica did not become a master in time (`-failover-abort-slave-timeout`).
+    /// Abort: the replica did not become a master in time (`-failover-abort-slave-timeout`).
     ReplicaTimeout,
 }
 // ANCHOR_END: stage
@@ -89,27 +89,26 @@ pub struct Failover {
     pub stage: Stage,
     /// When that stage began.
     pub since: Millis,
-    /// An operator has asked for it (`SENTINEL FAILOVER`): it needs no quorum and no election.
+    /// An operator forced it (`SENTINEL FAILOVER`), so it needs no quorum and no election.
     pub forced: bool,
 }
 // ANCHOR_END: failover
 
 impl Failover {
-    /// Begins a failover in an epoch of its own.
+    /// Starts a failover in a new epoch.
     pub fn new(now: Millis, epoch: Epoch, forced: bool) -> Failover {
         Failover { epoch, stage: Stage::WaitElection, since: now, forced }
     }
 
-    /// Moves the failover on by at most one stage, and returns what to do, or `None` to wait. The chapter has
-    /// the stages and their time limits, under "The failover state machine".
+    /// Advances the failover by at most one stage, and returns the action to take, or `None` to wait. The
+    /// chapter's section on the failover state machine gives the stages and their timeouts.
     ///
     /// - Keep `stage` and `since` up to date. Both [`Act::SwitchOver`] and [`Act::RewireAll`] lead to
-    ///   [`Stage::SwitchOver`]. An act that gives up leaves the stage as it is.
-    /// - A stage has timed out after *more* than `timing.failover_timeout`. If what it waits for has
-    ///   happened, it succeeds, even if its time is up.
+    ///   [`Stage::SwitchOver`]. An abort leaves the stage unchanged.
+    /// - A stage times out after *more* than `timing.failover_timeout`. If its condition is met, it succeeds
+    ///   even after the timeout.
     /// - `facts` may have any combination of values, including those that concern other stages.
-    /// - After an act that gives up, or [`Act::SwitchOver`], the failover is over, and `step` is not called
-    ///   again.
+    /// - After an abort or [`Act::SwitchOver`], the failover is over, and `step` is not called again.
     pub fn step(&mut self, now: Millis, facts: &Facts, timing: &Timing) -> Option<Act> {
         // <exercise 5.5>
         let late = now.since(self.since) > timing.failover_timeout;

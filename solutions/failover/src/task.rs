@@ -1,18 +1,18 @@
-//! Your design: one leader.
+//! Design task: leader election.
 //!
-//! Five sentinels watch each other, and one of them leads. Each reports which member it considers the leader:
-//! `io.report(Leader { epoch, id })`.
+//! Five sentinels monitor each other, and one of them is the leader. Each reports which member it considers
+//! the leader: `io.report(Leader { epoch, id })`.
 //!
-//! **The promise.** There are never two leaders in one epoch. When the leader has died, the others soon have a new
-//! one, of an epoch of its own, and all agree on it.
+//! **The promise.** There are never two leaders in one epoch. When the leader dies, the others soon agree on
+//! a new leader, in a new epoch.
 //!
-//! You decide how they agree: what they send to each other, what they remember, and what they save on disk, and when.
+//! You design the protocol: the messages, the state, and what is saved to disk when.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `one_leader.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `one_leader.rs` for this task's types.
 
 use core_types::Millis;
 use design::one_leader::{Leader, OneLeader};
@@ -20,15 +20,15 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 5.9>
-/// One vote an epoch, and a majority of votes makes a leader.
+/// Each member has one vote per epoch, and a majority of the votes elects a leader.
 pub struct Process {
     disk: Ballot,
     role: Role,
-    /// The last leader heard of in the current epoch.
+    /// The leader of the current epoch, if known.
     leader: Option<Id>,
 }
 
-/// What must survive a crash: in which epoch this member is, and whom it has voted for there.
+/// The durable state: this member's epoch, and its vote in that epoch.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Ballot {
     epoch: u64,
@@ -37,23 +37,23 @@ pub struct Ballot {
 
 enum Role {
     Follower,
-    /// These have voted for it. A vote that arrives twice counts once.
+    /// Which members have voted for it. A duplicated vote counts once.
     Candidate(Vec<bool>),
     Leader,
 }
 
-/// All that members say to each other. Each message begins with its epoch.
+/// The messages between members. Each carries its epoch.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// "I stand for election."
+    /// A candidate requests a vote.
     Stand(u64),
-    /// "You have my vote."
+    /// A member grants its vote.
     Vote(u64),
-    /// "I lead."
+    /// The leader's heartbeat.
     Lead(u64),
 }
 
-/// A leader says that it is there so often.
+/// The leader's heartbeat interval.
 const BEAT: Millis = Millis(200);
 
 impl Member for Process {
@@ -80,8 +80,8 @@ impl Member for Process {
         match message {
             Message::Stand(_) if self.disk.vote.is_none_or(|vote| vote == from) => {
                 self.disk.vote = Some(from);
-                // Save first: then a crash between the two steps costs a vote. The other way round, this member could
-                // vote twice.
+                // Save before sending. A crash in between then only loses a vote; in the other order, this
+                // member could vote twice.
                 io.save(&self.disk);
                 io.send(from, Message::Vote(epoch));
                 self.wait(io);
@@ -118,7 +118,7 @@ impl Member for Process {
 }
 
 impl Process {
-    /// Gives the others time: three beats, and a random part more, so that two seldom stand at once.
+    /// Resets the election timeout: three heartbeats plus random jitter, so that split votes are rare.
     fn wait(&mut self, io: &mut Io<Self>) {
         let more = io.random(0..3 * BEAT.0);
         io.alarm(Millis(3 * BEAT.0 + more));

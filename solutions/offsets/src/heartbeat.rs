@@ -1,4 +1,4 @@
-//! Heartbeats: how each side shows that it is alive, and how it notices that the other is not.
+//! Heartbeats: how master and replica detect a dead link.
 //!
 //! ```text
 //! master → replica   PING                       every repl-ping-replica-period, in the stream
@@ -6,8 +6,8 @@
 //! replica → master   REPLCONF ACK <offset>      once a second
 //! ```
 //!
-//! Each side closes the connection when the other has been silent for longer than `repl-timeout`. A quiet
-//! connection looks like one whose other end is gone. Only a heartbeat tells them apart.
+//! Each side closes the connection when the other has been silent for longer than `repl-timeout`. Without
+//! heartbeats, an idle connection would look the same as one whose peer has died.
 
 use core_types::Millis;
 
@@ -15,7 +15,7 @@ use core_types::Millis;
 pub const ACK_PERIOD: Millis = Millis::from_secs(1);
 
 // ANCHOR: timers
-/// The settings.
+/// The heartbeat settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timers {
     /// `repl-ping-replica-period`, 10 s by default.
@@ -30,24 +30,23 @@ pub struct Timers {
 pub enum PeerState {
     /// Nothing: the replica is waiting for its snapshot.
     Waiting,
-    /// That it takes more of the snapshot.
+    /// Progress in reading the snapshot.
     Sending,
-    /// That it sends ACKs.
+    /// Regular ACKs.
     Online,
-    /// Nothing: it came with the old command `SYNC`, and never sends an
-    /// ACK. (`redis-cli --replica` does that.)
+    /// Nothing: it used the old command `SYNC`, as `redis-cli --replica`
+    /// does, and never sends an ACK.
     Mute,
 }
 
 /// What the heartbeat needs to know about one replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Peer<K> {
-    /// Which one it is.
+    /// Identifies the replica.
     pub replica: K,
     /// What the master expects from it.
     pub state: PeerState,
-    /// When it last did what the master expects, or when this state
-    /// began.
+    /// When it last made progress or sent an ACK, or entered this state.
     pub heard: Millis,
 }
 
@@ -74,18 +73,18 @@ impl Default for Timers {
 ///
 /// One `PING` serves all replicas:
 ///
-/// - It is due when [`Timers::ping_period`] has passed since the last one, and there is a replica in any state.
+/// - It is due when [`Timers::ping_period`] has passed since the last one, and there is a replica in any
+///   state.
 /// - `pinged_at` is the time of the last one. Set it when you write the next.
-/// - Write none while `may_ping` is false: on a replica, whose stream is its master's, and while writes are
-///   suspended for a failover. A `PING` that becomes due in that time follows as soon as it is allowed.
+/// - Write none while `may_ping` is false: on a replica, which only relays its master's stream, and while
+///   writes are paused for a failover. A `PING` that becomes due meanwhile is written as soon as it is
+///   allowed.
 ///
-/// Besides, each replica gets what its [`PeerState`] asks for:
+/// In addition, each replica is handled according to its [`PeerState`]:
 ///
-/// - A replica that is waiting gets an empty line each time. It has nothing to say, so it never times out.
-/// - A replica from which the master expects something times out when it has been silent for *longer* than
-///   [`Timers::timeout`].
-/// - Nothing but the snapshot may go to a replica that is taking it: an empty line would become a part of the
-///   snapshot.
+/// - A `Waiting` replica gets an empty line on each call. It sends nothing, so it never times out.
+/// - A `Sending` or `Online` replica times out when it has been silent for *longer* than [`Timers::timeout`].
+/// - A replica that is receiving the snapshot gets nothing else: an empty line would corrupt the snapshot.
 pub fn master_beat<K: Copy>(
     now: Millis,
     timers: &Timers,
@@ -113,7 +112,7 @@ pub fn master_beat<K: Copy>(
 }
 
 // ANCHOR: pulse
-/// The replica's side of a link that is online: when it last heard from
+/// The replica's timers for an online link: when it last received data from
 /// its master, and when it last sent an ACK.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Keepalive {
@@ -133,34 +132,34 @@ pub enum ReplicaBeat {
 }
 // ANCHOR_END: pulse
 
-/// The earlier name of [`Keepalive`].
+/// An alias of [`Keepalive`], kept for existing answers.
 pub type Pulse = Keepalive;
 
 impl Keepalive {
-    /// The link comes online.
+    /// Starts the timers when the link comes online.
     pub fn new(now: Millis) -> Keepalive {
         Keepalive { heard: now, acked: None }
     }
 
-    /// Something has come from the master. Whatever it is, it shows that the master is alive.
+    /// Records that data has arrived from the master. Any data shows that the master is alive.
     pub fn heard(&mut self, now: Millis) {
         self.heard = now;
     }
 
-    /// When something last came from the master.
+    /// When data last arrived from the master.
     pub fn last_heard(&self) -> Millis {
         self.heard
     }
 
-    /// An ACK has been sent, because it was due or because the master asked for it.
+    /// Records that an ACK was sent, because it was due or because the master asked for it.
     pub fn acked(&mut self, now: Millis) {
         self.acked = Some(now);
     }
 
-    /// The next moment at which [`Keepalive::beat`] returns something.
+    /// The next time at which [`Keepalive::beat`] returns an action.
     ///
-    /// The node sleeps until then. If the moment is a millisecond too early, the node wakes up for nothing, again and
-    /// again. If something is due already, such as the first ACK, any moment that is not in the future will do.
+    /// The node sleeps until then, so a time that is one millisecond too early causes a busy loop. If an
+    /// action is already due, such as the first ACK, return any time that is not in the future.
     pub fn next_deadline(&self, timers: &Timers) -> Millis {
         // <exercise 2.6 next_deadline>
         let ack = self.acked.map_or(Millis::ZERO, |acked| acked + ACK_PERIOD);
@@ -172,8 +171,8 @@ impl Keepalive {
     /// Decides what the replica does now.
     ///
     /// - It sends an ACK as soon as the link is online, and then whenever the last one is [`ACK_PERIOD`] old.
-    /// - It closes the connection when the master has been silent for *longer* than [`Timers::timeout`]. Then it
-    ///   sends no ACK.
+    /// - It closes the connection when the master has been silent for *longer* than [`Timers::timeout`]. Then
+    ///   it sends no ACK.
     pub fn beat(&self, now: Millis, timers: &Timers) -> Option<ReplicaBeat> {
         // <exercise 2.6 beat>
         if now.since(self.heard) > timers.timeout {

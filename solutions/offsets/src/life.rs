@@ -1,21 +1,21 @@
-//! The life of a backlog: when a node begins one, when it drops it, and which replication ID it has then.
+//! The backlog's life cycle: when a node creates and frees it, and how that changes the replication ID.
 //!
-//! Without a backlog, a master does not count its writes. So its data change, and its offset does not. The same
-//! replication ID and the same offset must not stand for two different data sets. That is why the ID changes.
+//! Without a backlog, a master does not count its writes, so its data changes while its offset does not. One
+//! replication ID and offset must never identify two different data sets, so the ID has to change.
 
 use core_types::{History, Millis, ReplId};
 
 // ANCHOR: life
-/// What the decision depends on.
+/// The state of the node, for [`backlog_life`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Holder {
     /// The node has a backlog.
     pub backlog: bool,
     /// It is a replica, and has its master's data.
     pub follows: bool,
-    /// How many replicas it has itself, in any state.
+    /// How many replicas it has, in any state.
     pub replicas: usize,
-    /// Since when it has had none. Ignore this while it has some.
+    /// When its last replica left. Ignore this while it has replicas.
     pub alone_since: Millis,
 }
 
@@ -24,20 +24,20 @@ pub struct Holder {
 pub enum Life {
     /// Nothing changes.
     AsItIs,
-    /// Begin one. From now on this is the node's history.
+    /// Create a backlog, and use this history from now on.
     Begin(History),
-    /// Drop it. From now on this is the node's history.
+    /// Free the backlog, and use this history from now on.
     Forget(History),
 }
 // ANCHOR_END: life
 
-/// Decides once a second, and when a replica arrives, what happens to a node's backlog.
+/// Decides whether a node creates or frees its backlog. Called once a second, and when a replica connects.
 ///
-/// - A master begins one when it has a replica. It drops it when it has had none for *longer* than `ttl`
-///   (`repl-backlog-ttl`, 3600 s by default; 0: never).
+/// - A master creates a backlog when it has a replica. It frees the backlog after *more* than `ttl` without
+///   replicas (`repl-backlog-ttl`, 3600 s by default; 0: never).
 /// - In both cases it takes a new replication ID, without a secondary one.
-/// - A node that follows a master always has a backlog, under its master's history. If it is promoted, the other
-///   replicas ask it for what they lack.
+/// - A replica always has a backlog, with its master's history. If it is promoted, the other replicas
+///   continue from that backlog.
 /// - `fresh` makes a new replication ID. Call it only if you need one.
 pub fn backlog_life(
     now: Millis,

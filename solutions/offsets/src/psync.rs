@@ -1,4 +1,4 @@
-//! Partial resynchronisation: the replica's question and the master's decision.
+//! Partial resynchronisation: the replica's `PSYNC` request and the master's decision.
 //!
 //! ```text
 //! replica → master   PSYNC <id> <number of the first byte it wants>
@@ -6,8 +6,9 @@
 //!                    +FULLRESYNC id offset  a snapshot follows, and then the stream
 //! ```
 //!
-//! A replica that has applied 61 bytes wants byte number 62, and 62 is the number in `PSYNC`. An [`Offset`] is
-//! always the number of bytes that a node has: `Offset(61)`. Byte numbers such as 62 occur in this file only.
+//! A replica that has applied 61 bytes wants byte number 62, and 62 is the number in `PSYNC`. An [`Offset`]
+//! is always the number of bytes that a node has: `Offset(61)`. Byte numbers such as 62 occur in this file
+//! only.
 
 use core_types::{ArgsBuf, History, Offset, ReplId};
 
@@ -16,7 +17,7 @@ use core_types::{ArgsBuf, History, Offset, ReplId};
 /// after `start`, up to `end`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
-    /// How many bytes a replica must have at least.
+    /// The smallest offset from which a replica can continue.
     pub start: Offset,
     /// How many bytes the stream has.
     pub end: Offset,
@@ -43,7 +44,7 @@ pub enum Why {
     /// Its ID is neither this node's current replication ID nor its
     /// secondary one.
     OtherHistory,
-    /// Its ID is the secondary one, but it has more than the shared
+    /// Its ID is the secondary one, but its offset is beyond the shared
     /// history.
     BeyondCommonPast,
     /// Its history is the right one, but this node keeps no backlog.
@@ -56,8 +57,8 @@ pub enum Why {
 // ANCHOR_END: window
 
 impl Why {
-    /// True if a partial resynchronisation was wanted and could not be had: `sync_partial_err` in `INFO`
-    /// counts these.
+    /// True if the replica requested a partial resynchronisation and was refused (`sync_partial_err` in
+    /// `INFO`).
     pub fn failed(self) -> bool {
         self != Why::Asked
     }
@@ -65,12 +66,13 @@ impl Why {
 
 /// Decides what a master answers to `PSYNC id offset`.
 ///
-/// `history` has the master's replication IDs. `window` is what its backlog holds, or `None` if it keeps none.
+/// `history` has the master's replication IDs. `window` is what its backlog holds, or `None` if it keeps
+/// none.
 ///
-/// - `id` is as the replica sent it, and may have any length. Upper and lower case are the same.
-/// - `offset` is the number of the first byte that the replica wants. It may be any `i64`, zero and negative ones
-///   included, and no value may make the arithmetic overflow.
-/// - A replica that has everything can continue. It wants the byte that will be written next.
+/// - `id` is as the replica sent it, and may have any length. It is compared case-insensitively.
+/// - `offset` is the number of the first byte that the replica wants. It may be any `i64`, zero and negative
+///   ones included, and no value may make the arithmetic overflow.
+/// - A replica that is up to date can continue. It wants the byte that will be written next.
 pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) -> Verdict {
     // <exercise 2.3>
     let is = |name: ReplId| id.eq_ignore_ascii_case(name.as_str().as_bytes());
@@ -96,23 +98,23 @@ pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) 
 }
 
 // ANCHOR: held
-/// What a replica has of the stream when its link has broken.
+/// A replica's position in the stream when its link broke.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held {
     /// The replication ID of its data.
     pub id: ReplId,
     /// How many bytes have arrived.
     pub received: Offset,
-    /// How many of them it has applied. These are fewer if only a part
-    /// of a command or of a transaction has arrived.
+    /// How many of them it has applied. This is less if only part of a
+    /// command or transaction has arrived.
     pub applied: Offset,
 }
 // ANCHOR_END: held
 
 /// The `PSYNC` command that a replica sends when it connects.
 ///
-/// Bytes that had arrived but were not applied were lost with the connection. `None` means that the node has
-/// nothing that it could continue. Then it asks for a snapshot, with `PSYNC ? -1`.
+/// Bytes that were received but not applied are lost with the connection. With `None`, the node has no
+/// history to continue, and requests a full synchronisation with `PSYNC ? -1`.
 pub fn psync_request(held: Option<&Held>) -> ArgsBuf {
     // <exercise 2.4>
     match held {

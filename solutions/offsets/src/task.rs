@@ -1,25 +1,25 @@
-//! Your design: catch up.
+//! Design task: partial resynchronisation.
 //!
-//! Three members have the same data, a list of writes. At the beginning member 0 is the master: it takes the writes
-//! of clients. Now and then an operator makes another member the master ([`Request::Lead`]) and tells the others
-//! ([`Request::Follow`]). Some hear of it only seconds later. Until then the old master stays at work, and some
-//! clients go on writing to it.
+//! Three members hold the same data, a list of writes. At first, member 0 is the master and accepts the
+//! clients' writes. Sometimes an operator promotes another member ([`Request::Lead`]) and reconfigures the
+//! others ([`Request::Follow`]). That request may arrive seconds later. Until then the old master keeps
+//! running, and some clients keep writing to it.
 //!
-//! **The promise.** A replica that comes back never continues a history that is not its own, and soon has exactly
-//! what its master has.
+//! **The promise.** A replica that comes back never continues a history that is not its own, and soon has
+//! exactly what its master has.
 //!
-//! A member reports its list when it starts and whenever the list has changed: `io.report(writes)`. A master never
-//! loses what it has reported, not even in a crash. Once another member is the master, only the list of that one
-//! counts, and everything else may be lost.
+//! A member reports its list when it starts and whenever the list changes: `io.report(writes)`. A master
+//! never loses what it has reported, even in a crash. After a promotion, only the new master's list counts,
+//! and all other writes may be lost.
 //!
-//! A member can crash in the middle of a call: what it had sent by then still arrives, and what it had not saved is
-//! forgotten. A write takes 200 bytes in a message.
+//! A member can crash in the middle of a call: messages that it has already sent still arrive, and unsaved
+//! state is lost. A write takes 200 bytes in a message.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `catch_up.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `catch_up.rs` for this task's types.
 
 use core_types::Millis;
 use design::catch_up::{CatchUp, Request, Write};
@@ -27,9 +27,8 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 2.10>
-/// The master sends each write at once. Twice a second a replica says what it has, and the master sends what is missing.
-///
-/// A member saves all that it knows: the others still remember what it would forget in a crash.
+/// The master sends each write at once. Twice a second a replica reports its history, and the master sends
+/// what is missing. A member saves all its state, because the others may depend on it after a crash.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     master: Id,
@@ -37,11 +36,11 @@ pub struct Process {
     writes: Vec<Write>,
 }
 
-/// Which masters have added to a list, one after the other.
+/// The history of a list: the sequence of masters that have appended to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Past {
-    /// After how many writes each master but the first began, and a name for its reign. The name is a random number: two masters that
-    /// have never heard of each other must not choose the same.
+    /// For each promotion, the length of the list and an ID. The ID is random, because two masters that do
+    /// not know of each other must not choose the same one.
     reigns: Vec<(usize, u32)>,
     /// How many writes there are.
     count: usize,
@@ -50,7 +49,7 @@ pub struct Past {
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Have(Past),
-    /// What the master has, and the last writes of it.
+    /// The master's history, and the last writes of its list.
     Take(Past, Vec<Write>),
 }
 
@@ -78,7 +77,7 @@ impl Member for Process {
                 let shared = self.past.shared(&theirs);
                 let begin = theirs.count - end.len();
                 let is_old = theirs.reigns == self.past.reigns && theirs.count <= self.past.count;
-                // After a gap, the next beat brings all that is missing.
+                // After a gap, the reply to the next heartbeat has all missing writes.
                 if is_old || begin > shared {
                     return;
                 }
@@ -113,7 +112,7 @@ impl Member for Process {
             Request::Write(write) if self.master == io.me() => {
                 self.writes.push(write);
                 self.past.count += 1;
-                // First to the disk, then to the world: nobody hears of a write that a crash could take back.
+                // Save first, so that no other member sees a write that a crash could undo.
                 io.save(self);
                 io.report(self.writes.clone());
                 io.others().for_each(|other| io.send(other, Message::Take(self.past.clone(), vec![write])));
@@ -124,7 +123,8 @@ impl Member for Process {
 }
 
 impl Past {
-    /// How many writes two lists have in common. While one master adds to both, they are the same as far as both go.
+    /// The length of the common prefix of two lists. Within one master's term, they are equal as far as both
+    /// go.
     fn shared(&self, other: &Past) -> usize {
         let same = self.reigns.iter().zip(&other.reigns).take_while(|(ours, theirs)| ours == theirs).count();
         self.end_of(same).min(other.end_of(same))

@@ -1,15 +1,15 @@
 //! Chapter 1: one master, one replica.
 //!
-//! **The problem.** Two nodes should hold the same data, although one of them starts late, the network between them
-//! breaks, and clients keep writing.
+//! **The problem.** Two nodes should hold the same data, even if one starts late, the network between them
+//! fails, and clients keep writing.
 //!
-//! **The idea.** A master's writes form one *stream* of commands. A replica loads a *snapshot* of the master's data, and
-//! then follows the stream from exactly the point at which the master started the snapshot. Both sides count the bytes of
-//! the stream. That number is the *replication offset*.
+//! **The idea.** A master's writes form one *stream* of commands. A replica loads a *snapshot* of the
+//! master's data, and then follows the stream from exactly the point at which the master started the
+//! snapshot. Both sides count the bytes of the stream. That number is the *replication offset*.
 //!
-//! | file | what it decides | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
-//! | [`handshake`] | how the replica introduces itself, and which replies it accepts | 1.1, 1.2 |
+//! | [`handshake`] | the replica's first commands, and which replies it accepts | 1.1, 1.2 |
 //! | [`transfer`] | where the snapshot ends and the stream begins | 1.3 |
 //! | [`attachment`] | what the master sends to one replica, and when | 1.4 |
 //! | [`stream`] | how commands become the stream, and the stream becomes commands | 1.5, 1.6 |
@@ -19,24 +19,26 @@
 //!
 //! # Differences from Redis
 //!
-//! - **The handshake.** Redis sends `AUTH` and the `REPLCONF`s together and reads the replies afterwards, which saves round
-//!   trips. We send one command at a time, so that you can see what each reply decides.
-//! - **Old masters.** If a master does not know `PSYNC`, Redis falls back to `SYNC`, the command from before Redis 2.8
-//!   (2013). We end the attempt.
-//! - **Malformed replies.** Redis accepts a `+FULLRESYNC` whose replication ID it cannot read, and loads the snapshot
-//!   under an empty ID. It ignores a malformed ID after `+CONTINUE`, and crashes on a `+CONTINUE` that it did not ask
-//!   for. We end the attempt in each case: without a position that both sides know, there is nothing to count from.
-//! - **The EOF delimiter.** Redis compares the delimiter with the last 40 bytes that it has read. That works because a Redis
-//!   master sends nothing after the delimiter until the replica has sent an ACK. We search for the delimiter itself, so the
-//!   stream may follow in the same packet.
-//! - **Memory.** By default a Redis replica writes the snapshot to disk, deletes its old data and then loads the file
-//!   (`repl-diskless-load`). So it never needs memory for both data sets, and it answers `LOADING` in the meantime. We load
-//!   the snapshot into a second data set while it arrives, and swap the two at the end. That needs memory for both, and
-//!   keeps the old data readable until the new data is complete.
-//! - **A failed transfer.** Redis connects again at once. We wait [`LinkConfig::retry`], so that a master whose snapshot
-//!   cannot be loaded does not have to make one after the other.
-//! - **The first ACK.** Redis sends it at once only after a snapshot with an EOF delimiter. We always do. A Redis master
-//!   whose snapshot process has not ended yet ignores this ACK, and begins the stream with the next one, a second later.
+//! - **The handshake.** Redis sends `AUTH` and the `REPLCONF`s together and reads the replies afterwards,
+//!   which saves round trips. We send one command at a time, so that you can see what each reply decides.
+//! - **Old masters.** If a master does not know `PSYNC`, Redis falls back to `SYNC`, the command from before
+//!   Redis 2.8 (2013). We end the attempt.
+//! - **Malformed replies.** Redis accepts a `+FULLRESYNC` with an invalid replication ID, and loads the
+//!   snapshot under an empty ID. It ignores a malformed ID after `+CONTINUE`, and crashes on a `+CONTINUE`
+//!   that it did not request. We end the attempt in each case, because offsets need a starting position that
+//!   both sides know.
+//! - **The EOF delimiter.** Redis compares the delimiter with the last 40 bytes that it has read. That works
+//!   because a Redis master sends nothing after the delimiter until the replica has sent an ACK. We search
+//!   for the delimiter itself, so the stream may follow in the same packet.
+//! - **Memory.** By default a Redis replica writes the snapshot to disk, deletes its old data and then loads
+//!   the file (`repl-diskless-load`). So it never needs memory for both data sets, and it answers `LOADING`
+//!   in the meantime. We load the snapshot into a second data set while it arrives, and swap the two at the
+//!   end. That needs memory for both, and keeps the old data readable until the new data is complete.
+//! - **A failed transfer.** Redis reconnects at once. We wait [`LinkConfig::retry`], so that a snapshot that
+//!   cannot be loaded does not make the master create snapshots in a tight loop.
+//! - **The first ACK.** Redis sends it at once only after a snapshot with an EOF delimiter. We always do. A
+//!   Redis master whose snapshot process has not ended yet ignores this ACK, and begins the stream with the
+//!   next one, a second later.
 
 pub mod attachment;
 pub mod gate;

@@ -1,7 +1,7 @@
 //! `REPLICAOF`: how a node changes its role or its master.
 //!
-//! No step here drops data. A node keeps its data until it has received the complete snapshot of its new master. After
-//! `REPLICAOF NO ONE` it keeps them for good, which makes that command a manual failover.
+//! No step here deletes data. A node keeps its data until it has received its new master's complete snapshot.
+//! After `REPLICAOF NO ONE` it keeps the data permanently, so that command can be used for a manual failover.
 
 use core_types::{Endpoint, Role};
 
@@ -24,8 +24,7 @@ pub enum RoleStep {
     /// Disconnect this node's own replicas. They reconnect at once, and
     /// learn the new replication ID.
     CloseReplicas,
-    /// Begin a new history: from now on, writes count under a new
-    /// replication ID.
+    /// Start a new history, with a new replication ID.
     NewReplicationId,
     /// Take this role.
     Become(Role),
@@ -38,15 +37,15 @@ pub enum RoleStep {
 
 /// Decides what `REPLICAOF` changes at a node whose role is `role`.
 ///
-/// | asked for | the node | changes | reply |
+/// | request | the node | changes | reply |
 /// |---|---|---|---|
 /// | `NO ONE` | is a master | nothing | `OK` |
-/// | `NO ONE` | is a replica | it closes its link, disconnects its own replicas, begins a new history and becomes a master | `OK` |
+/// | `NO ONE` | is a replica | closes link, disconnects replicas, new history, becomes master | `OK` |
 /// | a master | follows it already | nothing | `OK Already connected to specified master` |
-/// | a master | does not follow it | it closes its link, if it has one, becomes a replica and connects | `OK` |
+/// | a master | does not follow it | closes its link (if any), becomes a replica, connects | `OK` |
 ///
-/// Close the old link before you connect: a replica has one master. When a node gets a new master, the node's own
-/// replicas can stay connected (chapter 3). Upper and lower case make no difference in host names.
+/// Close the old link before you connect: a replica has one master. When a node gets a new master, its own
+/// replicas can stay connected (chapter 3). Host names are case-insensitive.
 pub fn replicaof(role: &Role, request: &ReplicaOf) -> Vec<RoleStep> {
     // <exercise 1.9>
     let mut steps = Vec::new();

@@ -1,7 +1,8 @@
-//! The stream: the master turns its writes into bytes, and the replica turns the bytes back into writes.
+//! The replication stream: the master encodes its writes, and the replica decodes them.
 //!
-//! A command in the stream looks as if a client had sent it: a RESP array of bulk strings. A `SELECT` switches to
-//! another database, as on a client's connection. Master and replica both count every byte of the stream.
+//! A command in the stream looks as if a client had sent it: a RESP array of bulk strings. A `SELECT`
+//! switches to another database, as on a client's connection. Master and replica both count every byte of the
+//! stream.
 
 use bytes::BytesMut;
 use core_types::{Args, ArgsBuf, Offset, write_command};
@@ -10,7 +11,7 @@ use core_types::{Args, ArgsBuf, Offset, write_command};
 #[derive(Clone, Debug)]
 pub struct StreamWriter {
     offset: Offset,
-    /// The database that the readers of the stream are in. `None`: unknown, because a new reader begins here.
+    /// The database that the stream has selected. `None`: unknown, because a new reader starts here.
     db: Option<usize>,
 }
 
@@ -25,13 +26,13 @@ impl StreamWriter {
         self.offset
     }
 
-    /// The database that the readers of the stream are in. `None`: unknown until the next `SELECT`.
+    /// The database that the stream has selected. `None`: unknown until the next `SELECT`.
     pub fn db(&self) -> Option<usize> {
         self.db
     }
 
-    /// The master starts a snapshot here. A replica will begin to read the stream at this point, without having seen
-    /// any earlier `SELECT`. So the next command that runs in a database needs a new one.
+    /// Called when the master starts a snapshot. A replica will read the stream from this point without
+    /// having seen any earlier `SELECT`, so the next command that runs in a database needs a new one.
     pub fn forget_db(&mut self) {
         // <exercise 1.5 forget_db>
         self.db = None;
@@ -40,9 +41,9 @@ impl StreamWriter {
 
     /// Appends `command`, which ran in database `db`, to `out`, and counts every byte that it adds.
     ///
-    /// If the readers of the stream are in another database, a `SELECT` goes first; otherwise there is none. With `None`
-    /// the command belongs to no database (`PING`, `REPLCONF GETACK`): it needs no `SELECT`, and the readers'
-    /// database stays the same. `write_command` writes one command. `out` may already hold older bytes.
+    /// Write a `SELECT` first, but only if `db` is not the selected database. With `None`, the command
+    /// belongs to no database (`PING`, `REPLCONF GETACK`): it needs no `SELECT`, and the selected database
+    /// stays the same. `write_command` writes one command. `out` may already hold older bytes.
     pub fn append(&mut self, db: Option<usize>, command: Args<'_>, out: &mut BytesMut) {
         // <exercise 1.5 append>
         let before = out.len();
@@ -66,7 +67,7 @@ pub enum Apply {
         /// The database that the stream has selected.
         db: usize,
     },
-    /// Nothing further: its bytes are counted.
+    /// Do nothing except count its bytes.
     Nothing,
     /// Reply to the master with `REPLCONF ACK` and this offset.
     Ack(Offset),
@@ -104,7 +105,7 @@ impl StreamReader {
     /// - `REPLCONF GETACK *` asks for the offset. Reply with the offset *before* this command.
     /// - `PING`, any other `REPLCONF` and an empty command need nothing further.
     ///
-    /// Names may be in upper or lower case, because a master passes on what its client typed.
+    /// Names are case-insensitive, because a master forwards them as its client sent them.
     pub fn apply(&mut self, command: Args<'_>, bytes: usize) -> Apply {
         // <exercise 1.6>
         let before = self.offset;

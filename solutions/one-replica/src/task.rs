@@ -1,21 +1,21 @@
-//! Your design: a copy that is a copy.
+//! Design task: keeping a replica in sync.
 //!
-//! Clients write to a master ([`MASTER`]), which has to keep one replica ([`REPLICA`]) up to date. Both run the code
-//! below; `io.me()` says which of the two this process is.
+//! Clients write to a master ([`MASTER`]), which has to keep one replica ([`REPLICA`]) up to date. Both run
+//! the code below; `io.me()` returns which of the two this process is.
 //!
 //! **The promise.** Whatever the network does, once it is quiet the replica has exactly what its master has.
 //!
-//! The replica reports its data when it starts and whenever they have changed: `io.report(data)`. A report may be
-//! late, but at some moment the master must have had exactly these data.
+//! The replica reports its data when it starts and whenever the data changes: `io.report(data)`. A report may
+//! be stale, but the master must have had exactly that data at some time.
 //!
-//! The replica may crash, the master does not. Each value counts as 200 bytes in a message, although it is printed as
-//! a small number.
+//! The replica may crash, the master does not. Each value counts as 200 bytes in a message, although it is
+//! printed as a small number.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `true_copy.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `true_copy.rs` for this task's types.
 
 use std::collections::BTreeMap;
 
@@ -25,12 +25,13 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 1.10>
-/// The master numbers its changes and remembers the last one of each key. So it can tell a replica what has changed since any number.
+/// The master numbers its changes, and stores the number of each key's last change. So it can send a replica
+/// everything that has changed since a given number.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     /// The number of the last change.
     last: u64,
-    /// Each key that there has ever been: the number of its last change, and its value unless it is deleted.
+    /// For every key ever written: the number of its last change, and its value (`None` if deleted).
     keys: BTreeMap<char, (u64, Option<Value>)>,
 }
 
@@ -38,7 +39,7 @@ pub struct Process {
 pub enum Message {
     /// The replica has everything up to this change.
     Have(u64),
-    /// Keys that have changed after the first number, as they are after the second.
+    /// The keys that changed after the first number, with their values as of the second.
     Changed(u64, u64, Vec<(char, Option<Value>)>),
 }
 
@@ -70,7 +71,7 @@ impl Member for Process {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Have(theirs) if theirs < self.last => io.send(from, self.since(theirs)),
-            // If changes before these are missing, the next beat brings them all. If there is nothing new, the message is late.
+            // Ignore a message that follows a gap (the next heartbeat repairs it), or that is stale.
             Message::Changed(after, last, keys) if after <= self.last && self.last < last => {
                 self.last = last;
                 self.keys.extend(keys.into_iter().map(|(key, value)| (key, (last, value))));

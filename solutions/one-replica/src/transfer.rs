@@ -1,22 +1,23 @@
-//! The transfer of the snapshot: where it begins, and where it ends.
+//! The snapshot transfer: finding where the snapshot begins and ends.
 //!
-//! After `+FULLRESYNC` the master sends the snapshot in one of two framings. The stream of commands follows at once.
+//! After `+FULLRESYNC` the master sends the snapshot in one of two framings. The stream of commands follows
+//! at once.
 //!
 //! ```text
 //! $1234\r\n              1234 bytes of snapshot, then the stream
 //! $EOF:<delimiter>\r\n   the snapshot, <delimiter>, then the stream
 //! ```
 //!
-//! The EOF delimiter, which the code calls a *mark*, is 40 random characters. While the master prepares the snapshot,
-//! it sends bare line feeds as keepalives.
+//! The EOF delimiter, which the code calls a *mark*, is 40 random characters. While the master prepares the
+//! snapshot, it sends bare line feeds as keepalives.
 
 use std::error::Error;
 use std::fmt;
 
 use bytes::{Bytes, BytesMut};
 
-/// The longest header line that the replica accepts, in bytes, its line end included (`readSyncBulkPayload` in
-/// Redis's `replication.c` has a buffer of the same size).
+/// The longest header line that the replica accepts, in bytes, its line end included (`readSyncBulkPayload`
+/// in Redis's `replication.c` has a buffer of the same size).
 pub const MAX_HEADER: usize = 1024;
 
 /// Length of an EOF delimiter in bytes (`CONFIG_RUN_ID_SIZE` in Redis's `server.h`).
@@ -45,7 +46,7 @@ pub enum Chunk {
 }
 // ANCHOR_END: chunk
 
-/// Why a transfer cannot go on. Displays as the line that Redis logs.
+/// Why a transfer failed. Displays as the line that Redis logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TransferError {
     /// `-…` instead of a header: the master could not make a snapshot.
@@ -86,7 +87,7 @@ pub struct Transfer {
 }
 
 // ANCHOR: state
-/// How far the transfer has come.
+/// The progress of the transfer.
 #[derive(Clone, Copy, Debug, Default)]
 enum State {
     /// The header has not been read yet.
@@ -94,7 +95,7 @@ enum State {
     Header,
     /// This many bytes of the snapshot are still to come.
     Sized { left: u64 },
-    /// The snapshot goes on until this delimiter.
+    /// The snapshot ends at this delimiter.
     Marked { mark: [u8; MARK_LEN] },
     /// The snapshot is complete.
     Done,
@@ -111,13 +112,14 @@ impl Transfer {
     ///
     /// `Ok(None)` asks for more bytes: the caller appends them to what is left in `buffer`, and calls again.
     ///
-    /// - With a length: hand on all that has arrived, up to that length.
-    /// - With a delimiter: the snapshot ends at its first occurrence, however the network has cut the bytes. Until it
-    ///   comes, you may keep back up to `MARK_LEN - 1` bytes. The delimiter itself belongs neither to the snapshot nor
-    ///   to the stream.
+    /// - With a length: return all bytes that have arrived, up to that length.
+    /// - With a delimiter: the snapshot ends at its first occurrence, however the network splits the bytes.
+    ///   Until then, you may hold back up to `MARK_LEN - 1` bytes. The delimiter itself belongs to neither
+    ///   the snapshot nor the stream.
     /// - Take no byte of the stream. After [`Chunk::Done`], take nothing, and return `Ok(None)`.
     ///
-    /// `take_line`, `read_header` and `take_payload` below are given. They skip keepalives and refuse bad headers.
+    /// `take_line`, `read_header` and `take_payload` below are given. They skip keepalives and refuse bad
+    /// headers.
     pub fn next(&mut self, buffer: &mut BytesMut) -> Result<Option<Chunk>, TransferError> {
         // <exercise 1.3>
         match self.state {
@@ -145,7 +147,7 @@ impl Transfer {
                     self.state = State::Done;
                     return Ok(Some(Chunk::Done));
                 }
-                // The last 39 bytes may be the beginning of the delimiter: they wait for what follows.
+                // The last 39 bytes may be the start of the delimiter, so they stay in the buffer.
                 let settled = memchr::memmem::find(buffer, &mark)
                     .unwrap_or((buffer.len() + 1).saturating_sub(MARK_LEN));
                 Ok(take_payload(buffer, settled))
@@ -156,8 +158,8 @@ impl Transfer {
     }
 }
 
-/// Takes the header line from `buffer`, without its line end. Skips the keepalives before it. `None`: the line is
-/// incomplete.
+/// Takes the header line from `buffer`, without its line end. Skips the keepalives before it. `None`: the
+/// line is incomplete.
 fn take_line(buffer: &mut BytesMut) -> Result<Option<Bytes>, TransferError> {
     while let Some(end) = buffer.iter().take(MAX_HEADER).position(|&byte| byte == b'\n') {
         let mut line = buffer.split_to(end + 1).freeze();

@@ -1,11 +1,11 @@
 //! Fan-out: one log of the stream, and many readers.
 //!
-//! The stream is written once, into one log. A replica is only a *cursor* in it: how much of the stream it has been
-//! sent. Ten replicas at ten different places cost ten numbers. The price is that the log must keep everything that
-//! the slowest of them still needs.
+//! The stream is written once, into one log. Each replica has only a *cursor*: the offset up to which it has
+//! been sent the stream. So ten replicas cost ten numbers, but the log must keep everything that the slowest
+//! replica still needs.
 //!
-//! Redis has done the same since 7.0 (`feedReplicationBuffer` in `replication.c`): each replica and the backlog point
-//! into one list of blocks. Before that, each replica had a buffer of its own.
+//! Redis has done the same since 7.0 (`feedReplicationBuffer` in `replication.c`): each replica and the
+//! backlog point into one list of blocks. Before that, each replica had a buffer of its own.
 
 use std::collections::BTreeMap;
 
@@ -24,18 +24,18 @@ pub struct Fanout<K> {
 // ANCHOR_END: fanout
 
 impl<K: Ord + Copy> Fanout<K> {
-    /// No replica is attached.
+    /// Creates a fan-out without replicas.
     pub fn new() -> Fanout<K> {
         Fanout { cursors: BTreeMap::new() }
     }
 
-    /// `replica` needs every byte after `at`: the offset of its snapshot, or the one from which it continues. The
-    /// cursor counts from now on, even if nothing can be sent before the snapshot is complete.
+    /// Attaches `replica`, which needs every byte after `at`: the offset of its snapshot, or of its partial
+    /// resynchronisation. The cursor applies at once, even while the snapshot is incomplete.
     pub fn attach(&mut self, replica: K, at: Offset) {
         self.cursors.insert(replica, at);
     }
 
-    /// `replica` has disconnected.
+    /// Removes `replica`, which has disconnected.
     pub fn detach(&mut self, replica: K) {
         self.cursors.remove(&replica);
     }
@@ -55,29 +55,28 @@ impl<K: Ord + Copy> Fanout<K> {
         self.cursors.is_empty()
     }
 
-    /// How many bytes `replica` has not been sent yet, of a stream that has `end` bytes. A replica that is not
-    /// attached is not behind.
+    /// How many bytes `replica` has not been sent yet, if the stream ends at `end`. 0 if it is not attached.
     pub fn behind(&self, replica: K, end: Offset) -> u64 {
         // <exercise 3.1 behind>
         self.at(replica).map_or(0, |at| end.since(at))
         // </exercise>
     }
 
-    /// The log must keep every byte after this offset, because a replica still needs it. `None`: no replica is
-    /// attached, so the log has to keep nothing for them.
+    /// The offset after which the log must keep every byte for the replicas. `None` if no replica is
+    /// attached.
     pub fn needed(&self) -> Option<Offset> {
         // <exercise 3.1 needed>
         self.cursors.values().copied().min()
         // </exercise>
     }
 
-    /// Sends `replica` as much of `log` as it lacks and as fits into `room` bytes, by appending it to `out`.
-    /// Returns how many bytes that were. Over all calls, a replica gets each byte once, in order.
+    /// Appends to `out` the bytes of `log` that `replica` lacks, up to `room` bytes, and returns their
+    /// number. Across all calls, a replica gets each byte once, in order.
     ///
-    /// - What is appended are handles to the log's own memory, never copies.
-    /// - `out` may already contain pieces. They stay.
-    /// - A replica that is not attached gets nothing. Neither does one that needs bytes which the log has
-    ///   dropped: for these, [`StreamLog::read`] returns an empty piece.
+    /// - The appended pieces share the log's memory. They are never copies.
+    /// - Pieces that are already in `out` stay there.
+    /// - A replica gets nothing if it is not attached, or if the log has dropped the bytes that it needs. In
+    ///   the second case, [`StreamLog::read`] returns an empty piece.
     pub fn take(&mut self, replica: K, log: &impl StreamLog, room: usize, out: &mut Vec<Bytes>) -> usize {
         // <exercise 3.2>
         let Some(cursor) = self.cursors.get_mut(&replica) else { return 0 };

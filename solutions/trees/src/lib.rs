@@ -1,28 +1,28 @@
 //! Chapter 3: many replicas and trees.
 //!
-//! **The problem.** A master feeds many replicas, and a replica can feed replicas of its own. Each of them reads at
-//! its own pace, comes and goes, and outlives the node that it reads from. That must not cost a copy of the stream for
-//! each replica. And two nodes that report the same position must have the same data.
+//! **The problem.** A master feeds many replicas, and a replica can feed its own replicas. Each reads at its
+//! own pace, may reconnect, and may outlive its master. That must not cost a copy of the stream per replica.
+//! And two nodes that report the same position must have the same data.
 //!
-//! **The ideas.** A replica is a *cursor* in one shared log. A node that feeds replicas sends its master's bytes on
-//! unchanged, so an offset means the same in the whole tree. A promoted node takes a new replication ID, and remembers
-//! up to where the old one is valid.
+//! **The ideas.** A replica is a *cursor* in one shared log. A replica forwards its master's bytes unchanged,
+//! so an offset means the same in the whole tree. A promoted node takes a new replication ID, and remembers
+//! the offset up to which the old one is valid.
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
 //! | [`fanout`] | what the log must keep, and what each replica is sent next | 3.1, 3.2 |
-//! | [`snapshot`] | when a snapshot is started, for which replicas, and which others can still share it | 3.3 |
+//! | [`snapshot`] | when a snapshot starts, and which replicas share it | 3.3 |
 //! | [`limits`] | when a reader that is too slow is disconnected | 3.4 |
-//! | [`relay`] | what a replica sends on to replicas of its own | 3.5 |
-//! | [`history`] | by which IDs a node's data are known, and what it can offer a new master | 3.6, 3.7 |
-//! | [`subtree`] | what becomes of a node's replicas when something happens to its own link | 3.8 |
+//! | [`relay`] | what a replica forwards to its own replicas | 3.5 |
+//! | [`history`] | a node's replication IDs, and the position that it offers a new master | 3.6, 3.7 |
+//! | [`subtree`] | when a node disconnects or refuses its own replicas | 3.8 |
 //!
 //! # Differences from Redis
 //!
-//! - Redis lets a replica that asks late share a snapshot only while another replica still waits for it. Our node asks
-//!   whether the log still has every byte since the snapshot was started.
-//! - Redis makes one kind of snapshot at a time: if one of the waiting replicas does not understand an EOF delimiter,
-//!   all get a disk-backed one. Our node serves both kinds in one go.
+//! - Redis lets a late replica share a snapshot only while another replica still waits for it. Our node
+//!   checks whether the log still has every byte since the snapshot was started.
+//! - Redis makes one kind of snapshot at a time: if one of the waiting replicas does not understand an EOF
+//!   delimiter, all get a disk-backed one. Our node serves both kinds in one go.
 //! - Redis measures the time at the soft limit in whole seconds, and our node in milliseconds.
 
 pub mod fanout;

@@ -1,21 +1,21 @@
-//! The relay: what a replica sends on to replicas of its own.
+//! Chained replication: what a replica forwards to its own replicas.
 //!
-//! In a tree, an offset means the same at every node: so many bytes of the stream that the master at the top writes.
-//! That is true only if every node below it sends on exactly these bytes: not the same commands in other words (`SET`
-//! for `set`), not one byte less, and not one byte of its own.
+//! An offset means the same at every node of a tree: a number of bytes of the top master's stream. That holds
+//! only if every replica forwards exactly those bytes. It must not re-encode a command (`SET` for `set`),
+//! omit a byte or add one.
 //!
-//! In Redis: `commandProcessed` in `networking.c`, and the first lines of `replicationFeedSlaves`. Tried with 7.0.15
-//! and a script as the master: after an open `MULTI`, `slave_read_repl_offset` grew, while `master_repl_offset` and
-//! the replica below stood still. With the `EXEC`, the whole transaction was sent on at once. The master's `PING` and
-//! `REPLCONF GETACK *` were sent on like everything else.
+//! In Redis: `commandProcessed` in `networking.c`, and the first lines of `replicationFeedSlaves`. Tested
+//! with 7.0.15 and a scripted master: after an open `MULTI`, `slave_read_repl_offset` grew, while
+//! `master_repl_offset` and the sub-replica's offset did not. At `EXEC`, the whole transaction was forwarded
+//! at once. The master's `PING` and `REPLCONF GETACK *` were forwarded like any other command.
 //!
-//! A relay cannot even add a `SELECT` for a new replica. So its snapshot says which database the stream is in
-//! (`repl-stream-db` in the RDB file), and the replica that loads it begins there.
+//! A replica cannot even add a `SELECT` for a new sub-replica. So its snapshot records the selected database
+//! (`repl-stream-db` in the RDB file), and the sub-replica starts in that database.
 
 use bytes::BytesMut;
 use core_types::Role;
 
-/// What a replica has received from its master, on its way to the replicas below.
+/// Forwards the master's stream to this replica's own replicas.
 #[derive(Clone, Debug, Default)]
 pub struct Relay {
     /// The beginning of a transaction whose `EXEC` has not arrived yet.
@@ -23,7 +23,7 @@ pub struct Relay {
 }
 
 // ANCHOR: own
-/// Something that a node could add to the stream by itself.
+/// A command of its own that a node might add to the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Own {
     /// A client's write. (At a replica: with `replica-read-only no`.)
@@ -38,18 +38,17 @@ pub enum Own {
 // ANCHOR_END: own
 
 impl Relay {
-    /// Nothing is buffered.
+    /// Creates a relay with an empty buffer.
     pub fn new() -> Relay {
         Relay::default()
     }
 
-    /// This node has processed `bytes` of its master's stream: one complete command, or several. Appends to
-    /// `out` what it sends on now, to its replicas and into its own backlog. The chapter has the rules, under
-    /// "The relay".
+    /// Called when this node has processed `bytes` of its master's stream: one or more complete commands.
+    /// Appends to `out` the bytes to forward now, to its replicas and its own backlog. The chapter's section
+    /// on relaying the stream gives the rules.
     ///
     /// `open_transaction` means that a `MULTI` is still open after these bytes. Do not parse them: other
-    /// commands in the same call count as part of that transaction. `out` may already contain bytes, which
-    /// stay.
+    /// commands in the same call count as part of that transaction. Bytes already in `out` stay there.
     pub fn applied(&mut self, bytes: &[u8], open_transaction: bool, out: &mut BytesMut) {
         // <exercise 3.5 applied>
         if open_transaction {
@@ -62,8 +61,7 @@ impl Relay {
         // </exercise>
     }
 
-    /// The link to the master is broken. The next call of [`applied`](Relay::applied) has bytes of a new
-    /// link.
+    /// Called when the link to the master breaks. The next [`applied`](Relay::applied) is for a new link.
     pub fn reset(&mut self) {
         // <exercise 3.5 reset>
         self.held.clear();
@@ -76,7 +74,7 @@ impl Relay {
     }
 }
 
-/// Whether a node with this role may add this to the stream.
+/// Returns whether a node with this role may add the command `own` to the stream.
 pub fn may_add(role: &Role, own: Own) -> bool {
     // <exercise 3.5 may_add>
     match own {

@@ -1,39 +1,38 @@
 //! One snapshot for many replicas.
 //!
-//! A snapshot costs a master more than anything else that it does for replicas, and it costs the same for one replica
-//! as for ten. So the master waits a little before it starts one, and lets a replica that asks late share it where
-//! that is still possible.
+//! A snapshot is the most expensive part of replication, and it costs the same for one replica as for ten. So
+//! the master waits briefly before it starts one, and lets a late replica share it where possible.
 //!
-//! In Redis: `shouldStartChildReplication` and the three cases of `syncCommand` in `replication.c`. The log says which
-//! case it was: `Delay next BGSAVE for diskless SYNC`, `Waiting for end of BGSAVE for SYNC` (the replica shares the
-//! snapshot), or `Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC` (it asked too late).
+//! In Redis: `shouldStartChildReplication` and the three cases of `syncCommand` in `replication.c`. The log
+//! shows the case: `Delay next BGSAVE for diskless SYNC`, `Waiting for end of BGSAVE for SYNC` (the replica
+//! shares the snapshot), or `Current BGSAVE has socket target. Waiting for next BGSAVE for SYNC` (too late).
 
 use core_types::{Millis, Offset};
 
 // ANCHOR: waiter
-/// A replica that has asked for everything, and has no snapshot yet.
+/// A replica that is waiting for a full synchronisation to start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Waiter<K> {
-    /// Which replica it is.
+    /// Identifies the replica.
     pub replica: K,
     /// When it asked.
     pub since: Millis,
-    /// It understands an EOF delimiter (`REPLCONF capa eof`), and so a
-    /// snapshot that is sent while it is being made.
+    /// It supports an EOF delimiter (`REPLCONF capa eof`), so it can receive
+    /// a diskless snapshot.
     pub eof: bool,
 }
 
-/// The settings.
+/// The snapshot settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotPolicy {
-    /// `repl-diskless-sync`, by default yes: send a snapshot while it is
-    /// being made, to replicas that understand that.
+    /// `repl-diskless-sync`, by default yes: stream a snapshot while it is
+    /// being created, to replicas that support this.
     pub diskless: bool,
     /// `repl-diskless-sync-delay`, by default 5 s: how long the first
     /// replica waits for others.
     pub delay: Millis,
-    /// `repl-diskless-sync-max-replicas`, by default 0: if so many
-    /// replicas wait, do not wait for more. 0 switches this off.
+    /// `repl-diskless-sync-max-replicas`, by default 0 (off): start at once
+    /// when this many replicas are waiting.
     pub max_replicas: usize,
 }
 
@@ -42,11 +41,11 @@ pub struct SnapshotPolicy {
 pub enum Start<K> {
     /// No replica waits for a snapshot.
     Nobody,
-    /// Another snapshot is being made. Ask again when it is complete.
+    /// Another snapshot is in progress. Call again when it is complete.
     Busy,
-    /// Not before this time. Ask again then, or when something changes.
+    /// Call again at this time, or when something changes.
     At(Millis),
-    /// Start one snapshot for all of these.
+    /// Start one snapshot for all of these replicas.
     Now {
         /// They are sent the snapshot while it is being made, with an EOF
         /// delimiter.
@@ -62,9 +61,8 @@ pub enum Start<K> {
 pub struct Running {
     /// How many bytes the stream had when the snapshot was started.
     pub offset: Offset,
-    /// The snapshot is also kept whole, and that copy is sent only when it
-    /// is complete. If this is false, the snapshot is only streamed, and its
-    /// beginning has been sent.
+    /// A complete copy is also kept, and sent when it is finished. If false,
+    /// the snapshot is only streamed, and its start is already sent.
     pub whole: bool,
     /// The log still has the bytes after this offset.
     pub log_start: Offset,
@@ -74,11 +72,11 @@ pub struct Running {
 /// Decides whether to start a snapshot now, and for which replicas. `waiting` is in no particular order.
 ///
 /// - If no replica waits, the answer is [`Start::Nobody`], even while a snapshot is being made.
-/// - `busy` means that a snapshot is being made, for whatever purpose. A second one has to wait for its end.
-/// - A new snapshot is for all replicas that wait. If `policy.diskless` is on, it is streamed to those that understand
-///   an EOF delimiter, and kept whole for the others. If it is off, it is kept whole for all.
-/// - A snapshot that would *only* be streamed waits for more replicas: until `policy.delay` has passed since the first
-///   of them asked, or until there are `policy.max_replicas`. Any other starts at once.
+/// - `busy` means that a snapshot is in progress, for any purpose. A second one has to wait for it.
+/// - A new snapshot is for all replicas that wait. If `policy.diskless` is on, it is streamed to those that
+///   understand an EOF delimiter, and kept whole for the others. If it is off, it is kept whole for all.
+/// - A snapshot that would *only* be streamed waits for more replicas: until `policy.delay` has passed since
+///   the first of them asked, or until there are `policy.max_replicas`. Any other starts at once.
 pub fn start_snapshot<K: Copy>(
     now: Millis,
     policy: &SnapshotPolicy,
@@ -107,10 +105,9 @@ pub fn start_snapshot<K: Copy>(
     // </exercise>
 }
 
-/// Decides whether a replica that asks only now can share the snapshot that is being made.
+/// Decides whether a late replica can share the snapshot in progress.
 ///
-/// It would be sent the snapshot from its first byte, and then every byte of the stream since the snapshot was
-/// started.
+/// It needs the snapshot from its first byte, and then every byte of the stream since the snapshot started.
 pub fn may_join(running: &Running) -> bool {
     // <exercise 3.3 may_join>
     running.whole && running.log_start <= running.offset

@@ -1,25 +1,25 @@
-//! Your design: feed thirty.
+//! Design task: replicating to thirty replicas.
 //!
-//! Clients write at the master ([`MASTER`], member 0), and the thirty others are replicas. Each node has a copy of
-//! the data, and reports each write that it adds to it: `io.report(write)`. The copy is in memory, so a node that
-//! restarts begins with an empty one, and reports everything again.
+//! Clients write to the master ([`MASTER`], member 0), and the thirty others are replicas. Each node has a
+//! copy of the data, and reports each write that it adds: `io.report(write)`. The copy is in memory, so a
+//! node that restarts begins with an empty one, and reports everything again.
 //!
-//! **The promise.** Every replica soon has all that the master has, in the same order, even when a node in the middle
-//! dies.
+//! **The promise.** Every replica soon has all that the master has, in the same order, even when a node in
+//! the middle dies.
 //!
-//! **The lines.** No node can send to more than a few others. Its line carries 5 bytes a millisecond, and each
-//! message needs 40 bytes in addition to its content. So one write to one node keeps the line busy for 9 ms, and the
-//! next message has to wait. Clients write every 100 ms.
+//! **Bandwidth.** A node can feed only a few others. It sends 5 bytes per millisecond, and each message has
+//! 40 bytes of overhead. So sending one write to one node takes 9 ms, and the next message has to wait.
+//! Clients write every 100 ms.
 //!
-//! **The storm.** For one second, replicas crash and restart, or stand still for a while. Links are cut, and lose
-//! their messages. Other messages arrive late or twice. Then everything works again, until one replica dies for good.
-//! None of this happens to the master itself, only to its links.
+//! **The storm.** For one second, replicas crash and restart, or pause. Links are cut and lose their
+//! messages. Other messages arrive late or twice. Then everything works again, until one replica dies
+//! permanently. The master itself never fails, but its links do.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `feed_thirty.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `feed_thirty.rs` for this task's types.
 
 use core_types::Millis;
 use design::feed_thirty::{FeedThirty, MASTER, Write};
@@ -27,26 +27,26 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 3.9>
-/// A node passes on what is new to it to three others. One that hears nothing asks.
+/// Each node forwards new writes to three children. A node whose parent is silent asks another node.
 pub struct Process {
     copy: Vec<Write>,
-    /// When each node last asked this one.
+    /// When each node last requested writes from this one.
     asked: Vec<Option<Millis>>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// The writes that come after the first so many.
+    /// The writes that follow the given number of earlier writes.
     After(usize, Vec<Write>),
-    /// "I have the first so many. What comes after them?"
+    /// Requests the writes after this many.
     Have(usize),
 }
 
-/// How many nodes each one feeds while all is well.
+/// The number of children of each node.
 const FEEDS: usize = 3;
-/// A node asks when the one above has been silent for so long.
+/// A node requests writes elsewhere when its parent has been silent for this long.
 const SILENCE: Millis = Millis(250);
-/// A node that has asked is fed for so long. If it still needs that, it asks again before the time is up.
+/// How long a node is fed after a request. It renews the request in time if it still needs to.
 const GUEST: Millis = Millis(500);
 
 impl Member for Process {
@@ -83,9 +83,8 @@ impl Member for Process {
         }
     }
 
-    /// Asks a random node with a smaller number. If it could have a greater one, two nodes could wait for each other.
-    /// If it were always the same node, its death would leave this one without an answer. And if all nodes asked the
-    /// master, its line would be full.
+    /// Asks a random node with a smaller number. Allowing greater numbers could make two nodes wait for each
+    /// other. A fixed node could die. And if all nodes asked the master, they would exhaust its bandwidth.
     fn alarm(&mut self, io: &mut Io<Self>) {
         if io.me() != MASTER {
             let other = io.random(0..io.me() as u64) as Id;
@@ -112,7 +111,7 @@ impl Process {
     }
 }
 
-/// Who feeds this node while all is well.
+/// The parent of `node` in the tree.
 fn above(node: Id) -> Id {
     node.saturating_sub(1) / FEEDS
 }

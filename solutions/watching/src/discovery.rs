@@ -1,4 +1,4 @@
-//! Which sentinel has sent a hello.
+//! Sentinel discovery: identifying the sender of a hello.
 
 use core_types::{Endpoint, RunId};
 
@@ -23,17 +23,18 @@ pub enum Sighting {
     Moved(usize),
     /// A sentinel that is not on the list yet (`+sentinel`).
     New {
-        /// The index of the peer that was known at this address (`+sentinel-invalid-addr`). It leaves the list.
+        /// The index of the peer that was known at this address (`+sentinel-invalid-addr`). It leaves the
+        /// list.
         replaces: Option<usize>,
     },
 }
 // ANCHOR_END: peer
 
-/// Who has sent a hello that names the run ID `id` and the address `from`? `me` is the run ID of this sentinel.
+/// Identifies the sender of a hello with the run ID `id` and the address `from`. `me` is our own run ID.
 ///
-/// The run ID decides, not the address. A sentinel that moves replaces nobody, even if another peer is known at its new
-/// address. A *new* sentinel replaces the peer that was known at its address, with or without a run ID; if there are several,
-/// the first of the list.
+/// The run ID decides, not the address. A sentinel that has moved replaces no peer, even one known at its new
+/// address. A *new* sentinel replaces the first peer in the list that has its address, with or without a run
+/// ID.
 pub fn sighting(me: &RunId, known: &[Peer], id: &RunId, from: &Endpoint) -> Sighting {
     // <exercise 4.4>
     if id == me {

@@ -1,4 +1,4 @@
-//! From one opinion to an agreement.
+//! Objectively down (ODOWN): collecting the other sentinels' opinions.
 
 use std::collections::BTreeMap;
 
@@ -6,18 +6,17 @@ use core_types::{Millis, Periods, RunId};
 
 use crate::schedule::Kind;
 
-/// How many [`Periods::ask`] an opinion stays valid without being renewed
-/// (`sentinelAskMasterStateToOtherSentinels` in Redis's `sentinel.c`).
+/// An opinion expires after this many [`Periods::ask`] (`sentinelAskMasterStateToOtherSentinels` in Redis).
 pub const OPINION_LIFE: u64 = 5;
 
-/// What the other sentinels have said about one master.
+/// The other sentinels' opinions on whether one master is down.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Opinions {
-    /// By the run ID of the sentinel that gave it.
+    /// The latest opinion of each sentinel, by run ID.
     by: BTreeMap<RunId, Opinion>,
 }
 
-/// One answer.
+/// One sentinel's reply to `SENTINEL is-master-down-by-addr`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Opinion {
     down: bool,
@@ -26,19 +25,19 @@ struct Opinion {
 }
 
 impl Opinions {
-    /// No sentinel has answered yet.
+    /// Creates an empty set of opinions.
     pub fn new() -> Opinions {
         Opinions::default()
     }
 
-    /// The sentinel `who` has answered whether it considers the master down. It may have answered before.
+    /// Records whether the sentinel `who` considers the master down. It may have answered before.
     pub fn heard(&mut self, now: Millis, who: RunId, down: bool) {
         // <exercise 4.7 heard>
         self.by.insert(who, Opinion { down, at: now });
         // </exercise>
     }
 
-    /// The sentinel `who` was removed from the list, and its opinion goes with it.
+    /// Drops the opinion of `who`, which was removed from the list of sentinels.
     pub fn forget(&mut self, who: &RunId) {
         self.by.remove(who);
     }
@@ -53,8 +52,8 @@ impl Opinions {
         self.by.get(who).is_some_and(|opinion| opinion.down)
     }
 
-    /// How many other sentinels consider the master down at `now`. An opinion that is exactly as old as its
-    /// life (see [`OPINION_LIFE`]) still counts.
+    /// How many other sentinels consider the master down at `now`. An opinion still counts at exactly its
+    /// maximum age (see [`OPINION_LIFE`]).
     pub fn down(&self, now: Millis, periods: &Periods) -> usize {
         // <exercise 4.7 down>
         let life = Millis(periods.ask.0 * OPINION_LIFE);
@@ -63,7 +62,7 @@ impl Opinions {
     }
 }
 
-/// Is this instance objectively down? The chapter has the rule, under "Objectively down".
+/// Returns whether this instance is objectively down. The chapter's section on ODOWN gives the rule.
 ///
 /// `own` is true if this sentinel itself considers the instance down, and `others` is the number of other
 /// sentinels that do.
@@ -84,12 +83,12 @@ pub struct Question {
 }
 // ANCHOR_END: question
 
-/// Whom to ask now, as indexes into `others`, in ascending order.
+/// Returns the sentinels to ask now, as ascending indexes into `others`.
 ///
 /// - Ask nobody unless this sentinel itself considers the master down (`own`).
 /// - Ask only sentinels that are connected.
-/// - Skip a sentinel whose last answer is *less* than [`Periods::ask`] old. With `at_once`, ask it all the same: a failover
-///   has begun, and the question now asks for votes.
+/// - Skip a sentinel whose last answer is *less* than [`Periods::ask`] old, unless `at_once` is set. (Then a
+///   failover has begun, and the request asks for a vote.)
 pub fn whom_to_ask(
     now: Millis,
     own: bool,
@@ -109,10 +108,10 @@ pub fn whom_to_ask(
     // </exercise>
 }
 
-/// What to answer another sentinel that asks whether an instance is down.
+/// Returns the reply to another sentinel that asks whether an instance is down.
 ///
-/// `kind` is the kind of that instance, or `None` if this sentinel does not watch its address. `own` is true if this
-/// sentinel considers it down. The answer is yes only for a master, and never in TILT (`tilt`).
+/// `kind` is the kind of that instance, or `None` if this sentinel does not watch its address. `own` is true
+/// if this sentinel considers it down. The answer is yes only for a master, and never in TILT (`tilt`).
 pub fn answer(kind: Option<Kind>, own: bool, tilt: bool) -> bool {
     // <exercise 4.8 answer>
     kind == Some(Kind::Master) && own && !tilt

@@ -1,19 +1,20 @@
-//! Your design: dead or slow?
+//! Design task: failure detection.
 //!
-//! Member 0 is the master, and the other five are sentinels that watch it. A sentinel that considers the master dead
-//! calls `io.report(Master::Down)`. If the master turns out to be alive, it calls `io.report(Master::Up)`. Master and
-//! sentinels run the same code: `io.me() == MASTER` tells them apart.
+//! Member 0 is the master, and the other five are sentinels that monitor it. A sentinel that considers the
+//! master dead calls `io.report(Master::Down)`. If the master turns out to be alive, it calls
+//! `io.report(Master::Up)`. Master and sentinels run the same code: test for `io.me() == MASTER`.
 //!
-//! **The promise.** When the master has died, all sentinels say so within five seconds. A slow one is left alone.
+//! **The promise.** When the master dies, all sentinels report it within five seconds. A slow master is not
+//! reported.
 //!
-//! One message in ten is lost, always. The master can be slow, or stand still for seconds. Of the five sentinels, at
-//! most two have trouble of their own: their links are cut, they stand still, or they crash.
+//! One message in ten is always lost. The master can be slow, or pause for seconds. At most two of the five
+//! sentinels have faults: their links are cut, they pause, or they crash.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (which replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `dead_or_slow.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` for the possible faults, `io.rs` for the methods of
+//! `io`, and `dead_or_slow.rs` for this task's types.
 
 use core_types::Millis;
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
@@ -23,25 +24,26 @@ use serde::{Deserialize, Serialize};
 // <exercise 4.10>
 use std::collections::BTreeSet;
 
-/// The master says that it is there. A sentinel that misses it tells the others, and when a majority misses it, it is dead.
+/// The master sends heartbeats. A sentinel that stops receiving them tells the others, and reports the master
+/// as dead when a majority agrees.
 pub struct Process {
-    /// Of a sentinel that misses the master: which others have said the same since it said so last.
+    /// While this sentinel suspects the master: the others that have agreed in the current round.
     agree: Option<BTreeSet<Id>>,
     says: Master,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// From the master: "I am here."
+    /// The master's heartbeat.
     Beat,
-    /// From a sentinel: "I miss the master."
+    /// From a sentinel: the master's heartbeats have stopped.
     Missed,
 }
 
 const BEAT: Millis = Millis(1000);
-/// Five seconds are allowed. The longer a sentinel waits, the fewer pauses it mistakes for a death. The rest is needed to agree.
+/// A longer timeout mistakes fewer pauses for a crash. The rest of the five seconds is needed to agree.
 const SILENCE: Millis = Millis(4300);
-/// One message may get lost, so a sentinel that misses the master says it again and again.
+/// Messages can be lost, so a sentinel repeats `Missed` at this interval.
 const AGAIN: Millis = Millis(100);
 
 impl Member for Process {
@@ -61,8 +63,8 @@ impl Member for Process {
                 self.say(Master::Up, io);
                 io.alarm(SILENCE);
             }
-            // A complaint counts for one round. An older one may be about an earlier silence, or come from the time when this sentinel
-            // stood still.
+            // `Missed` counts for one round only. An older one may be about an earlier outage, or may have
+            // been queued while this sentinel was paused.
             Message::Missed => {
                 if let Some(agree) = &mut self.agree {
                     agree.insert(from);
@@ -71,7 +73,7 @@ impl Member for Process {
         }
     }
 
-    /// The master's next beat is due. Or, at a sentinel: the master has been silent for too long, and a round of complaints is over.
+    /// On the master, a heartbeat is due. On a sentinel, the master has timed out, and a round is over.
     fn alarm(&mut self, io: &mut Io<Self>) {
         if io.me() == MASTER {
             io.others().for_each(|sentinel| io.send(sentinel, Message::Beat));

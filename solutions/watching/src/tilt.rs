@@ -1,7 +1,8 @@
 //! TILT: when a sentinel does not trust its own clock.
 //!
-//! A sentinel judges by spans of time. If the clock jumps, or the process stands still for a while, all of them are wrong at
-//! once, and every instance may look dead. So a sentinel first checks that its own timer has run regularly.
+//! A sentinel's decisions depend on elapsed times. If the clock jumps or the process is paused, all of them
+//! are wrong at once, and every instance may look dead. So a sentinel first checks that its timer runs
+//! regularly.
 
 use core_types::{Millis, Periods};
 
@@ -34,15 +35,15 @@ impl Tilt {
         self.since
     }
 
-    /// True while this sentinel must not judge by time. It goes on asking and listening.
+    /// True in TILT mode, in which the sentinel keeps monitoring but makes no decisions based on time.
     pub fn is_on(&self) -> bool {
         self.since.is_some()
     }
 
-    /// The timer has run at `now`.
+    /// Handles a timer tick at `now`.
     ///
-    /// - If the last tick was longer ago than [`Periods::tilt_trigger`], or lies in the future, TILT begins. If it was on
-    ///   already, it starts over.
+    /// - If the last tick was longer ago than [`Periods::tilt_trigger`], or lies in the future, TILT begins.
+    ///   If it was on already, it starts over.
     /// - Otherwise, TILT ends at the first tick at which it has lasted for [`Periods::tilt`] or longer.
     pub fn tick(&mut self, now: Millis, periods: &Periods) -> TiltStep {
         // <exercise 4.9>

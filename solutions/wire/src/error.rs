@@ -1,4 +1,4 @@
-//! Errors in what a client or a server has sent. The texts are Redis's own, because clients and operators know them.
+//! Protocol errors. The messages are the same as Redis's, because clients and operators rely on them.
 
 use std::error::Error;
 use std::fmt;
@@ -10,9 +10,11 @@ use std::fmt;
 pub enum ProtocolError {
     /// An inline command does not end within [`Limits::inline`](crate::Limits::inline) + 1 bytes.
     TooBigInline,
-    /// The line with the number of arguments does not end within [`Limits::inline`](crate::Limits::inline) + 1 bytes.
+    /// The line with the number of arguments does not end within [`Limits::inline`](crate::Limits::inline) +
+    /// 1 bytes.
     TooBigMultibulkLine,
-    /// The line with the length of an argument does not end within [`Limits::inline`](crate::Limits::inline) + 1 bytes.
+    /// The line with the length of an argument does not end within
+    /// [`Limits::inline`](crate::Limits::inline) + 1 bytes.
     TooBigBulkLine,
     /// The number of arguments is not a number, or above the limit for all clients.
     InvalidMultibulkLength,
@@ -24,7 +26,7 @@ pub enum ProtocolError {
     UnauthenticatedBulkLength,
     /// An argument does not start with `$`, but with this byte.
     ExpectedBulk(u8),
-    /// A quote in an inline command is not closed, or a word goes on after the closing quote.
+    /// A quote in an inline command is not closed, or is followed by more characters.
     UnbalancedQuotes,
 }
 // ANCHOR_END: protocol_error
@@ -41,7 +43,7 @@ impl fmt::Display for ProtocolError {
             ProtocolError::UnauthenticatedBulkLength => "unauthenticated bulk length",
             ProtocolError::UnbalancedQuotes => "unbalanced quotes in request",
             ProtocolError::ExpectedBulk(byte) => {
-                // A line break in the text would end the error in the middle.
+                // A line break would end the error reply early.
                 let shown = match byte {
                     b'\r' | b'\n' => ' ',
                     1..0x80 => char::from(*byte),

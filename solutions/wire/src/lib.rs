@@ -1,10 +1,10 @@
 //! Chapter 0, the wire: how commands and replies become bytes, and bytes become commands and replies.
 //!
-//! TCP delivers the right bytes in the right order, but in pieces of any size. So RESP marks in the stream itself
-//! where commands and replies end. All functions here work on a buffer that the caller fills, and keep these
-//! promises whatever arrives:
+//! TCP delivers bytes in order, but in pieces of any size. So RESP marks in the stream where commands and
+//! replies end. All functions here work on a buffer that the caller fills, and keep these promises for any
+//! input:
 //!
-//! - **Pieces do not matter.** The same bytes give the same commands, replies and errors, in one piece or byte by byte.
+//! - **Pieces do not matter.** The same bytes give the same results, in one piece or byte by byte.
 //! - **A length is a claim.** No memory is reserved for bytes that have not arrived.
 //! - **Any bytes give an answer or an error**, never a panic and never an endless loop.
 //!
@@ -15,10 +15,10 @@
 //!
 //! # Differences from Redis
 //!
-//! - A line that is too long is always an error here. Redis notices it only if a part of the line arrives without
-//!   its end.
-//! - A NUL byte in an inline command is an ordinary byte here. Redis does not find the end of the line after it, and
-//!   waits for more.
+//! - A line that is too long is always an error here. Redis notices it only if a part of the line arrives
+//!   without its end.
+//! - A NUL byte in an inline command is an ordinary byte here. Redis does not find the end of the line after
+//!   it, and waits for more.
 //!
 //! Everything else is meant to be the same, including the texts of the errors.
 

@@ -1,4 +1,4 @@
-//! Where a line ends.
+//! Finding the end of a line.
 
 use core_types::Span;
 
@@ -13,11 +13,11 @@ pub struct Line {
 }
 // ANCHOR_END: line
 
-/// Finds the line that starts at `from` and ends with CR LF, or returns `None` while it is incomplete. All indexes
-/// count from the start of the buffer.
+/// Finds the line that starts at `from` and ends with CR LF, or returns `None` while it is incomplete. All
+/// indexes count from the start of the buffer.
 ///
-/// The first CR ends the line. The byte after it must have arrived. Redis assumes that this byte is LF and does not
-/// check it, and you may do the same.
+/// The first CR ends the line. The byte after it must have arrived. Redis assumes that this byte is LF and
+/// does not check it, and you may do the same.
 pub fn find_line(buffer: &[u8], from: usize) -> Option<Line> {
     // <exercise 0.2 find_line>
     // A plain loop, not memchr: nearly every such line is only two to five bytes long.

@@ -1,10 +1,10 @@
-//! Numbers as the wire writes them: decimal digits, and exactly one way to write each number.
+//! Parsing RESP integers: decimal digits, with exactly one valid spelling for each number.
 
 /// Reads a signed 64-bit number. Every number has one spelling, and only that one is accepted.
 ///
-/// A number is an optional `-`, then digits without a leading zero. Zero is `0`, and never `-0`. Everything else
-/// gives `None`: a `+`, spaces, an empty text, other characters after the last digit, and numbers outside the range
-/// of [`i64`]. Redis does the same in `string2ll` in `util.c`.
+/// A number is an optional `-`, then digits without a leading zero. Zero is `0`, and never `-0`. Everything
+/// else gives `None`: a `+`, spaces, an empty text, other characters after the last digit, and numbers
+/// outside the range of [`i64`]. Redis does the same in `string2ll` in `util.c`.
 pub fn parse_integer(digits: &[u8]) -> Option<i64> {
     // <exercise 0.1 parse_integer>
     let (negative, digits) = match digits {
@@ -15,7 +15,7 @@ pub fn parse_integer(digits: &[u8]) -> Option<i64> {
     if !matches!(digits.first(), Some(b'1'..=b'9')) {
         return None;
     }
-    // The digits are subtracted, because there is one more negative number than there are positive ones.
+    // Accumulate a negative value, because `i64::MIN` has no positive counterpart.
     let mut value: i64 = 0;
     for &digit in digits {
         if !digit.is_ascii_digit() {

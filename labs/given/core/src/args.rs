@@ -11,8 +11,8 @@ pub struct Span {
 
 /// The arguments of one command, the command's name first, as slices of the buffer they arrived in.
 ///
-/// Nothing is copied until a command keeps a value. There are no arguments only for an empty line or `*0`, which a
-/// server skips without an answer.
+/// Nothing is copied until a command stores a value. The list is empty only for an empty line or `*0`, which
+/// a server skips without a reply.
 #[derive(Clone, Copy)]
 pub struct Args<'a> {
     buffer: &'a [u8],
@@ -33,7 +33,7 @@ impl<'a> Args<'a> {
         self.spans.len()
     }
 
-    /// True without any argument, even a name.
+    /// True if there are no arguments, not even a name.
     pub fn is_empty(&self) -> bool {
         self.spans.is_empty()
     }
@@ -48,7 +48,7 @@ impl<'a> Args<'a> {
         self.get(0).unwrap_or_default()
     }
 
-    /// True if argument `index` equals `word` in any mixture of upper and lower case.
+    /// True if argument `index` equals `word`, ignoring case.
     pub fn is(&self, index: usize, word: &str) -> bool {
         self.get(index).is_some_and(|arg| arg.eq_ignore_ascii_case(word.as_bytes()))
     }
@@ -64,7 +64,7 @@ impl<'a> Args<'a> {
         Args { buffer: self.buffer, spans: self.spans.get(first..).unwrap_or_default() }
     }
 
-    /// A copy that owns its bytes, for a command that must wait.
+    /// An owned copy, for a command that runs later.
     pub fn to_buf(&self) -> ArgsBuf {
         ArgsBuf::from_parts(self.iter())
     }
@@ -108,13 +108,13 @@ impl ArgsBuf {
         self.spans.push(Span { start, end: self.buffer.len() });
     }
 
-    /// Forgets the arguments and keeps the memory.
+    /// Removes all arguments and keeps the allocation.
     pub fn clear(&mut self) {
         self.buffer.clear();
         self.spans.clear();
     }
 
-    /// The arguments, to read.
+    /// Borrows the arguments.
     pub fn as_args(&self) -> Args<'_> {
         Args { buffer: &self.buffer, spans: &self.spans }
     }

@@ -5,7 +5,7 @@ use std::fmt;
 pub struct Slot(u16);
 
 impl Slot {
-    /// How many there are (`CLUSTER_SLOTS` in Redis's `cluster.h`).
+    /// The number of slots (`CLUSTER_SLOTS` in Redis's `cluster.h`).
     pub const COUNT: u16 = 16384;
 
     /// The slot of this number, if it is below [`COUNT`](Slot::COUNT).
@@ -18,12 +18,12 @@ impl Slot {
         self.0
     }
 
-    /// The same, to index a table of all slots.
+    /// Its number as an index into a table of all slots.
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 
-    /// All of them, in order.
+    /// All slots, in order.
     pub fn all() -> impl DoubleEndedIterator<Item = Slot> + ExactSizeIterator + Clone {
         (0..Slot::COUNT).map(Slot)
     }
@@ -41,17 +41,17 @@ impl fmt::Debug for Slot {
     }
 }
 
-/// Slots without a gap: from `first` to `last`, both included.
+/// A contiguous range of slots, from `first` to `last` inclusive.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SlotRange {
-    /// The lowest.
+    /// The lowest slot.
     pub first: Slot,
-    /// The highest; not below `first`.
+    /// The highest slot; not below `first`.
     pub last: Slot,
 }
 
 impl SlotRange {
-    /// How many slots there are in it.
+    /// The number of slots in the range.
     #[expect(clippy::len_without_is_empty, reason = "a range holds at least one slot")]
     pub const fn len(self) -> usize {
         (self.last.0 - self.first.0) as usize + 1
@@ -63,7 +63,7 @@ impl SlotRange {
     }
 }
 
-/// As `CLUSTER NODES` writes it: `5` or `5-7`.
+/// Formats the range as `CLUSTER NODES` does: `5` or `5-7`.
 impl fmt::Display for SlotRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.first == self.last {
@@ -92,32 +92,32 @@ pub struct SlotSet {
 }
 
 impl SlotSet {
-    /// No slot.
+    /// An empty set.
     pub fn new() -> SlotSet {
         SlotSet { words: Box::new([0; WORDS]), len: 0 }
     }
 
-    /// Every slot.
+    /// The set of all slots.
     pub fn full() -> SlotSet {
         SlotSet { words: Box::new([u64::MAX; WORDS]), len: Slot::COUNT }
     }
 
-    /// How many slots are in it.
+    /// The number of slots in the set.
     pub const fn len(&self) -> usize {
         self.len as usize
     }
 
-    /// Nothing is in it.
+    /// True if the set has no slots.
     pub const fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// Is this slot in it?
+    /// True if the set contains `slot`.
     pub fn contains(&self, slot: Slot) -> bool {
         self.words[slot.index() / 64] & (1 << (slot.index() % 64)) != 0
     }
 
-    /// Adds a slot; `false` if it was in it already.
+    /// Adds a slot. Returns `false` if it was already present.
     pub fn insert(&mut self, slot: Slot) -> bool {
         let new = !self.contains(slot);
         self.words[slot.index() / 64] |= 1 << (slot.index() % 64);
@@ -125,7 +125,7 @@ impl SlotSet {
         new
     }
 
-    /// Takes a slot out; `false` if it was not in it.
+    /// Removes a slot. Returns `false` if it was not present.
     pub fn remove(&mut self, slot: Slot) -> bool {
         let there = self.contains(slot);
         self.words[slot.index() / 64] &= !(1 << (slot.index() % 64));
@@ -171,7 +171,7 @@ impl Extend<Slot> for SlotSet {
     }
 }
 
-/// The count and the first few: enough for a log or a failed assertion.
+/// Shows the count and the first few slots, which is enough for a log or a failed assertion.
 impl fmt::Debug for SlotSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} slots", self.len)?;

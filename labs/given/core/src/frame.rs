@@ -3,7 +3,7 @@ use bytes::Bytes;
 /// Which version of RESP a connection speaks. It starts with 2 and changes with `HELLO`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub enum Protocol {
-    /// It has five types, and everything else is written with them.
+    /// RESP2 has five types, which also encode all other replies.
     #[default]
     Resp2,
     /// Redis 6 and later: maps, sets, doubles, booleans, nulls and pushes are types of their own.
@@ -19,7 +19,7 @@ pub enum Frame {
     Error(String),
     /// `:1`: a signed 64-bit number.
     Integer(i64),
-    /// `$3`: any bytes, by length.
+    /// `$3`: a binary-safe string with a length prefix.
     Bulk(Bytes),
     /// `$-1` and `*-1` in RESP2, `_` in RESP3.
     Null,
@@ -33,11 +33,11 @@ pub enum Frame {
     Double(f64),
     /// `#t` in RESP3.
     Boolean(bool),
-    /// `(123…` in RESP3: digits too many for 64 bits.
+    /// `(123…` in RESP3: an integer that may not fit into 64 bits.
     BigNumber(String),
     /// `=15` in RESP3: text with a three-letter format, `txt` or `mkd`.
     Verbatim(String, Bytes),
-    /// `>2` in RESP3: sent without being asked for, such as a pub/sub message.
+    /// `>2` in RESP3: out-of-band data, such as a pub/sub message.
     Push(Vec<Frame>),
 }
 

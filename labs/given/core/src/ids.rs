@@ -14,13 +14,13 @@ macro_rules! forty_digits {
             /// Length in bytes (`CONFIG_RUN_ID_SIZE` in Redis's `server.h`).
             pub const LEN: usize = 40;
 
-            /// A new random one.
+            /// A new random ID.
             pub fn random(rng: &mut Rng) -> $name {
                 $name(rng.hex40())
             }
 
-            /// Reads 40 bytes. They need not be hexadecimal digits: like Redis, we compare IDs as text, so other text
-            /// simply matches no ID.
+            /// Reads 40 bytes. They need not be hexadecimal digits: like Redis, we compare IDs as text, so
+            /// other text simply matches no ID.
             pub fn parse(text: &[u8]) -> Result<$name, ParseIdError> {
                 match text.try_into() {
                     Ok(bytes) if text.iter().all(u8::is_ascii_graphic) => Ok($name(bytes)),
@@ -63,14 +63,14 @@ macro_rules! forty_digits {
 forty_digits! {
     /// A replication ID: 40 lowercase hexadecimal digits that name one history of writes.
     ///
-    /// Two nodes with the same ID and the same [`Offset`] have the same data. A node's [`RunId`] looks the same, but
-    /// means something else.
+    /// Two nodes with the same ID and the same [`Offset`] have the same data. A node's [`RunId`] looks the
+    /// same, but means something else.
     ReplId
 }
 
 forty_digits! {
-    /// A run ID: 40 lowercase hexadecimal digits that name one run of one process. A sentinel keeps its run ID in its
-    /// file, so that it is the same voter after a restart.
+    /// A run ID: 40 lowercase hexadecimal digits that name one run of one process. A sentinel keeps its run
+    /// ID in its file, so that it is the same voter after a restart.
     RunId
 }
 
@@ -80,7 +80,7 @@ forty_digits! {
     NodeId
 }
 
-/// Not 40 printable characters.
+/// The text is not an ID of 40 printable characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ParseIdError;
 
@@ -94,14 +94,14 @@ impl Error for ParseIdError {}
 
 /// An offset in a replication stream: the number of bytes before this point.
 ///
-/// The master counts the bytes that it has written, and a replica those that it has applied. The difference is the
-/// replica's lag in bytes.
+/// The master counts the bytes that it has written, and a replica those that it has applied. The difference
+/// is the replica's lag in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Offset(pub u64);
 
 impl Offset {
-    /// The greatest offset that a node may report, because Redis counts in signed 64-bit numbers. No stream comes near
-    /// it, so adding to it never wraps.
+    /// The greatest offset that a node may report, because Redis counts in signed 64-bit numbers. No stream
+    /// comes near it, so adding to it never wraps.
     pub const MAX: Offset = Offset(i64::MAX as u64);
 
     /// The offset that is `bytes` further on.
@@ -128,14 +128,13 @@ impl fmt::Debug for Offset {
     }
 }
 
-/// The number of an attempt to change a configuration. Epochs only grow: a newer configuration has a greater epoch.
-/// Each voter votes at most once per epoch.
+/// The number of an attempt to change a configuration. Epochs only grow: a newer configuration has a greater
+/// epoch. Each voter votes at most once per epoch.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Epoch(pub u64);
 
 impl Epoch {
-    /// The epoch after this one. The last epoch is followed by itself: a node that a faulty peer has sent there
-    /// stays there. (Redis begins again at zero.)
+    /// The next epoch. Saturates at the maximum, which only a faulty peer can cause. (Redis wraps to zero.)
     #[must_use]
     pub const fn next(self) -> Epoch {
         Epoch(self.0.saturating_add(1))
@@ -164,7 +163,7 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// `host` and `port` together.
+    /// Creates an endpoint.
     pub fn new(host: impl Into<String>, port: u16) -> Endpoint {
         Endpoint { host: host.into(), port }
     }

@@ -1,19 +1,19 @@
 //! Counts how often functions that the learner has written have run on this thread.
 //!
-//! Only nodes that `cargo workbook cluster up --mine` has built count anything. In them, the body of each function
-//! that the learner has written begins with a call of [`ran`]. No decision depends on these counts, so all
-//! decisions stay deterministic.
+//! Only nodes that `cargo workbook cluster up --mine` has built count anything. In them, the body of each
+//! function that the learner has written begins with a call of [`ran`]. No decision depends on these counts,
+//! so all decisions stay deterministic.
 
 use std::cell::RefCell;
 
-/// An exercise that the learner has written, as its author has declared it.
+/// An exercise that the learner has solved, as declared in its TOML file.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Exercise {
     /// `(5, 1)` for exercise 5.1.
     pub id: (u32, u32),
     /// What its code does, as in "voted by your code".
     pub phrase: &'static str,
-    /// How log lines about its decisions begin. If there are none, only its first run is logged.
+    /// Prefixes of the log lines that report its decisions. If there are none, only its first run is logged.
     pub log: &'static [&'static str],
 }
 
@@ -44,7 +44,7 @@ pub fn runs() -> Vec<((u32, u32), u64)> {
     all
 }
 
-/// Returns the exercises whose decision this log line reports: the line begins as they have declared, and they have run
+/// Returns the exercises to credit for this log line: the line has one of their prefixes, and they have run
 /// since the last such line.
 pub fn told_by(line: &str) -> Vec<&'static Exercise> {
     tell(|runs| runs.times > runs.logged && runs.exercise.log.iter().any(|head| line.starts_with(head)))
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn without_a_line_of_its_own_only_the_first_run_is_news() {
-        // Another body of the same exercise is the same exercise.
+        // Two functions of the same exercise share one counter.
         static OTHER: Exercise = Exercise { id: (4, 3), phrase: "a hello read", log: &[] };
         ran(&HELLO);
         ran(&VOTE);

@@ -1,11 +1,11 @@
 //! Types that several chapters share.
 //!
-//! A lab never depends on another lab, so types that two chapters need are here. That is why a running node can mix
-//! your layers with the reference's: all of them use the same types.
+//! A lab never depends on another lab, so types that two chapters need are here. That is why a running node
+//! can mix your layers with the reference's: all of them use the same types.
 //!
-//! Nothing in this crate does input or output, reads a clock, or makes random numbers of its own. Neither does any
-//! *decision* that is built on it. The caller passes the time as [`Millis`], and randomness as a seeded [`Rng`]. So the
-//! same code runs in the simulator and on real sockets.
+//! Nothing in this crate performs I/O, reads a clock, or uses a random source, and neither does any
+//! *decision* built on it. The caller passes the time as [`Millis`], and randomness as a seeded [`Rng`]. So
+//! the same code runs in the simulator and on real sockets.
 
 mod args;
 mod cluster;

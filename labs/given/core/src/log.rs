@@ -1,13 +1,13 @@
 use std::fmt;
 
-/// How much a log line matters. `loglevel` in the configuration names the least that is written.
+/// The severity of a log line. The `loglevel` directive sets the lowest level that is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LogLevel {
     /// Every detail, for a developer.
     Debug,
-    /// Often of no interest: a client connected.
+    /// Routine events, such as a new client connection.
     Verbose,
-    /// What an operator of a running node wants to know. The default.
+    /// Events that matter to an operator. The default.
     Notice,
     /// Something is wrong, or about to be.
     Warning,

@@ -3,10 +3,10 @@ use std::fmt;
 
 use crate::Millis;
 
-/// A decision as a state machine: events go in, effects come out, and nothing else happens.
+/// A state machine without I/O: it takes events, and returns effects.
 ///
-/// A driver (the simulator, or the tokio server) owns the sockets, the files and the clock. It passes one event at a
-/// time to the state machine, and carries out the effects in the order in which they were pushed.
+/// A driver (the simulator, or the tokio server) owns the sockets, the files and the clock. It passes one
+/// event at a time to the state machine, and carries out the effects in the order in which they were pushed.
 pub trait Machine {
     /// The events.
     type Input;
@@ -16,7 +16,7 @@ pub trait Machine {
     /// Handles one event. The driver reads the clock once for each event and passes the time as `now`.
     fn step(&mut self, now: Millis, input: Self::Input, out: &mut Vec<Self::Output>);
 
-    /// When the driver has to wake the state machine if nothing else happens. To wake it more often does no harm.
+    /// When the driver must next wake the state machine if no event occurs. Extra wake-ups are harmless.
     fn next_deadline(&self) -> Option<Millis>;
 
     /// Checks what must be true after every step. The simulator calls this each time.

@@ -1,11 +1,11 @@
-//! Answers of programs that are no Redis server.
+//! Recognises replies from programs that are not Redis servers.
 
 use std::fmt;
 
-/// A web server that answers where a Redis server should.
+/// A web server that answers on a port where a Redis server was expected.
 ///
-/// On a Mac, AirPlay listens on port 7000 on all addresses. A node on 127.0.0.1 comes before it; but when the node
-/// crashes, AirPlay gets its connections.
+/// On a Mac, AirPlay listens on port 7000 on all addresses. A node on 127.0.0.1 takes precedence, but when
+/// the node crashes, AirPlay gets its connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotRedis {
     port: u16,
@@ -13,9 +13,9 @@ pub struct NotRedis {
 }
 
 impl NotRedis {
-    /// What the first bytes of an answer from this port tell. `None`: it may well be Redis.
+    /// Recognises a web server by the first bytes of its reply. `None`: the reply may be from Redis.
     pub fn of(answer: &[u8], port: u16) -> Option<NotRedis> {
-        // Some answer a request that they don't understand without a status line, by a page alone.
+        // Some servers answer an invalid request with only an HTML page, without a status line.
         let begins = [&b"HTTP/"[..], b"RTSP/", b"<!DOCTYPE", b"<html"];
         let begins_with =
             |word: &&[u8]| answer.get(..word.len()).is_some_and(|head| head.eq_ignore_ascii_case(word));
@@ -35,7 +35,7 @@ impl NotRedis {
         self.is_airplay
     }
 
-    /// What to do about it.
+    /// Advice for the user.
     pub fn advice(&self) -> &'static str {
         match self.is_airplay {
             true => "Start the node again, or turn off AirPlay Receiver in the Mac's settings",
@@ -50,7 +50,7 @@ impl fmt::Display for NotRedis {
     }
 }
 
-/// Whether this is a Mac, and a port that its AirPlay Receiver takes on all addresses.
+/// Whether this is a Mac, and its AirPlay Receiver listens on `port` on all addresses.
 pub fn airplay_listens_on(port: u16) -> bool {
     cfg!(target_os = "macos") && [5000, 7000].contains(&port)
 }

@@ -49,7 +49,7 @@ pub struct Position {
 // ANCHOR_END: position
 
 // ANCHOR: history
-/// The replication IDs under which a node's data are known.
+/// A node's primary and secondary replication IDs.
 ///
 /// A replica that is promoted takes a new ID for what it writes from then on. Everything up to the
 /// promotion is shared history: other replicas know it by the old ID, so the node remembers that one too.

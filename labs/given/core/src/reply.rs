@@ -1,7 +1,7 @@
 /// Where a command writes its reply.
 ///
-/// A command decides *what* to answer. The implementation of this trait (chapter 0) decides how to write it in the
-/// connection's protocol. For a collection, first comes its length, and then its elements.
+/// A command decides *what* to answer. The implementation of this trait (chapter 0) decides how to write it
+/// in the connection's protocol. For a collection, first comes its length, and then its elements.
 pub trait Reply {
     /// A status such as `OK`.
     fn simple(&mut self, text: &str);
@@ -43,7 +43,7 @@ pub fn format_double(value: f64) -> String {
     if value.is_infinite() {
         return if value > 0.0 { "inf".into() } else { "-inf".into() };
     }
-    // Most scores are whole: their digits are those of an integer. Only it has no -0.
+    // Fast path: most scores are whole numbers. It excludes -0, which an integer cannot represent.
     if value.abs() < 1e15 && value == value.trunc() && (value != 0.0 || value.is_sign_positive()) {
         return (value as i64).to_string();
     }
@@ -55,7 +55,7 @@ pub fn format_double(value: f64) -> String {
         let sign = if exponent < 0 { '-' } else { '+' };
         return format!("{}e{sign}{:02}", trim_zeros(mantissa), exponent.abs());
     }
-    // The same digits, with the point where it belongs: no need to round a second time.
+    // Reuse the digits and move the decimal point, to avoid rounding twice.
     let digits = mantissa.trim_start_matches('-').replacen('.', "", 1);
     let sign = if value.is_sign_negative() { "-" } else { "" };
     let text = match usize::try_from(exponent + 1) {

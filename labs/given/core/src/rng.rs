@@ -8,7 +8,7 @@ pub struct Rng {
 }
 
 impl Rng {
-    /// A generator whose whole future follows from `seed`.
+    /// A generator whose output is determined by `seed`.
     pub const fn new(seed: u64) -> Rng {
         Rng { state: seed }
     }
@@ -25,7 +25,7 @@ impl Rng {
     /// A number in `0..bound`. The bias is below `bound / 2^64`.
     ///
     /// # Panics
-    /// If `bound` is zero: there is no number to give.
+    /// If `bound` is zero.
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "a range that holds no number");
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
@@ -37,7 +37,7 @@ impl Rng {
         low + self.below(high - low + 1)
     }
 
-    /// True in `percent` of 100 cases.
+    /// True with a probability of `percent` percent.
     pub fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
@@ -47,12 +47,12 @@ impl Rng {
         if items.is_empty() { None } else { items.get(self.below(items.len() as u64) as usize) }
     }
 
-    /// An independent generator, for a part of a run whose draws must not disturb the rest.
+    /// An independent generator, so that one part of a run does not change the random numbers of the rest.
     pub fn fork(&mut self) -> Rng {
         Rng::new(self.next_u64())
     }
 
-    /// Forty lowercase hexadecimal digits: the shape of run ids, replication ids and node ids.
+    /// Forty lowercase hexadecimal digits: the format of run IDs, replication IDs and node IDs.
     pub fn hex40(&mut self) -> [u8; 40] {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
         std::array::from_fn(|_| DIGITS[self.below(16) as usize])

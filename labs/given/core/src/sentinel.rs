@@ -1,26 +1,26 @@
 use crate::Millis;
 
-/// How often a sentinel does its regular work, and how long it waits. None of these times is in the configuration file.
-/// `SENTINEL DEBUG` shows and changes them, for tests. The defaults are those at the head of Redis's `sentinel.c`.
+/// A sentinel's built-in intervals and timeouts. They are not in the configuration file, but `SENTINEL DEBUG`
+/// shows and changes them, for tests. The defaults are from the top of Redis's `sentinel.c`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Periods {
-    /// Between two `PING`s to one instance.
+    /// The interval between `PING`s to one instance.
     pub ping: Millis,
-    /// Between two `INFO`s to one instance, while its master is up.
+    /// The interval between `INFO`s to one instance, while its master is up.
     pub info: Millis,
-    /// Between two questions to another sentinel about a master that this one considers down.
+    /// The interval at which another sentinel is asked about a master that this one considers down.
     pub ask: Millis,
-    /// Between two hellos.
+    /// The interval between hellos.
     pub hello: Millis,
     /// If two cron ticks are further apart than this, the sentinel enters TILT.
     pub tilt_trigger: Millis,
     /// How long TILT lasts. In TILT a sentinel only watches.
     pub tilt: Millis,
-    /// A replica that was told to follow the new master, and has not shown it, is told again after this time.
+    /// `REPLICAOF` is sent again if a replica has not reported the new master after this time.
     pub reconf_timeout: Millis,
     /// A connection that is younger than this is not replaced, even if it is silent.
     pub link_min_age: Millis,
-    /// A sentinel gives an election up after this time.
+    /// A sentinel aborts an election after this time.
     pub election_timeout: Millis,
 }
 

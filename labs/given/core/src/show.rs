@@ -1,6 +1,6 @@
 use std::fmt::Write;
 
-/// Bytes as a person reads them: printable ASCII as it is, the rest escaped (`\r`, `\n`, `\x00`).
+/// Formats bytes for display: printable ASCII unchanged, the rest escaped (`\r`, `\n`, `\x00`).
 pub fn show_bytes(bytes: &[u8]) -> String {
     let mut shown = String::with_capacity(bytes.len());
     for &byte in bytes {
@@ -19,7 +19,7 @@ pub fn show_bytes(bytes: &[u8]) -> String {
     shown
 }
 
-/// A command as one would type it: words as they are, anything else quoted.
+/// Formats a command as a user would type it, with quotes around arguments that need them.
 pub fn show_command<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> String {
     let mut shown = String::new();
     for (index, part) in parts.into_iter().enumerate() {

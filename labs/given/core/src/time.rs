@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 /// A moment or a duration, in whole milliseconds.
 ///
-/// A running node counts from the Unix epoch, as Redis does, because expiry times are wall-clock times and are sent
-/// to replicas. The simulator counts from the start of the run. For decisions this makes no difference: they only
-/// compare and add times.
+/// A running node counts from the Unix epoch, as Redis does, because expiry times are wall-clock times and
+/// are sent to replicas. The simulator counts from the start of the run. For decisions this makes no
+/// difference: they only compare and add times.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct Millis(pub u64);
 

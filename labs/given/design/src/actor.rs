@@ -1,4 +1,4 @@
-//! The other side of [`Member`]: a process without its types, as the storm needs it.
+//! A type-erased wrapper around [`Member`], through which the storm simulator runs a process.
 
 use core_types::Millis;
 
@@ -7,13 +7,13 @@ use crate::{Id, Io, Member, Task};
 /// Why a process is called.
 #[derive(Clone, Debug)]
 pub enum Call<'a, R> {
-    /// It starts, with what its disk holds.
+    /// The process starts, with the contents of its disk.
     Start(Option<&'a [u8]>),
     /// A message from another member.
     Message(Id, &'a [u8]),
-    /// Its alarm.
+    /// Its alarm fires.
     Alarm,
-    /// The world asks.
+    /// A request from a client or an operator.
     Request(R),
 }
 
@@ -27,31 +27,31 @@ pub enum Effect<R> {
     Report(R),
 }
 
-/// Where and when a call happens.
+/// The context of one call.
 #[derive(Clone, Copy, Debug)]
 pub struct Place {
-    /// The member.
+    /// The member that is called.
     pub me: Id,
-    /// How many there are.
+    /// The number of members.
     pub members: usize,
-    /// Its clock.
+    /// The time on the member's clock.
     pub now: Millis,
-    /// Where its random numbers of this call come from.
+    /// The seed for this call's random numbers.
     pub seed: u64,
-    /// Whether messages and saves come with their text.
+    /// Whether to describe messages and saves as text, for a trace.
     pub is_told: bool,
 }
 
-/// A process that runs, or that has yet to start.
+/// A process, either running or not yet started.
 pub trait Actor<T: Task> {
-    /// Calls it, and returns what it wants to happen, in order.
+    /// Calls the process, and returns its effects in order.
     fn call(&mut self, place: Place, call: Call<'_, T::Request>) -> Vec<Effect<T::Report>>;
 }
 
 /// Makes a process that has yet to start.
 pub type Launch<T> = fn() -> Box<dyn Actor<T>>;
 
-/// A process of this type.
+/// Creates a process of type `M` that has not started yet.
 pub fn launch<M: Member>() -> Box<dyn Actor<M::Task>> {
     Box::new(Process::<M>(None))
 }
@@ -76,7 +76,7 @@ impl<M: Member> Actor<M::Task> for Process<M> {
     }
 }
 
-/// What was written by `Io` comes back as it was, unless a type writes itself in one way and reads itself in another.
+/// Deserialises what `Io` wrote. Panics if the type's `Serialize` and `Deserialize` do not match.
 fn read<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> T {
     match postcard::from_bytes(bytes) {
         Ok(value) => value,

@@ -1,10 +1,10 @@
-//! Task 9: the better copy.
+//! Types for the design task of chapter 9: failover in a cluster.
 
 use std::fmt;
 
 use crate::{Id, Task};
 
-/// Three nodes have a copy of one slot. In it is one key, a counter of tickets.
+/// Three nodes replicate one slot, which holds one key: a ticket counter.
 #[derive(Debug)]
 pub enum BetterCopy {}
 
@@ -15,12 +15,12 @@ pub type Client = u64;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Incr(pub Client);
 
-/// What a client hears from the node that it has asked.
+/// A node's reply to a client.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
     /// Its ticket: the counter's new value.
     Ticket(Client, u64),
-    /// The slot is that node's. The client asks there.
+    /// The given node owns the slot. The client retries there.
     Moved(Client, Id),
 }
 

@@ -1,4 +1,4 @@
-//! Task 2: catch up.
+//! Types for the design task of chapter 2: partial resynchronisation.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -12,18 +12,18 @@ use crate::{Id, Task, weight};
 #[derive(Debug)]
 pub enum CatchUp {}
 
-/// What a member is asked for.
+/// A request to a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
     /// The operator makes this member the master, with the data that it has.
     Lead,
     /// The operator makes it a replica of that member.
     Follow(Id),
-    /// A client writes. A master adds the write to the end of its list; a replica refuses it, by doing nothing.
+    /// A client writes. A master appends the write to its list, and a replica ignores it.
     Write(Write),
 }
 
-/// One write of a client, say `INCR a`: 200 bytes in a message and on a disk. Two clients can write the same.
+/// A client's write, such as `INCR a`: 200 bytes in a message or on disk. Two writes can be equal.
 #[derive(Clone, Copy)]
 pub struct Write {
     text: char,
@@ -32,21 +32,21 @@ pub struct Write {
 
 impl Task for CatchUp {
     type Request = Request;
-    /// The data of a member as a client sees them: its writes, in order.
+    /// A member's data as a client sees it: its writes, in order.
     type Report = Vec<Write>;
 }
 
 impl Write {
-    /// What it takes in a message.
+    /// The size of a write in a message.
     pub const BYTES: usize = 200;
 
-    /// For the world alone: no design makes writes of its own.
+    /// For the simulator only: a design never creates writes.
     #[doc(hidden)]
     pub const fn new(text: char, number: u32) -> Write {
         Write { text, number }
     }
 
-    /// For the world alone, which has to tell equal writes from each other. No design can.
+    /// For the simulator only, which must distinguish equal writes. A design cannot.
     #[doc(hidden)]
     pub const fn number(self) -> u32 {
         self.number

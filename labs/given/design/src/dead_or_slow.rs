@@ -1,4 +1,4 @@
-//! Task 4: dead or slow?
+//! Types for the design task of chapter 4: failure detection.
 
 use std::convert::Infallible;
 
@@ -11,17 +11,17 @@ pub enum DeadOrSlow {}
 /// This member is the master. All others are sentinels.
 pub const MASTER: Id = 0;
 
-/// What a sentinel says about the master from now on. Before its first report, and after a crash, that is `Up`.
+/// A sentinel's current view of the master. It is `Up` before the first report, and after a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Master {
-    /// It is alive, however slow.
+    /// The master is alive, even if slow.
     Up,
-    /// It is dead.
+    /// The master is dead.
     Down,
 }
 
 impl Task for DeadOrSlow {
-    /// The world asks for nothing.
+    /// This task has no requests.
     type Request = Infallible;
     type Report = Master;
 }

@@ -1,13 +1,13 @@
-//! Task 7: everybody knows.
+//! Types for the design task of chapter 7: spreading a failure by gossip.
 
 use crate::{Id, Task};
 
-/// A hundred nodes learn who of them has died.
+/// A hundred nodes learn which of them have died.
 #[derive(Debug)]
 pub enum EverybodyKnows {}
 
-/// This node is dead and will not come back. The world tells the one node that has noticed. Every node reports it as soon as it knows,
-/// and again after a crash.
+/// This node has died permanently. The simulator sends this request to the one node that notices. Every node
+/// reports it as soon as it knows, and again after a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Dead(pub Id);
 

@@ -1,4 +1,4 @@
-//! Task 3: feed thirty.
+//! Types for the design task of chapter 3: replicating to thirty replicas.
 
 use std::fmt;
 
@@ -13,12 +13,12 @@ pub enum FeedThirty {}
 /// The member that clients write to. All others are replicas.
 pub const MASTER: Id = 0;
 
-/// Something that a client has written. No two are equal.
+/// A client's write. No two are equal.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Write(u32);
 
 impl Write {
-    /// The write of this number. Clients make them, replicas do not.
+    /// The write with this number. Only clients create writes.
     pub const fn new(number: u32) -> Write {
         Write(number)
     }

@@ -5,16 +5,16 @@ use serde::Serialize;
 
 use crate::{Effect, Id, Member, Place, Task};
 
-/// What a process can see and do. Its steps happen in the order in which it asks for them.
+/// A process's interface to the outside. Effects happen in the order of the calls.
 pub struct Io<M: Member> {
     place: Place,
     rng: Rng,
     pub(crate) effects: Vec<Effect<<M::Task as Task>::Report>>,
 }
 
-/// More than any design needs in one call, and far less than fills a machine.
+/// The limit on effects per call: more than any design needs, but too few to exhaust memory.
 const MOST_EFFECTS: usize = 10_000;
-/// As much as one message or one save may hold.
+/// The maximum size of one message or one save.
 const MOST_BYTES: usize = 1 << 20;
 
 impl<M: Member> Io<M> {
@@ -22,7 +22,7 @@ impl<M: Member> Io<M> {
         Io { place, rng: Rng::new(place.seed), effects: Vec::new() }
     }
 
-    /// This member.
+    /// This member's ID.
     pub fn me(&self) -> Id {
         self.place.me
     }
@@ -38,7 +38,8 @@ impl<M: Member> Io<M> {
         (0..self.place.members).filter(move |member| *member != me)
     }
 
-    /// The time on this member's clock. Other members' clocks show other times, and run a little faster or slower.
+    /// The time on this member's clock. Other members' clocks show other times, and run a little faster or
+    /// slower.
     pub fn now(&self) -> Millis {
         self.place.now
     }
@@ -62,13 +63,13 @@ impl<M: Member> Io<M> {
         self.push(Effect::Send { to, bytes, text });
     }
 
-    /// Calls [`Member::alarm`] after this time. There is only one alarm, so a new one replaces the one before.
+    /// Calls [`Member::alarm`] after this time. There is only one alarm, so this replaces any earlier one.
     #[track_caller]
     pub fn alarm(&mut self, after: Millis) {
         self.push(Effect::Alarm { after });
     }
 
-    /// Writes to the disk, and replaces what was there. The data are safe from a crash as soon as the next step begins.
+    /// Replaces the contents of the disk. The data is durable before the next effect happens.
     #[track_caller]
     pub fn save(&mut self, disk: &M::Disk) {
         let text = self.describe(disk);
@@ -76,13 +77,13 @@ impl<M: Member> Io<M> {
         self.push(Effect::Save { bytes, text });
     }
 
-    /// Reports something to the task. Its promise is about these reports.
+    /// Reports a result to the task, which checks its promise against these reports.
     #[track_caller]
     pub fn report(&mut self, report: <M::Task as Task>::Report) {
         self.push(Effect::Report(report));
     }
 
-    /// What a timeline shows. Words cost time, so there are none unless somebody will read them.
+    /// Formats a value for the timeline. Formatting is slow, so it is skipped unless the run is traced.
     fn describe(&self, value: &impl std::fmt::Debug) -> String {
         if self.place.is_told { format!("{value:?}") } else { String::new() }
     }

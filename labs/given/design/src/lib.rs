@@ -1,9 +1,8 @@
-//! What a design task gives you.
+//! The framework for design tasks.
 //!
-//! You write one process; the task runs it in every member of a group. A process has three ways to learn something
-//! (it starts, a message comes, its alarm goes off) and four things that it can do, all through [`Io`]: send a
-//! message, set its alarm, write to its disk, and report to the world what it has decided. Its state and its
-//! messages are types of your own.
+//! You write one process, and the task runs it on every member of a group. A process handles three events: it
+//! starts, a message arrives, or its alarm fires. Through [`Io`] it can send a message, set its alarm, write
+//! to its disk, and report a decision. You define the types of its state and its messages.
 //!
 //! ```
 //! use core_types::Millis;
@@ -37,10 +36,9 @@
 //! }
 //! ```
 //!
-//! Everything can go wrong that goes wrong in a data centre. A message may be late or lost, may arrive twice, and
-//! may overtake another. A process may stand still for a while, or crash, even in the middle of a call: then the
-//! first few of the steps that it has asked for through [`Io`] have happened, and the others never will. After a
-//! restart it has what it wrote to its disk, and nothing else. Clocks differ.
+//! The usual faults of a data centre can occur. Messages may be delayed, lost, duplicated or reordered. A
+//! process may pause, or crash, even in the middle of a call: then only the first few of its [`Io`] effects
+//! happen. After a restart it has only what it wrote to its disk. Clocks differ.
 
 mod actor;
 mod io;
@@ -67,7 +65,7 @@ pub use io::Io;
 /// A member of the group, counted from 0.
 pub type Id = usize;
 
-/// What a task adds to messages, alarms and disks.
+/// The request and report types of a task.
 pub trait Task: 'static {
     /// What clients and operators ask of a member: a write, or a command.
     type Request: Debug + Clone;
@@ -79,18 +77,20 @@ pub trait Task: 'static {
 pub trait Member: Sized + 'static {
     /// Which task this is for.
     type Task: Task;
-    /// What members send to each other. The type needs `#[derive(Debug, Serialize, Deserialize)]`, and nothing else.
+    /// What members send to each other. The type needs `#[derive(Debug, Serialize, Deserialize)]`, and
+    /// nothing else.
     type Message: Debug + Serialize + DeserializeOwned;
     /// What a member writes to its disk.
     type Disk: Debug + Serialize + DeserializeOwned;
 
-    /// The process starts. `disk` is what it saved last before it crashed, or `None` if it has never saved anything.
+    /// The process starts. `disk` is what it saved last before it crashed, or `None` if it has never saved
+    /// anything.
     fn start(disk: Option<Self::Disk>, io: &mut Io<Self>) -> Self;
 
     /// A message arrives.
     fn message(&mut self, from: Id, message: Self::Message, io: &mut Io<Self>);
 
-    /// The time of [`Io::alarm`] has come.
+    /// The alarm set with [`Io::alarm`] fires.
     fn alarm(&mut self, io: &mut Io<Self>);
 
     /// A client or an operator asks for something. Only some tasks have requests.

@@ -1,4 +1,4 @@
-//! Task 6: move little.
+//! Types for the design task of chapter 6: placing keys with minimal movement.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,19 +7,19 @@ use core_types::Rng;
 
 use crate::Task;
 
-/// Clients place keys on servers that come and go.
+/// Clients place keys on servers, while servers are added and removed.
 #[derive(Debug)]
 pub enum MoveLittle {}
 
-/// The keys are the numbers from 0 up to this one.
+/// The number of keys. The keys are `0..KEYS`.
 pub const KEYS: u64 = 1000;
 
 /// A server that keys can be placed on.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Server {
-    /// No other server has it, not even later.
+    /// A unique ID, which is never reused.
     pub id: u64,
-    /// Gigabytes of memory: what its share of the keys is measured by.
+    /// Gigabytes of memory. Its share of the keys should be proportional to this.
     pub size: u64,
 }
 
@@ -39,7 +39,7 @@ impl FromIterator<u64> for Places {
     }
 }
 
-/// How many keys each server has.
+/// Shows how many keys each server has.
 impl fmt::Debug for Places {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut counts = BTreeMap::<u64, u64>::new();
@@ -49,14 +49,14 @@ impl fmt::Debug for Places {
     }
 }
 
-/// A number that looks random, and is always the same for the same `number`.
+/// A deterministic hash of `number`.
 pub fn hash(number: u64) -> u64 {
     Rng::new(number).next_u64()
 }
 
 impl Task for MoveLittle {
-    /// These servers are there now, in no particular order.
+    /// The current servers, in no particular order.
     type Request = Vec<Server>;
-    /// This member sends the keys there from now on.
+    /// Where this member sends each key from now on.
     type Report = Places;
 }

@@ -1,4 +1,4 @@
-//! Task 8: moving house.
+//! Types for the design task of chapter 8: live slot migration.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use crate::{Id, Task, weight};
 #[derive(Debug)]
 pub enum MovingHouse {}
 
-/// The slot has so many keys, `0..KEYS`.
+/// The number of keys in the slot. The keys are `0..KEYS`.
 pub const KEYS: usize = 6;
 
 /// A client, by its number.
@@ -22,21 +22,21 @@ pub type Key = usize;
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Value(u64);
 
-/// What a node is asked for.
+/// A request to a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Request {
-    /// This client counts: `INCR key`.
+    /// This client sends `INCR key`.
     Incr(Client, Key),
-    /// An operator tells a node to move the slot to that one, again and again while the storm lasts.
+    /// An operator asks to move the slot to the given node, repeatedly during the storm.
     Move(Id),
 }
 
-/// What a client hears from the node that it has asked.
+/// A node's reply to a client.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
     /// The key's new value.
     Value(Client, Value),
-    /// That node has the key. The client asks there.
+    /// The given node has the key. The client retries there.
     Ask(Client, Id),
 }
 
@@ -46,13 +46,13 @@ impl Task for MovingHouse {
 }
 
 impl Value {
-    /// What it is after one more `INCR`.
+    /// The value after one more `INCR`.
     #[must_use]
     pub fn plus_one(self) -> Value {
         Value(self.0 + 1)
     }
 
-    /// As a number.
+    /// The value as a number.
     pub fn number(self) -> u64 {
         self.0
     }

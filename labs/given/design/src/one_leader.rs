@@ -1,4 +1,4 @@
-//! Task 5: one leader.
+//! Types for the design task of chapter 5: leader election.
 
 use std::convert::Infallible;
 
@@ -8,10 +8,10 @@ use crate::{Id, Task};
 #[derive(Debug)]
 pub enum OneLeader {}
 
-/// Says which member leads an epoch, as far as this member knows. It may name itself.
+/// The leader of an epoch, as far as the reporting member knows. A member may name itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leader {
-    /// The epoch. The leader of the greatest one counts.
+    /// The epoch. The leader of the greatest epoch is the current leader.
     pub epoch: u64,
     /// The member that leads it.
     pub id: Id,

@@ -1,4 +1,4 @@
-//! Task 1: a copy that is a copy.
+//! Types for the design task of chapter 1: keeping a replica in sync.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +13,7 @@ pub enum TrueCopy {}
 
 /// Clients write to this member.
 pub const MASTER: Id = 0;
-/// This one should have the same data.
+/// This member should have the same data as the master.
 pub const REPLICA: Id = 1;
 
 /// Keys with their values.
@@ -22,9 +22,9 @@ pub type Data = BTreeMap<char, Value>;
 /// What a client asks the master for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
-    /// This key has this value from now on.
+    /// Set this key to this value.
     Set(char, Value),
-    /// This key is gone.
+    /// Delete this key.
     Delete(char),
 }
 
@@ -34,15 +34,15 @@ pub struct Value(u32);
 
 impl Task for TrueCopy {
     type Request = Request;
-    /// The data of the replica as a client sees them.
+    /// The replica's data as a client sees it.
     type Report = Data;
 }
 
 impl Value {
-    /// What it takes in a message.
+    /// The size of a value in a message.
     pub const BYTES: usize = 200;
 
-    /// For the world alone: no design makes values of its own.
+    /// For the simulator only: a design never creates values.
     #[doc(hidden)]
     pub const fn new(number: u32) -> Value {
         Value(number)

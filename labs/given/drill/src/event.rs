@@ -1,10 +1,10 @@
-//! What can happen in a schedule.
+//! The events of a schedule.
 
 use std::fmt;
 
 use core_types::Millis;
 
-/// Stands for all hosts that the other list does not name.
+/// A placeholder for all hosts that the other list does not name.
 pub const REST: &str = "everybody else";
 
 /// One event of a schedule: something breaks or is repaired, or a host sends a command.
@@ -12,11 +12,11 @@ pub const REST: &str = "everybody else";
 /// Hosts have the names that the exercise lists, such as `master` or `s1`. The functions below make events.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// From now on nothing gets through between the hosts of one list and those of the other.
+    /// Partitions the hosts of one list from those of the other.
     Cut(Vec<String>, Vec<String>),
-    /// Nothing gets from the hosts of the first list to those of the second; the other direction still works.
+    /// Blocks traffic from the first list of hosts to the second; the other direction still works.
     CutOneWay(Vec<String>, Vec<String>),
-    /// Between the hosts of one list and those of the other everything gets through again, both ways.
+    /// Heals the partition between the two lists of hosts, in both directions.
     Mend(Vec<String>, Vec<String>),
     /// All cuts are repaired, and all links are fast again.
     MendAll,
@@ -24,15 +24,16 @@ pub enum Event {
     Kill(String),
     /// A process that crashed starts again from its disk.
     Restart(String),
-    /// The process stands still. What arrives meanwhile waits in the kernel.
+    /// The process is paused. Its input is queued in the kernel meanwhile.
     Pause(String),
-    /// A process that stands still goes on.
+    /// A paused process resumes.
     Resume(String),
-    /// Each message between the hosts of one list and those of the other takes up to this time, in both directions.
+    /// Each message between the hosts of one list and those of the other takes up to this time, in both
+    /// directions.
     Slow(Vec<String>, Vec<String>, Millis),
-    /// Their messages take as long as usual again.
+    /// Restores normal latency between the two lists of hosts.
     Fast(Vec<String>, Vec<String>),
-    /// The host's clock jumps by so many milliseconds, forward or backward.
+    /// The host's clock jumps forward or backward by this many milliseconds.
     Jump(String, i64),
     /// This host sends a command. Spaces separate its words, and a `"quoted part"` is one word.
     Say(String, String),
@@ -64,7 +65,7 @@ pub enum Sort {
 }
 
 impl Sort {
-    /// The words for this kind in "this exercise knows no …".
+    /// The name of this kind in the error for an event that is not allowed.
     pub fn word(self) -> &'static str {
         match self {
             Sort::Cut => "cut cables",
@@ -80,18 +81,17 @@ impl Sort {
     }
 }
 
-/// From now on nothing gets through between the hosts of one list and those of the other. One of the two lists may be
-/// [`REST`].
+/// Partitions the hosts of one list from those of the other. One of the lists may be [`REST`].
 pub fn cut(one: &[&str], other: &[&str]) -> Event {
     Event::Cut(names(one), names(other))
 }
 
-/// Nothing gets from the hosts of the first list to those of the second; the other direction still works.
+/// Blocks traffic from the first list of hosts to the second; the other direction still works.
 pub fn cut_one_way(from: &[&str], to: &[&str]) -> Event {
     Event::CutOneWay(names(from), names(to))
 }
 
-/// Everything gets through again between the hosts of one list and those of the other.
+/// Heals the partition between the two lists of hosts.
 pub fn mend(one: &[&str], other: &[&str]) -> Event {
     Event::Mend(names(one), names(other))
 }
@@ -111,28 +111,28 @@ pub fn restart(host: &str) -> Event {
     Event::Restart(host.into())
 }
 
-/// The process stands still. What arrives meanwhile waits in the kernel.
+/// Pauses the process. Its input is queued in the kernel meanwhile.
 pub fn pause(host: &str) -> Event {
     Event::Pause(host.into())
 }
 
-/// A process that stands still goes on.
+/// Resumes a paused process.
 pub fn resume(host: &str) -> Event {
     Event::Resume(host.into())
 }
 
-/// Each message between the hosts of one list and those of the other takes between half of `latency` and `latency`,
-/// in both directions.
+/// Each message between the hosts of one list and those of the other takes between half of `latency` and
+/// `latency`, in both directions.
 pub fn slow(one: &[&str], other: &[&str], latency: Millis) -> Event {
     Event::Slow(names(one), names(other), latency)
 }
 
-/// Messages between the hosts of one list and those of the other take as long as usual again.
+/// Restores normal latency between the two lists of hosts.
 pub fn fast(one: &[&str], other: &[&str]) -> Event {
     Event::Fast(names(one), names(other))
 }
 
-/// The host's clock jumps by so many milliseconds.
+/// The host's clock jumps by this many milliseconds.
 pub fn jump(host: &str, by: i64) -> Event {
     Event::Jump(host.into(), by)
 }
@@ -152,7 +152,7 @@ fn names(hosts: &[&str]) -> Vec<String> {
 }
 
 impl Event {
-    /// Its kind.
+    /// The kind of this event.
     pub fn sort(&self) -> Sort {
         match self {
             Event::Cut(..) | Event::CutOneWay(..) => Sort::Cut,
@@ -167,7 +167,7 @@ impl Event {
         }
     }
 
-    /// Every host that it names, without [`REST`].
+    /// Every host that this event names, except [`REST`].
     pub fn hosts(&self) -> impl Iterator<Item = &str> {
         let (one, other): (&[String], &[String]) = match self {
             Event::Cut(one, other)
@@ -187,8 +187,8 @@ impl Event {
         one.iter().chain(other).map(String::as_str).filter(|host| *host != REST)
     }
 
-    /// Both sides of an event between hosts. [`REST`] is replaced by the hosts of `all` that the other side does
-    /// not name.
+    /// Both sides of an event between hosts. [`REST`] is replaced by the hosts of `all` that the other side
+    /// does not name.
     pub fn sides<'a>(&'a self, all: &[&'a str]) -> Option<(Vec<&'a str>, Vec<&'a str>)> {
         let (Event::Cut(one, other)
         | Event::CutOneWay(one, other)

@@ -1,7 +1,6 @@
-//! The types of chapter 10: a [`Schedule`] says what breaks and when, and [`Settings`] are lines of configuration
-//! files.
+//! The types of chapter 10: a [`Schedule`] lists timed faults, and [`Settings`] are configuration lines.
 //!
-//! They are only descriptions. The simulator plays a schedule with whole nodes, and judges the outcome.
+//! They are plain data. The simulator runs a schedule against complete nodes, and checks the outcome.
 //!
 //! ```
 //! use core_types::Millis;

@@ -7,7 +7,7 @@ use crate::{Event, REST, Schedule, Sort};
 /// The limits of an exercise.
 #[derive(Clone, Debug)]
 pub struct Limits<'a> {
-    /// The hosts that there are.
+    /// The available hosts.
     pub hosts: Vec<&'a str>,
     /// The kinds of events that are allowed.
     pub sorts: Vec<Sort>,
@@ -15,11 +15,11 @@ pub struct Limits<'a> {
     pub events: usize,
     /// The latest time of an event.
     pub length: Millis,
-    /// The greatest number of kills. To kill the same process twice counts twice.
+    /// The greatest number of kills. Killing the same process twice counts twice.
     pub kills: usize,
 }
 
-/// The rule that is broken by a schedule outside of the limits.
+/// The rule reported for a schedule that exceeds the limits.
 const PLAYABLE: &str = "A schedule keeps to its exercise's limits: the hosts of the scene, the events that are \
                         allowed, their number and the time.";
 

@@ -24,7 +24,7 @@ pub struct Shard {
 const LETTERS: &[u8; 26] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 impl Map {
-    /// A cluster whose masters have so many replicas, one entry for each master.
+    /// A cluster with one master per entry of `replicas`, which gives its number of replicas.
     ///
     /// # Panics
     /// If there are more than 26 masters.

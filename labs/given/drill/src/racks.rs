@@ -6,7 +6,7 @@
 pub struct Site {
     /// How many racks there are. They are counted from 0.
     pub racks: usize,
-    /// How many nodes a rack has room for.
+    /// The capacity of a rack, in nodes.
     pub room: usize,
     /// How many masters the cluster has. Each owns about as many slots as any other.
     pub shards: usize,

@@ -4,10 +4,10 @@ use core_types::Millis;
 
 use crate::Event;
 
-/// An event and its time. Time 0 is when all hosts run and know each other.
+/// An event and its time. At time 0, all hosts are running and know each other.
 pub type Moment = (Millis, Event);
 
-/// What happens, and when. Events of the same millisecond happen in the order in which they were written down.
+/// A list of timed events. Events with the same time happen in the order in which they were added.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Schedule {
     moments: Vec<Moment>,
@@ -27,7 +27,7 @@ impl Schedule {
         self
     }
 
-    /// Adds all events of another schedule, each of them later by `later`.
+    /// Adds all events of another schedule, each delayed by `later`.
     #[must_use]
     pub fn then(self, later: Millis, other: Schedule) -> Schedule {
         other.moments.into_iter().fold(self, |whole, (time, event)| whole.at(time + later, event))

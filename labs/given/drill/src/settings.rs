@@ -11,8 +11,8 @@ pub enum Whose {
     Of(String),
 }
 
-/// Lines that are added to configuration files, as they stand in `redis.conf` and `sentinel.conf`. They come after the
-/// lines that are already there, and a later line overrides an earlier one.
+/// Lines to append to configuration files, in the syntax of `redis.conf` and `sentinel.conf`. A later line
+/// overrides an earlier one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Settings {
     lines: Vec<(Whose, String)>,

@@ -3,7 +3,7 @@
 use core_types::{Frame, Slot};
 
 // ANCHOR: probe
-/// Sends commands to the masters of a cluster. Their number is limited.
+/// Sends a limited number of commands to the masters of a cluster.
 pub trait Probe {
     /// How many masters there are. They are counted from 0.
     fn masters(&self) -> usize;
@@ -18,7 +18,7 @@ pub trait Probe {
     fn left(&self) -> usize;
 }
 
-/// What you have found out, and what to do about it.
+/// Your findings, and the slot moves that you propose.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Survey {
     /// The three slots with the most keys, in any order.

@@ -5,7 +5,7 @@ use core_types::Millis;
 use crate::{Event, Map, REST, Schedule, Settings, cut, kill, slow};
 
 // ANCHOR: sick
-/// A cluster whose master `A` dies, and no replica takes its place.
+/// A cluster in which no replica is promoted after master `A` dies.
 #[derive(Clone, Debug)]
 pub struct Sick {
     /// Its name in the chapter.
@@ -15,7 +15,7 @@ pub struct Sick {
     /// The lines in the nodes' files, besides those that every node of a cluster needs.
     /// `cluster-node-timeout` is 3000 unless a line changes it. Everything else has Redis's defaults.
     pub files: Settings,
-    /// What happens. Before the first event, `A` takes twenty writes.
+    /// The events. Before the first one, `A` accepts twenty writes.
     pub day: Schedule,
 }
 // ANCHOR_END: sick
@@ -35,7 +35,7 @@ impl Sick {
     }
 }
 
-/// The six clusters.
+/// The six stuck clusters of chapter 10.
 pub fn ward() -> [Sick; 6] {
     let death = |seconds: u64| Schedule::new().at(Millis::from_secs(seconds), kill("A"));
     [

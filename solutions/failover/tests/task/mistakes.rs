@@ -1,4 +1,4 @@
-//! One design by votes, with one mistake at a time.
+//! A voting design, with one mistake enabled at a time.
 
 use core_types::Millis;
 use design::one_leader::{Leader, OneLeader};

@@ -1,5 +1,5 @@
-//! Votes and waits as Redis's sentinels have them, with `failover-timeout 1000`: whoever has tried or voted waits for twice as long before
-//! it tries (again), and up to a second more.
+//! Voting as in Redis Sentinel, with `failover-timeout 1000`: after an attempt or a vote, a member waits
+//! twice that long, plus up to a second, before its next attempt.
 
 use core_types::Millis;
 use design::one_leader::{Leader, OneLeader};
@@ -13,9 +13,9 @@ pub struct Process {
     disk: Disk,
     votes: Vec<Id>,
     leader: Option<Id>,
-    /// When the leader was heard last.
+    /// When the leader's last heartbeat arrived.
     heard: Millis,
-    /// From when the last attempt counts, one's own or one that was voted for.
+    /// The time of the last attempt that this member started or voted in.
     attempt: Option<Millis>,
 }
 

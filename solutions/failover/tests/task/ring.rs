@@ -1,4 +1,4 @@
-//! No votes: each epoch belongs to one member, in turn. Whoever misses the leader goes on to the next epoch.
+//! No votes: epochs are assigned round-robin. A member whose leader times out moves to the next epoch.
 
 use core_types::Millis;
 use design::one_leader::{Leader, OneLeader};

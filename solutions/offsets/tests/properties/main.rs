@@ -1,4 +1,4 @@
-//! The backlog against a plain vector, the decision against a search, and what must hold whatever comes.
+//! Property tests: the backlog against a plain vector, `psync` against a brute-force search, and invariants.
 
 mod positions;
 
@@ -7,11 +7,11 @@ use core_types::{History, Millis, Offset, Position, ReplId, StreamLog};
 use proptest::prelude::*;
 use solution_2::*;
 
-/// What can happen to a backlog.
+/// An operation on a backlog.
 #[derive(Clone, Debug)]
 enum Event {
     Append(usize),
-    /// Trim; the reader, if there is one, stands this part of the way from start to end.
+    /// Trims. The reader, if any, is at this fraction of the way from start to end.
     Trim(Option<f64>),
     Resize(usize),
 }
@@ -26,7 +26,7 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-/// The stream, as the backlog must remember it: everything, and from where on it may be asked for.
+/// A model of the backlog: the whole stream, and the index from which it must still be readable.
 struct Model {
     written: Vec<u8>,
     begin: u64,
@@ -43,7 +43,7 @@ fn check(backlog: &Backlog, model: &Model, at: usize) -> Result<(), TestCaseErro
     prop_assert_eq!(backlog.start(), model.at(model.kept));
     prop_assert_eq!(backlog.end(), model.at(model.written.len()));
     prop_assert_eq!(backlog.pieces().collect::<Vec<_>>().concat(), &model.written[model.kept..]);
-    // From any place that is covered, reading piece after piece gives the rest of the stream.
+    // From any covered offset, repeated reads return the rest of the stream.
     let at = model.kept + at % (model.written.len() - model.kept + 1);
     let (mut place, mut got) = (model.at(at), Vec::new());
     prop_assert!(backlog.covers(place));
@@ -82,7 +82,7 @@ proptest! {
                 Event::Trim(reader) => {
                     let length = model.written.len() - model.kept;
                     let reader = reader.map(|part| model.kept + (length as f64 * part) as usize);
-                    // As many whole blocks as leave `size` bytes and everything behind the reader.
+                    // Drop as many whole blocks as possible, keeping `size` bytes and all unread bytes.
                     let spare = length.saturating_sub(backlog.size());
                     let read = reader.map_or(length, |reader| reader - model.kept);
                     model.kept += spare.min(read) / BLOCK * BLOCK;
@@ -92,7 +92,7 @@ proptest! {
             }
             check(&backlog, &model, place)?;
         }
-        // With no reader in the way, what is kept is bounded by the size and one block.
+        // Without a reader, the backlog holds less than its size plus one block.
         backlog.trim(None);
         prop_assert!(backlog.len() < backlog.size() + BLOCK || backlog.len() < BLOCK);
     }
@@ -117,11 +117,11 @@ fn id(digit: char) -> ReplId {
     digit.to_string().repeat(40).parse().expect("it has 40 characters")
 }
 
-/// The decision, by looking at every byte: each node's stream is a list of (author, number) pairs, and a
-/// replica can go on if what it has is a beginning of what the master has and the rest is still kept.
+/// Decides `PSYNC` by brute force. Each stream is a list of (author, number) pairs. A replica can continue if
+/// its stream is a prefix of the master's, and the rest is still in the backlog.
 fn by_search(history: &History, window: Option<Window>, asked: char, wanted: i64) -> bool {
     let byte = |number: u64, under: char| match history.earlier {
-        // Up to the promotion, both names mean the same bytes.
+        // Up to the promotion, both IDs refer to the same bytes.
         Some(past) if past.id == id(under) && number <= past.offset.0 => ('a', number),
         _ => (under, number),
     };
@@ -156,7 +156,7 @@ proptest! {
         }
     }
 
-    /// The question of a replica that lost nothing is always answered by its own master with a `+CONTINUE`.
+    /// A master accepts its own replica's `PSYNC` exactly when the backlog covers the applied offset.
     #[test]
     fn question_and_decision_agree(applied in 0u64..1000, start in 0u64..1000, end in 0u64..1000) {
         let (start, end) = (start.min(end), start.max(end));
@@ -187,8 +187,8 @@ proptest! {
         }
     }
 
-    /// Whatever replicas say and in whatever order: `WAIT`'s answer never counts one that has not said it, and
-    /// what was counted once stays counted as long as nobody leaves.
+    /// For any sequence of ACKs, `WAIT` counts only replicas that have acknowledged the offset, and the count
+    /// never decreases while no replica disconnects.
     #[test]
     fn what_is_acknowledged_stays(acks in prop::collection::vec((0u8..4, any::<u64>()), 0..40), offset in any::<u64>()) {
         let mut book = Acks::new();

@@ -1,20 +1,20 @@
-//! Same position, same data, in a small world of nodes that write, fall behind, lose their links, are
-//! promoted, crash, forget their backlogs and follow each other: whatever [`psync`] lets go on must be sound.
+//! Nodes at the same position must have the same data. Simulated nodes write, lag, lose their links, are
+//! promoted, crash, free their backlogs and change masters. Every `+CONTINUE` from [`psync`] must be safe.
 //!
-//! The same world must break if the decision forgets where the earlier name ends, and if a master keeps
-//! its name when it drops its backlog: a check that cannot fail is none.
+//! To show that the check can fail, it must catch two bugs: ignoring where the secondary ID ends, and keeping
+//! the replication ID when the backlog is freed.
 
 use core_types::{History, Millis, Offset, Position, ReplId, Rng};
 use solution_2::*;
 
-/// How the master decides.
+/// The `PSYNC` decision under test.
 type Decide = fn(&History, Option<Window>, &[u8], i64) -> Verdict;
 
-/// A node whose stream is a list of writes, each of one byte and with a number of its own.
+/// A node whose stream is a list of uniquely numbered writes of one byte each.
 #[derive(Clone, Debug)]
 struct Node {
     history: History,
-    /// Everything that has been applied; what was not counted lies in front of `base`.
+    /// All applied writes, starting with those that the offset does not count.
     data: Vec<u64>,
     /// How many writes are not counted in the offset.
     uncounted: usize,
@@ -22,7 +22,7 @@ struct Node {
     backlog: Option<usize>,
     /// It is a replica: it does not write, even without a link.
     follows: bool,
-    /// Whom it follows, or last followed.
+    /// Its current or last master.
     of: usize,
     /// The master that it is linked to.
     link: Option<usize>,
@@ -38,7 +38,7 @@ impl Node {
         self.backlog.map(|kept| Window { start: Offset(end.0 - kept as u64), end })
     }
 
-    /// What it holds at every position of which it can say that it stood there.
+    /// The node's data at `position`, if that position is in its history.
     fn at(&self, position: Position) -> Option<&[u64]> {
         let known = self.history.id == position.id
             || self
@@ -55,7 +55,7 @@ struct World {
     nodes: Vec<Node>,
     writes: u64,
     decide: Decide,
-    /// A master that drops its backlog takes a new name.
+    /// A master that frees its backlog takes a new replication ID.
     renames: bool,
     continued: u64,
 }
@@ -105,7 +105,7 @@ impl World {
         }
     }
 
-    /// The replica is sent its next write, if its master still has it; else the link breaks.
+    /// Sends the replica its next write. Breaks the link if the master no longer has that write.
     fn deliver(&mut self, node: usize, master: usize) {
         let (here, there) = (self.nodes[node].clone(), self.nodes[master].clone());
         let (at, end) = (here.offset(), there.offset());
@@ -128,7 +128,7 @@ impl World {
         self.nodes[node].history = History { id, earlier: Some(past) };
     }
 
-    /// A master crashes, and starts again from a file that lacks its last writes. Its past ends there.
+    /// A master crashes, and restarts from a file that lacks its last writes. Its secondary ID ends there.
     fn crash(&mut self, node: usize) {
         let lost = self.rng.below(4).min(self.nodes[node].offset().0) as usize;
         let here = &mut self.nodes[node];
@@ -141,7 +141,7 @@ impl World {
         }
     }
 
-    /// The backlog begins or ends as the rules say.
+    /// Creates or frees the node's backlog, as `backlog_life` decides.
     fn live(&mut self, node: usize, alone_for: Millis) {
         let here = &self.nodes[node];
         let replicas = self.nodes.iter().filter(|other| other.link == Some(node)).count();
@@ -167,7 +167,7 @@ impl World {
         }
     }
 
-    /// `node` follows `master`, from where it stands if that is allowed.
+    /// Makes `node` follow `master`, with a partial resynchronisation if possible.
     fn follow(&mut self, node: usize, master: usize) {
         if master == node || self.nodes[master].follows {
             return;
@@ -185,7 +185,7 @@ impl World {
         match verdict {
             Verdict::Continue { .. } => {
                 self.continued += 1;
-                // The history may have been renamed; what the replica holds is the past of it.
+                // The replication ID may have changed. The replica's data is a prefix of the new history.
                 here.history = there.history;
             }
             Verdict::Full(_) => {
@@ -198,7 +198,7 @@ impl World {
         self.live(node, Millis::ZERO);
     }
 
-    /// Any two nodes that know the same position hold the same there.
+    /// Checks that any two nodes with a common position have the same data at that position.
     fn check(&self) -> Result<(), String> {
         for (one, here) in self.nodes.iter().enumerate() {
             for (other, there) in self.nodes.iter().enumerate().skip(one + 1) {
@@ -221,7 +221,7 @@ impl World {
     }
 }
 
-/// Runs one seed; how many partial resynchronisations there were, or what broke.
+/// Runs one seed, and returns the number of partial resynchronisations.
 fn run(seed: u64, decide: Decide, renames: bool) -> Result<u64, String> {
     let mut world = World::new(seed, decide, renames);
     for step in 0..300 {

@@ -1,4 +1,4 @@
-//! One design with named reigns, with one mistake at a time.
+//! A design with an ID for each master's term, with one mistake enabled at a time.
 
 use core_types::Millis;
 use design::catch_up::{CatchUp, Request, Write};
@@ -103,7 +103,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                     _ => io.random(0..1 << 32) as u32,
                 };
                 if matches!(MISTAKE, NAMED_AFTER_NODE | COUNTER_NOT_SAVED) {
-                    // Forgetting a reign without writes is harmless, as long as no name is used twice.
+                    // Dropping a term without writes is harmless, as long as no ID is reused.
                     self.disk.reigns.retain(|(_, begin)| *begin < self.disk.writes.len());
                 }
                 if MISTAKE != NO_NEW_NAME {

@@ -1,4 +1,4 @@
-//! No names at all: a fingerprint of everything up to a place tells whether two members have the same there.
+//! No replication IDs: two members compare hashes of their prefixes to find what they have in common.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub struct Process {
     disk: Disk,
-    /// When each member last said what it has: writes go at once only to those that are there.
+    /// When each member last reported its position. Only recently active members get writes at once.
     heard: Vec<Option<Millis>>,
 }
 
@@ -19,14 +19,14 @@ pub struct Disk {
     writes: Vec<Write>,
 }
 
-/// So many writes, and their fingerprint.
+/// The length of a prefix, and its hash.
 type Place = (usize, [u8; 4]);
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// "I stand at the first of these places, and have been at the others."
+    /// The replica's whole list, followed by some shorter prefixes.
     Have(Vec<Place>),
-    /// "If you still stand there, keep so many writes and add these."
+    /// If the replica's list is still this prefix, it keeps this many writes and appends the given ones.
     Next(Place, usize, Vec<Write>),
 }
 
@@ -70,7 +70,7 @@ impl Member for Process {
     fn alarm(&mut self, io: &mut Io<Self>) {
         io.alarm(BEAT);
         if self.disk.master != io.me() {
-            // The further back, the fewer places: a few writes too many cost less than more places.
+            // Space the prefixes exponentially: resending a few writes costs less than sending more hashes.
             let count = self.disk.writes.len();
             let steps = [0, 1, 2, 4, 8, 16, 32, count].into_iter();
             let places = steps.filter(|step| *step <= count).map(|step| self.place(count - step));

@@ -1,5 +1,5 @@
-//! Redis's own way: a member knows the name of its history, and of the one before up to where they part. The master has the end of the
-//! stream in memory; a replica that needs more than that, or has gone another way, gets everything.
+//! Redis's design: a member has a primary and a secondary replication ID, and the master keeps a backlog in
+//! memory. A replica that is too far behind or has diverged gets a full synchronisation.
 
 use core_types::Millis;
 use design::catch_up::{CatchUp, Request, Write};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 pub struct Process {
     disk: Disk,
-    /// The backlog begins after so many writes. It is not on the disk.
+    /// The offset at which the backlog begins. It is not saved.
     backlog: usize,
 }
 
@@ -22,11 +22,11 @@ pub struct Disk {
     writes: Vec<Write>,
 }
 
-/// A replication id, and how many writes somebody has of it.
+/// A replication ID and an offset, in writes.
 type Position = (u32, usize);
 
-/// There are no connections here that could break. So each ACK names the position, as `PSYNC` does, and each part of the stream says
-/// what it follows.
+/// The simulator has no connections. So each ACK carries a position, as `PSYNC` does, and so does each part
+/// of the stream.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Psync(Position),
@@ -48,7 +48,7 @@ impl Member for Process {
         io.report(disk.writes.clone());
         let mut process = Process { backlog: disk.writes.len(), disk };
         if process.disk.master == io.me() && !is_new {
-            // It cannot know whether its file has everything that its replicas have.
+            // After a restart, its replicas may have writes that its file lacks.
             process.begin(io);
         }
         process
@@ -119,7 +119,7 @@ impl Member for Process {
 }
 
 impl Process {
-    /// A history of its own begins.
+    /// Starts a new history, with a new replication ID.
     fn begin(&mut self, io: &mut Io<Self>) {
         self.disk.earlier = Some((self.disk.id, self.disk.writes.len()));
         self.disk.id = io.random(1..1 << 32) as u32;

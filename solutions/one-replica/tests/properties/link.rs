@@ -8,7 +8,7 @@ use solution_1::{Link, LinkConfig, LinkInput, LinkOutput, LinkState};
 const HELLO: &str = "+PONG\r\n+OK\r\n+OK\r\n";
 const FULL: &str = "+FULLRESYNC aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 100\r\n";
 
-/// A link that has been connected, and all that it has put out.
+/// A connected link, and all its outputs so far.
 struct Run {
     link: Link,
     out: Vec<LinkOutput>,

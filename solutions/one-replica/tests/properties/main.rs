@@ -1,5 +1,5 @@
-//! Whatever a master sends: no panic, no memory that follows a claim, and how the network cuts the
-//! bytes does not matter.
+//! For any input from a master: no panic, no allocation based on an announced length, and the same result
+//! however the network splits the bytes.
 
 mod link;
 mod simulation;
@@ -11,7 +11,7 @@ use solution_1::link::MAX_REPLY;
 use solution_1::transfer::{MARK_LEN, MAX_HEADER};
 use solution_1::*;
 
-/// Pieces that a master may send, sound and unsound, so that random input gets past the first line.
+/// Valid and invalid fragments of a master's output, so that random input gets past the first line.
 fn piece() -> impl Strategy<Value = Vec<u8>> {
     let id = "a".repeat(40);
     let known = [
@@ -40,7 +40,7 @@ fn pieces() -> impl Strategy<Value = Vec<u8>> {
     prop::collection::vec(piece(), 0..12).prop_map(|pieces| pieces.concat())
 }
 
-/// `bytes` cut at `cuts` (taken modulo the length).
+/// Splits `bytes` at the indexes `cuts` (taken modulo the length).
 fn cut<'a>(bytes: &'a [u8], cuts: &[usize]) -> Vec<&'a [u8]> {
     let mut at: Vec<usize> = cuts.iter().map(|cut| cut % (bytes.len() + 1)).collect();
     at.extend([0, bytes.len()]);
@@ -48,7 +48,7 @@ fn cut<'a>(bytes: &'a [u8], cuts: &[usize]) -> Vec<&'a [u8]> {
     at.windows(2).map(|pair| &bytes[pair[0]..pair[1]]).collect()
 }
 
-/// What a transfer makes of `chunks`: the payload, the announced framing, how it ended, what is left.
+/// Feeds `chunks` to a transfer. Returns the payload, the framing, the outcome and the unread bytes.
 fn transfer(chunks: &[&[u8]]) -> (Vec<u8>, Option<Framing>, String, Vec<u8>) {
     let (mut transfer, mut buffer) = (Transfer::new(), BytesMut::new());
     let (mut payload, mut begun, mut end) = (Vec::new(), None, "unfinished".to_string());
@@ -73,8 +73,7 @@ fn transfer(chunks: &[&[u8]]) -> (Vec<u8>, Option<Framing>, String, Vec<u8>) {
     (payload, begun, end, buffer.to_vec())
 }
 
-/// What a link makes of `chunks`, without the cuts: neighbouring bytes of one kind are joined. Loading
-/// succeeds at once.
+/// Feeds `chunks` to a link, and returns its outputs with adjacent bytes merged. Loading succeeds at once.
 fn link(chunks: &[&[u8]], config: &LinkConfig) -> Vec<LinkOutput> {
     let mut link = Link::new(Endpoint::new("10.0.0.1", 7000), config.clone());
     let (mut out, mut all) = (Vec::new(), Vec::new());
@@ -122,7 +121,7 @@ proptest! {
         eof: bool,
         cuts in prop::collection::vec(any::<usize>(), 0..20),
     ) {
-        // The payload is full of beginnings of the mark.
+        // The payload contains many prefixes of the delimiter.
         let mark: [u8; MARK_LEN] = std::array::from_fn(|i| if i == MARK_LEN - 1 { b'!' } else { b'm' });
         prop_assume!(!payload.windows(MARK_LEN).any(|window| window == mark));
         let mut replica = Attachment::new(eof);

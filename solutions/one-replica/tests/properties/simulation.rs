@@ -1,6 +1,6 @@
-//! A replica's [`Link`] against a master's [`Attachment`], over many seeds: bytes cut anywhere,
-//! connections that break anywhere, writes at any time. Safety first: what the replica holds is always a
-//! prefix of the master's history. Then everything is healed, and it must hold all of it.
+//! A replica's [`Link`] against a master's [`Attachment`], with random splits, disconnects and writes.
+//! Safety: the replica always holds a prefix of the master's history. Liveness: once the faults stop, the
+//! replica catches up completely.
 
 use std::collections::VecDeque;
 
@@ -41,7 +41,7 @@ impl Master {
         }
     }
 
-    /// A snapshot is started, completed or sent, whichever is next; or the replica has to wait.
+    /// Advances the snapshot by one phase, or sends a keepalive.
     fn advance(&mut self, rng: &mut Rng, out: &mut Vec<Bytes>) {
         let Some(replica) = &mut self.replica else { return };
         match replica.phase() {
@@ -171,7 +171,7 @@ impl World {
         self.check();
     }
 
-    /// The network breaks the connection; both sides learn of it.
+    /// Breaks the connection, and notifies both sides.
     fn disconnect(&mut self) {
         if self.connection.is_some() {
             self.forget_connection();

@@ -1,4 +1,4 @@
-//! The design task of lab 1: answers of other shapes, mistakes, and what each comes to.
+//! Tests the design task: alternative answers, known mistakes, and the stars that each earns.
 #![allow(missing_docs, unreachable_pub, reason = "answers are written as a learner writes them")]
 
 #[path = "../../exercises/1.10.rs"]

@@ -1,4 +1,4 @@
-//! One design in which the master remembers what the replica has confirmed, with one mistake at a time.
+//! A design in which the master tracks the replica's acknowledgements, with one mistake enabled at a time.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ pub const EMPTY_NOT_REPORTED: u8 = 10;
 pub struct Process<const MISTAKE: u8> {
     last: u64,
     keys: BTreeMap<char, (u64, Option<Value>)>,
-    /// What the replica has said that it has.
+    /// The last change that the replica has acknowledged.
     confirmed: u64,
     /// When each key was changed last.
     changed_at: BTreeMap<char, Millis>,
@@ -54,7 +54,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         self.keys.insert(key, (self.last, value));
         self.changed_at.insert(key, io.now());
         if MISTAKE == DELETIONS_EXPIRE {
-            // "By now the replica has surely heard of it."
+            // Wrongly assumes that the replica has received the deletion by now.
             self.keys.retain(|key, (_, value)| {
                 value.is_some() || io.now().since(self.changed_at[key]) < Millis(5500)
             });

@@ -1,5 +1,5 @@
-//! One message at a time: the master waits until the replica has confirmed it, and then sends all that has changed meanwhile. A key that
-//! has changed three times is sent once.
+//! Stop-and-wait: after each acknowledgement, the master sends everything that has changed meanwhile. A key
+//! that has changed three times is sent once.
 
 use std::collections::BTreeMap;
 
@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     data: Data,
-    /// How many changes these data come from.
+    /// The number of changes applied to `data`.
     count: u64,
-    /// Of the master: what the replica has confirmed, and which keys have changed since.
+    /// Master only: the last acknowledged change, and the keys that have changed since.
     confirmed: u64,
     changed: BTreeMap<char, u64>,
     is_waiting: bool,
@@ -25,7 +25,7 @@ pub enum Message {
     Copy { after: u64, count: u64, keys: Vec<(char, Option<Value>)> },
 }
 
-/// Longer than an answer takes on most days.
+/// Longer than a typical round trip.
 const PATIENCE: Millis = Millis(1000);
 
 impl Member for Process {

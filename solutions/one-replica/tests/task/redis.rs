@@ -1,5 +1,5 @@
-//! Redis's own way: a snapshot for a new replica, then the stream. The master keeps the end of the stream, so that a replica can go on
-//! where it was.
+//! Redis's design: a snapshot for a new replica, then the stream, with a backlog for partial
+//! resynchronisation.
 
 use core_types::Millis;
 use design::true_copy::{Data, MASTER, REPLICA, Request, TrueCopy};
@@ -9,13 +9,14 @@ use serde::{Deserialize, Serialize};
 #[derive(Default)]
 pub struct Process {
     data: Data,
-    /// How many writes these data come from; none if the replica has never had a snapshot.
+    /// The number of writes applied to `data`; `None` before the first snapshot.
     offset: Option<usize>,
-    /// All writes. Redis keeps the last megabyte of them, which is more than comes here.
+    /// All writes. Redis keeps the last megabyte, which is more than this task produces.
     backlog: Vec<Request>,
 }
 
-/// There are no connections here that could break. So each ACK is a question, too, and each part of the stream says where it begins.
+/// The simulator has no connections. So each ACK acts as a `PSYNC`, and each part of the stream has an
+/// offset.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Psync(Option<usize>),
@@ -28,7 +29,7 @@ const ACK_PERIOD: Millis = Millis(1000);
 impl Member for Process {
     type Task = TrueCopy;
     type Message = Message;
-    /// The file is the last snapshot that came.
+    /// The last snapshot received.
     type Disk = (usize, Data);
 
     fn start(disk: Option<(usize, Data)>, io: &mut Io<Self>) -> Self {

@@ -1,4 +1,4 @@
-//! Fan-out against a model: whatever is interleaved how, each replica gets exactly the bytes behind its start.
+//! Fan-out against a model: in any interleaving, each replica gets exactly the bytes after its start offset.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use core_types::{Offset, StreamLog};
 use proptest::prelude::*;
 use solution_3::Fanout;
 
-/// The simplest log there is: one piece for each append.
+/// A minimal log with one piece per append.
 #[derive(Default)]
 struct Log {
     start: u64,
@@ -20,7 +20,7 @@ impl Log {
         self.pieces.push((end..end + length as u64).map(byte_at).collect::<Vec<u8>>().into());
     }
 
-    /// Drops what nobody needs, but keeps `window` bytes.
+    /// Drops the pieces that no replica needs, but keeps `window` bytes.
     fn trim(&mut self, window: u64, needed: Option<Offset>) {
         let end = self.end();
         while let Some(first) = self.pieces.first() {
@@ -78,8 +78,8 @@ fn act() -> impl Strategy<Value = Act> {
 }
 
 proptest! {
-    /// Each replica's bytes are the log's bytes from where it was attached, without a gap and without a
-    /// repetition, and the log never drops a byte that somebody still wants.
+    /// Each replica gets the log's bytes from its start offset, without gaps or duplicates, and the log never
+    /// drops a byte that a replica still needs.
     #[test]
     fn each_replica_gets_the_stream_from_its_start_on(acts in prop::collection::vec(act(), 0..80)) {
         let (mut log, mut fanout) = (Log::default(), Fanout::new());
@@ -127,7 +127,7 @@ proptest! {
     }
 }
 
-/// A thousand replicas that take nothing cost a thousand cursors: what they wait for is in memory once.
+/// The pending output of a thousand replicas is in memory only once.
 #[test]
 fn pieces_are_shared() {
     let mut log = Log::default();

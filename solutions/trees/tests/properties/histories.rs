@@ -1,13 +1,12 @@
-//! Names of histories in a small world of nodes: they write, follow, are promoted, die and start from files.
+//! Replication IDs among simulated nodes that write, change masters, are promoted, and restart from files.
 //!
-//! The invariant: a node that is told to continue, and is sent what lies behind the offset that it offered, holds
-//! what its new master holds. Everything else about names (who is told what, how long a name is kept) is a
-//! means to that end.
+//! The invariant: after a partial resynchronisation from the offset that it offered, a node has the same data
+//! as its new master.
 
 use core_types::{History, Offset, Position, ReplId, Rng};
 use solution_3::{Past, continued, offer, promoted, restarted, resynchronised};
 
-/// A node. Its data are a list of writes, each with a number of its own; the list's length is the offset.
+/// A node. Its data is a list of uniquely numbered writes, and the list's length is its offset.
 #[derive(Clone)]
 struct Node {
     history: History,
@@ -31,7 +30,7 @@ impl Node {
         }
     }
 
-    /// `PSYNC`, for a backlog that never forgets.
+    /// Decides `PSYNC`, assuming an unlimited backlog.
     fn continues(&self, asked: Position) -> bool {
         let under = |name: Position| asked.id == name.id && asked.offset <= name.offset;
         under(Position { id: self.history.id, offset: self.offset() })
@@ -39,7 +38,7 @@ impl Node {
     }
 }
 
-/// The decisions under test; a test can put a wrong one in.
+/// The functions under test. A test can substitute a wrong one.
 struct Rules {
     promoted: fn(History, Offset, ReplId) -> History,
     restarted: fn(Option<Position>, ReplId) -> (History, Offset),
@@ -48,7 +47,7 @@ struct Rules {
 
 const RULES: Rules = Rules { promoted, restarted, offer };
 
-/// How a run went: partial synchronisations, full ones, and of the partial ones those under an earlier name.
+/// Counts of partial and full synchronisations, and of partial ones that used the secondary ID.
 #[derive(Default, Debug)]
 struct Count {
     partial: u64,
@@ -56,7 +55,7 @@ struct Count {
     under_earlier_name: u64,
 }
 
-/// One run. `Err`: somebody was told to continue, and its data are not its master's.
+/// Runs one seed. Fails if a node's data differs from its master's after a partial resynchronisation.
 fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
     let mut rng = Rng::new(seed);
     let first = ReplId::random(&mut rng);
@@ -82,7 +81,7 @@ fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
             }
             5 => nodes[who].file = Some((nodes[who].history.id, nodes[who].data.clone())),
             6 => {
-                // It dies and starts as a master, from its file or with nothing.
+                // The node crashes and restarts as a master, from its file if it has one.
                 let node = &mut nodes[who];
                 let saved = node.file.clone();
                 let position =
@@ -97,7 +96,7 @@ fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
                 let other = (who + 1 + rng.below(count as u64 - 1) as usize) % count;
                 let mut past = nodes[who].past();
                 if rng.chance(15) {
-                    // It starts from its file, as a replica.
+                    // The node restarts from its file, as a replica.
                     let file = nodes[who].file.clone();
                     let saved = file
                         .as_ref()
@@ -142,12 +141,12 @@ fn whoever_continues_ends_with_its_masters_data() {
         total.full += count.full;
         total.under_earlier_name += count.under_earlier_name;
     }
-    // The test would say little if hardly anybody ever continued.
+    // The test is only meaningful if partial resynchronisations are common.
     assert!(total.partial > 50_000, "{total:?}");
     assert!(total.under_earlier_name > 5_000, "{total:?}");
 }
 
-/// The same worlds find each of these mistakes.
+/// The same simulation detects each of these mistakes.
 #[test]
 fn a_wrong_rule_is_found() {
     let wrong = [

@@ -1,4 +1,4 @@
-//! What must hold in any tree, whatever happens to its nodes.
+//! Property tests for replication trees.
 
 mod fanout;
 mod histories;

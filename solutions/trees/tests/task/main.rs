@@ -1,4 +1,4 @@
-//! The design task of lab 3: answers of other shapes, mistakes, and what each comes to.
+//! Tests the design task: alternative answers, known mistakes, and the stars that each earns.
 #![allow(missing_docs, unreachable_pub, reason = "answers are written as a learner writes them")]
 
 #[path = "../../exercises/3.9.rs"]

@@ -1,4 +1,4 @@
-//! One design, a tree that repairs itself, with one mistake at a time.
+//! A self-repairing tree, with one mistake enabled at a time.
 
 use core_types::Millis;
 use design::feed_thirty::{FeedThirty, MASTER, Write};
@@ -9,7 +9,7 @@ pub const GAPS: u8 = 1;
 pub const TWICE: u8 = 2;
 pub const PLACE_SAVED: u8 = 3;
 pub const NEVER_ASKS: u8 = 4;
-/// What Redis does: a replica knows one node to ask, the one that it was told to follow.
+/// As in Redis: a replica only ever asks its configured master.
 pub const ONE_SOURCE: u8 = 5;
 pub const MASTER_FOR_EVER: u8 = 6;
 pub const CHAIN: u8 = 7;
@@ -20,9 +20,9 @@ pub const RECOVERS_FROM_PEERS: u8 = 11;
 
 pub struct Process<const MISTAKE: u8> {
     copy: Vec<Write>,
-    /// How many writes came before those of the copy.
+    /// The number of writes before the first one in `copy`.
     before: usize,
-    /// Who has asked, and when.
+    /// The nodes that have requested writes, and when.
     guests: Vec<(Id, Millis)>,
     asked: u32,
     has_restarted: bool,
@@ -82,7 +82,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if io.me() == MASTER || MISTAKE == NEVER_ASKS || MISTAKE == IDLE {
             return;
         }
-        // The node above, the one above that, and so on; and then from the beginning.
+        // Try each ancestor in turn, then start again at the parent.
         let mut node = Self::above(io.me());
         for _ in 0..self.asked {
             node = if node == MASTER { Self::above(io.me()) } else { Self::above(node) };
@@ -94,7 +94,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             node = Self::above(io.me());
         }
         if MISTAKE == RECOVERS_FROM_PEERS && node == MASTER && self.has_restarted && self.copy.is_empty() {
-            // "A whole copy is too much for the master's line."
+            // Wrongly assumes that a full copy would overload the master.
             node = io.me() % 3 + 1;
         }
         self.asked += 1;

@@ -1,5 +1,5 @@
-//! Two trees over the same nodes, and each write goes through both. A node in the middle of one tree stands at the rim of the other, so that one
-//! death leaves a way to everybody: no node has to notice it.
+//! Each write goes through two trees over the same nodes. An inner node of one tree is a leaf of the other,
+//! so every node stays reachable after one failure, without failure detection.
 
 use core_types::Millis;
 use design::feed_thirty::{FeedThirty, MASTER, Write};
@@ -62,7 +62,7 @@ impl Process {
         self.copy.extend(writes);
         writes.iter().for_each(|write| io.report(*write));
         let last = io.members() - 1;
-        // In the second tree the replicas stand in the opposite order.
+        // The second tree has the replicas in reverse order.
         let mirror = move |node: Id| if node == MASTER { MASTER } else { last + 1 - node };
         let below = |place: Id| (3 * place + 1..=3 * place + 3).filter(move |place| *place <= last);
         let (first, second) = (below(io.me()), below(mirror(io.me())).map(mirror));

@@ -1,4 +1,4 @@
-//! Sentinels that complain to each other, with one mistake at a time.
+//! Sentinels that exchange failure reports, with one mistake enabled at a time.
 
 use core_types::Millis;
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
@@ -19,7 +19,7 @@ pub const TIMEOUT_GROWS: u8 = 11;
 
 pub struct Process<const MISTAKE: u8> {
     heard: Millis,
-    /// Until when each sentinel's complaint counts.
+    /// When each sentinel's failure report expires.
     complaints: Vec<Millis>,
     says: Master,
     has_complained: bool,

@@ -1,5 +1,5 @@
-//! What Redis's sentinels do, with `down-after-milliseconds 3500` and a quorum of 3: everybody pings everybody each second, whoever finds the
-//! master down asks the others, hellos go through the master, and a sentinel that has stood still does not trust itself for 30 seconds (TILT).
+//! Redis Sentinel with `down-after-milliseconds 3500` and a quorum of 3: one ping per second to every member,
+//! a query to the others on SDOWN, hellos through the master, and 30 seconds of TILT after a pause.
 
 use core_types::Millis;
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
@@ -12,7 +12,7 @@ const TILT_TRIGGER: Millis = Millis(2000);
 const TILT_PERIOD: Millis = Millis(30_000);
 
 pub struct Process {
-    /// Of each other member: the first ping that it has not answered.
+    /// For each other member, the time of its oldest unanswered ping.
     unanswered: Vec<Option<Millis>>,
     /// When each other sentinel agreed last that the master is down.
     agreed: Vec<Option<Millis>>,
@@ -47,7 +47,7 @@ impl Member for Process {
             Message::Ping => io.send(from, Message::Pong),
             Message::Pong => self.unanswered[from] = None,
             Message::Hello if io.me() == MASTER => {
-                // Pub/sub: everybody who has subscribed gets it, its author as well.
+                // Pub/sub: every subscriber gets the hello, including its sender.
                 io.others().for_each(|sentinel| io.send(sentinel, Message::Hello));
             }
             Message::Hello => {}

@@ -1,5 +1,5 @@
-//! One witness is enough for life. The master greets one sentinel at a time, and whoever has not been greeted for a while asks the others
-//! when they were. It is dead if a majority has answered and nobody has heard it lately.
+//! The master sends heartbeats to one sentinel at a time, and a sentinel without a recent one asks the
+//! others. The master is dead if a majority has answered and none of them has had a recent heartbeat.
 
 use core_types::Millis;
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
@@ -7,12 +7,12 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 pub struct Process {
-    /// When anybody heard the master last, as far as this member knows.
+    /// The latest heartbeat that any sentinel has received, as far as this member knows.
     heard: Millis,
     /// When each sentinel answered last.
     answered: Vec<Option<Millis>>,
     says: Master,
-    /// Of the master: whom it greets next.
+    /// Master only: the sentinel that gets the next heartbeat.
     next: Id,
 }
 
@@ -20,7 +20,7 @@ pub struct Process {
 pub enum Message {
     Hello,
     WhenDidYouHearIt,
-    /// So many milliseconds ago.
+    /// The age of the latest heartbeat, in milliseconds.
     Ago(u64),
 }
 
@@ -68,7 +68,7 @@ impl Member for Process {
             self.say(Master::Down, io);
         }
         if silence < ASK_ALL {
-            // Most often one greeting was lost, and whoever is asked first knows better.
+            // Usually just one heartbeat was lost, so asking one sentinel is enough.
             let other = io.random(1..io.members() as u64) as Id;
             io.send(other, Message::WhenDidYouHearIt);
         } else {

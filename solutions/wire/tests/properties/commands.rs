@@ -1,10 +1,10 @@
-//! Properties of reading commands: whatever arrives, and however it is cut.
+//! Property tests for the command decoder, with arbitrary input split at arbitrary points.
 
 use core_types::{ArgsBuf, write_command};
 use proptest::prelude::*;
 use solution_0::{CommandDecoder, Limits, ProtocolError, parse_integer, split_inline};
 
-/// Small limits, so that random bytes meet them.
+/// Small limits, so that random input reaches them.
 const TIGHT: Limits = Limits { inline: 40, multibulk: 6, bulk: 30, authenticated: true };
 
 /// Feeds `bytes` in pieces of the lengths given (then the rest), and collects commands until an error.
@@ -30,7 +30,7 @@ fn feed(bytes: &[u8], pieces: &[usize], limits: &Limits) -> (Vec<ArgsBuf>, Optio
     (commands, None)
 }
 
-/// Bytes that look like RESP more often than chance would have it.
+/// Random bytes, biased towards valid RESP.
 fn like_resp() -> impl Strategy<Value = Vec<u8>> {
     let word = prop_oneof![
         Just(b"*".to_vec()),
@@ -135,7 +135,7 @@ fn a_command_with_a_million_arguments_does_not_keep_its_memory() {
     assert!(decoder.memory() <= 128 * 1024, "{} bytes", decoder.memory());
 }
 
-/// Asked of redis-server 7.0.15, byte by byte.
+/// The expected errors were checked against redis-server 7.0.15.
 #[test]
 fn errors_are_redis_s() {
     use ProtocolError::*;
@@ -169,7 +169,7 @@ fn errors_are_redis_s() {
             bytes.escape_ascii()
         );
     }
-    // Not errors: they wait for more, or mean nothing at all.
+    // These inputs are incomplete or empty, not errors.
     for bytes in [&b"*1\r\n+x"[..], b"*2147483647\r\n", b"*1\r\n$536870912\r\n", &[b'a'; 65536]] {
         assert_eq!(feed(bytes, &[], &Limits::DEFAULT), (vec![], None), "{}", bytes.escape_ascii());
     }

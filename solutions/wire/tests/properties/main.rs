@@ -1,4 +1,4 @@
-//! What must hold for any bytes on the wire.
+//! Property tests for RESP encoding and decoding.
 
 mod commands;
 mod replies;
