@@ -68,7 +68,7 @@ fn random_five_types(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn two_faces(trace: &mut Trace) -> Result<(), Broken> {
+fn both_protocols(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("RESP3, and how it looks in RESP2");
     let calls: [(&str, Write); 20] = [
         ("null", |e| e.null()),
@@ -106,7 +106,7 @@ fn two_faces(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn random_two_faces(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+fn random_both_protocols(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("RESP3, and how it looks in RESP2");
     let mut rng = Rng::new(seed);
     for _ in 0..20 {

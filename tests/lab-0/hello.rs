@@ -1,15 +1,8 @@
 // 0.9: HELLO.
 
 fn hello_row(trace: &mut Trace, words: &[&str]) {
-    // All arguments are in one buffer, as they are after decoding.
-    let buffer = words.concat();
-    let mut start = 0;
-    let mut spans = Vec::new();
-    for word in words {
-        spans.push(Span { start, end: start + word.len() });
-        start += word.len();
-    }
-    let args = Args::new(buffer.as_bytes(), &spans);
+    let command = ArgsBuf::from_parts(words);
+    let args = command.as_args();
     let shown = match lab::parse_hello(args) {
         Err(error) => format!("-{error}"),
         Ok(hello) => {

@@ -112,7 +112,7 @@ fn random_lines(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// The suffix that marks an unauthenticated client in the rows of 0.3.
-fn whose(limits: &lab::Limits) -> &'static str {
+fn suffix(limits: &lab::Limits) -> &'static str {
     if limits.authenticated { "" } else { " from an unauthenticated client" }
 }
 
@@ -121,8 +121,8 @@ fn claim<T: ToString>(answer: Result<T, lab::ProtocolError>) -> String {
 }
 
 /// False if a length exceeds both the general and the unauthenticated limit: either error would be correct.
-fn has_one_reason(text: &str, most: i64, limits: &lab::Limits) -> bool {
-    limits.authenticated || text.parse::<i64>().map_or(true, |claimed| claimed <= most)
+fn has_one_reason(text: &str, max: i64, limits: &lab::Limits) -> bool {
+    limits.authenticated || text.parse::<i64>().map_or(true, |claimed| claimed <= max)
 }
 
 fn claims(trace: &mut Trace) -> Result<(), Broken> {
@@ -133,11 +133,11 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
     for limits in [Limits::DEFAULT, Limits::UNAUTHENTICATED] {
         for text in counts.into_iter().filter(|text| has_one_reason(text, limits.multibulk, &limits)) {
             let answer = lab::multibulk_count(text.as_bytes(), &limits);
-            trace.call(format!("multibulk_count \"{text}\"{}", whose(&limits)), claim(answer));
+            trace.call(format!("multibulk_count \"{text}\"{}", suffix(&limits)), claim(answer));
         }
         for text in lengths.into_iter().filter(|text| has_one_reason(text, limits.bulk, &limits)) {
             let answer = lab::bulk_length(text.as_bytes(), &limits);
-            trace.call(format!("bulk_length \"{text}\"{}", whose(&limits)), claim(answer));
+            trace.call(format!("bulk_length \"{text}\"{}", suffix(&limits)), claim(answer));
         }
     }
     let small = Limits { bulk: 1000, ..Limits::DEFAULT };
@@ -158,12 +158,12 @@ fn random_claims(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             authenticated: rng.chance(50),
             ..lab::Limits::DEFAULT
         };
-        let (most, longest) = (limits.multibulk, limits.bulk);
+        let (max, longest) = (limits.multibulk, limits.bulk);
         let count = (rng.below(45) as i64 - 3).to_string();
-        if has_one_reason(&count, most, &limits) {
+        if has_one_reason(&count, max, &limits) {
             let answer = lab::multibulk_count(count.as_bytes(), &limits);
             trace.call(
-                format!("multibulk_count \"{count}\"{} with at most {most}", whose(&limits)),
+                format!("multibulk_count \"{count}\"{} with at most {max}", suffix(&limits)),
                 claim(answer),
             );
         }
@@ -171,7 +171,7 @@ fn random_claims(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         if has_one_reason(&length, longest, &limits) {
             let answer = lab::bulk_length(length.as_bytes(), &limits);
             trace.call(
-                format!("bulk_length \"{length}\"{} with at most {longest}", whose(&limits)),
+                format!("bulk_length \"{length}\"{} with at most {longest}", suffix(&limits)),
                 claim(answer),
             );
         }

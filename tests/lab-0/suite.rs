@@ -4,7 +4,7 @@
 // Where a scenario depends on an earlier exercise, it uses only inputs that even a wrong answer to that
 // exercise handles. So one mistake fails one exercise.
 
-use core_types::{Args, Broken, Frame, Millis, Protocol, Reply, Rng, Span, show_bytes, show_command};
+use core_types::{ArgsBuf, Broken, Frame, Millis, Protocol, Reply, Rng, show_bytes, show_command};
 use score::Check;
 use sim::trace::Trace;
 
@@ -23,7 +23,7 @@ pub(crate) fn suite() -> Vec<Check> {
         Check::seeded("0.4", commands, random_commands, 200),
         Check::seeded("0.5", inline_commands, random_inline_commands, 200),
         Check::seeded("0.6", five_types, random_five_types, 100),
-        Check::seeded("0.7", two_faces, random_two_faces, 100),
+        Check::seeded("0.7", both_protocols, random_both_protocols, 100),
         Check::seeded("0.8", replies, random_replies, 200),
         Check::seeded("0.9", hellos, random_hellos, 100),
     ]

@@ -1,7 +1,7 @@
 // 1.4: what the master sends to one replica, and when.
 
 /// A master with one replica. `stream` is everything it has written, `sent` what went to the replica.
-struct Feeding<'t> {
+struct Master<'t> {
     trace: &'t mut Trace,
     replica: Attachment,
     stream: Vec<u8>,
@@ -10,11 +10,11 @@ struct Feeding<'t> {
     sent: Vec<u8>,
 }
 
-impl<'t> Feeding<'t> {
-    fn new(trace: &'t mut Trace, eof: bool) -> Feeding<'t> {
+impl<'t> Master<'t> {
+    fn new(trace: &'t mut Trace, eof: bool) -> Master<'t> {
         trace.host("replica");
         trace.host("master");
-        Feeding { trace, replica: Attachment::new(eof), stream: Vec::new(), start: 0, sent: Vec::new() }
+        Master { trace, replica: Attachment::new(eof), stream: Vec::new(), start: 0, sent: Vec::new() }
     }
 
     /// Makes one call, and traces its phase change and output. How the output is split does not matter.
@@ -107,50 +107,50 @@ fn attachments(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "one replica, seen by its master".into();
     for eof in [false, true] {
         heading(trace, if eof { "a snapshot with an EOF delimiter" } else { "a snapshot with a length" });
-        let mut feeding = Feeding::new(trace, eof);
-        feeding.write("[SET a 1]");
-        feeding.start_snapshot();
-        feeding.write("[SET b 2]");
-        feeding.complete_snapshot("a=1");
-        feeding.write("[SET c 3]");
-        feeding.payload_sent();
-        feeding.write("[SET d 4]");
-        feeding.ack(9)?;
-        feeding.write("[SET e 5]");
-        feeding.ack(45)?;
-        feeding.ack(36)?;
+        let mut master = Master::new(trace, eof);
+        master.write("[SET a 1]");
+        master.start_snapshot();
+        master.write("[SET b 2]");
+        master.complete_snapshot("a=1");
+        master.write("[SET c 3]");
+        master.payload_sent();
+        master.write("[SET d 4]");
+        master.ack(9)?;
+        master.write("[SET e 5]");
+        master.ack(45)?;
+        master.ack(36)?;
     }
     heading(trace, "a quiet master, an empty data set");
-    let mut feeding = Feeding::new(trace, false);
-    feeding.start_snapshot();
-    feeding.complete_snapshot("");
-    feeding.payload_sent();
-    feeding.write("[SET a 1]");
+    let mut master = Master::new(trace, false);
+    master.start_snapshot();
+    master.complete_snapshot("");
+    master.payload_sent();
+    master.write("[SET a 1]");
     Ok(())
 }
 
 fn attachment_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
-    let mut feeding = Feeding::new(trace, rng.chance(50));
+    let mut master = Master::new(trace, rng.chance(50));
     let mut sent = false;
     for number in 0..rng.between(5, 25) {
         match rng.below(3) {
-            0 | 1 => feeding.write(&format!("[{number}]")),
-            _ => match feeding.replica.phase() {
-                Phase::WaitSnapshot => feeding.start_snapshot(),
-                Phase::Snapshotting => feeding.complete_snapshot("snapshot"),
+            0 | 1 => master.write(&format!("[{number}]")),
+            _ => match master.replica.phase() {
+                Phase::WaitSnapshot => master.start_snapshot(),
+                Phase::Snapshotting => master.complete_snapshot("snapshot"),
                 Phase::Sending if !sent => {
                     sent = true;
-                    feeding.payload_sent();
+                    master.payload_sent();
                 }
-                _ => feeding.ack(rng.below(1 + feeding.stream.len() as u64))?,
+                _ => master.ack(rng.below(1 + master.stream.len() as u64))?,
             },
         }
         // Only a faulty or hostile replica sends an ACK before its snapshot. It must not come online.
         if !sent && rng.chance(5) {
-            feeding.ack(0)?;
+            master.ack(0)?;
         }
-        feeding.check()?;
+        master.check()?;
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ const GET: CommandTraits = CommandTraits { write: false, while_stale: false, whi
 const SET: CommandTraits = CommandTraits { write: true, ..GET };
 const INFO: CommandTraits = CommandTraits { while_stale: true, while_loading: true, ..GET };
 
-fn knock(trace: &mut Trace, text: String, gate: &Gate, origin: Origin, command: CommandTraits) {
+fn try_command(trace: &mut Trace, text: String, gate: &Gate, origin: Origin, command: CommandTraits) {
     let answer =
         lab::may_run(gate, origin, command).map_or_else(|refusal| refusal.to_string(), |()| "runs".into());
     trace.call(text, answer);
@@ -17,7 +17,7 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "what a node refuses".into();
     trace.timeless = true;
     let cut_off = Gate { link_up: false, ..REPLICA };
-    let careful = Gate { serve_stale: false, ..cut_off };
+    let no_stale = Gate { serve_stale: false, ..cut_off };
     for (node, gate) in [
         ("a master", MASTER),
         ("a master, loading", Gate { loading: true, ..MASTER }),
@@ -26,15 +26,15 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
         ("a replica, loading", Gate { loading: true, ..REPLICA }),
         ("a replica, writable", Gate { read_only: false, ..REPLICA }),
         ("a replica, link down", cut_off),
-        ("a replica, link down, serve-stale off", careful),
-        ("the same, writable", Gate { read_only: false, ..careful }),
-        ("the same, loading", Gate { read_only: false, loading: true, ..careful }),
+        ("a replica, link down, serve-stale off", no_stale),
+        ("the same, writable", Gate { read_only: false, ..no_stale }),
+        ("the same, loading", Gate { read_only: false, loading: true, ..no_stale }),
     ] {
         for (name, command) in [("GET", GET), ("SET", SET), ("INFO", INFO)] {
-            knock(trace, format!("{node}: a client's {name}"), &gate, Origin::Client, command);
+            try_command(trace, format!("{node}: a client's {name}"), &gate, Origin::Client, command);
         }
     }
-    knock(trace, "a replica: its master's SET".into(), &REPLICA, Origin::MasterLink, SET);
+    try_command(trace, "a replica: its master's SET".into(), &REPLICA, Origin::MasterLink, SET);
     Ok(())
 }
 
@@ -55,7 +55,7 @@ fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         // Without a link, no command can come from the master.
         return Ok(());
     }
-    knock(trace, format!("{gate:?}, {command:?}, {origin:?}"), &gate, origin, command);
+    try_command(trace, format!("{gate:?}, {command:?}, {origin:?}"), &gate, origin, command);
     Ok(())
 }
 
@@ -68,12 +68,12 @@ fn expired_keys(trace: &mut Trace) -> Result<(), Broken> {
         ("at a replica, touched by a client", &replica, Origin::Client),
         ("at a replica, touched by its master's stream", &replica, Origin::MasterLink),
     ] {
-        let fate = match lab::expired_key(role, origin) {
+        let action = match lab::expired_key(role, origin) {
             ExpiredKey::Delete => "delete it, and tell the replicas",
             ExpiredKey::Hide => "answer as if it were gone",
             ExpiredKey::Keep => "treat it like any other key",
         };
-        trace.call(text, fate);
+        trace.call(text, action);
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 // 1.1 and 1.2: the handshake, and the reply to PSYNC.
 
 /// Runs the handshake against a master that answers with `reply`, until the replica synchronises or gives up.
-fn converse(
+fn exchange(
     trace: &mut Trace,
     config: &LinkConfig,
     mut reply: impl FnMut(Step) -> &'static str,
@@ -41,7 +41,7 @@ fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "six steps".into();
     trace.host("replica");
     heading(trace, "a master that agrees to everything");
-    converse(trace, &LinkConfig { listening_port: 7001, ..LinkConfig::default() }, |step| match step {
+    exchange(trace, &LinkConfig { listening_port: 7001, ..LinkConfig::default() }, |step| match step {
         Step::Ping => "+PONG",
         Step::Psync => "+FULLRESYNC 8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb 0",
         _ => "+OK",
@@ -53,13 +53,13 @@ fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
         listening_port: 7001,
         ..with_password()
     };
-    converse(trace, &config, |step| match step {
+    exchange(trace, &config, |step| match step {
         Step::Ping => "-NOAUTH Authentication required.",
         Step::Psync => "+FULLRESYNC 8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb 0",
         _ => "+OK",
     })?;
     heading(trace, "an old master that does not know REPLCONF");
-    converse(trace, &LinkConfig { announce_ip: Some("10.0.0.7".into()), ..LinkConfig::default() }, |step| {
+    exchange(trace, &LinkConfig { announce_ip: Some("10.0.0.7".into()), ..LinkConfig::default() }, |step| {
         match step {
             Step::Ping => "+PONG",
             Step::Psync => "-LOADING Redis is loading the dataset in memory",
@@ -67,20 +67,20 @@ fn six_steps(trace: &mut Trace) -> Result<(), Broken> {
         }
     })?;
     heading(trace, "a user who may not run PING");
-    converse(trace, &with_password(), |step| match step {
+    exchange(trace, &with_password(), |step| match step {
         Step::Ping => "-NOPERM this user has no permissions to run the 'ping' command",
         Step::Psync => "-ERR unknown command 'PSYNC'",
         _ => "+OK",
     })?;
     heading(trace, "the wrong password");
-    converse(trace, &with_password(), |step| match step {
+    exchange(trace, &with_password(), |step| match step {
         Step::Ping => "-NOAUTH Authentication required.",
         _ => "-WRONGPASS invalid username-password pair or user is disabled.",
     })?;
     heading(trace, "a master that nobody can follow now");
-    converse(trace, &LinkConfig::default(), |_| "-MASTERDOWN Link with MASTER is down")?;
+    exchange(trace, &LinkConfig::default(), |_| "-MASTERDOWN Link with MASTER is down")?;
     heading(trace, "the port belongs to another kind of server");
-    converse(trace, &LinkConfig::default(), |_| "HTTP/1.1 400 Bad Request")
+    exchange(trace, &LinkConfig::default(), |_| "HTTP/1.1 400 Bad Request")
 }
 
 fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -105,7 +105,7 @@ fn six_steps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     ];
     const ANSWERS: [&str; 6] =
         ["+OK", "+OK", "+OK", ":1", "-ERR unknown command", "-NOAUTH Authentication required."];
-    converse(trace, &config, |step| match step {
+    exchange(trace, &config, |step| match step {
         Step::Ping => rng.pick(&PINGED).expect("it has elements"),
         _ => rng.pick(&ANSWERS).expect("it has elements"),
     })

@@ -39,10 +39,10 @@ fn append(
 ) {
     let before = out.len();
     writer.append(db, ArgsBuf::from_parts(command).as_args(), out);
-    let place = db.map_or("in no db".to_string(), |db| format!("in db {db}"));
+    let in_db = db.map_or("in no db".to_string(), |db| format!("in db {db}"));
     let added = out.get(before..).unwrap_or_default();
     trace.call(
-        format!("append {place}: {}", command.join(" ")),
+        format!("append {in_db}: {}", command.join(" ")),
         format!("{}; offset {}", show_stream(added), writer.offset()),
     );
 }
@@ -100,7 +100,7 @@ fn apply_args(trace: &mut Trace, reader: &mut StreamReader, command: Args<'_>, b
     let at = later(trace);
     trace.message(at, "master", "replica", show_command(command.iter()));
     let before = reader.offset();
-    let does = match reader.apply(command, bytes) {
+    let action = match reader.apply(command, bytes) {
         Apply::Run { db } => format!("runs it in db {db}"),
         Apply::Nothing => "nothing to run".into(),
         Apply::Ack(offset) => {
@@ -108,7 +108,7 @@ fn apply_args(trace: &mut Trace, reader: &mut StreamReader, command: Args<'_>, b
             "answers".into()
         }
     };
-    trace.state(at, "replica", format!("offset {before} ⇨ {}: {does}", reader.offset()));
+    trace.state(at, "replica", format!("offset {before} ⇨ {}: {action}", reader.offset()));
 }
 
 fn stream_is_read(trace: &mut Trace) -> Result<(), Broken> {

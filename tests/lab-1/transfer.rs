@@ -66,11 +66,11 @@ fn receive(trace: &mut Trace, chunks: &[&[u8]], wanted: Option<&[u8]>) -> Result
                 }
             }
         }
-        let most = lab::transfer::MAX_HEADER - 1;
-        if buffer.len() > most {
+        let limit = lab::transfer::MAX_HEADER - 1;
+        if buffer.len() > limit {
             return Err(Broken::new(
                 "Bytes of the snapshot are handed on as they arrive: memory does not grow with the snapshot.",
-                format!("next returned None, and left more than {most} bytes in the buffer"),
+                format!("next returned None, and left more than {limit} bytes in the buffer"),
             ));
         }
     }
@@ -146,8 +146,8 @@ fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut chunks = Vec::new();
     let mut rest = &sent[..];
     while !rest.is_empty() {
-        let most = if rng.chance(50) { 50 } else { rest.len() as u64 };
-        let (chunk, left) = rest.split_at(1 + rng.below(most.min(rest.len() as u64)) as usize);
+        let limit = if rng.chance(50) { 50 } else { rest.len() as u64 };
+        let (chunk, left) = rest.split_at(1 + rng.below(limit.min(rest.len() as u64)) as usize);
         chunks.push(chunk);
         rest = left;
     }

@@ -35,12 +35,17 @@ fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// Does this line fix this cluster?
-pub(crate) fn judge_fix(stuck: &Sick, fix: &Settings, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
+pub(crate) fn judge_fix(
+    stuck: &StuckCluster,
+    fix: &Settings,
+    seed: u64,
+    trace: &mut Trace,
+) -> Result<(), Broken> {
     *trace = Trace::new(format!("The {} cluster", stuck.name));
     let lines = fixes::lines(stuck, fix);
     trace.note(Millis::ZERO, None, format!("lines that are new: {lines}"));
     for (whose, _) in fix.lines() {
-        if let Whose::Of(name) = whose
+        if let ConfigTarget::Of(name) = whose
             && !stuck.map.nodes().contains(&name.as_str())
         {
             return Err(Broken::new(ONE_LINE, format!("the {} cluster has no node {name:.20}", stuck.name)));
@@ -70,7 +75,7 @@ pub(crate) fn judge_fix(stuck: &Sick, fix: &Settings, seed: u64, trace: &mut Tra
     Err(Broken::new(RECOVERS, format!("the {} cluster: {what}", stuck.name)))
 }
 
-fn trace_fix(stuck: &Sick, outcome: &fixes::Outcome, trace: &mut Trace) {
+fn trace_fix(stuck: &StuckCluster, outcome: &fixes::Outcome, trace: &mut Trace) {
     for (at, event) in stuck.day.moments() {
         trace.fault(*at, event.to_string());
     }

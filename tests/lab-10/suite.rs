@@ -6,7 +6,9 @@
 // the trace. The fixed scenario writes down the judgement alone, which is the same for every answer that passes.
 
 use core_types::{Broken, Frame, Millis, Rng, Slot};
-use drill::{Limits, Map, Move, Probe, Schedule, Settings, Sick, Site, Sort, Spot, Survey, Whose};
+use drill::{
+    ConfigTarget, Limits, Map, Move, Probe, Schedule, Settings, Site, Sort, Spot, StuckCluster, Survey,
+};
 use score::Check;
 use sim::Fault;
 use sim::nodes::drills::cluster::racks::Weakness;
@@ -59,9 +61,9 @@ fn showing_settings(
         }
         for (whose, line) in settings.lines() {
             let files = match whose {
-                Whose::Nodes => "every node",
-                Whose::Sentinels => "every sentinel",
-                Whose::Of(name) => name,
+                ConfigTarget::Nodes => "every node",
+                ConfigTarget::Sentinels => "every sentinel",
+                ConfigTarget::Of(name) => name,
             };
             trace.note(end, None, format!("you returned, for {files}: {line}"));
         }

@@ -116,9 +116,9 @@ fn backlog_keeps_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         }
         if rng.chance(60) {
             // Prefer readers at block boundaries, where mistakes are most likely.
-            let seam = BLOCK as u64 * rng.below(3);
+            let edge = BLOCK as u64 * rng.below(3);
             let anywhere = rng.below(90_000);
-            let distance = any_of(&mut rng, &[0, seam, seam.saturating_sub(1), seam + 1, anywhere]);
+            let distance = any_of(&mut rng, &[0, edge, edge.saturating_sub(1), edge + 1, anywhere]);
             let reader = backlog.start().plus(distance as usize).min(end);
             trim(trace, &mut backlog, end, rng.chance(60).then_some(reader))?;
         }
@@ -154,14 +154,14 @@ fn backlog_is_read(trace: &mut Trace) -> Result<(), Broken> {
     let start = Offset(5000);
     let backlog = Backlog::holding(BLOCK, start, &stream(start, 2 * BLOCK + 300));
     trace.call("two full blocks and a tail", extent(&backlog));
-    let seam = start.plus(BLOCK);
+    let edge = start.plus(BLOCK);
     let end = backlog.end();
     for at in [
         start,
         start.plus(1),
-        Offset(seam.0 - 1),
-        seam,
-        seam.plus(1),
+        Offset(edge.0 - 1),
+        edge,
+        edge.plus(1),
         start.plus(2 * BLOCK),
         Offset(end.0 - 1),
         end,

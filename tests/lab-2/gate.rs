@@ -4,7 +4,7 @@ const FIRST: &str = "alpha";
 const SECOND: &str = "bravo";
 
 /// Traces whether the master may write, given the times of two replicas' last ACKs.
-fn knock(trace: &mut Trace, now: Millis, heard: [Millis; 2], gate: &WriteGate) {
+fn try_write(trace: &mut Trace, now: Millis, heard: [Millis; 2], gate: &WriteGate) {
     let mut acks = Acks::new();
     acks.attach(heard[0], FIRST);
     acks.attach(heard[1], SECOND);
@@ -45,7 +45,7 @@ fn gate(trace: &mut Trace) -> Result<(), Broken> {
         (20_000, [25_000, 5_000], 1, ten),
     ] {
         let gate = WriteGate { replicas, max_lag };
-        knock(trace, Millis(now), heard.map(Millis), &gate);
+        try_write(trace, Millis(now), heard.map(Millis), &gate);
     }
     Ok(())
 }
@@ -56,6 +56,6 @@ fn gate_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let now = Millis(30_000 + rng.below(3_000));
     let gate = WriteGate { replicas: rng.below(4) as usize, max_lag: secs(rng.below(4)) };
     let heard = [(); 2].map(|()| Millis(now.0 - rng.below(5_000)));
-    knock(trace, now, heard, &gate);
+    try_write(trace, now, heard, &gate);
     Ok(())
 }

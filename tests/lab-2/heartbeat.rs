@@ -123,17 +123,17 @@ fn master_beats_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// A replica that is woken exactly at its deadlines.
-struct Following<'t> {
+struct Replica<'t> {
     trace: &'t mut Trace,
-    pulse: Keepalive,
+    keepalive: Keepalive,
     now: Millis,
 }
 
-impl Following<'_> {
+impl Replica<'_> {
     /// Advances to `until`, waking the replica at each deadline. Returns false if it closed the link.
     fn run(&mut self, until: Millis) -> Result<bool, Broken> {
         loop {
-            let due = self.pulse.next_deadline(&TIMERS).max(self.now);
+            let due = self.keepalive.next_deadline(&TIMERS).max(self.now);
             if due > until {
                 // Nothing may be due before the deadline.
                 return self.silent(until).map(|()| true);
@@ -142,17 +142,17 @@ impl Following<'_> {
                 self.silent(Millis(due.0 - 1))?;
             }
             self.now = due;
-            match self.pulse.beat(due, &TIMERS) {
+            match self.keepalive.beat(due, &TIMERS) {
                 Some(ReplicaBeat::Ack) => {
                     self.trace.message(due, "replica", "master", "REPLCONF ACK");
-                    self.pulse.acked(due);
+                    self.keepalive.acked(due);
                 }
                 Some(ReplicaBeat::TimedOut) => {
                     self.trace.state(due, "replica", "closes the link to its master");
                     return Ok(false);
                 }
                 None => {
-                    let when = match due.since(self.pulse.last_heard()) {
+                    let when = match due.since(self.keepalive.last_heard()) {
                         silence if silence >= TIMERS.timeout => {
                             "when the timeout was reached, but not exceeded"
                         }
@@ -170,8 +170,8 @@ impl Following<'_> {
 
     /// Checks that an extra tick before the deadline does nothing.
     fn silent(&mut self, at: Millis) -> Result<(), Broken> {
-        match self.pulse.beat(at.max(self.now), &TIMERS) {
-            Some(beat) if self.pulse.next_deadline(&TIMERS) > at.max(self.now) => Err(Broken::new(
+        match self.keepalive.beat(at.max(self.now), &TIMERS) {
+            Some(beat) if self.keepalive.next_deadline(&TIMERS) > at.max(self.now) => Err(Broken::new(
                 "next_deadline returns the next time at which beat has something to do. A node that sleeps until then \
                  misses nothing.",
                 format!("{beat:?} was due before the time that next_deadline returned"),
@@ -182,27 +182,27 @@ impl Following<'_> {
 
     fn hear(&mut self, what: &str) {
         self.trace.message(self.now, "master", "replica", what);
-        self.pulse.heard(self.now);
+        self.keepalive.heard(self.now);
     }
 }
 
 fn follow(trace: &mut Trace, events: &[(u64, &'static str)], end: Millis) -> Result<(), Broken> {
     let begin = later(trace).max(secs(trace.now().as_secs() + 1));
     trace.note(begin, None, "the link comes online");
-    let mut following = Following { trace, pulse: Keepalive::new(begin), now: begin };
+    let mut replica = Replica { trace, keepalive: Keepalive::new(begin), now: begin };
     for &(at, what) in events {
         let at = begin + Millis(at);
-        if !following.run(at)? {
+        if !replica.run(at)? {
             return Ok(());
         }
-        following.now = at;
-        following.hear(what);
+        replica.now = at;
+        replica.hear(what);
         if what == "REPLCONF GETACK *" {
-            following.trace.message(at, "replica", "master", "REPLCONF ACK, because it was asked");
-            following.pulse.acked(at);
+            replica.trace.message(at, "replica", "master", "REPLCONF ACK, because it was asked");
+            replica.keepalive.acked(at);
         }
     }
-    following.run(begin + end)?;
+    replica.run(begin + end)?;
     Ok(())
 }
 
@@ -214,26 +214,26 @@ fn replica_beats(trace: &mut Trace) -> Result<(), Broken> {
     heading(trace, "a master that has gone silent");
     // Sixty ACKs would flood the transcript, so record just one shortly before the timeout.
     let begin = secs(trace.now().as_secs() + 1);
-    let mut pulse = Keepalive::new(begin);
+    let mut keepalive = Keepalive::new(begin);
     for (after, acked) in [(0, true), (59_500, true), (60_000, false), (60_001, false), (60_400, false)] {
         let now = begin + Millis(after);
-        let due = match pulse.beat(now, &TIMERS) {
+        let due = match keepalive.beat(now, &TIMERS) {
             Some(ReplicaBeat::Ack) => "REPLCONF ACK",
             Some(ReplicaBeat::TimedOut) => "closes the link to its master",
             None => "nothing to do",
         };
         trace.state(now, "replica", format!("{after} ms after the master's last message: {due}"));
         if acked {
-            pulse.acked(now);
+            keepalive.acked(now);
         }
     }
     heading(trace, "silent for 59 seconds, and then a message");
     let begin = secs(trace.now().as_secs() + 1);
-    let mut pulse = Keepalive::new(begin);
-    pulse.acked(begin + Millis(59_000));
-    pulse.heard(begin + Millis(59_001));
-    let mut following = Following { trace, pulse, now: begin + Millis(59_001) };
-    following.run(begin + Millis(61_500))?;
+    let mut keepalive = Keepalive::new(begin);
+    keepalive.acked(begin + Millis(59_000));
+    keepalive.heard(begin + Millis(59_001));
+    let mut replica = Replica { trace, keepalive, now: begin + Millis(59_001) };
+    replica.run(begin + Millis(61_500))?;
     Ok(())
 }
 

@@ -7,18 +7,18 @@ fn show_history(history: &History) -> String {
     format!("{}…{past}", &history.id.short()[..4])
 }
 
-fn live(trace: &mut Trace, text: String, now: Millis, ttl: Millis, holder: &Holder, history: &History) {
+fn step(trace: &mut Trace, text: String, now: Millis, ttl: Millis, holder: &Holder, history: &History) {
     let mut made = 0;
     let fresh = || {
         made += 1;
         id('f')
     };
-    let fate = match lab::backlog_life(now, ttl, holder, history, fresh) {
+    let outcome = match lab::backlog_life(now, ttl, holder, history, fresh) {
         Life::AsItIs => "as it is".to_string(),
         Life::Begin(history) => format!("begins one, with the ID {}", show_history(&history)),
         Life::Forget(history) => format!("drops it, and takes the ID {}", show_history(&history)),
     };
-    trace.call(text, if made > 1 { format!("{fate}; {made} IDs made") } else { fate });
+    trace.call(text, if made > 1 { format!("{outcome}; {made} IDs made") } else { outcome });
 }
 
 fn lives(trace: &mut Trace) -> Result<(), Broken> {
@@ -43,7 +43,7 @@ fn lives(trace: &mut Trace) -> Result<(), Broken> {
         ("a replica in sync, no backlog", 1000, hour, Holder { follows: true, ..without }),
         ("the same, with a replica of its own", 1000, hour, Holder { follows: true, replicas: 1, ..without }),
     ] {
-        live(trace, text.into(), secs(now), ttl, &holder, &history);
+        step(trace, text.into(), secs(now), ttl, &holder, &history);
     }
     Ok(())
 }
@@ -61,6 +61,6 @@ fn lives_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         alone_since: secs(100),
     };
     let now = Millis(100_000 + any_of(&mut rng, &[0, 9_999, 10_000, 10_001, 20_000, 20_001, 90_000]));
-    live(trace, format!("{holder:?}, ttl {ttl}, at {now}"), now, ttl, &holder, &history);
+    step(trace, format!("{holder:?}, ttl {ttl}, at {now}"), now, ttl, &holder, &history);
     Ok(())
 }

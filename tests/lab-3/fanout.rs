@@ -54,24 +54,19 @@ fn cursors_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 /// A test log whose bytes depend on their offsets. Its oldest pieces may have been dropped.
-struct Tape {
+struct TestLog {
     start: Offset,
     pieces: Vec<Bytes>,
 }
 
-impl Tape {
+impl TestLog {
     /// Pieces of these lengths, from byte `start` of the stream on.
-    fn new(start: u64, lengths: &[usize]) -> Tape {
-        let mut at = start;
-        let pieces = lengths
-            .iter()
-            .map(|&length| {
-                let piece: Vec<u8> = (at..at + length as u64).map(byte_at).collect();
-                at += length as u64;
-                Bytes::from(piece)
-            })
-            .collect();
-        Tape { start: Offset(start), pieces }
+    fn new(start: u64, lengths: &[usize]) -> TestLog {
+        let mut log = TestLog { start: Offset(start), pieces: Vec::new() };
+        for &length in lengths {
+            log.grow(length);
+        }
+        log
     }
 
     fn grow(&mut self, length: usize) {
@@ -100,7 +95,7 @@ fn byte_at(offset: u64) -> u8 {
     b'a' + ((offset + offset / 26 + offset / 676) % 26) as u8
 }
 
-impl StreamLog for Tape {
+impl StreamLog for TestLog {
     fn end(&self) -> Offset {
         self.start.plus(self.pieces.iter().map(Bytes::len).sum())
     }
@@ -122,12 +117,12 @@ fn take(
     trace: &mut Trace,
     fanout: &mut Fanout<char>,
     replica: char,
-    tape: &Tape,
-    room: usize,
+    log: &TestLog,
+    limit: usize,
 ) -> Result<(), Broken> {
     let before = Bytes::from_static(b"(already waiting)");
     let mut out = vec![before.clone()];
-    let count = fanout.take(replica, tape, room, &mut out);
+    let count = fanout.take(replica, log, limit, &mut out);
     let at = fanout.at(replica).map_or("reads nothing".into(), |at| format!("stands at {at}"));
     let kept = out.first() == Some(&before);
     let pieces = out.get(1..).unwrap_or_default();
@@ -136,8 +131,8 @@ fn take(
     if !kept {
         shown.push_str("; what was already waiting is gone");
     }
-    trace.call(format!("{replica} takes, room for {room}"), shown);
-    if pieces.iter().any(|piece| !piece.is_empty() && !tape.owns(piece)) {
+    trace.call(format!("{replica} takes, room for {limit}"), shown);
+    if pieces.iter().any(|piece| !piece.is_empty() && !log.owns(piece)) {
         return Err(Broken::new(
             "A replica gets pieces of the log itself, not copies.",
             "the bytes that it got do not lie in the log's memory",
@@ -148,27 +143,27 @@ fn take(
 
 fn pieces(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pieces of one log, for three replicas");
-    let mut tape = Tape::new(0, &[10, 4, 10]);
+    let mut log = TestLog::new(0, &[10, 4, 10]);
     let mut fanout = Fanout::new();
     fanout.attach('a', Offset(0));
     fanout.attach('b', Offset(7));
     given(trace, "a log of 10, 4 and 10 bytes", "a reads from 0, b from 7");
-    take(trace, &mut fanout, 'a', &tape, 10)?;
-    take(trace, &mut fanout, 'b', &tape, 100)?;
-    take(trace, &mut fanout, 'b', &tape, 100)?;
-    take(trace, &mut fanout, 'a', &tape, 6)?;
-    take(trace, &mut fanout, 'a', &tape, 3)?;
-    take(trace, &mut fanout, 'a', &tape, 0)?;
-    take(trace, &mut fanout, 'c', &tape, 100)?;
-    tape.grow(5);
+    take(trace, &mut fanout, 'a', &log, 10)?;
+    take(trace, &mut fanout, 'b', &log, 100)?;
+    take(trace, &mut fanout, 'b', &log, 100)?;
+    take(trace, &mut fanout, 'a', &log, 6)?;
+    take(trace, &mut fanout, 'a', &log, 3)?;
+    take(trace, &mut fanout, 'a', &log, 0)?;
+    take(trace, &mut fanout, 'c', &log, 100)?;
+    log.grow(5);
     given(trace, "5 bytes more in the stream", "the log ends at 29");
-    take(trace, &mut fanout, 'b', &tape, 100)?;
-    take(trace, &mut fanout, 'a', &tape, 100)?;
-    tape.forget();
+    take(trace, &mut fanout, 'b', &log, 100)?;
+    take(trace, &mut fanout, 'a', &log, 100)?;
+    log.forget();
     fanout.attach('c', Offset(3));
     given(trace, "that the log has dropped its first 10 bytes", "c reads from 3");
-    take(trace, &mut fanout, 'c', &tape, 100)?;
-    take(trace, &mut fanout, 'a', &tape, 100)?;
+    take(trace, &mut fanout, 'c', &log, 100)?;
+    take(trace, &mut fanout, 'a', &log, 100)?;
     Ok(())
 }
 
@@ -176,26 +171,25 @@ fn pieces_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("pieces of one log");
     let mut rng = Rng::new(seed);
     let begin = rng.below(1000);
-    let mut tape = Tape::new(begin, &[1 + rng.below(8) as usize]);
-    let (mut fanout, mut wanted) = (Fanout::new(), Vec::new());
+    let mut log = TestLog::new(begin, &[1 + rng.below(8) as usize]);
+    let mut fanout = Fanout::new();
     for replica in ['a', 'b', 'c'] {
-        let at = begin + rng.below(1 + tape.end().since(Offset(begin)));
+        let at = begin + rng.below(1 + log.end().since(Offset(begin)));
         fanout.attach(replica, Offset(at));
-        wanted.push((replica, at));
     }
     for _ in 0..rng.between(4, 24) {
         if rng.chance(45) {
             let length = rng.between(1, 9) as usize;
-            tape.grow(length);
+            log.grow(length);
             given(trace, "more bytes in the stream", length.to_string());
         } else {
             let replica = *rng.pick(&['a', 'b', 'c']).expect("there are three");
-            take(trace, &mut fanout, replica, &tape, rng.below(14) as usize)?;
+            take(trace, &mut fanout, replica, &log, rng.below(14) as usize)?;
         }
     }
     // With an unlimited budget, every replica must reach the end of the log.
-    for (replica, _) in wanted {
-        take(trace, &mut fanout, replica, &tape, usize::MAX)?;
+    for replica in ['a', 'b', 'c'] {
+        take(trace, &mut fanout, replica, &log, usize::MAX)?;
     }
     Ok(())
 }

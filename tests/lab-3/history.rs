@@ -16,11 +16,11 @@ fn promote(trace: &mut Trace, history: History, offset: u64, new: char) {
     );
 }
 
-fn go_on(trace: &mut Trace, history: History, offset: u64, new_id: Option<char>) {
+fn receive_continue(trace: &mut Trace, history: History, offset: u64, new_id: Option<char>) {
     let after = lab::continued(history, Offset(offset), new_id.map(named));
-    let word = new_id.map_or("+CONTINUE".into(), |id| format!("+CONTINUE {id}"));
+    let reply = new_id.map_or("+CONTINUE".into(), |id| format!("+CONTINUE {id}"));
     trace.call(
-        format!("a replica at {offset}, its history: {}; the answer is {word}", show_history(history)),
+        format!("a replica at {offset}, its history: {}; the answer is {reply}", show_history(history)),
         after.map_or("nothing changes".into(), show_history),
     );
 }
@@ -29,14 +29,14 @@ fn promotions(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("the names of a history");
     let a = History::new(named('A'));
     promote(trace, a, 100, 'B');
-    go_on(trace, a, 80, None);
-    go_on(trace, a, 80, Some('A'));
-    go_on(trace, a, 80, Some('B'));
-    go_on(trace, a, 100, Some('B'));
+    receive_continue(trace, a, 80, None);
+    receive_continue(trace, a, 80, Some('A'));
+    receive_continue(trace, a, 80, Some('B'));
+    receive_continue(trace, a, 100, Some('B'));
     let b = after('B', at('A', 100));
     promote(trace, b, 150, 'C');
-    go_on(trace, b, 120, Some('B'));
-    go_on(trace, b, 120, Some('C'));
+    receive_continue(trace, b, 120, Some('B'));
+    receive_continue(trace, b, 120, Some('C'));
     promote(trace, b, 100, 'C');
     promote(trace, a, 0, 'B');
     Ok(())
@@ -75,25 +75,25 @@ fn promotions_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         .map(|index| Peer { history: History::new(first), data: vec![0], master: index == 0 })
         .collect();
     for write in 1..=rng.between(5, 40) {
-        let who = rng.below(count as u64) as usize;
-        let other = (who + 1 + rng.below(count as u64 - 1) as usize) % count;
-        if peers[who].master && rng.chance(70) {
-            peers[who].data.push(write);
+        let node = rng.below(count as u64) as usize;
+        let other = (node + 1 + rng.below(count as u64 - 1) as usize) % count;
+        if peers[node].master && rng.chance(70) {
+            peers[node].data.push(write);
             continue;
         }
-        if !peers[who].master && rng.chance(20) {
+        if !peers[node].master && rng.chance(20) {
             let Some(new) = names.next() else { break };
-            let history = lab::promoted(peers[who].history, peers[who].offset(), named(new));
-            peers[who].history = history;
-            peers[who].master = true;
-            trace.call(format!("node {who} is promoted at {}", peers[who].offset()), show_history(history));
+            let history = lab::promoted(peers[node].history, peers[node].offset(), named(new));
+            peers[node].history = history;
+            peers[node].master = true;
+            trace.call(format!("node {node} is promoted at {}", peers[node].offset()), show_history(history));
             continue;
         }
         let (asked, upper) =
-            (Position { id: peers[who].history.id, offset: peers[who].offset() }, &peers[other]);
+            (Position { id: peers[node].history.id, offset: peers[node].offset() }, &peers[other]);
         let (history, data, partial) = (upper.history, upper.data.clone(), upper.covers(asked));
-        let lower = &mut peers[who];
-        let text = format!("node {who} ({}) follows node {other}", show_position(asked));
+        let lower = &mut peers[node];
+        let text = format!("node {node} ({}) follows node {other}", show_position(asked));
         if partial {
             if !data.starts_with(&lower.data) {
                 return Err(Broken::new(
@@ -128,7 +128,7 @@ fn show_past(past: &Past) -> String {
     }
 }
 
-fn offers_to_go_on(trace: &mut Trace, past: &Past) {
+fn trace_offer(trace: &mut Trace, past: &Past) {
     let answer = lab::offer(past).map_or("nothing: it needs a full synchronisation".into(), show_position);
     trace.call(show_past(past), answer);
 }
@@ -146,16 +146,16 @@ fn offers(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a node can offer");
     let a = History::new(named('A'));
     let b = after('B', at('A', 100));
-    offers_to_go_on(trace, &Past::Replica { history: a, applied: Offset(80), received: Offset(80) });
-    offers_to_go_on(trace, &Past::Replica { history: a, applied: Offset(80), received: Offset(95) });
-    offers_to_go_on(trace, &Past::Replica { history: b, applied: Offset(120), received: Offset(120) });
-    offers_to_go_on(trace, &Past::Master { history: a, offset: Offset(130) });
-    offers_to_go_on(trace, &Past::Master { history: b, offset: Offset(150) });
-    offers_to_go_on(trace, &Past::Master { history: b, offset: Offset(100) });
-    offers_to_go_on(trace, &Past::Master { history: a, offset: Offset(0) });
-    offers_to_go_on(trace, &Past::HalfReplaced);
-    offers_to_go_on(trace, &Past::Loaded { saved: None });
-    offers_to_go_on(trace, &Past::Loaded { saved: Some(at('A', 70)) });
+    trace_offer(trace, &Past::Replica { history: a, applied: Offset(80), received: Offset(80) });
+    trace_offer(trace, &Past::Replica { history: a, applied: Offset(80), received: Offset(95) });
+    trace_offer(trace, &Past::Replica { history: b, applied: Offset(120), received: Offset(120) });
+    trace_offer(trace, &Past::Master { history: a, offset: Offset(130) });
+    trace_offer(trace, &Past::Master { history: b, offset: Offset(150) });
+    trace_offer(trace, &Past::Master { history: b, offset: Offset(100) });
+    trace_offer(trace, &Past::Master { history: a, offset: Offset(0) });
+    trace_offer(trace, &Past::HalfReplaced);
+    trace_offer(trace, &Past::Loaded { saved: None });
+    trace_offer(trace, &Past::Loaded { saved: Some(at('A', 70)) });
     restart(trace, None, 'B');
     restart(trace, Some(at('A', 70)), 'B');
     Ok(())
@@ -173,7 +173,7 @@ fn offer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         2 => Past::Loaded { saved: rng.chance(70).then_some(past) },
         _ => Past::HalfReplaced,
     };
-    offers_to_go_on(trace, &case);
+    trace_offer(trace, &case);
     restart(trace, rng.chance(70).then_some(past), 'C');
     Ok(())
 }

@@ -10,7 +10,7 @@ fn show_contact(now: Millis, contact: &Contact) -> String {
 }
 
 /// Sends a `PING` if `answer` is `None`, and otherwise receives the reply.
-fn talk(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Frame>) {
+fn exchange(trace: &mut Trace, contact: &mut Contact, at: u64, answer: Option<Frame>) {
     let now = Millis(at);
     let text = match &answer {
         None => "PING".to_string(),
@@ -51,7 +51,7 @@ fn answers(trace: &mut Trace) -> Result<(), Broken> {
         (7700, None),
     ];
     for (at, answer) in steps {
-        talk(trace, &mut contact, at, answer);
+        exchange(trace, &mut contact, at, answer);
     }
     Ok(())
 }
@@ -70,7 +70,7 @@ fn answers_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             6 => Some(Frame::Error("MASTERDOWN Link with MASTER is down".into())),
             _ => Some(Frame::Error("NOAUTH Authentication required.".into())),
         };
-        talk(trace, &mut contact, now, answer);
+        exchange(trace, &mut contact, now, answer);
     }
     Ok(())
 }

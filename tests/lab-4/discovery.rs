@@ -16,10 +16,10 @@ fn note_known(trace: &mut Trace, known: &[Peer]) {
 fn meet(trace: &mut Trace, known: &[Peer], sender: RunId, from: &Endpoint) {
     let answer = match lab::sighting(&id('m'), known, &sender, from) {
         Sighting::Myself => "this sentinel itself".to_string(),
-        Sighting::Known(place) => format!("known, number {place} of the list"),
-        Sighting::Moved(place) => format!("number {place} of the list has moved"),
+        Sighting::Known(index) => format!("known, number {index} of the list"),
+        Sighting::Moved(index) => format!("number {index} of the list has moved"),
         Sighting::New { replaces: None } => "a new sentinel".into(),
-        Sighting::New { replaces: Some(place) } => format!("a new sentinel, which replaces number {place}"),
+        Sighting::New { replaces: Some(index) } => format!("a new sentinel, which replaces number {index}"),
     };
     trace.call(format!("hello from {} at {from}", letter(&sender)), answer);
 }
@@ -28,8 +28,8 @@ fn at(number: u64) -> Endpoint {
     Endpoint::new(format!("10.0.0.{number}"), 26_379)
 }
 
-fn peer(letter: char, place: u64) -> Peer {
-    Peer { id: Some(id(letter)), at: at(place) }
+fn peer(letter: char, index: u64) -> Peer {
+    Peer { id: Some(id(letter)), at: at(index) }
 }
 
 fn sightings(trace: &mut Trace) -> Result<(), Broken> {
@@ -49,10 +49,10 @@ fn sightings(trace: &mut Trace) -> Result<(), Broken> {
     meet(trace, &two, id('b'), &at(1));
     let other_port = Endpoint::new("10.0.0.1", 26_380);
     meet(trace, &two, id('c'), &other_port);
-    let nameless = [Peer { id: None, at: at(1) }, peer('b', 2)];
-    note_known(trace, &nameless);
-    meet(trace, &nameless, id('a'), &at(1));
-    meet(trace, &nameless, id('b'), &at(1));
+    let without_id = [Peer { id: None, at: at(1) }, peer('b', 2)];
+    note_known(trace, &without_id);
+    meet(trace, &without_id, id('a'), &at(1));
+    meet(trace, &without_id, id('b'), &at(1));
     Ok(())
 }
 

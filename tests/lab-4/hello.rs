@@ -74,10 +74,10 @@ fn hello_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     // Corrupt one field.
     let mut fields: Vec<String> = text.split(',').map(String::from).collect();
     let field = rng.below(8) as usize;
-    let spoilt = ["", "x", "-1", "65536", "1,2"][rng.below(5) as usize];
+    let corrupt = ["", "x", "-1", "65536", "1,2"][rng.below(5) as usize];
     if field != 0 && field != 4 && field != 5 {
-        fields[field] = spoilt.into();
-        if !(matches!(field, 3 | 7) && spoilt == "65536") {
+        fields[field] = corrupt.into();
+        if !(matches!(field, 3 | 7) && corrupt == "65536") {
             read_hello(trace, &fields.join(","));
         }
     }

@@ -37,12 +37,12 @@ fn agreement(trace: &mut Trace) -> Result<(), Broken> {
         (Kind::Replica, true, 4, 2),
         (Kind::Sentinel, true, 4, 2),
     ] {
-        together(trace, kind, own, others, quorum);
+        check_odown(trace, kind, own, others, quorum);
     }
     Ok(())
 }
 
-fn together(trace: &mut Trace, kind: Kind, own: bool, others: usize, quorum: usize) {
+fn check_odown(trace: &mut Trace, kind: Kind, own: bool, others: usize, quorum: usize) {
     let down = lab::objectively_down(kind, own, others, quorum);
     let ours = if own { "down" } else { "up" };
     let text = format!(
@@ -72,7 +72,7 @@ fn agreement_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         agree(trace, now, &opinions, quorum, &periods);
     }
     let kind = [Kind::Master, Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(4) as usize];
-    together(trace, kind, rng.chance(70), rng.below(5) as usize, quorum);
+    check_odown(trace, kind, rng.chance(70), rng.below(5) as usize, quorum);
     Ok(())
 }
 

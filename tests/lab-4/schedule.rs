@@ -24,7 +24,7 @@ fn ask_due(
 }
 
 /// The last reply came `heard` ms ago and was valid, the last `PING` was sent `pinged` ms ago.
-fn spoken(contact: &mut Contact, heard: u64, pinged: u64) {
+fn pinged_ago(contact: &mut Contact, heard: u64, pinged: u64) {
     (contact.heard_at, contact.alive_at, contact.pinged_at) = (ago(heard), ago(heard), ago(pinged));
 }
 
@@ -32,13 +32,13 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what is due");
     let periods = Periods::default();
     let with = |change: fn(&mut Contact)| {
-        let mut contact = well();
+        let mut contact = good();
         change(&mut contact);
         contact
     };
     let new = with(|contact| contact.info_at = None);
     let rows: [(&str, Kind, Contact, bool, u64); 20] = [
-        ("a master, nothing is old", Kind::Master, well(), false, 30_000),
+        ("a master, nothing is old", Kind::Master, good(), false, 30_000),
         ("a master, just found", Kind::Master, new.clone(), false, 30_000),
         ("a sentinel, just found", Kind::Sentinel, new, false, 30_000),
         (
@@ -87,14 +87,14 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
         (
             "last reply and last PING 1000 ms ago",
             Kind::Replica,
-            with(|c| spoken(c, 1000, 1000)),
+            with(|c| pinged_ago(c, 1000, 1000)),
             false,
             30_000,
         ),
         (
             "last reply and last PING 1001 ms ago",
             Kind::Replica,
-            with(|c| spoken(c, 1001, 1001)),
+            with(|c| pinged_ago(c, 1001, 1001)),
             false,
             30_000,
         ),
@@ -108,28 +108,28 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
         (
             "last reply a minute ago, last PING 500 ms ago",
             Kind::Master,
-            with(|c| spoken(c, 60_000, 500)),
+            with(|c| pinged_ago(c, 60_000, 500)),
             false,
             30_000,
         ),
         (
             "last reply a minute ago, last PING 501 ms ago",
             Kind::Master,
-            with(|c| spoken(c, 60_000, 501)),
+            with(|c| pinged_ago(c, 60_000, 501)),
             false,
             30_000,
         ),
         (
             "a sentinel, last reply and last PING 1001 ms ago",
             Kind::Sentinel,
-            with(|c| spoken(c, 1001, 1001)),
+            with(|c| pinged_ago(c, 1001, 1001)),
             false,
             30_000,
         ),
         (
             "down-after 300 ms, last reply and last PING 301 ms ago",
             Kind::Master,
-            with(|c| spoken(c, 301, 301)),
+            with(|c| pinged_ago(c, 301, 301)),
             false,
             300,
         ),
@@ -150,7 +150,7 @@ fn probes(trace: &mut Trace) -> Result<(), Broken> {
                 alive_at: ago(60_000),
                 pinged_at: ago(60_000),
                 hello_at: ago(60_000),
-                ..well()
+                ..good()
             },
             false,
             30_000,
@@ -185,7 +185,7 @@ fn probes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         heard_at: around(&mut rng, ping),
         pinged_at: around(&mut rng, Millis(ping.0 / 2)),
         hello_at: around(&mut rng, periods.hello),
-        ..well()
+        ..good()
     };
     let kind = [Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(3) as usize];
     let in_trouble = rng.chance(50);

@@ -19,15 +19,15 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
     let unanswered = |millis: u64, alive: u64| Contact {
         unanswered_since: Some(ago(millis)),
         alive_at: ago(alive),
-        ..well()
+        ..good()
     };
-    let cut_off = |alive: u64| Contact { connected_at: None, alive_at: ago(alive), ..well() };
+    let cut_off = |alive: u64| Contact { connected_at: None, alive_at: ago(alive), ..good() };
     for (text, kind, contact, claims) in [
-        ("a master that has answered everything", Kind::Master, well(), None),
+        ("a master that has answered everything", Kind::Master, good(), None),
         (
             "nothing unanswered, last valid reply 9000 ms ago",
             Kind::Master,
-            Contact { alive_at: ago(9000), ..well() },
+            Contact { alive_at: ago(9000), ..good() },
             None,
         ),
         ("a PING unanswered for 5000 ms", Kind::Master, unanswered(5000, 6000), None),
@@ -58,9 +58,9 @@ fn silences(trace: &mut Trace) -> Result<(), Broken> {
             Contact { connected_at: None, ..unanswered(900, 9000) },
             None,
         ),
-        ("a master that has reported the role of a replica for 25000 ms", Kind::Master, well(), Some(25_000)),
-        ("the same for 25001 ms", Kind::Master, well(), Some(25_001)),
-        ("a replica that reports the role of a replica", Kind::Replica, well(), Some(900_000)),
+        ("a master that has reported the role of a replica for 25000 ms", Kind::Master, good(), Some(25_000)),
+        ("the same for 25001 ms", Kind::Master, good(), Some(25_001)),
+        ("a replica that reports the role of a replica", Kind::Replica, good(), Some(900_000)),
         (
             "a master in the role of a replica for 100 ms, a PING unanswered for 5001 ms",
             Kind::Master,
@@ -90,7 +90,7 @@ fn silence_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         connected_at: connected.then_some(ago(100_000)),
         unanswered_since: unanswered.map(ago),
         alive_at: ago(alive),
-        ..well()
+        ..good()
     };
     let kind = [Kind::Master, Kind::Replica, Kind::Sentinel][rng.below(3) as usize];
     let text = format!(
@@ -130,7 +130,7 @@ fn dead_links(trace: &mut Trace) -> Result<(), Broken> {
             connected_at: age.map(ago),
             unanswered_since: unanswered.map(ago),
             heard_at: ago(heard),
-            ..well()
+            ..good()
         };
         let age = age.map_or("no connection".to_string(), |age| format!("{age} ms old"));
         let unanswered = unanswered
@@ -160,7 +160,7 @@ fn dead_link_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         connected_at: age.map(ago),
         unanswered_since: unanswered.map(ago),
         heard_at: ago(heard),
-        ..well()
+        ..good()
     };
     let text = format!(
         "down-after {down_after}, least age {}: age {age:?}, unanswered for {unanswered:?}, last reply {heard} ago",

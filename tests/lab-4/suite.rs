@@ -45,7 +45,7 @@ fn ago(millis: u64) -> Millis {
 }
 
 /// An instance that was connected long ago and has just answered everything.
-fn well() -> Contact {
+fn good() -> Contact {
     Contact {
         connected_at: Some(ago(100_000)),
         unanswered_since: None,

@@ -1,6 +1,6 @@
 // 4.9: when a sentinel must not trust its own clock.
 
-fn pulse(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
+fn tick(trace: &mut Trace, tilt: &mut Tilt, now: u64, periods: &Periods) {
     let step = match tilt.tick(Millis(now), periods) {
         TiltStep::Same => "no change",
         TiltStep::Enter => "TILT begins",
@@ -19,7 +19,7 @@ fn tilts(trace: &mut Trace) -> Result<(), Broken> {
         31_400, 33_300, 35_200, 37_100, 39_000, 40_900, 42_800, 44_700, 46_600, 48_500, 49_999, 50_000,
         50_100, 50_050, 50_150,
     ] {
-        pulse(trace, &mut tilt, now, &periods);
+        tick(trace, &mut tilt, now, &periods);
     }
     Ok(())
 }
@@ -42,7 +42,7 @@ fn tilt_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             3 => tilt.since().map_or(now + 1, |since| (since.0 + periods.tilt.0).max(now)),
             _ => now + rng.below(periods.tilt_trigger.0),
         };
-        pulse(trace, &mut tilt, now, &periods);
+        tick(trace, &mut tilt, now, &periods);
     }
     Ok(())
 }

@@ -41,7 +41,7 @@ fn pick(trace: &mut Trace, situation: &Situation, candidates: &[Candidate], peri
     let chosen = lab::choose(NOW, situation, candidates, periods);
     let shown: Vec<String> = candidates.iter().map(show_candidate).collect();
     let shown = if shown.is_empty() { "no replica".to_string() } else { shown.join("; ") };
-    trace.call(shown, chosen.map_or("nobody".into(), |place| format!("number {place}")));
+    trace.call(shown, chosen.map_or("nobody".into(), |index| format!("number {index}")));
 }
 
 fn choices(trace: &mut Trace) -> Result<(), Broken> {
@@ -69,14 +69,14 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
         pick(trace, &down, &candidates, &periods);
     }
     trace.note(Millis::ZERO, None, "an operator has asked for a failover, the master is up");
-    let calm = Situation { master_down_since: None, down_after: Millis(1000) };
+    let master_up = Situation { master_down_since: None, down_after: Millis(1000) };
     for candidates in [
         vec![Candidate { info_at: Some(ago(30_000)), ..a.clone() }],
         vec![Candidate { info_at: Some(ago(30_001)), ..a.clone() }],
         vec![Candidate { without_master: Millis(10_000), ..a.clone() }],
         vec![Candidate { without_master: Millis(10_001), ..a }],
     ] {
-        pick(trace, &calm, &candidates, &periods);
+        pick(trace, &master_up, &candidates, &periods);
     }
     Ok(())
 }

@@ -2,15 +2,15 @@
 
 fn claims(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("is theirs newer?");
-    let place =
+    let config =
         |name: &str, epoch: u64| AdvertisedConfig { master: Endpoint::new(name, 6379), epoch: Epoch(epoch) };
     for (ours, theirs) in [
-        (place("old", 3), place("new", 4)),
-        (place("old", 3), place("new", 3)),
-        (place("old", 3), place("new", 2)),
-        (place("old", 3), place("old", 4)),
-        (place("old", 0), place("new", 0)),
-        (place("old", 9), place("new", 10)),
+        (config("old", 3), config("new", 4)),
+        (config("old", 3), config("new", 3)),
+        (config("old", 3), config("new", 2)),
+        (config("old", 3), config("old", 4)),
+        (config("old", 0), config("new", 0)),
+        (config("old", 9), config("new", 10)),
     ] {
         let answer = lab::newer(&ours, &theirs);
         trace.call(
@@ -36,11 +36,10 @@ fn standing() -> Standing {
 }
 
 fn judge(trace: &mut Trace, reported: &Reported, standing: &Standing) {
-    let says = match reported {
+    let mut text = match reported {
         Reported::Master { since } => format!("\"I am a master\" for {}", NOW.since(*since)),
         Reported::ReplicaOf { master, since } => format!("\"I follow {master}\" for {}", NOW.since(*since)),
     };
-    let mut text = says;
     if !standing.master_is_sane {
         text += ", our master is not healthy";
     }

@@ -20,7 +20,7 @@ fn on_info(trace: &mut Trace, state: Reconfiguration, follows_new: bool, link_up
     trace.call(text, show_reconfiguration(after));
 }
 
-fn tell(trace: &mut Trace, parallel: usize, replicas: &[(Reconfiguration, bool)], periods: &Periods) {
+fn reconfigure(trace: &mut Trace, parallel: usize, replicas: &[(Reconfiguration, bool)], periods: &Periods) {
     let next = lab::next_to_rewire(NOW, parallel, replicas, periods);
     let shown: Vec<String> = replicas
         .iter()
@@ -71,7 +71,7 @@ fn reconfigurations(trace: &mut Trace) -> Result<(), Broken> {
         (1, vec![(Reconfiguration::InProgress, true), (Reconfiguration::InProgress, true), waiting]),
         (1, vec![(Reconfiguration::Done, true)]),
     ] {
-        tell(trace, parallel, &replicas, &periods);
+        reconfigure(trace, parallel, &replicas, &periods);
     }
     for replicas in [
         vec![],
@@ -100,7 +100,7 @@ fn reconfiguration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken>
     let replicas: Vec<(Reconfiguration, bool)> =
         (0..rng.below(6)).map(|_| (state(&mut rng), rng.chance(80))).collect();
     trace.note(Millis::ZERO, None, format!("told again after {}", periods.reconf_timeout));
-    tell(trace, rng.between(1, 3) as usize, &replicas, &periods);
+    reconfigure(trace, rng.between(1, 3) as usize, &replicas, &periods);
     let downs: Vec<(Reconfiguration, bool)> =
         replicas.iter().map(|(state, connected)| (*state, !connected)).collect();
     finished(trace, &downs);

@@ -1,9 +1,9 @@
 // 5.5: the failover state machine.
 
-fn act_word(act: Act) -> String {
+fn show_act(act: Act) -> String {
     match act {
         Act::Elected => "+elected-leader".into(),
-        Act::Chosen(place) => format!("+selected-slave number {place}"),
+        Act::Chosen(index) => format!("+selected-slave number {index}"),
         Act::SendNoOne => "REPLICAOF NO ONE".into(),
         Act::Promoted => "+promoted-slave".into(),
         Act::RewireNext => "tell the next replicas".into(),
@@ -19,7 +19,7 @@ fn act_word(act: Act) -> String {
 fn step(trace: &mut Trace, failover: &mut Failover, now: u64, facts: Facts, timing: &Timing) -> bool {
     let before = failover.stage;
     let act = failover.step(Millis(now), &facts, timing);
-    let text = act.map_or("nothing".to_string(), act_word);
+    let text = act.map_or("nothing".to_string(), show_act);
     let stage = if failover.stage == before { String::new() } else { format!(" ⇨ {:?}", failover.stage) };
     trace.note(Millis(now), None, format!("{before:?}: {text}{stage}"));
     !matches!(act, Some(Act::NotElected | Act::NoReplica | Act::ReplicaTimeout | Act::SwitchOver))

@@ -218,8 +218,8 @@ impl Link {
             return;
         }
         self.last_io = now;
-        if let Err(why) = result {
-            warning(out, format!("Failed trying to load the MASTER synchronization DB from socket: {why}"));
+        if let Err(err) = result {
+            warning(out, format!("Failed trying to load the MASTER synchronization DB from socket: {err}"));
             return self.start_over(now, out);
         }
         self.state = LinkState::Online;
@@ -279,9 +279,9 @@ impl Link {
         }
     }
 
-    fn connect_failed(&mut self, now: Millis, why: &str, out: &mut Vec<LinkOutput>) {
+    fn connect_failed(&mut self, now: Millis, err: &str, out: &mut Vec<LinkOutput>) {
         if self.state == LinkState::Connecting {
-            warning(out, format!("Error condition on socket for SYNC: {why}"));
+            warning(out, format!("Error condition on socket for SYNC: {err}"));
             self.wait(now);
         }
     }
@@ -316,8 +316,8 @@ impl Link {
             match self.transfer.next(&mut self.buffer) {
                 Ok(Some(chunk)) => self.transferred(chunk, out),
                 Ok(None) => return,
-                Err(why) => {
-                    warning(out, why.to_string());
+                Err(err) => {
+                    warning(out, err.to_string());
                     return self.start_over(now, out);
                 }
             }
@@ -358,7 +358,7 @@ impl Link {
     fn synchronise(&mut self, now: Millis, reply: &[u8], out: &mut Vec<LinkOutput>) {
         let shown = show_bytes(reply);
         let asked_to_continue = self.request.as_ref().is_some_and(|request| !request.as_args().is(1, "?"));
-        let complaint = match parse_psync_reply(reply) {
+        let error = match parse_psync_reply(reply) {
             PsyncReply::FullResync { id, offset } => {
                 notice(out, format!("Full resync from master: {id}:{offset}"));
                 (self.offset, self.begun, self.length) = (offset, false, None);
@@ -394,7 +394,7 @@ impl Link {
             }
             PsyncReply::Refused => format!("Unexpected reply to PSYNC from master: {shown}"),
         };
-        warning(out, complaint);
+        warning(out, error);
         self.start_over(now, out);
     }
 
@@ -446,10 +446,10 @@ impl Link {
     }
 
     fn ask(&mut self, step: Step, out: &mut Vec<LinkOutput>) {
-        let mut question = command(step, &self.config);
+        let mut request_args = command(step, &self.config);
         if step == Step::Psync {
-            question = self.request.clone().unwrap_or(question);
-            let args = question.as_args();
+            request_args = self.request.clone().unwrap_or(request_args);
+            let args = request_args.as_args();
             let text = if args.is(1, "?") {
                 "Partial resynchronization not possible (no cached master)".into()
             } else {
@@ -459,7 +459,7 @@ impl Link {
             notice(out, text);
         }
         self.state = LinkState::Handshake(step);
-        out.push(LinkOutput::Send(question));
+        out.push(LinkOutput::Send(request_args));
     }
 
     fn start_over(&mut self, now: Millis, out: &mut Vec<LinkOutput>) {
@@ -481,7 +481,7 @@ impl Machine for Link {
         match input {
             LinkInput::Tick => self.tick(now, out),
             LinkInput::Connected => self.connected(now, out),
-            LinkInput::ConnectFailed(why) => self.connect_failed(now, &why, out),
+            LinkInput::ConnectFailed(err) => self.connect_failed(now, &err, out),
             LinkInput::Received(bytes) => self.received(now, bytes, out),
             LinkInput::Closed => self.closed(now, out),
         }
@@ -497,16 +497,16 @@ impl Machine for Link {
     }
 
     fn check_invariants(&self) -> Result<(), Broken> {
-        let kept = self.buffer.len();
-        let most = match self.state {
+        let buffered = self.buffer.len();
+        let limit = match self.state {
             LinkState::Waiting(_) | LinkState::Connecting | LinkState::Online => 0,
             LinkState::Handshake(_) | LinkState::Transfer => MAX_REPLY,
             LinkState::Loading => usize::MAX,
         };
-        if kept > most {
+        if buffered > limit {
             return Err(Broken::new(
                 "A link keeps no more than one unfinished line or delimiter",
-                format!("{kept} bytes in state {}", self.state),
+                format!("{buffered} bytes in state {}", self.state),
             ));
         }
         Ok(())

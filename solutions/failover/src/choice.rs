@@ -60,23 +60,23 @@ pub fn choose(
 ) -> Option<usize> {
     // <exercise 5.4>
     let alive_within = Millis(periods.ping.0 * 5);
-    let calm = situation.master_down_since.is_none();
-    let info_within = if calm { Millis(periods.info.0 * 3) } else { alive_within };
+    let master_is_up = situation.master_down_since.is_none();
+    let info_within = if master_is_up { Millis(periods.info.0 * 3) } else { alive_within };
     let down_for = situation.master_down_since.map_or(Millis::ZERO, |since| now.since(since));
-    let longest = down_for + Millis(situation.down_after.0.saturating_mul(10));
-    let fit = |candidate: &Candidate| {
+    let max_disconnection = down_for + Millis(situation.down_after.0.saturating_mul(10));
+    let suitable = |candidate: &Candidate| {
         !candidate.down
             && candidate.connected
             && now.since(candidate.alive_at) <= alive_within
             && candidate.priority > 0
             && candidate.info_at.is_some_and(|at| now.since(at) <= info_within)
-            && candidate.without_master <= longest
+            && candidate.without_master <= max_disconnection
     };
     let rank = |candidate: &Candidate| {
-        let nameless = candidate.id.is_none();
-        (candidate.priority, std::cmp::Reverse(candidate.offset), nameless, candidate.id)
+        let lacks_id = candidate.id.is_none();
+        (candidate.priority, std::cmp::Reverse(candidate.offset), lacks_id, candidate.id)
     };
-    let fit = (0..candidates.len()).filter(|&index| fit(&candidates[index]));
-    fit.min_by_key(|&index| rank(&candidates[index]))
+    let suitable = (0..candidates.len()).filter(|&index| suitable(&candidates[index]));
+    suitable.min_by_key(|&index| rank(&candidates[index]))
     // </exercise>
 }

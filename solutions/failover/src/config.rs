@@ -88,15 +88,15 @@ pub struct Standing {
 /// - This sentinel is not promoting the instance itself.
 pub fn correction(now: Millis, reported: &Reported, standing: &Standing) -> Correction {
     // <exercise 5.8>
-    let (since, patience, correction) = match reported {
+    let (since, grace_period, correction) = match reported {
         Reported::Master { since } => (*since, Millis(standing.hello_period.0 * 4), Correction::Convert),
         Reported::ReplicaOf { master, since } if *master != standing.master => {
             (*since, standing.failover_timeout, Correction::Fix)
         }
         Reported::ReplicaOf { .. } => return Correction::Leave,
     };
-    let lasting = now.since(since) > patience;
-    let steady = standing.went_down_at.is_none_or(|at| now.since(at) > patience);
+    let lasting = now.since(since) > grace_period;
+    let steady = standing.went_down_at.is_none_or(|at| now.since(at) > grace_period);
     if lasting && steady && standing.master_is_sane && !standing.promoted {
         correction
     } else {

@@ -120,8 +120,8 @@ impl Member for Process {
 impl Process {
     /// Resets the election timeout: three heartbeats plus random jitter, so that split votes are rare.
     fn wait(&mut self, io: &mut Io<Self>) {
-        let more = io.random(0..3 * BEAT.0);
-        io.alarm(Millis(3 * BEAT.0 + more));
+        let jitter = io.random(0..3 * BEAT.0);
+        io.alarm(Millis(3 * BEAT.0 + jitter));
     }
 
     fn follow(&mut self, leader: Id, io: &mut Io<Self>) {

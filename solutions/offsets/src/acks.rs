@@ -148,11 +148,11 @@ pub enum WaitStep {
 /// The reply may be greater or smaller than the number requested. `WAIT` times out exactly at the deadline.
 pub fn wait_step<K: Ord + Copy>(now: Millis, wait: &Wait, moment: Moment, acks: &Acks<K>) -> WaitStep {
     // <exercise 2.7 wait_step>
-    let have_it = acks.count(wait.offset);
-    let time_is_up = wait.deadline.is_some_and(|deadline| now >= deadline);
+    let acked = acks.count(wait.offset);
+    let timed_out = wait.deadline.is_some_and(|deadline| now >= deadline);
     match moment {
-        _ if have_it >= wait.replicas || time_is_up => WaitStep::Answer(have_it),
-        Moment::Called { may_block: false } => WaitStep::Answer(have_it),
+        _ if acked >= wait.replicas || timed_out => WaitStep::Answer(acked),
+        Moment::Called { may_block: false } => WaitStep::Answer(acked),
         Moment::Called { may_block: true } => WaitStep::Ask,
         Moment::Waiting => WaitStep::Keep,
     }

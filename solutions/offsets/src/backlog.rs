@@ -108,11 +108,11 @@ impl Backlog {
         // <exercise 2.1 append>
         let mut rest = bytes;
         while self.tail.len() + rest.len() >= BLOCK {
-            let (fits, behind) = rest.split_at(BLOCK - self.tail.len());
+            let (fits, overflow) = rest.split_at(BLOCK - self.tail.len());
             self.tail.extend_from_slice(fits);
             let full = std::mem::replace(&mut self.tail, BytesMut::with_capacity(BLOCK));
             self.full.push_back(full.freeze());
-            rest = behind;
+            rest = overflow;
         }
         self.tail.extend_from_slice(rest);
         // </exercise>

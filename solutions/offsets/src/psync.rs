@@ -77,21 +77,21 @@ pub fn psync(history: &History, window: Option<Window>, id: &[u8], offset: i64) 
     // <exercise 2.3>
     let is = |name: ReplId| id.eq_ignore_ascii_case(name.as_str().as_bytes());
     let wanted = i128::from(offset);
-    let first_behind = |offset: Offset| i128::from(offset.0) + 1;
+    let next_byte = |offset: Offset| i128::from(offset.0) + 1;
     if id.first() == Some(&b'?') {
         return Verdict::Full(Why::Asked);
     }
     if !is(history.id) {
         match history.earlier {
-            Some(past) if is(past.id) && wanted <= first_behind(past.offset) => {}
+            Some(past) if is(past.id) && wanted <= next_byte(past.offset) => {}
             Some(past) if is(past.id) => return Verdict::Full(Why::BeyondCommonPast),
             _ => return Verdict::Full(Why::OtherHistory),
         }
     }
     match window {
         None => Verdict::Full(Why::NoBacklog),
-        Some(window) if wanted < first_behind(window.start) => Verdict::Full(Why::Forgotten),
-        Some(window) if wanted > first_behind(window.end) => Verdict::Full(Why::Future),
+        Some(window) if wanted < next_byte(window.start) => Verdict::Full(Why::Forgotten),
+        Some(window) if wanted > next_byte(window.end) => Verdict::Full(Why::Future),
         Some(_) => Verdict::Continue { from: Offset(offset as u64 - 1) },
     }
     // </exercise>

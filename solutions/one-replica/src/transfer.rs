@@ -137,9 +137,9 @@ impl Transfer {
                 Ok(Some(Chunk::Done))
             }
             State::Sized { left } => {
-                let here = buffer.len().min(usize::try_from(left).unwrap_or(usize::MAX));
-                self.state = State::Sized { left: left - here as u64 };
-                Ok(take_payload(buffer, here))
+                let available = buffer.len().min(usize::try_from(left).unwrap_or(usize::MAX));
+                self.state = State::Sized { left: left - available as u64 };
+                Ok(take_payload(buffer, available))
             }
             State::Marked { mark } => {
                 if buffer.starts_with(&mark) {
@@ -177,17 +177,17 @@ fn take_line(buffer: &mut BytesMut) -> Result<Option<Bytes>, TransferError> {
 /// Reads a header line: `$<length>` or `$EOF:<delimiter>`.
 fn read_header(line: &[u8]) -> Result<Framing, TransferError> {
     let shown = || core_types::show_bytes(line);
-    let Some(behind_dollar) = line.strip_prefix(b"$") else {
+    let Some(after_dollar) = line.strip_prefix(b"$") else {
         return Err(match line.strip_prefix(b"-") {
             Some(error) => TransferError::Aborted(core_types::show_bytes(error)),
             None => TransferError::NotAPayload(shown()),
         });
     };
-    if let Some(mark) = behind_dollar.strip_prefix(b"EOF:") {
+    if let Some(mark) = after_dollar.strip_prefix(b"EOF:") {
         return mark.try_into().map(Framing::Mark).map_err(|_| TransferError::BadHeader(shown()));
     }
     let digits =
-        std::str::from_utf8(behind_dollar).ok().filter(|text| text.bytes().all(|b| b.is_ascii_digit()));
+        std::str::from_utf8(after_dollar).ok().filter(|text| text.bytes().all(|b| b.is_ascii_digit()));
     let length = digits.and_then(|text| text.parse().ok());
     length.map(Framing::Length).ok_or_else(|| TransferError::BadHeader(shown()))
 }

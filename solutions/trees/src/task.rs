@@ -43,11 +43,11 @@ pub enum Message {
 }
 
 /// The number of children of each node.
-const FEEDS: usize = 3;
+const CHILDREN: usize = 3;
 /// A node requests writes elsewhere when its parent has been silent for this long.
 const SILENCE: Millis = Millis(250);
 /// How long a node is fed after a request. It renews the request in time if it still needs to.
-const GUEST: Millis = Millis(500);
+const LEASE: Millis = Millis(500);
 
 impl Member for Process {
     type Task = FeedThirty;
@@ -71,7 +71,7 @@ impl Member for Process {
                 io.send(from, Message::After(count, rest.to_vec()));
             }
             Message::After(count, writes) => {
-                if from == above(io.me()) {
+                if from == parent(io.me()) {
                     io.alarm(SILENCE);
                 }
                 match self.copy.len().checked_sub(count) {
@@ -103,8 +103,8 @@ impl Process {
         self.copy.extend(writes);
         writes.iter().for_each(|write| io.report(*write));
         for node in io.me() + 1..io.members() {
-            let is_guest = self.asked[node].is_some_and(|asked| io.now().since(asked) < GUEST);
-            if above(node) == io.me() || is_guest {
+            let has_lease = self.asked[node].is_some_and(|asked| io.now().since(asked) < LEASE);
+            if parent(node) == io.me() || has_lease {
                 io.send(node, Message::After(count, writes.to_vec()));
             }
         }
@@ -112,7 +112,7 @@ impl Process {
 }
 
 /// The parent of `node` in the tree.
-fn above(node: Id) -> Id {
-    node.saturating_sub(1) / FEEDS
+fn parent(node: Id) -> Id {
+    node.saturating_sub(1) / CHILDREN
 }
 // </exercise>

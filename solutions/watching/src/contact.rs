@@ -65,14 +65,14 @@ impl Contact {
     pub fn answered(&mut self, now: Millis, reply: &Frame) {
         // <exercise 4.2 answered>
         self.heard_at = now;
-        let proves_life = match reply {
+        let is_valid = match reply {
             Frame::Simple(text) => text == "PONG",
             Frame::Error(text) => {
                 matches!(text.split(' ').next(), Some("LOADING" | "MASTERDOWN"))
             }
             _ => false,
         };
-        if proves_life {
+        if is_valid {
             self.alive_at = now;
             self.unanswered_since = None;
         }

@@ -40,11 +40,11 @@ pub fn sighting(me: &RunId, known: &[Peer], id: &RunId, from: &Endpoint) -> Sigh
     if id == me {
         return Sighting::Myself;
     }
-    let lives_there = |peer: &Peer| peer.at == *from;
+    let same_address = |peer: &Peer| peer.at == *from;
     match known.iter().position(|peer| peer.id.as_ref() == Some(id)) {
-        Some(place) if lives_there(&known[place]) => Sighting::Known(place),
-        Some(place) => Sighting::Moved(place),
-        None => Sighting::New { replaces: known.iter().position(lives_there) },
+        Some(index) if same_address(&known[index]) => Sighting::Known(index),
+        Some(index) => Sighting::Moved(index),
+        None => Sighting::New { replaces: known.iter().position(same_address) },
     }
     // </exercise>
 }

@@ -56,8 +56,8 @@ impl Opinions {
     /// maximum age (see [`OPINION_LIFE`]).
     pub fn down(&self, now: Millis, periods: &Periods) -> usize {
         // <exercise 4.7 down>
-        let life = Millis(periods.ask.0 * OPINION_LIFE);
-        self.by.values().filter(|opinion| opinion.down && now.since(opinion.at) <= life).count()
+        let max_age = Millis(periods.ask.0 * OPINION_LIFE);
+        self.by.values().filter(|opinion| opinion.down && now.since(opinion.at) <= max_age).count()
         // </exercise>
     }
 }
@@ -101,8 +101,8 @@ pub fn whom_to_ask(
         return Vec::new();
     }
     let wanted = |other: &Question| {
-        let lately = other.answered_at.is_some_and(|at| now.since(at) < periods.ask);
-        other.connected && (at_once || !lately)
+        let is_recent = other.answered_at.is_some_and(|at| now.since(at) < periods.ask);
+        other.connected && (at_once || !is_recent)
     };
     (0..others.len()).filter(|&index| wanted(&others[index])).collect()
     // </exercise>

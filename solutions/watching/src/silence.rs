@@ -23,8 +23,8 @@ pub fn subjectively_down(
         (None, None) => now.since(contact.alive_at),
         (None, Some(_)) => Millis::ZERO,
     };
-    let patience = down_after + periods.info + periods.info;
-    let wrong_role = claims_replica_since.is_some_and(|since| now.since(since) > patience);
+    let role_timeout = down_after + periods.info + periods.info;
+    let wrong_role = claims_replica_since.is_some_and(|since| now.since(since) > role_timeout);
     silence > down_after || (kind == Kind::Master && wrong_role)
     // </exercise>
 }

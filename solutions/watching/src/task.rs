@@ -29,7 +29,7 @@ use std::collections::BTreeSet;
 pub struct Process {
     /// While this sentinel suspects the master: the others that have agreed in the current round.
     agree: Option<BTreeSet<Id>>,
-    says: Master,
+    reported: Master,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ const BEAT: Millis = Millis(1000);
 /// A longer timeout mistakes fewer pauses for a crash. The rest of the five seconds is needed to agree.
 const SILENCE: Millis = Millis(4300);
 /// Messages can be lost, so a sentinel repeats `Missed` at this interval.
-const AGAIN: Millis = Millis(100);
+const RESEND: Millis = Millis(100);
 
 impl Member for Process {
     type Task = DeadOrSlow;
@@ -53,14 +53,14 @@ impl Member for Process {
 
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(if io.me() == MASTER { BEAT } else { SILENCE });
-        Process { agree: None, says: Master::Up }
+        Process { agree: None, reported: Master::Up }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Beat => {
                 self.agree = None;
-                self.say(Master::Up, io);
+                self.report(Master::Up, io);
                 io.alarm(SILENCE);
             }
             // `Missed` counts for one round only. An older one may be about an earlier outage, or may have
@@ -81,17 +81,17 @@ impl Member for Process {
         }
         let majority = (io.members() - 1) / 2 + 1;
         if self.agree.replace(BTreeSet::new()).is_some_and(|others| others.len() + 1 >= majority) {
-            self.say(Master::Down, io);
+            self.report(Master::Down, io);
         }
         io.others().filter(|other| *other != MASTER).for_each(|other| io.send(other, Message::Missed));
-        io.alarm(AGAIN);
+        io.alarm(RESEND);
     }
 }
 
 impl Process {
-    fn say(&mut self, master: Master, io: &mut Io<Self>) {
-        if self.says != master {
-            self.says = master;
+    fn report(&mut self, master: Master, io: &mut Io<Self>) {
+        if self.reported != master {
+            self.reported = master;
             io.report(master);
         }
     }

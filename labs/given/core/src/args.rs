@@ -94,11 +94,11 @@ pub struct ArgsBuf {
 impl ArgsBuf {
     /// Copies `parts`, the command's name first.
     pub fn from_parts<P: AsRef<[u8]>>(parts: impl IntoIterator<Item = P>) -> ArgsBuf {
-        let mut made = ArgsBuf::default();
+        let mut args = ArgsBuf::default();
         for part in parts {
-            made.push(part.as_ref());
+            args.push(part.as_ref());
         }
-        made
+        args
     }
 
     /// Adds one argument at the end.

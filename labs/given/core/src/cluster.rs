@@ -127,10 +127,10 @@ impl SlotSet {
 
     /// Removes a slot. Returns `false` if it was not present.
     pub fn remove(&mut self, slot: Slot) -> bool {
-        let there = self.contains(slot);
+        let present = self.contains(slot);
         self.words[slot.index() / 64] &= !(1 << (slot.index() % 64));
-        self.len -= u16::from(there);
-        there
+        self.len -= u16::from(present);
+        present
     }
 
     /// Its slots, in order.
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_set_counts_what_is_in_it() {
+    fn slot_set_tracks_its_length() {
         let mut set = SlotSet::new();
         let last = Slot::new(16383).unwrap();
         assert!(Slot::new(16384).is_none());

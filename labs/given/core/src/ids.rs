@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn behind_the_last_epoch_there_is_none() {
+    fn next_epoch_saturates_at_the_maximum() {
         assert_eq!(Epoch(0).next(), Epoch(1));
         assert_eq!(Epoch(u64::MAX - 1).next(), Epoch(u64::MAX));
         assert_eq!(Epoch(u64::MAX).next(), Epoch(u64::MAX), "to begin again would be to vote twice in one");

@@ -47,15 +47,15 @@ pub fn runs() -> Vec<((u32, u32), u64)> {
 /// Returns the exercises to credit for this log line: the line has one of their prefixes, and they have run
 /// since the last such line.
 pub fn told_by(line: &str) -> Vec<&'static Exercise> {
-    tell(|runs| runs.times > runs.logged && runs.exercise.log.iter().any(|head| line.starts_with(head)))
+    credit(|runs| runs.times > runs.logged && runs.exercise.log.iter().any(|head| line.starts_with(head)))
 }
 
 /// Returns the exercises that have run for the first time, and that have no log lines of their own.
 pub fn new() -> Vec<&'static Exercise> {
-    tell(|runs| runs.logged == 0 && runs.exercise.log.is_empty())
+    credit(|runs| runs.logged == 0 && runs.exercise.log.is_empty())
 }
 
-fn tell(is_due: impl Fn(&Runs) -> bool) -> Vec<&'static Exercise> {
+fn credit(is_due: impl Fn(&Runs) -> bool) -> Vec<&'static Exercise> {
     RUNS.with_borrow_mut(|runs| {
         let due = runs.iter_mut().filter(|runs| is_due(runs));
         due.map(|runs| {
@@ -74,7 +74,7 @@ mod tests {
     static HELLO: Exercise = Exercise { id: (4, 3), phrase: "a hello read", log: &[] };
 
     #[test]
-    fn a_decision_is_told_by_its_own_line_and_once() {
+    fn each_decision_is_credited_once_on_its_log_line() {
         assert!(told_by("+vote-for-leader x 1").is_empty(), "nothing has run");
         ran(&VOTE);
         assert!(told_by("+new-epoch 1").is_empty());
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_line_of_its_own_only_the_first_run_is_news() {
+    fn exercise_without_log_lines_is_reported_only_on_its_first_run() {
         // Two functions of the same exercise share one counter.
         static OTHER: Exercise = Exercise { id: (4, 3), phrase: "a hello read", log: &[] };
         ran(&HELLO);

@@ -60,19 +60,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_web_server_is_known_by_its_first_bytes_and_airplay_by_its_name() {
-        let said = |answer: &str| NotRedis::of(answer.as_bytes(), 7001).map(|found| found.to_string());
+    fn web_servers_and_airplay_are_recognised_by_their_replies() {
+        let describe = |answer: &str| NotRedis::of(answer.as_bytes(), 7001).map(|found| found.to_string());
         let airplay = "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nServer: AirTunes/595.13.1\r\n\r\n";
-        assert_eq!(said(airplay).as_deref(), Some("AirPlay answers on port 7001 while no node does"));
+        assert_eq!(describe(airplay).as_deref(), Some("AirPlay answers on port 7001 while no node does"));
         for web in ["HTTP/1.1 400 Bad Request\r\n", "<!doctype html>", "<HTML>"] {
             assert_eq!(
-                said(web).as_deref(),
+                describe(web).as_deref(),
                 Some("a web server answers on port 7001 while no node does"),
                 "{web}"
             );
         }
         for redis in ["+PONG\r\n", "-ERR unknown command 'HTTP/'\r\n", "$5\r\nHTTP/\r\n", "HTT", ""] {
-            assert_eq!(said(redis), None, "{redis}");
+            assert_eq!(describe(redis), None, "{redis}");
         }
     }
 }

@@ -74,7 +74,7 @@ mod tests {
     use super::format_double;
 
     #[test]
-    fn doubles_look_as_printf_writes_them() {
+    fn doubles_are_formatted_like_printf() {
         for (value, text) in [
             (0.0, "0"),
             (-0.0, "-0"),
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn seventeen_digits_are_enough_to_come_back() {
+    fn formatted_doubles_round_trip() {
         let mut rng = crate::Rng::new(1);
         for _ in 0..20_000 {
             let value = f64::from_bits(rng.next_u64());

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn below_stays_below_and_reaches_every_value() {
+    fn below_returns_every_value_under_the_bound() {
         let mut rng = Rng::new(7);
         let mut seen = [0u32; 5];
         for _ in 0..5000 {

@@ -7,41 +7,41 @@ use crate::{Effect, Id, Member, Place, Task};
 
 /// A process's interface to the outside. Effects happen in the order of the calls.
 pub struct Io<M: Member> {
-    place: Place,
+    context: Place,
     rng: Rng,
     pub(crate) effects: Vec<Effect<<M::Task as Task>::Report>>,
 }
 
 /// The limit on effects per call: more than any design needs, but too few to exhaust memory.
-const MOST_EFFECTS: usize = 10_000;
+const MAX_EFFECTS: usize = 10_000;
 /// The maximum size of one message or one save.
-const MOST_BYTES: usize = 1 << 20;
+const MAX_BYTES: usize = 1 << 20;
 
 impl<M: Member> Io<M> {
-    pub(crate) fn new(place: Place) -> Self {
-        Io { place, rng: Rng::new(place.seed), effects: Vec::new() }
+    pub(crate) fn new(context: Place) -> Self {
+        Io { context, rng: Rng::new(context.seed), effects: Vec::new() }
     }
 
     /// This member's ID.
     pub fn me(&self) -> Id {
-        self.place.me
+        self.context.me
     }
 
     /// How many members the group has, including this one and those that are down.
     pub fn members(&self) -> usize {
-        self.place.members
+        self.context.members
     }
 
     /// All members but this one.
     pub fn others(&self) -> impl Iterator<Item = Id> + use<M> {
-        let me = self.place.me;
-        (0..self.place.members).filter(move |member| *member != me)
+        let me = self.context.me;
+        (0..self.context.members).filter(move |member| *member != me)
     }
 
     /// The time on this member's clock. Other members' clocks show other times, and run a little faster or
     /// slower.
     pub fn now(&self) -> Millis {
-        self.place.now
+        self.context.now
     }
 
     /// A random number from the range.
@@ -54,9 +54,9 @@ impl<M: Member> Io<M> {
     #[track_caller]
     pub fn send(&mut self, to: Id, message: M::Message) {
         assert!(
-            to < self.place.members,
+            to < self.context.members,
             "there is no member {to} to send to: they are 0 to {}",
-            self.place.members - 1
+            self.context.members - 1
         );
         let text = self.describe(&message);
         let bytes = bytes(&message, "message");
@@ -85,14 +85,14 @@ impl<M: Member> Io<M> {
 
     /// Formats a value for the timeline. Formatting is slow, so it is skipped unless the run is traced.
     fn describe(&self, value: &impl std::fmt::Debug) -> String {
-        if self.place.is_told { format!("{value:?}") } else { String::new() }
+        if self.context.is_told { format!("{value:?}") } else { String::new() }
     }
 
     #[track_caller]
     fn push(&mut self, effect: Effect<<M::Task as Task>::Report>) {
         assert!(
-            self.effects.len() < MOST_EFFECTS,
-            "more than {MOST_EFFECTS} steps in one call: does a loop never end?"
+            self.effects.len() < MAX_EFFECTS,
+            "more than {MAX_EFFECTS} steps in one call: does a loop never end?"
         );
         self.effects.push(effect);
     }
@@ -104,6 +104,6 @@ fn bytes(value: &impl Serialize, what: &str) -> Vec<u8> {
         Ok(bytes) => bytes,
         Err(error) => panic!("this {what} cannot be written as bytes: {error}"),
     };
-    assert!(bytes.len() <= MOST_BYTES, "a {what} of {} bytes: at most {MOST_BYTES} are taken", bytes.len());
+    assert!(bytes.len() <= MAX_BYTES, "a {what} of {} bytes: at most {MAX_BYTES} are taken", bytes.len());
     bytes
 }

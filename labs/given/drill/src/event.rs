@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rest_are_all_whom_the_other_side_does_not_name() {
+    fn rest_expands_to_the_hosts_not_on_the_other_side() {
         let event = cut(&["master", "client"], &[REST]);
         let (one, other) = event.sides(&["master", "a", "b", "client"]).expect("a cut has sides");
         assert_eq!(one, ["master", "client"]);

@@ -33,6 +33,10 @@ pub use limits::Limits;
 pub use map::{Map, Shard};
 pub use racks::{Site, Spot};
 pub use schedule::{Moment, Schedule};
-pub use settings::{Settings, Whose};
+pub use settings::{ConfigTarget, Settings};
 pub use survey::{Move, Probe, Survey};
-pub use ward::{NODE_TIMEOUT, Sick, ward};
+pub use ward::{NODE_TIMEOUT, StuckCluster, ward};
+
+// Earlier names, kept for existing answers.
+#[doc(hidden)]
+pub use self::{ConfigTarget as Whose, StuckCluster as Sick};

@@ -47,14 +47,14 @@ impl Limits<'_> {
             if !self.sorts.contains(&event.sort()) {
                 return broken(format!("\"{event}\": this exercise knows no {}", event.sort().word()));
             }
-            if let Some(stranger) = event.hosts().find(|host| !self.hosts.contains(host)) {
+            if let Some(unknown) = event.hosts().find(|host| !self.hosts.contains(host)) {
                 return broken(format!(
-                    "\"{event}\": there is no host \"{stranger}\"; there are {}",
+                    "\"{event}\": there is no host \"{unknown}\"; there are {}",
                     self.hosts.join(", ")
                 ));
             }
-            if let Some(complaint) = self.sides_complaint(event) {
-                return broken(format!("\"{event}\": {complaint}"));
+            if let Some(error) = self.sides_error(event) {
+                return broken(format!("\"{event}\": {error}"));
             }
             kills += usize::from(event.sort() == Sort::Kill);
             if kills > self.kills {
@@ -64,7 +64,7 @@ impl Limits<'_> {
         Ok(())
     }
 
-    fn sides_complaint(&self, event: &Event) -> Option<String> {
+    fn sides_error(&self, event: &Event) -> Option<String> {
         if matches!(event, Event::Slow(_, _, latency) if *latency > SLOWEST) {
             return Some(format!("slower than {SLOWEST} is broken: cut the cable"));
         }
@@ -90,12 +90,12 @@ mod tests {
         Limits { hosts: vec!["master", "a", "b"], sorts, events: 3, length: Millis(100), kills: 1 }
     }
 
-    fn complaint(schedule: Schedule) -> String {
+    fn error(schedule: Schedule) -> String {
         limits().check(&schedule).expect_err("it breaks a limit").detail
     }
 
     #[test]
-    fn what_keeps_to_the_limits_can_be_played() {
+    fn schedule_within_the_limits_is_accepted() {
         let schedule = Schedule::new()
             .at(Millis(0), cut(&["master"], &[REST]))
             .at(Millis(50), kill("a"))
@@ -104,19 +104,19 @@ mod tests {
     }
 
     #[test]
-    fn each_limit_is_named() {
+    fn error_names_the_exceeded_limit() {
         let one = |event| Schedule::new().at(Millis(1), event);
-        assert!(complaint(Schedule::new()).contains("no event"));
-        assert!(complaint(one(kill("c"))).contains("there is no host \"c\"; there are master, a, b"));
-        assert!(complaint(one(jump("a", 5))).contains("no clocks that jump"));
-        assert!(complaint(one(cut(&["a"], &["b", "a"]))).contains("a stands on both sides"));
-        assert!(complaint(one(cut(&[REST], &[REST]))).contains("one side must name"));
-        assert!(complaint(one(cut(&["a"], &[]))).contains("empty"));
-        assert!(complaint(one(slow(&["a"], &[REST], Millis(u64::MAX)))).contains("cut the cable"));
-        assert!(complaint(one(cut(&["a", "b", "master"], &[REST]))).contains("empty"));
-        assert!(complaint(Schedule::new().at(Millis(101), kill("a"))).contains("the last moment is 100ms"));
-        assert!(complaint(one(kill("a")).at(Millis(2), kill("a"))).contains("kills 2 processes; 1"));
+        assert!(error(Schedule::new()).contains("no event"));
+        assert!(error(one(kill("c"))).contains("there is no host \"c\"; there are master, a, b"));
+        assert!(error(one(jump("a", 5))).contains("no clocks that jump"));
+        assert!(error(one(cut(&["a"], &["b", "a"]))).contains("a stands on both sides"));
+        assert!(error(one(cut(&[REST], &[REST]))).contains("one side must name"));
+        assert!(error(one(cut(&["a"], &[]))).contains("empty"));
+        assert!(error(one(slow(&["a"], &[REST], Millis(u64::MAX)))).contains("cut the cable"));
+        assert!(error(one(cut(&["a", "b", "master"], &[REST]))).contains("empty"));
+        assert!(error(Schedule::new().at(Millis(101), kill("a"))).contains("the last moment is 100ms"));
+        assert!(error(one(kill("a")).at(Millis(2), kill("a"))).contains("kills 2 processes; 1"));
         let four = (0..4).fold(Schedule::new(), |all, at| all.at(Millis(at), mend_all()));
-        assert!(complaint(four).contains("4 events; 3 are allowed"));
+        assert!(error(four).contains("4 events; 3 are allowed"));
     }
 }

@@ -32,8 +32,8 @@ impl Map {
         assert!(replicas.len() <= LETTERS.len(), "a letter for each master");
         let shard = |(letter, count): (&u8, &usize)| {
             let master = char::from(*letter).to_string();
-            let small = master.to_lowercase();
-            Shard { replicas: (1..=*count).map(|number| format!("{small}{number}")).collect(), master }
+            let lowercase = master.to_lowercase();
+            Shard { replicas: (1..=*count).map(|number| format!("{lowercase}{number}")).collect(), master }
         };
         Map { shards: LETTERS.iter().zip(replicas).map(shard).collect() }
     }
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replicas_have_their_masters_letter() {
+    fn replicas_are_named_after_their_master() {
         let map = Map::new(&[2, 0, 1]);
         assert_eq!(map.nodes(), ["A", "B", "C", "a1", "a2", "c1"]);
         assert_eq!(map.to_string(), "A with a1 a2, B, C with c1");

@@ -22,8 +22,8 @@ impl Schedule {
     /// Adds an event.
     #[must_use]
     pub fn at(mut self, time: Millis, event: Event) -> Schedule {
-        let place = self.moments.partition_point(|(other, _)| *other <= time);
-        self.moments.insert(place, (time, event));
+        let index = self.moments.partition_point(|(other, _)| *other <= time);
+        self.moments.insert(index, (time, event));
         self
     }
 
@@ -60,7 +60,7 @@ mod tests {
     use crate::{kill, restart};
 
     #[test]
-    fn events_stand_in_order_of_time_and_equals_as_written() {
+    fn events_are_sorted_by_time_then_by_insertion_order() {
         let schedule =
             Schedule::new().at(Millis(5), kill("c")).at(Millis(1), kill("a")).at(Millis(5), restart("c"));
         let schedule = schedule.then(Millis(2), Schedule::new().at(Millis(0), kill("b")));

@@ -2,7 +2,7 @@
 
 /// The files to which a line is added.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Whose {
+pub enum ConfigTarget {
     /// The file of every data node.
     Nodes,
     /// The file of every sentinel.
@@ -15,7 +15,7 @@ pub enum Whose {
 /// overrides an earlier one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Settings {
-    lines: Vec<(Whose, String)>,
+    lines: Vec<(ConfigTarget, String)>,
 }
 
 impl Settings {
@@ -27,19 +27,19 @@ impl Settings {
     /// A line in the file of every data node: `"min-replicas-to-write 1"`.
     #[must_use]
     pub fn nodes(self, line: impl Into<String>) -> Settings {
-        self.with(Whose::Nodes, line.into())
+        self.with(ConfigTarget::Nodes, line.into())
     }
 
     /// A line in the file of every sentinel: `"sentinel down-after-milliseconds shop 5000"`.
     #[must_use]
     pub fn sentinels(self, line: impl Into<String>) -> Settings {
-        self.with(Whose::Sentinels, line.into())
+        self.with(ConfigTarget::Sentinels, line.into())
     }
 
     /// A line in the file of one host.
     #[must_use]
     pub fn of(self, host: &str, line: impl Into<String>) -> Settings {
-        self.with(Whose::Of(host.into()), line.into())
+        self.with(ConfigTarget::Of(host.into()), line.into())
     }
 
     /// Adds all lines of other settings, after its own.
@@ -49,32 +49,32 @@ impl Settings {
         self
     }
 
-    fn with(mut self, whose: Whose, line: String) -> Settings {
-        self.lines.push((whose, line));
+    fn with(mut self, target: ConfigTarget, line: String) -> Settings {
+        self.lines.push((target, line));
         self
     }
 
     /// All lines, in the order in which they were added.
-    pub fn lines(&self) -> &[(Whose, String)] {
+    pub fn lines(&self) -> &[(ConfigTarget, String)] {
         &self.lines
     }
 
     /// The lines for the file of a data node.
     pub fn lines_of<'a>(&'a self, host: &'a str) -> impl Iterator<Item = &'a str> {
-        self.lines_for(host, Whose::Nodes)
+        self.lines_for(host, ConfigTarget::Nodes)
     }
 
     /// The lines for the file of a sentinel.
     pub fn lines_of_sentinel<'a>(&'a self, host: &'a str) -> impl Iterator<Item = &'a str> {
-        self.lines_for(host, Whose::Sentinels)
+        self.lines_for(host, ConfigTarget::Sentinels)
     }
 
-    fn lines_for<'a>(&'a self, host: &'a str, sort: Whose) -> impl Iterator<Item = &'a str> {
-        let is_for = move |whose: &Whose| match whose {
-            Whose::Of(name) => name == host,
-            all => *all == sort,
+    fn lines_for<'a>(&'a self, host: &'a str, group: ConfigTarget) -> impl Iterator<Item = &'a str> {
+        let is_for = move |target: &ConfigTarget| match target {
+            ConfigTarget::Of(name) => name == host,
+            all => *all == group,
         };
-        self.lines.iter().filter(move |(whose, _)| is_for(whose)).map(|(_, line)| line.as_str())
+        self.lines.iter().filter(move |(target, _)| is_for(target)).map(|(_, line)| line.as_str())
     }
 }
 

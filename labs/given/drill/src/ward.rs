@@ -7,7 +7,7 @@ use crate::{Event, Map, REST, Schedule, Settings, cut, kill, slow};
 // ANCHOR: sick
 /// A cluster in which no replica is promoted after master `A` dies.
 #[derive(Clone, Debug)]
-pub struct Sick {
+pub struct StuckCluster {
     /// Its name in the chapter.
     pub name: &'static str,
     /// Its nodes.
@@ -23,23 +23,23 @@ pub struct Sick {
 /// `cluster-node-timeout` of the nodes of these clusters, unless a line changes it.
 pub const NODE_TIMEOUT: Millis = Millis(3000);
 
-impl Sick {
+impl StuckCluster {
     /// When `A` dies.
     pub fn death(&self) -> Millis {
         let is_death = |event: &Event| *event == kill("A");
         self.day.moments().iter().find(|(_, event)| is_death(event)).map_or(Millis::ZERO, |(time, _)| *time)
     }
 
-    fn new(name: &'static str, replicas: &[usize], files: Settings, day: Schedule) -> Sick {
-        Sick { name, map: Map::new(replicas), files, day }
+    fn new(name: &'static str, replicas: &[usize], files: Settings, day: Schedule) -> StuckCluster {
+        StuckCluster { name, map: Map::new(replicas), files, day }
     }
 }
 
 /// The six stuck clusters of chapter 10.
-pub fn ward() -> [Sick; 6] {
+pub fn ward() -> [StuckCluster; 6] {
     let death = |seconds: u64| Schedule::new().at(Millis::from_secs(seconds), kill("A"));
     [
-        Sick::new(
+        StuckCluster::new(
             "first",
             &[2, 1, 1],
             Settings::new()
@@ -50,19 +50,19 @@ pub fn ward() -> [Sick; 6] {
                 .of("a2", "cluster-replica-no-failover yes"),
             death(10),
         ),
-        Sick::new(
+        StuckCluster::new(
             "second",
             &[1, 1, 1, 0, 0],
             Settings::new().of("B", "cluster-node-timeout 600000").of("C", "cluster-node-timeout 600000"),
             death(10),
         ),
-        Sick::new(
+        StuckCluster::new(
             "third",
             &[1, 1, 1],
             Settings::new().nodes("cluster-replica-validity-factor 1").nodes("repl-ping-replica-period 1"),
             death(130).at(Millis::from_secs(10), cut(&["A"], &["a1"])),
         ),
-        Sick::new(
+        StuckCluster::new(
             "fourth",
             &[1, 1, 1],
             ["A", "B", "C", "b1", "c1"]
@@ -72,13 +72,13 @@ pub fn ward() -> [Sick; 6] {
                 }),
             death(20),
         ),
-        Sick::new(
+        StuckCluster::new(
             "fifth",
             &[1, 1, 1],
             Settings::new().of("a1", "cluster-announce-bus-port 17001"),
             death(20),
         ),
-        Sick::new(
+        StuckCluster::new(
             "sixth",
             &[1, 1, 1],
             Settings::new().nodes("cluster-node-timeout 10000").of("a1", "cluster-node-timeout 500"),
@@ -92,10 +92,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_master_dies_in_each() {
-        for sick in ward() {
-            assert!(sick.death() >= Millis::from_secs(10), "{}", sick.name);
-            assert!(sick.map.shards[0].master == "A" && !sick.map.shards[0].replicas.is_empty());
+    fn master_a_has_replicas_and_dies_in_every_cluster() {
+        for stuck in ward() {
+            assert!(stuck.death() >= Millis::from_secs(10), "{}", stuck.name);
+            assert!(stuck.map.shards[0].master == "A" && !stuck.map.shards[0].replicas.is_empty());
         }
     }
 }

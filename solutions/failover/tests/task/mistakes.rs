@@ -111,8 +111,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
 impl<const MISTAKE: u8> Process<MISTAKE> {
     fn wait(io: &mut Io<Self>) {
-        let more = if MISTAKE == IN_STEP { 0 } else { io.random(0..600) };
-        io.alarm(Millis(600 + more));
+        let jitter = if MISTAKE == IN_STEP { 0 } else { io.random(0..600) };
+        io.alarm(Millis(600 + jitter));
     }
 
     fn follow(&mut self, leader: Id, io: &mut Io<Self>) {

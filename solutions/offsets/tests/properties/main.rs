@@ -45,18 +45,18 @@ fn check(backlog: &Backlog, model: &Model, at: usize) -> Result<(), TestCaseErro
     prop_assert_eq!(backlog.pieces().collect::<Vec<_>>().concat(), &model.written[model.kept..]);
     // From any covered offset, repeated reads return the rest of the stream.
     let at = model.kept + at % (model.written.len() - model.kept + 1);
-    let (mut place, mut got) = (model.at(at), Vec::new());
-    prop_assert!(backlog.covers(place));
+    let (mut cursor, mut got) = (model.at(at), Vec::new());
+    prop_assert!(backlog.covers(cursor));
     loop {
-        let piece: Bytes = StreamLog::read(backlog, place);
+        let piece: Bytes = StreamLog::read(backlog, cursor);
         prop_assert!(piece.len() <= BLOCK);
         if piece.is_empty() {
             break;
         }
         got.extend_from_slice(&piece);
-        place = place.plus(piece.len());
+        cursor = cursor.plus(piece.len());
     }
-    prop_assert_eq!(place, backlog.end());
+    prop_assert_eq!(cursor, backlog.end());
     prop_assert_eq!(&got[..], &model.written[at..]);
     Ok(())
 }
@@ -65,14 +65,14 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
     #[test]
-    fn backlog_is_the_end_of_a_vector(
+    fn backlog_matches_a_vector_model(
         begin in prop_oneof![Just(0u64), 0..1u64 << 50],
         size in prop_oneof![1..4 * BLOCK, Just(BLOCK)],
         events in prop::collection::vec((event(), any::<usize>()), 1..25),
     ) {
         let mut backlog = Backlog::new(size, Offset(begin));
         let mut model = Model { written: Vec::new(), begin, kept: 0 };
-        for (event, place) in events {
+        for (event, cursor) in events {
             match event {
                 Event::Append(length) => {
                     let from = model.written.len();
@@ -90,7 +90,7 @@ proptest! {
                 }
                 Event::Resize(size) => backlog.set_size(size),
             }
-            check(&backlog, &model, place)?;
+            check(&backlog, &model, cursor)?;
         }
         // Without a reader, the backlog holds less than its size plus one block.
         backlog.trim(None);
@@ -98,7 +98,7 @@ proptest! {
     }
 
     #[test]
-    fn pieces_outlive_the_backlog(appends in prop::collection::vec(1..2 * BLOCK, 2..8)) {
+    fn pieces_stay_valid_after_trimming(appends in prop::collection::vec(1..2 * BLOCK, 2..8)) {
         let mut backlog = Backlog::new(1, Offset(0));
         let mut held = Vec::new();
         for (number, length) in appends.into_iter().enumerate() {
@@ -128,14 +128,14 @@ fn by_search(history: &History, window: Option<Window>, asked: char, wanted: i64
     let Some(window) = window else { return false };
     let Ok(held) = u64::try_from(i128::from(wanted) - 1) else { return false };
     let same_data = (1..=held).all(|number| number <= window.end.0 && byte(number, asked) == ('a', number));
-    let known_name = asked == 'a' || history.earlier.is_some_and(|past| past.id == id(asked));
+    let known_id = asked == 'a' || history.earlier.is_some_and(|past| past.id == id(asked));
     let kept = (held + 1..=window.end.0).all(|number| number > window.start.0);
-    known_name && same_data && kept && held >= window.start.0
+    known_id && same_data && kept && held >= window.start.0
 }
 
 proptest! {
     #[test]
-    fn psync_is_what_a_search_finds(
+    fn psync_matches_a_brute_force_search(
         start in 0u64..12,
         length in 0u64..12,
         backlog in prop::bool::weighted(0.9),
@@ -158,7 +158,7 @@ proptest! {
 
     /// A master accepts its own replica's `PSYNC` exactly when the backlog covers the applied offset.
     #[test]
-    fn question_and_decision_agree(applied in 0u64..1000, start in 0u64..1000, end in 0u64..1000) {
+    fn psync_request_is_accepted_when_the_backlog_covers_it(applied in 0u64..1000, start in 0u64..1000, end in 0u64..1000) {
         let (start, end) = (start.min(end), start.max(end));
         let held = Held { id: id('a'), received: Offset(applied + 7), applied: Offset(applied) };
         let asked = psync_request(Some(&held));
@@ -171,7 +171,7 @@ proptest! {
     }
 
     #[test]
-    fn psync_takes_anything(
+    fn psync_never_continues_outside_the_backlog(
         asked in prop::collection::vec(any::<u8>(), 0..60),
         wanted in any::<i64>(),
         start in any::<u64>(),
@@ -190,23 +190,23 @@ proptest! {
     /// For any sequence of ACKs, `WAIT` counts only replicas that have acknowledged the offset, and the count
     /// never decreases while no replica disconnects.
     #[test]
-    fn what_is_acknowledged_stays(acks in prop::collection::vec((0u8..4, any::<u64>()), 0..40), offset in any::<u64>()) {
-        let mut book = Acks::new();
+    fn ack_count_is_exact_and_never_decreases(acks in prop::collection::vec((0u8..4, any::<u64>()), 0..40), offset in any::<u64>()) {
+        let mut table = Acks::new();
         for replica in 0..3u8 {
-            book.attach(Millis(0), replica);
+            table.attach(Millis(0), replica);
         }
-        let mut said = [0u64; 3];
-        let mut before = book.count(Offset(offset));
+        let mut acked = [0u64; 3];
+        let mut before = table.count(Offset(offset));
         for (number, (replica, upto)) in acks.into_iter().enumerate() {
-            book.heard(Millis(number as u64), replica, Offset(upto));
-            if let Some(said) = said.get_mut(usize::from(replica)) {
-                *said = upto.max(*said);
+            table.heard(Millis(number as u64), replica, Offset(upto));
+            if let Some(acked) = acked.get_mut(usize::from(replica)) {
+                *acked = upto.max(*acked);
             }
-            let count = book.count(Offset(offset));
+            let count = table.count(Offset(offset));
             prop_assert!(count >= before);
-            prop_assert_eq!(count, said.iter().filter(|&&said| said >= offset).count());
+            prop_assert_eq!(count, acked.iter().filter(|&&acked| acked >= offset).count());
             before = count;
         }
-        prop_assert_eq!(book.online(), 3);
+        prop_assert_eq!(table.online(), 3);
     }
 }

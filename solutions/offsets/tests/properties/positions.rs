@@ -4,7 +4,7 @@
 //! To show that the check can fail, it must catch two bugs: ignoring where the secondary ID ends, and keeping
 //! the replication ID when the backlog is freed.
 
-use core_types::{History, Millis, Offset, Position, ReplId, Rng};
+use core_types::{Broken, History, Millis, Offset, Position, ReplId, Rng};
 use solution_2::*;
 
 /// The `PSYNC` decision under test.
@@ -81,16 +81,16 @@ impl World {
 
     fn step(&mut self) {
         let node = self.rng.below(4) as usize;
-        let (of, anybody, rarely) = (self.nodes[node].of, self.rng.below(4) as usize, self.rng.chance(15));
+        let (of, other, rarely) = (self.nodes[node].of, self.rng.below(4) as usize, self.rng.chance(15));
         match (self.rng.below(10), self.nodes[node].follows, self.nodes[node].link) {
             (0..=5, false, _) => self.write(node),
             (0..=6, true, Some(master)) => self.deliver(node, master),
             (7, true, Some(_)) => self.nodes[node].link = None,
             (4..=8, true, None) => self.follow(node, of),
-            (6, false, _) if rarely => self.live(node, Millis::from_secs(10)),
+            (6, false, _) if rarely => self.update_backlog(node, Millis::from_secs(10)),
             (7, false, _) if rarely => self.crash(node),
             (8, true, _) if rarely => self.promote(node),
-            (9, ..) if rarely => self.follow(node, anybody),
+            (9, ..) if rarely => self.follow(node, other),
             _ => {}
         }
     }
@@ -142,7 +142,7 @@ impl World {
     }
 
     /// Creates or frees the node's backlog, as `backlog_life` decides.
-    fn live(&mut self, node: usize, alone_for: Millis) {
+    fn update_backlog(&mut self, node: usize, alone_for: Millis) {
         let here = &self.nodes[node];
         let replicas = self.nodes.iter().filter(|other| other.link == Some(node)).count();
         let holder = Holder {
@@ -179,7 +179,7 @@ impl World {
         let there = &self.nodes[master];
         let verdict = (self.decide)(&there.history, there.window(), &asked.as_args()[1], wanted);
         (self.nodes[node].follows, self.nodes[node].of, self.nodes[node].link) = (true, master, Some(master));
-        self.live(master, Millis::ZERO);
+        self.update_backlog(master, Millis::ZERO);
         let there = self.nodes[master].clone();
         let here = &mut self.nodes[node];
         match verdict {
@@ -195,11 +195,11 @@ impl World {
                 here.backlog = None;
             }
         }
-        self.live(node, Millis::ZERO);
+        self.update_backlog(node, Millis::ZERO);
     }
 
     /// Checks that any two nodes with a common position have the same data at that position.
-    fn check(&self) -> Result<(), String> {
+    fn check(&self, step: u32) -> Result<(), Broken> {
         for (one, here) in self.nodes.iter().enumerate() {
             for (other, there) in self.nodes.iter().enumerate().skip(one + 1) {
                 for name in
@@ -210,9 +210,9 @@ impl World {
                     if let (Some(this), Some(that)) = (here.at(position), there.at(position))
                         && this != that
                     {
-                        return Err(format!(
-                            "nodes {one} and {other} differ at {position:?}: {this:?}, {that:?}"
-                        ));
+                        let detail =
+                            format!("step {step}: nodes {one}, {other} at {position:?}: {this:?}, {that:?}");
+                        return Err(Broken::new("Same position, same data", detail));
                     }
                 }
             }
@@ -222,26 +222,26 @@ impl World {
 }
 
 /// Runs one seed, and returns the number of partial resynchronisations.
-fn run(seed: u64, decide: Decide, renames: bool) -> Result<u64, String> {
+fn run(seed: u64, decide: Decide, renames: bool) -> Result<u64, Broken> {
     let mut world = World::new(seed, decide, renames);
     for step in 0..300 {
         world.step();
-        world.check().map_err(|broken| format!("seed {seed}, step {step}: {broken}"))?;
+        world.check(step)?;
     }
     Ok(world.continued)
 }
 
 #[test]
-fn one_position_one_state() {
+fn nodes_at_the_same_position_have_the_same_data() {
     let mut continued = 0;
     for seed in 0..300 {
-        continued += run(seed, psync, true).unwrap_or_else(|broken| panic!("{broken}"));
+        continued += run(seed, psync, true).unwrap_or_else(|broken| panic!("seed {seed}: {broken}"));
     }
     assert!(continued > 1000, "only {continued} replicas went on where they were: this test shows little");
 }
 
 #[test]
-fn an_earlier_name_without_an_end_is_caught() {
+fn secondary_id_without_an_end_offset_is_caught() {
     let endless: Decide = |history, window, id, wanted| {
         let earlier = history.earlier.map(|past| Position { offset: Offset(u64::MAX - 1), ..past });
         psync(&History { earlier, ..*history }, window, id, wanted)
@@ -250,6 +250,6 @@ fn an_earlier_name_without_an_end_is_caught() {
 }
 
 #[test]
-fn a_backlog_that_is_dropped_without_a_new_name_is_caught() {
+fn freeing_the_backlog_without_a_new_id_is_caught() {
     assert!((0..300).any(|seed| run(seed, psync, false).is_err()), "nobody noticed");
 }

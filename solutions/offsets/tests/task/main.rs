@@ -16,7 +16,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Promotions;
 
 #[test]
-fn two_histories_are_noticed() {
+fn mixing_two_histories_loses_the_safe_star() {
     let mix = "No member ever mixes two histories.";
     loses::<Promotions>("the starter", launch::<starter::Process>, Safe, mix);
     loses::<Promotions>("a new master keeps the old name", launch::<Wrong<NO_NEW_NAME>>, Safe, mix);
@@ -26,21 +26,21 @@ fn two_histories_are_noticed() {
 }
 
 #[test]
-fn a_master_that_forgets_is_noticed() {
+fn losing_reported_writes_loses_the_safe_star() {
     let lost = "A master never loses what it has reported.";
     loses::<Promotions>("the role is not saved", launch::<Wrong<ROLE_FORGOTTEN>>, Safe, lost);
     loses::<Promotions>("writes are taken from anybody", launch::<Wrong<FROM_ANYBODY>>, Safe, lost);
 }
 
 #[test]
-fn a_replica_that_stays_behind_is_noticed() {
+fn replica_that_never_catches_up_loses_the_live_star() {
     let soon = "all members soon have what the master has";
     loses::<Promotions>("more data win", launch::<Wrong<LONGER_WINS>>, Live, soon);
     loses::<Promotions>("a replica asks only once", launch::<Wrong<ASKS_ONCE>>, Live, soon);
 }
 
 #[test]
-fn waste_is_noticed() {
+fn excess_traffic_loses_the_lean_star() {
     loses::<Promotions>("everything again", launch::<Wrong<ALL_AGAIN>>, Lean, "`Next`");
     loses::<Promotions>("a question every 50 ms", launch::<Wrong<RESTLESS>>, Lean, "`Have`");
 }
@@ -62,7 +62,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     compare::<Promotions>(
         "catch-up",
         "Catching up, three ways",

@@ -79,7 +79,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 self.disk.writes.truncate(shared);
                 self.disk.writes.extend(&writes[shared.saturating_sub(before)..]);
                 self.disk.reigns = reigns;
-                self.keep(io);
+                self.save_and_report(io);
             }
             _ => {}
         }
@@ -109,25 +109,25 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 if MISTAKE != NO_NEW_NAME {
                     self.disk.reigns.push((name, self.disk.writes.len()));
                 }
-                self.keep(io);
+                self.save_and_report(io);
             }
             Request::Follow(master) => {
                 self.master = master;
-                self.keep(io);
+                self.save_and_report(io);
                 self.ask(io);
             }
             Request::Write(write) if self.master == me => {
                 let before = self.disk.writes.len();
                 self.disk.writes.push(write);
                 if MISTAKE != SENT_FIRST {
-                    self.keep(io);
+                    self.save_and_report(io);
                 }
                 for other in io.others() {
                     let reigns = self.disk.reigns.clone();
                     io.send(other, Message::Next { reigns, before, writes: vec![write] });
                 }
                 if MISTAKE == SENT_FIRST {
-                    self.keep(io);
+                    self.save_and_report(io);
                 }
             }
             _ => {}
@@ -152,7 +152,7 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         ours.min(reigns.get(same).map_or(count, |(_, begin)| *begin))
     }
 
-    fn keep(&mut self, io: &mut Io<Self>) {
+    fn save_and_report(&mut self, io: &mut Io<Self>) {
         self.disk.master = self.master;
         io.save(&self.disk);
         io.report(self.disk.writes.clone());

@@ -20,14 +20,14 @@ pub struct Disk {
 }
 
 /// The length of a prefix, and its hash.
-type Place = (usize, [u8; 4]);
+type Prefix = (usize, [u8; 4]);
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     /// The replica's whole list, followed by some shorter prefixes.
-    Have(Vec<Place>),
+    Have(Vec<Prefix>),
     /// If the replica's list is still this prefix, it keeps this many writes and appends the given ones.
-    Next(Place, usize, Vec<Write>),
+    Next(Prefix, usize, Vec<Write>),
 }
 
 const BEAT: Millis = Millis(1000);
@@ -47,21 +47,21 @@ impl Member for Process {
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         let writes = &self.disk.writes;
         match message {
-            Message::Have(places) if self.disk.master == io.me() => {
+            Message::Have(prefixes) if self.disk.master == io.me() => {
                 self.heard[from] = Some(io.now());
                 let is_shared =
-                    |(count, _): &Place| *count <= writes.len() && places.contains(&self.place(*count));
-                let Some(&(shared, _)) = places.iter().find(|place| is_shared(place)) else { return };
-                if shared < writes.len() || shared < places[0].0 {
-                    io.send(from, Message::Next(places[0], shared, writes[shared..].to_vec()));
+                    |(count, _): &Prefix| *count <= writes.len() && prefixes.contains(&self.prefix(*count));
+                let Some(&(shared, _)) = prefixes.iter().find(|prefix| is_shared(prefix)) else { return };
+                if shared < writes.len() || shared < prefixes[0].0 {
+                    io.send(from, Message::Next(prefixes[0], shared, writes[shared..].to_vec()));
                 }
             }
-            Message::Next(place, shared, next)
-                if self.disk.master == from && place == self.place(writes.len()) =>
+            Message::Next(prefix, shared, next)
+                if self.disk.master == from && prefix == self.prefix(writes.len()) =>
             {
                 self.disk.writes.truncate(shared);
                 self.disk.writes.extend(next);
-                self.keep(io);
+                self.save_and_report(io);
             }
             _ => {}
         }
@@ -73,20 +73,20 @@ impl Member for Process {
             // Space the prefixes exponentially: resending a few writes costs less than sending more hashes.
             let count = self.disk.writes.len();
             let steps = [0, 1, 2, 4, 8, 16, 32, count].into_iter();
-            let places = steps.filter(|step| *step <= count).map(|step| self.place(count - step));
-            io.send(self.disk.master, Message::Have(places.collect()));
+            let prefixes = steps.filter(|step| *step <= count).map(|step| self.prefix(count - step));
+            io.send(self.disk.master, Message::Have(prefixes.collect()));
         }
     }
 
     fn request(&mut self, request: Request, io: &mut Io<Self>) {
         match request {
             Request::Write(write) if self.disk.master == io.me() => {
-                let place = self.place(self.disk.writes.len());
+                let prefix = self.prefix(self.disk.writes.len());
                 self.disk.writes.push(write);
-                self.keep(io);
+                self.save_and_report(io);
                 let now = io.now();
-                for other in io.others().filter(|other| self.is_there(*other, now)) {
-                    io.send(other, Message::Next(place, place.0, vec![write]));
+                for other in io.others().filter(|other| self.is_active(*other, now)) {
+                    io.send(other, Message::Next(prefix, prefix.0, vec![write]));
                 }
             }
             Request::Write(_) => {}
@@ -103,18 +103,18 @@ impl Process {
         self.alarm(io);
     }
 
-    fn is_there(&self, member: Id, now: Millis) -> bool {
+    fn is_active(&self, member: Id, now: Millis) -> bool {
         self.heard[member].is_some_and(|heard| now.since(heard) < Millis(BEAT.0 * 3 / 2))
     }
 
-    fn place(&self, count: usize) -> Place {
+    fn prefix(&self, count: usize) -> Prefix {
         let mut hasher = DefaultHasher::new();
         self.disk.writes[..count].hash(&mut hasher);
         let [a, b, c, d, ..] = hasher.finish().to_le_bytes();
         (count, [a, b, c, d])
     }
 
-    fn keep(&self, io: &mut Io<Self>) {
+    fn save_and_report(&self, io: &mut Io<Self>) {
         io.save(&self.disk);
         io.report(self.disk.writes.clone());
     }

@@ -73,7 +73,7 @@ impl Member for Process {
                     *id = new;
                 }
                 writes.extend(next);
-                self.keep(io);
+                self.save_and_report(io);
             }
             Message::FullResync { id: new, writes: all } if *master == from => {
                 if new == *id && all.len() <= writes.len() {
@@ -81,7 +81,7 @@ impl Member for Process {
                 }
                 self.backlog = all.len();
                 (*id, *earlier, *writes) = (new, None, all);
-                self.keep(io);
+                self.save_and_report(io);
             }
             _ => {}
         }
@@ -108,7 +108,7 @@ impl Member for Process {
             Request::Write(write) if self.disk.master == io.me() => {
                 let after = (self.disk.id, self.disk.writes.len());
                 self.disk.writes.push(write);
-                self.keep(io);
+                self.save_and_report(io);
                 for other in io.others() {
                     io.send(other, Message::Continue { after, id: after.0, writes: vec![write] });
                 }
@@ -126,7 +126,7 @@ impl Process {
         io.save(&self.disk);
     }
 
-    fn keep(&self, io: &mut Io<Self>) {
+    fn save_and_report(&self, io: &mut Io<Self>) {
         io.save(&self.disk);
         io.report(self.disk.writes.clone());
     }

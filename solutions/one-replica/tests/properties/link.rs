@@ -29,12 +29,12 @@ impl Run {
         self.link.check_invariants().unwrap();
     }
 
-    fn say(&mut self, text: &str) {
+    fn receive(&mut self, text: &str) {
         self.feed(LinkInput::Received(Bytes::copy_from_slice(text.as_bytes())));
     }
 
     /// The last line of the log at warning level or, without one, the last line.
-    fn complaint(&self) -> &str {
+    fn last_warning(&self) -> &str {
         let lines = || {
             self.out.iter().rev().filter_map(|output| match output {
                 LinkOutput::Log(level, text) => Some((*level, text.as_str())),
@@ -52,10 +52,10 @@ impl Run {
 }
 
 #[test]
-fn nonsense_ends_the_attempt_with_the_line_that_redis_logs() {
+fn invalid_reply_ends_the_attempt_and_is_logged_as_in_redis() {
     let reply_to_psync = |line: &str| format!("{HELLO}{line}\r\n");
     let in_place_of_a_snapshot = |line: &str| format!("{HELLO}{FULL}{line}\r\n");
-    for (said, complaint) in [
+    for (input, last_warning) in [
         ("-ERR foo\r\n".to_string(), "Error reply to PING from master: '-ERR foo'"),
         (reply_to_psync("+OK"), "Unexpected reply to PSYNC from master: +OK"),
         (
@@ -84,20 +84,20 @@ fn nonsense_ends_the_attempt_with_the_line_that_redis_logs() {
         ),
     ] {
         let mut run = Run::connected(LinkConfig::default());
-        run.say(&said);
-        assert_eq!(run.complaint(), complaint);
-        assert!(run.gave_up(), "after {said:?}");
+        run.receive(&input);
+        assert_eq!(run.last_warning(), last_warning);
+        assert!(run.gave_up(), "after {input:?}");
     }
 }
 
 #[test]
-fn wrong_password_is_named_and_tried_again() {
+fn wrong_password_is_logged_and_retried() {
     let config = LinkConfig { password: Some("wrong".into()), ..LinkConfig::default() };
     let mut run = Run::connected(config);
-    run.say("-NOAUTH Authentication required.\r\n");
-    run.say("-WRONGPASS invalid username-password pair or user is disabled.\r\n");
+    run.receive("-NOAUTH Authentication required.\r\n");
+    run.receive("-WRONGPASS invalid username-password pair or user is disabled.\r\n");
     assert_eq!(
-        run.complaint(),
+        run.last_warning(),
         "Unable to AUTH to MASTER: -WRONGPASS invalid username-password pair or user is disabled."
     );
     assert!(run.gave_up());
@@ -110,62 +110,62 @@ fn wrong_password_is_named_and_tried_again() {
 }
 
 #[test]
-fn line_without_an_end_is_not_kept() {
+fn overlong_line_ends_the_attempt() {
     let mut run = Run::connected(LinkConfig::default());
     for _ in 0..10_000 {
-        run.say(&"x".repeat(100));
+        run.receive(&"x".repeat(100));
     }
-    assert_eq!(run.complaint(), "Reply to PING from master has no line end within 1024 bytes");
+    assert_eq!(run.last_warning(), "Reply to PING from master has no line end within 1024 bytes");
     let mut run = Run::connected(LinkConfig::default());
-    run.say(&format!("{HELLO}{FULL}"));
-    run.say(&"x".repeat(1024));
-    assert_eq!(run.complaint(), "Bad protocol from MASTER, no line end within 1024 bytes");
+    run.receive(&format!("{HELLO}{FULL}"));
+    run.receive(&"x".repeat(1024));
+    assert_eq!(run.last_warning(), "Bad protocol from MASTER, no line end within 1024 bytes");
     assert!(run.gave_up());
 }
 
 #[test]
-fn half_an_answer_and_then_silence_ends_after_the_timeout() {
-    for (said, complaint) in [
+fn incomplete_reply_times_out() {
+    for (input, last_warning) in [
         ("+PO".to_string(), "Timeout connecting to the MASTER..."),
         (format!("{HELLO}{FULL}$10"), "Timeout receiving bulk data from MASTER..."),
         (format!("{HELLO}{FULL}$10\r\nabc"), "Timeout receiving bulk data from MASTER..."),
     ] {
         let mut run = Run::connected(LinkConfig::default());
-        run.say(&said);
+        run.receive(&input);
         run.now += Millis::from_secs(60);
         run.feed(LinkInput::Tick);
         assert!(!matches!(run.link.state(), LinkState::Waiting(_)), "60 seconds of silence are allowed");
         run.now = run.link.next_deadline().unwrap();
         run.feed(LinkInput::Tick);
-        assert!(run.complaint().starts_with(complaint), "{}", run.complaint());
+        assert!(run.last_warning().starts_with(last_warning), "{}", run.last_warning());
         assert!(run.gave_up());
     }
 }
 
 #[test]
-fn signs_of_life_keep_a_busy_master_alive() {
+fn keepalives_prevent_a_timeout() {
     let mut run = Run::connected(LinkConfig::default());
-    run.say(HELLO);
+    run.receive(HELLO);
     for _ in 0..100 {
         run.now += Millis::from_secs(50);
         run.feed(LinkInput::Tick);
-        run.say("\n");
+        run.receive("\n");
     }
-    run.say(FULL);
+    run.receive(FULL);
     for _ in 0..100 {
         run.now += Millis::from_secs(50);
         run.feed(LinkInput::Tick);
-        run.say("\n");
+        run.receive("\n");
     }
     assert_eq!(run.link.state(), LinkState::Transfer);
 }
 
 #[test]
-fn stream_that_arrives_with_the_snapshot_waits_until_it_is_loaded() {
+fn stream_is_buffered_until_the_snapshot_is_loaded() {
     let mut run = Run::connected(LinkConfig::default());
-    run.say(&format!("{HELLO}{FULL}$3\r\nabcstream"));
+    run.receive(&format!("{HELLO}{FULL}$3\r\nabcstream"));
     assert_eq!(run.link.state(), LinkState::Loading);
-    run.say(" goes on");
+    run.receive(" goes on");
     assert!(!run.out.iter().any(|output| matches!(output, LinkOutput::Stream(_))));
     let mut out = Vec::new();
     run.link.loaded(run.now, Ok(()), &mut out);
@@ -174,29 +174,29 @@ fn stream_that_arrives_with_the_snapshot_waits_until_it_is_loaded() {
 }
 
 #[test]
-fn snapshot_that_cannot_be_loaded_starts_over() {
+fn link_starts_over_if_the_snapshot_cannot_be_loaded() {
     let mut run = Run::connected(LinkConfig::default());
-    run.say(&format!("{HELLO}{FULL}$3\r\nabc"));
+    run.receive(&format!("{HELLO}{FULL}$3\r\nabc"));
     let mut out = Vec::new();
     run.link.loaded(run.now, Err("Wrong signature".into()), &mut out);
     run.out = out;
     assert_eq!(
-        run.complaint(),
+        run.last_warning(),
         "Failed trying to load the MASTER synchronization DB from socket: Wrong signature"
     );
     assert!(run.gave_up());
 }
 
 #[test]
-fn lost_link_is_made_again_at_once_and_failed_attempts_wait() {
+fn lost_link_reconnects_at_once_but_failed_attempts_are_delayed() {
     let mut run = Run::connected(LinkConfig::default());
-    run.say(&format!("{HELLO}{FULL}$0\r\n"));
+    run.receive(&format!("{HELLO}{FULL}$0\r\n"));
     let mut out = Vec::new();
     run.link.loaded(run.now, Ok(()), &mut out);
     run.feed(LinkInput::Closed);
-    assert_eq!(run.complaint(), "Connection with master lost.");
+    assert_eq!(run.last_warning(), "Connection with master lost.");
     assert_eq!(run.link.state(), LinkState::Connecting);
     run.feed(LinkInput::ConnectFailed("Connection refused".into()));
-    assert_eq!(run.complaint(), "Error condition on socket for SYNC: Connection refused");
+    assert_eq!(run.last_warning(), "Error condition on socket for SYNC: Connection refused");
     assert_eq!(run.link.state(), LinkState::Waiting(run.now + Millis::from_secs(1)));
 }

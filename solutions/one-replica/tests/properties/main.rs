@@ -103,7 +103,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(2000) })]
 
     #[test]
-    fn a_transfer_does_not_depend_on_the_cuts(
+    fn transfer_does_not_depend_on_how_input_is_split(
         bytes in pieces(),
         cuts in prop::collection::vec(any::<usize>(), 0..20),
     ) {
@@ -115,7 +115,7 @@ proptest! {
     }
 
     #[test]
-    fn a_snapshot_comes_out_as_it_went_in(
+    fn snapshot_is_received_unchanged(
         payload in prop::collection::vec(prop_oneof![Just(b'm'), any::<u8>()], 0..300),
         stream in prop::collection::vec(any::<u8>(), 0..50),
         eof: bool,
@@ -137,7 +137,7 @@ proptest! {
     }
 
     #[test]
-    fn a_link_does_not_depend_on_the_cuts(
+    fn link_does_not_depend_on_how_input_is_split(
         bytes in pieces(),
         cuts in prop::collection::vec(any::<usize>(), 0..20),
         password: bool,

@@ -158,8 +158,8 @@ impl World {
                 self.carry_out(out);
             }
             _ if !self.to_replica.is_empty() => {
-                let most = if self.rng.chance(50) { 8 } else { self.to_replica.len() as u64 };
-                let cut = 1 + self.rng.below(most.min(self.to_replica.len() as u64)) as usize;
+                let max_len = if self.rng.chance(50) { 8 } else { self.to_replica.len() as u64 };
+                let cut = 1 + self.rng.below(max_len.min(self.to_replica.len() as u64)) as usize;
                 let chunk = self.to_replica.split_to(cut).freeze();
                 self.feed(LinkInput::Received(chunk));
             }
@@ -251,7 +251,7 @@ fn run(seed: u64) -> u32 {
 }
 
 #[test]
-fn connections_break_anywhere_and_the_replica_holds_exactly_the_masters_history() {
+fn replica_converges_despite_random_disconnects() {
     let first = std::env::var("SEED").ok().map(|seed| seed.parse().expect("SEED is a number"));
     let seeds = first.map_or(0..SEEDS, |seed| seed..seed + 1);
     let mut resynchronised = 0;

@@ -16,7 +16,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Pair;
 
 #[test]
-fn data_that_the_master_never_had_are_noticed() {
+fn data_that_the_master_never_had_loses_the_safe_star() {
     let never = "The replica never has data that its master never had.";
     loses::<Pair>("the starter", launch::<starter::Process>, Safe, never);
     loses::<Pair>("old messages count", launch::<Wrong<UNNUMBERED>>, Safe, never);
@@ -26,7 +26,7 @@ fn data_that_the_master_never_had_are_noticed() {
 }
 
 #[test]
-fn a_replica_that_stays_behind_is_noticed() {
+fn replica_that_never_catches_up_loses_the_live_star() {
     let soon = "the replica soon has what its master has";
     loses::<Pair>("nothing is sent again", launch::<Wrong<NEVER_AGAIN>>, Live, soon);
     loses::<Pair>(
@@ -38,7 +38,7 @@ fn a_replica_that_stays_behind_is_noticed() {
 }
 
 #[test]
-fn waste_is_noticed() {
+fn excess_traffic_loses_the_lean_star() {
     loses::<Pair>("everything each time", launch::<Wrong<ALL_EACH_TIME>>, Lean, "`Copy`");
     loses::<Pair>("a question every 40 ms", launch::<Wrong<RESTLESS>>, Lean, "`Confirm`");
 }
@@ -60,7 +60,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     compare::<Pair>(
         "true-copy",
         "A copy that is a copy, three ways",

@@ -26,7 +26,7 @@ pub enum Message {
 }
 
 /// Longer than a typical round trip.
-const PATIENCE: Millis = Millis(1000);
+const TIMEOUT: Millis = Millis(1000);
 
 impl Member for Process {
     type Task = TrueCopy;
@@ -82,7 +82,7 @@ impl Member for Process {
         if self.is_waiting {
             let keys = self.changed.keys().map(|key| (*key, self.data.get(key).copied())).collect();
             io.send(REPLICA, Message::Copy { after: self.confirmed, count: self.count, keys });
-            io.alarm(PATIENCE);
+            io.alarm(TIMEOUT);
         }
     }
 }

@@ -70,9 +70,9 @@ fn act() -> impl Strategy<Value = Act> {
     let replica = 0..4u8;
     prop_oneof![
         3 => (1..40usize).prop_map(Act::Append),
-        2 => (replica.clone(), 0..=100u64).prop_map(|(who, share)| Act::Attach(who, share)),
+        2 => (replica.clone(), 0..=100u64).prop_map(|(replica_id, share)| Act::Attach(replica_id, share)),
         1 => replica.clone().prop_map(Act::Detach),
-        4 => (replica, 0..60usize).prop_map(|(who, room)| Act::Take(who, room)),
+        4 => (replica, 0..60usize).prop_map(|(replica_id, limit)| Act::Take(replica_id, limit)),
         1 => (0..100u64).prop_map(Act::Trim),
     ]
 }
@@ -81,31 +81,31 @@ proptest! {
     /// Each replica gets the log's bytes from its start offset, without gaps or duplicates, and the log never
     /// drops a byte that a replica still needs.
     #[test]
-    fn each_replica_gets_the_stream_from_its_start_on(acts in prop::collection::vec(act(), 0..80)) {
+    fn each_replica_gets_every_byte_after_its_start_offset(acts in prop::collection::vec(act(), 0..80)) {
         let (mut log, mut fanout) = (Log::default(), Fanout::new());
         let mut got: BTreeMap<u8, (u64, Vec<u8>)> = BTreeMap::new();
         for act in acts {
             match act {
                 Act::Append(length) => log.append(length),
-                Act::Attach(who, share) => {
+                Act::Attach(replica_id, share) => {
                     let at = log.start + log.end().since(Offset(log.start)) * share / 100;
-                    fanout.attach(who, Offset(at));
-                    got.insert(who, (at, Vec::new()));
+                    fanout.attach(replica_id, Offset(at));
+                    got.insert(replica_id, (at, Vec::new()));
                 }
-                Act::Detach(who) => {
-                    fanout.detach(who);
-                    got.remove(&who);
+                Act::Detach(replica_id) => {
+                    fanout.detach(replica_id);
+                    got.remove(&replica_id);
                 }
-                Act::Take(who, room) => {
+                Act::Take(replica_id, limit) => {
                     let mut out = Vec::new();
-                    let count = fanout.take(who, &log, room, &mut out);
+                    let count = fanout.take(replica_id, &log, limit, &mut out);
                     prop_assert_eq!(count, out.iter().map(Bytes::len).sum::<usize>());
-                    prop_assert!(count <= room);
+                    prop_assert!(count <= limit);
                     prop_assert!(out.iter().all(|piece| !piece.is_empty()));
-                    match got.get_mut(&who) {
+                    match got.get_mut(&replica_id) {
                         Some((_, bytes)) => {
-                            let due = fanout.behind(who, log.end()) + count as u64;
-                            prop_assert_eq!(count as u64, due.min(room as u64), "as many as there is room for");
+                            let due = fanout.behind(replica_id, log.end()) + count as u64;
+                            prop_assert_eq!(count as u64, due.min(limit as u64), "as many as there is room for");
                             bytes.extend(out.concat());
                         }
                         None => prop_assert_eq!(count, 0),
@@ -116,13 +116,13 @@ proptest! {
             let slowest = got.values().map(|(at, bytes)| Offset(*at).plus(bytes.len())).min();
             prop_assert_eq!(fanout.needed(), slowest);
         }
-        for (who, (at, mut bytes)) in got {
+        for (replica_id, (at, mut bytes)) in got {
             let mut out = Vec::new();
-            fanout.take(who, &log, usize::MAX, &mut out);
+            fanout.take(replica_id, &log, usize::MAX, &mut out);
             bytes.extend(out.concat());
             let wanted: Vec<u8> = (at..log.end().0).map(byte_at).collect();
-            prop_assert_eq!(bytes, wanted, "replica {} from {}", who, at);
-            prop_assert_eq!(fanout.behind(who, log.end()), 0);
+            prop_assert_eq!(bytes, wanted, "replica {} from {}", replica_id, at);
+            prop_assert_eq!(fanout.behind(replica_id, log.end()), 0);
         }
     }
 }

@@ -3,7 +3,7 @@
 //! The invariant: after a partial resynchronisation from the offset that it offered, a node has the same data
 //! as its new master.
 
-use core_types::{History, Offset, Position, ReplId, Rng};
+use core_types::{Broken, History, Offset, Position, ReplId, Rng};
 use solution_3::{Past, continued, offer, promoted, restarted, resynchronised};
 
 /// A node. Its data is a list of uniquely numbered writes, and the list's length is its offset.
@@ -52,11 +52,11 @@ const RULES: Rules = Rules { promoted, restarted, offer };
 struct Count {
     partial: u64,
     full: u64,
-    under_earlier_name: u64,
+    with_secondary_id: u64,
 }
 
 /// Runs one seed. Fails if a node's data differs from its master's after a partial resynchronisation.
-fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
+fn run(seed: u64, rules: &Rules) -> Result<Count, Broken> {
     let mut rng = Rng::new(seed);
     let first = ReplId::random(&mut rng);
     let count = rng.between(2, 7) as usize;
@@ -65,24 +65,24 @@ fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
     nodes[0].master = true;
     let mut counted = Count::default();
     for write in 0..rng.between(10, 120) {
-        let who = rng.below(count as u64) as usize;
+        let index = rng.below(count as u64) as usize;
         match rng.below(10) {
             0..=3 => {
-                if nodes[who].master {
-                    nodes[who].data.push(write);
+                if nodes[index].master {
+                    nodes[index].data.push(write);
                 }
             }
             4 => {
-                let node = &mut nodes[who];
+                let node = &mut nodes[index];
                 if !node.master {
                     node.history = (rules.promoted)(node.history, node.offset(), ReplId::random(&mut rng));
                     node.master = true;
                 }
             }
-            5 => nodes[who].file = Some((nodes[who].history.id, nodes[who].data.clone())),
+            5 => nodes[index].file = Some((nodes[index].history.id, nodes[index].data.clone())),
             6 => {
                 // The node crashes and restarts as a master, from its file if it has one.
-                let node = &mut nodes[who];
+                let node = &mut nodes[index];
                 let saved = node.file.clone();
                 let position =
                     saved.as_ref().map(|(id, data)| Position { id: *id, offset: Offset(data.len() as u64) });
@@ -93,31 +93,32 @@ fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
                 assert_eq!(offset, node.offset(), "the offset is the file's");
             }
             _ => {
-                let other = (who + 1 + rng.below(count as u64 - 1) as usize) % count;
-                let mut past = nodes[who].past();
+                let other = (index + 1 + rng.below(count as u64 - 1) as usize) % count;
+                let mut past = nodes[index].past();
                 if rng.chance(15) {
                     // The node restarts from its file, as a replica.
-                    let file = nodes[who].file.clone();
+                    let file = nodes[index].file.clone();
                     let saved = file
                         .as_ref()
                         .map(|(id, data)| Position { id: *id, offset: Offset(data.len() as u64) });
                     past = Past::Loaded { saved };
                     if let Some((id, data)) = file {
-                        nodes[who].history = History::new(id);
-                        nodes[who].data = data;
+                        nodes[index].history = History::new(id);
+                        nodes[index].data = data;
                     }
                 }
                 let asked = (rules.offer)(&past);
                 let above = nodes[other].clone();
-                let node = &mut nodes[who];
+                let node = &mut nodes[index];
                 if let Some(asked) = asked.filter(|asked| above.continues(*asked)) {
                     let mut data = node.data.clone();
                     data.extend(above.data.iter().skip(asked.offset.0 as usize));
                     if data != above.data {
-                        return Err(format!("node {who} continued, and holds other data than node {other}"));
+                        let detail = format!("node {index} differs from node {other}");
+                        return Err(Broken::new("A partial resync yields the master's data", detail));
                     }
                     counted.partial += 1;
-                    counted.under_earlier_name += u64::from(asked.id != above.history.id);
+                    counted.with_secondary_id += u64::from(asked.id != above.history.id);
                     node.history = continued(node.history, node.offset(), Some(above.history.id))
                         .unwrap_or(node.history);
                 } else {
@@ -133,22 +134,22 @@ fn run(seed: u64, rules: &Rules) -> Result<Count, String> {
 }
 
 #[test]
-fn whoever_continues_ends_with_its_masters_data() {
+fn partial_resync_yields_the_masters_data() {
     let mut total = Count::default();
     for seed in 0..20_000 {
         let count = run(seed, &RULES).unwrap_or_else(|broken| panic!("seed {seed}: {broken}"));
         total.partial += count.partial;
         total.full += count.full;
-        total.under_earlier_name += count.under_earlier_name;
+        total.with_secondary_id += count.with_secondary_id;
     }
     // The test is only meaningful if partial resynchronisations are common.
     assert!(total.partial > 50_000, "{total:?}");
-    assert!(total.under_earlier_name > 5_000, "{total:?}");
+    assert!(total.with_secondary_id > 5_000, "{total:?}");
 }
 
 /// The same simulation detects each of these mistakes.
 #[test]
-fn a_wrong_rule_is_found() {
+fn simulation_detects_each_wrong_rule() {
     let wrong = [
         ("keeps the old name", Rules { promoted: |history, _, _| history, ..RULES }),
         (

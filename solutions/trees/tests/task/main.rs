@@ -54,7 +54,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     compare::<Replicas>(
         "feed-thirty",
         "Thirty replicas, three ways",

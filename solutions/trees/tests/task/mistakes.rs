@@ -64,7 +64,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 io.send(from, Message::New { first: next, writes: writes.unwrap_or_default().to_vec() });
             }
             Message::New { first, writes } => {
-                if from == Self::above(io.me()) {
+                if from == Self::parent(io.me()) {
                     self.asked = 0;
                     io.alarm(Millis(250));
                 }
@@ -83,15 +83,15 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             return;
         }
         // Try each ancestor in turn, then start again at the parent.
-        let mut node = Self::above(io.me());
+        let mut node = Self::parent(io.me());
         for _ in 0..self.asked {
-            node = if node == MASTER { Self::above(io.me()) } else { Self::above(node) };
+            node = if node == MASTER { Self::parent(io.me()) } else { Self::parent(node) };
         }
         if MISTAKE == MASTER_FOR_EVER {
             node = MASTER;
         }
         if MISTAKE == ONE_SOURCE {
-            node = Self::above(io.me());
+            node = Self::parent(io.me());
         }
         if MISTAKE == RECOVERS_FROM_PEERS && node == MASTER && self.has_restarted && self.copy.is_empty() {
             // Wrongly assumes that a full copy would overload the master.
@@ -110,7 +110,7 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         _ => 3,
     };
 
-    fn above(node: Id) -> Id {
+    fn parent(node: Id) -> Id {
         node.saturating_sub(1) / Self::FEEDS
     }
 
@@ -134,7 +134,7 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         let others: Vec<Id> = io.others().collect();
         for node in others {
             let is_guest = self.guests.iter().any(|(guest, _)| *guest == node);
-            if node != MASTER && Self::above(node) == io.me() || is_guest {
+            if node != MASTER && Self::parent(node) == io.me() || is_guest {
                 io.send(node, Message::New { first, writes: writes.to_vec() });
             }
         }

@@ -64,8 +64,8 @@ impl Process {
         let last = io.members() - 1;
         // The second tree has the replicas in reverse order.
         let mirror = move |node: Id| if node == MASTER { MASTER } else { last + 1 - node };
-        let below = |place: Id| (3 * place + 1..=3 * place + 3).filter(move |place| *place <= last);
-        let (first, second) = (below(io.me()), below(mirror(io.me())).map(mirror));
+        let children = |index: Id| (3 * index + 1..=3 * index + 3).filter(move |index| *index <= last);
+        let (first, second) = (children(io.me()), children(mirror(io.me())).map(mirror));
         for node in first.chain(second) {
             io.send(node, Message::After(count, writes.to_vec()));
         }

@@ -16,7 +16,7 @@ use storm::answers::{compare, earns, loses, loses_when_targeted};
 use storm::tasks::Watchers;
 
 #[test]
-fn the_design_of_the_mistakes_has_all_stars_without_one() {
+fn base_design_earns_all_stars_when_no_mistake_is_enabled() {
     earns::<Watchers>("no mistake", launch::<Wrong<0>>);
 }
 
@@ -48,7 +48,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     compare::<Watchers>(
         "dead-or-slow",
         "Dead or slow, three ways",

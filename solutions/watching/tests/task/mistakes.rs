@@ -20,9 +20,9 @@ pub const TIMEOUT_GROWS: u8 = 11;
 pub struct Process<const MISTAKE: u8> {
     heard: Millis,
     /// When each sentinel's failure report expires.
-    complaints: Vec<Millis>,
-    says: Master,
-    has_complained: bool,
+    reports: Vec<Millis>,
+    view: Master,
+    has_sent_report: bool,
     false_alarms: u64,
 }
 
@@ -40,8 +40,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(Millis(100));
-        let complaints = vec![Millis::ZERO; io.members()];
-        Process { heard: io.now(), complaints, says: Master::Up, has_complained: false, false_alarms: 0 }
+        let reports = vec![Millis::ZERO; io.members()];
+        Process { heard: io.now(), reports, view: Master::Up, has_sent_report: false, false_alarms: 0 }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -49,14 +49,14 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Message::Ping => io.send(from, Message::Pong),
             Message::Pong => {
                 self.heard = io.now();
-                self.has_complained = false;
-                if self.says == Master::Down && MISTAKE != NO_WAY_BACK {
-                    self.says = Master::Up;
+                self.has_sent_report = false;
+                if self.view == Master::Down && MISTAKE != NO_WAY_BACK {
+                    self.view = Master::Up;
                     self.false_alarms += 1;
                     io.report(Master::Up);
                 }
             }
-            Message::Silent => self.complaint(from, io),
+            Message::Silent => self.add_report(from, io),
         }
     }
 
@@ -71,20 +71,20 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             _ => 950,
         };
         io.alarm(Millis(period));
-        let patience = match MISTAKE {
+        let timeout = match MISTAKE {
             HASTY => 1000,
             JUMPY => 2400,
             LAZY => 6000,
             TIMEOUT_GROWS => 3900 + 500 * self.false_alarms,
             _ => 3900,
         };
-        if io.now().since(self.heard) < Millis(patience) {
+        if io.now().since(self.heard) < Millis(timeout) {
             return;
         }
         io.alarm(Millis(100));
-        self.complaint(io.me(), io);
-        if MISTAKE != SAID_ONCE || !self.has_complained {
-            self.has_complained = true;
+        self.add_report(io.me(), io);
+        if MISTAKE != SAID_ONCE || !self.has_sent_report {
+            self.has_sent_report = true;
             io.others().filter(|other| *other != MASTER).for_each(|other| io.send(other, Message::Silent));
         }
         let needed = match MISTAKE {
@@ -94,16 +94,16 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             _ => 3,
         };
         let now = io.now();
-        if self.says == Master::Up && self.complaints.iter().filter(|until| **until > now).count() >= needed {
-            self.says = Master::Down;
+        if self.view == Master::Up && self.reports.iter().filter(|until| **until > now).count() >= needed {
+            self.view = Master::Down;
             io.report(Master::Down);
         }
     }
 }
 
 impl<const MISTAKE: u8> Process<MISTAKE> {
-    fn complaint(&mut self, from: Id, io: &mut Io<Self>) {
+    fn add_report(&mut self, from: Id, io: &mut Io<Self>) {
         let counts_for = if MISTAKE == NEVER_FORGETS { Millis::from_secs(3600) } else { Millis(1000) };
-        self.complaints[from] = io.now() + counts_for;
+        self.reports[from] = io.now() + counts_for;
     }
 }

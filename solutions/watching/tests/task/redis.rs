@@ -16,10 +16,10 @@ pub struct Process {
     unanswered: Vec<Option<Millis>>,
     /// When each other sentinel agreed last that the master is down.
     agreed: Vec<Option<Millis>>,
-    looked: Millis,
+    last_tick: Millis,
     tilt: Option<Millis>,
     ticks: u64,
-    says: Master,
+    view: Master,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -39,7 +39,7 @@ impl Member for Process {
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(Millis(100));
         let (unanswered, agreed) = (vec![None; io.members()], vec![None; io.members()]);
-        Process { unanswered, agreed, looked: io.now(), tilt: None, ticks: 0, says: Master::Up }
+        Process { unanswered, agreed, last_tick: io.now(), tilt: None, ticks: 0, view: Master::Up }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -64,10 +64,10 @@ impl Member for Process {
         }
         io.alarm(Millis(100));
         let now = io.now();
-        if now.since(self.looked) > TILT_TRIGGER {
+        if now.since(self.last_tick) > TILT_TRIGGER {
             self.tilt = Some(now);
         }
-        self.looked = now;
+        self.last_tick = now;
         self.ticks += 1;
         if self.ticks.is_multiple_of(10) {
             for other in io.others() {
@@ -101,8 +101,8 @@ impl Process {
         let counts = |agreed: &&Option<Millis>| agreed.is_some_and(|at| io.now().since(at) <= Millis(5000));
         let agree = self.agreed.iter().filter(counts).count();
         let master = if down && agree + 1 >= QUORUM { Master::Down } else { Master::Up };
-        if self.says != master {
-            self.says = master;
+        if self.view != master {
+            self.view = master;
             io.report(master);
         }
     }

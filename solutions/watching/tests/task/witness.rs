@@ -11,7 +11,7 @@ pub struct Process {
     heard: Millis,
     /// When each sentinel answered last.
     answered: Vec<Option<Millis>>,
-    says: Master,
+    view: Master,
     /// Master only: the sentinel that gets the next heartbeat.
     next: Id,
 }
@@ -24,7 +24,7 @@ pub enum Message {
     Ago(u64),
 }
 
-const DOUBT: Millis = Millis(2800);
+const ASK_ONE: Millis = Millis(2800);
 const ASK_ALL: Millis = Millis(3800);
 const SILENCE: Millis = Millis(4200);
 
@@ -35,7 +35,7 @@ impl Member for Process {
 
     fn start(_disk: Option<()>, io: &mut Io<Self>) -> Self {
         io.alarm(Millis(200));
-        Process { heard: io.now(), answered: vec![None; io.members()], says: Master::Up, next: MASTER + 1 }
+        Process { heard: io.now(), answered: vec![None; io.members()], view: Master::Up, next: MASTER + 1 }
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
@@ -58,14 +58,14 @@ impl Member for Process {
         }
         io.alarm(Millis(200));
         let silence = io.now().since(self.heard);
-        if silence < DOUBT || self.says == Master::Down && silence < SILENCE {
+        if silence < ASK_ONE || self.view == Master::Down && silence < SILENCE {
             return;
         }
         let is_fresh =
             |answered: &&Option<Millis>| answered.is_some_and(|at| io.now().since(at) < Millis(800));
         let answers = self.answered.iter().filter(is_fresh).count();
         if silence >= SILENCE && answers >= 2 {
-            self.say(Master::Down, io);
+            self.report(Master::Down, io);
         }
         if silence < ASK_ALL {
             // Usually just one heartbeat was lost, so asking one sentinel is enough.
@@ -80,14 +80,14 @@ impl Member for Process {
 impl Process {
     fn was_heard(&mut self, ago: Millis, io: &mut Io<Self>) {
         self.heard = self.heard.max(io.now() - ago);
-        if io.now().since(self.heard) < DOUBT {
-            self.say(Master::Up, io);
+        if io.now().since(self.heard) < ASK_ONE {
+            self.report(Master::Up, io);
         }
     }
 
-    fn say(&mut self, master: Master, io: &mut Io<Self>) {
-        if self.says != master {
-            self.says = master;
+    fn report(&mut self, master: Master, io: &mut Io<Self>) {
+        if self.view != master {
+            self.view = master;
             io.report(master);
         }
     }

@@ -56,7 +56,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn any_bytes_in_any_pieces_give_the_same_commands_and_errors(
+    fn commands_and_errors_do_not_depend_on_how_input_is_split(
         bytes in like_resp(),
         pieces in prop::collection::vec(1usize..9, 0..60),
     ) {
@@ -68,7 +68,7 @@ proptest! {
     }
 
     #[test]
-    fn what_a_client_writes_is_what_the_server_reads(
+    fn commands_round_trip(
         commands in prop::collection::vec(
             prop::collection::vec(prop::collection::vec(any::<u8>(), 0..80), 1..8), 1..8),
         pieces in prop::collection::vec(1usize..30, 0..60),
@@ -90,7 +90,7 @@ proptest! {
     }
 
     #[test]
-    fn quoting_every_byte_brings_the_word_back(words in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..20), 0..5)) {
+    fn hex_escaped_words_round_trip(words in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..20), 0..5)) {
         let line: String =
             words.iter().map(|word| format!(" \"{}\"", word.iter().map(|b| format!("\\x{b:02x}")).collect::<String>())).collect();
         prop_assert_eq!(split_inline(line.as_bytes()), Ok(ArgsBuf::from_parts(words)));
@@ -103,14 +103,14 @@ proptest! {
 }
 
 #[test]
-fn a_claimed_length_takes_no_memory() {
+fn announced_length_allocates_no_memory() {
     let mut decoder = CommandDecoder::new();
     assert_eq!(decoder.decode(b"*2147483647\r\n$536870912\r\n", &Limits::DEFAULT), Ok(None));
     assert!(decoder.memory() < 1024, "{} bytes", decoder.memory());
 }
 
 #[test]
-fn what_is_arriving_is_known_before_it_is_there() {
+fn arriving_returns_the_span_of_the_pending_argument() {
     let mut decoder = CommandDecoder::new();
     for (bytes, arriving) in
         [(&b"*2\r\n$4"[..], 4..4), (b"*2\r\n$4\r\nEC", 8..14), (b"*2\r\n$4\r\nECHO\r\n$1000\r\nx", 21..1023)]
@@ -137,7 +137,7 @@ fn a_command_with_a_million_arguments_does_not_keep_its_memory() {
 
 /// The expected errors were checked against redis-server 7.0.15.
 #[test]
-fn errors_are_redis_s() {
+fn protocol_errors_match_redis() {
     use ProtocolError::*;
     for (bytes, error) in [
         (&b"*01\r\n"[..], InvalidMultibulkLength),

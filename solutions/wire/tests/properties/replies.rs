@@ -103,7 +103,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn replies_survive_the_wire_in_both_protocols(
+    fn replies_round_trip_in_both_protocols(
         sent in prop::collection::vec(frames(), 1..5),
         pieces in prop::collection::vec(1usize..40, 0..80),
     ) {
@@ -120,7 +120,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_a_reply_or_an_error_in_any_pieces(
+    fn decoding_does_not_depend_on_how_input_is_split(
         words in prop::collection::vec(prop_oneof![
             prop::collection::vec(prop::sample::select(b"+-:$*_,#(=!%~>|0123t\r\n".to_vec()), 0..6),
             (0usize..4, prop::sample::select(b"*%~>|$=!".to_vec()))
@@ -157,7 +157,7 @@ fn a_line_without_an_end_is_an_error() {
 }
 
 #[test]
-fn claimed_lengths_wait_and_reserve_nothing() {
+fn announced_lengths_are_validated_and_allocate_nothing() {
     for claim in ["*2147483647\r\n", "%2147483647\r\n", "$2147483647\r\n", "=2147483647\r\n"] {
         let mut buffer = BytesMut::from(claim);
         assert_eq!(FrameDecoder::new().decode(&mut buffer), Ok(None));
@@ -177,7 +177,7 @@ fn attributes_are_read_and_dropped() {
 
 /// Recorded from redis-server 7.0.15 with `DEBUG PROTOCOL`, in both protocols.
 #[test]
-fn types_look_as_redis_writes_them() {
+fn encodings_match_redis() {
     type Write = fn(&mut Encoder<'_>);
     let cases: [(Write, &str, &str); 13] = [
         (|e| e.simple("OK"), "+OK\r\n", "+OK\r\n"),

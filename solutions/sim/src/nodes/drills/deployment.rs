@@ -1,7 +1,7 @@
 //! The hosts of a drill and their configuration files.
 
 use core_types::{Broken, Endpoint, LogLevel, Millis};
-use drill::{Settings, Whose};
+use drill::{ConfigTarget, Settings};
 use node::config::{Config, LoadError};
 
 use super::ScriptedClient;
@@ -181,7 +181,7 @@ impl Deployment {
         let hosts = self.parts.iter().filter(|(_, part)| !matches!(part, Part::Client { .. }));
         let hosts: Vec<&str> = hosts.map(|(name, _)| name.as_str()).collect();
         for (whose, line) in self.settings.lines() {
-            if let Whose::Of(name) = whose
+            if let ConfigTarget::Of(name) = whose
                 && !hosts.contains(&name.as_str())
             {
                 let detail = format!("{line:?} is for {name:?}; there are {}", hosts.join(", "));

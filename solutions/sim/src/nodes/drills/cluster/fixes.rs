@@ -1,7 +1,7 @@
 //! Kills a master in a misconfigured cluster, to test a learner's fix.
 
 use core_types::{Broken, Millis, Rng};
-use drill::{NODE_TIMEOUT, Settings, Sick, Whose};
+use drill::{ConfigTarget, NODE_TIMEOUT, Settings, StuckCluster};
 
 use super::{Cluster, Plan};
 use crate::Trace;
@@ -43,11 +43,11 @@ impl Outcome {
 }
 
 /// How many lines of the nodes' files a fix touches: one that goes to every node counts once for each.
-pub fn lines(stuck: &Sick, fix: &Settings) -> usize {
-    let count = |whose: &Whose| match whose {
-        Whose::Nodes => stuck.map.nodes().len(),
-        Whose::Sentinels => 0,
-        Whose::Of(_) => 1,
+pub fn lines(stuck: &StuckCluster, fix: &Settings) -> usize {
+    let count = |whose: &ConfigTarget| match whose {
+        ConfigTarget::Nodes => stuck.map.nodes().len(),
+        ConfigTarget::Sentinels => 0,
+        ConfigTarget::Of(_) => 1,
     };
     fix.lines().iter().map(|(whose, _)| count(whose)).sum()
 }
@@ -58,7 +58,7 @@ pub fn lines(stuck: &Sick, fix: &Settings) -> usize {
 /// # Errors
 /// [`READABLE`](super::READABLE), or an internal error of the workbook.
 pub fn play(
-    stuck: &Sick,
+    stuck: &StuckCluster,
     fix: &Settings,
     seed: u64,
     mut trace: Option<&mut Trace>,
@@ -73,7 +73,7 @@ pub fn play(
 
 /// Returns the outcome, the start of the drill, and the time of the master's crash.
 fn play_in(
-    stuck: &Sick,
+    stuck: &StuckCluster,
     fix: &Settings,
     seed: u64,
     trace: Option<&mut Trace>,
@@ -118,7 +118,7 @@ const REPEATED: [&str; 4] =
     ["Connecting to MASTER", "Reconnecting to MASTER", "sync started", "Error condition on socket for SYNC"];
 
 /// What the replicas of `A` have logged from its death on.
-fn logged(trace: &Trace, stuck: &Sick, death: Millis) -> Vec<(String, Millis, String)> {
+fn logged(trace: &Trace, stuck: &StuckCluster, death: Millis) -> Vec<(String, Millis, String)> {
     let replicas = &stuck.map.shards[0].replicas;
     let mut log = Vec::new();
     for event in trace.events.iter().filter(|event| event.at >= death) {
