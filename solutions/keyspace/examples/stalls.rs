@@ -1,7 +1,8 @@
-//! Measures the longest stalls of tables that grow, and of a snapshot: `cargo run --release -p keyspace --example stalls [KEYS]`.
+//! Measures the longest stalls caused by table growth and by snapshots: `cargo run --release -p keyspace
+//! --example stalls [KEYS]`.
 //!
-//! Every write is timed by itself, by the processor's time of this thread, so that other programs do not
-//! count. Growth is measured several times; the round with the shortest longest time is shown.
+//! Each write is timed separately, in thread CPU time, so that other programs do not affect the result.
+//! Growth is measured in several rounds, and the round with the lowest maximum is shown.
 
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use keyspace::rdb::Aux;
 use keyspace::{Compact, Hash, Keyspace, Set, Snapshot, Str, Value, Zset};
 
 const ROUNDS: usize = 5;
-/// Bytes of one step of a snapshot.
+/// The budget of one snapshot step, in bytes.
 const BUDGET: usize = 64 * 1024;
 
 #[cfg(unix)]
@@ -19,7 +20,7 @@ fn now() -> Duration {
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
-/// Windows counts a thread's time in steps that are longer than any write: there it is the clock on the wall.
+/// Thread CPU time on Windows is too coarse to time a write, so use the wall clock.
 #[cfg(not(unix))]
 #[expect(clippy::disallowed_methods, reason = "it measures")]
 fn now() -> Duration {
@@ -37,7 +38,7 @@ fn timed(work: impl FnOnce()) -> Duration {
     now() - start
 }
 
-/// Times `keys` writes, each by itself.
+/// Times `keys` writes separately.
 fn measure(name: &str, keys: u64, mut make: impl FnMut() -> Box<dyn FnMut(&[u8])>) {
     let rounds = (0..ROUNDS).map(|_| {
         let mut write = make();
@@ -104,7 +105,7 @@ fn main() {
     (0..3).for_each(|_| snapshot(&mut keyspace, keys));
 }
 
-/// Gives a key a string of 32 bytes.
+/// Sets `key` to a 32-byte string.
 fn write(keyspace: &mut Keyspace, key: &[u8]) {
     let (db, value) = (keyspace.db_mut(0), Value::String(Str::new(&[b'x'; 32])));
     match db.find(key) {
@@ -113,7 +114,7 @@ fn write(keyspace: &mut Keyspace, key: &[u8]) {
     }
 }
 
-/// Draws keys at random and looks them up, then removes each key and sets it again.
+/// Times random lookups, then removing and reinserting each key.
 fn read(keyspace: &mut Keyspace, keys: u64) {
     let mut best_of = |name: &str, work: &mut dyn FnMut(&mut Keyspace, u64)| {
         let rounds = (0..ROUNDS).map(|_| timed(|| (0..keys).for_each(|number| work(keyspace, number))));
@@ -129,7 +130,7 @@ fn read(keyspace: &mut Keyspace, keys: u64) {
     });
 }
 
-/// Times the steps of a snapshot, and 20 writes between each two of them.
+/// Times the steps of a snapshot, and 20 writes before each step.
 fn snapshot(keyspace: &mut Keyspace, keys: u64) {
     let mut rng = Rng::new(1);
     let mut write_any = |keyspace: &mut Keyspace| {

@@ -1,4 +1,4 @@
-//! The data set as the commands that rebuild it: the base of an append-only file that has no RDB preamble.
+//! Writes the data set as commands: the base of an append-only file without an RDB preamble.
 
 use std::ops::Range;
 
@@ -8,16 +8,15 @@ use crate::element::{Element, Sink};
 use crate::value::Digits;
 use crate::{Entry, Value};
 
-/// So many elements go into one command (`AOF_REWRITE_ITEMS_PER_CMD` in Redis's `server.h`), so that nobody who runs it
-/// is held up for long.
+/// Elements per command, so that no command runs long (`AOF_REWRITE_ITEMS_PER_CMD` in Redis's `server.h`).
 const ELEMENTS: usize = 64;
 
-/// From here on keys belong to this database.
+/// Writes the `SELECT` that applies to the following keys.
 pub(crate) fn write_select(index: usize, out: &mut Vec<u8>) {
     write_parts(out, &[b"SELECT", Digits::default().write(index)]);
 }
 
-/// One key with its value, and with its expiry as the moment of its end.
+/// Writes a key with its value, and its expiry as an absolute time.
 pub(crate) fn write_entry(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     write_prefix(key, entry, out);
     if let Value::String(text) = &entry.value {
@@ -42,7 +41,7 @@ pub(crate) fn command_for(value: &Value) -> &'static str {
     }
 }
 
-/// All that precedes the bytes of a string. Nothing precedes the elements of a collection.
+/// Writes what precedes the bytes of a string. Collections have no prefix.
 pub(crate) fn write_prefix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     if let Value::String(text) = &entry.value {
         begin_command(out, command_for(&entry.value), key, 1);
@@ -50,7 +49,7 @@ pub(crate) fn write_prefix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     }
 }
 
-/// All that follows the bytes of a string, or the elements of a collection.
+/// Writes what follows the bytes of a string or the elements of a collection.
 pub(crate) fn write_suffix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     if let Value::String(_) = entry.value {
         out.put(b"\r\n");
@@ -60,7 +59,7 @@ pub(crate) fn write_suffix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     }
 }
 
-/// The first of the `unwritten` elements of a collection. Every [`ELEMENTS`] elements, a new `command` begins.
+/// Writes the first `unwritten` element of a collection. A new `command` starts every [`ELEMENTS`] elements.
 pub(crate) fn write_element(
     command: &str,
     key: &[u8],
@@ -86,7 +85,7 @@ pub(crate) fn write_element(
     }
 }
 
-/// A command up to its key; so many `arguments` follow.
+/// Writes a command's name and key. `arguments` is the number of arguments that will follow.
 fn begin_command(out: &mut impl Sink, name: &str, key: &[u8], arguments: usize) {
     write_length(out, b'*', 2 + arguments);
     write_part(out, name.as_bytes());
@@ -104,7 +103,7 @@ fn write_part(out: &mut impl Sink, part: &[u8]) {
     out.put(b"\r\n");
 }
 
-/// A length with its sign.
+/// Writes a RESP type byte and a length.
 fn write_length(out: &mut impl Sink, sign: u8, length: usize) {
     out.put(&[sign]);
     out.put(Digits::default().write(length));

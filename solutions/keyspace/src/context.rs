@@ -4,95 +4,93 @@ use core_types::{Args, ArgsBuf, ExpiredKey, Millis, Protocol, Reply};
 
 use crate::{Classes, Event, Keyspace, Value, WrongType, errors};
 
-/// What a command works with: the data, the moment, and where its answer goes.
+/// The context in which a command runs: the data, the time, and its outputs.
 pub struct Ctx<'a> {
     /// The data set.
     pub keyspace: &'a mut Keyspace,
     /// The database the connection has selected.
     pub db: usize,
-    /// The time at which the command runs; it does not pass while it runs.
+    /// The current time. It is constant while the command runs.
     pub now: Millis,
-    /// What becomes of a key whose time is up.
+    /// How expired keys are treated.
     pub expired: ExpiredKey,
-    /// The protocol of the connection, where the shape of a reply depends on it.
+    /// The connection's protocol. Some replies differ between RESP2 and RESP3.
     pub protocol: Protocol,
-    /// False where a command must not wait: inside a transaction, and in the stream of a master. It then
-    /// replies at once what it would reply at its deadline.
+    /// False inside a transaction and in the replication stream. A blocking command then replies immediately,
+    /// as if it had timed out.
     pub may_block: bool,
-    /// Takes exactly one reply; none, if the command waits.
+    /// Receives exactly one reply, or none if the command blocks.
     pub reply: &'a mut dyn Reply,
-    /// Takes what the command changed.
+    /// Records what the command changed.
     pub effects: &'a mut Effects,
 }
 
 /// What a command changed, and what must be propagated to replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// How many changes were made. With none nothing is propagated.
+    /// The number of changes. If it is 0, the command is not propagated.
     pub dirty: u64,
-    /// `DEL`s of keys that were found expired. They go to the replicas before the command itself.
+    /// `DEL`s for expired keys that the command found. They are propagated before the command.
     pub before: Vec<ArgsBuf>,
-    /// The same for keys of other databases (`MOVE` and `COPY` look into one), with the database's number.
-    /// They are not among what [`propagated`](Effects::propagated) returns, which is for the command's own database.
+    /// `DEL`s for expired keys in other databases (found by `MOVE` and `COPY`), with the database number.
+    /// [`propagated`](Effects::propagated) does not return these.
     pub elsewhere: Vec<(usize, ArgsBuf)>,
-    /// What is propagated to replicas. `None`: the command as it came, if `dirty` is above zero.
-    /// Redis rewrites what would have another result on a replica: a relative time becomes an absolute
-    /// one, a float increment becomes its result.
+    /// Commands to propagate instead of the original. With `None`, the original is propagated if `dirty` is
+    /// above zero. As in Redis, a command is rewritten if a replica could compute a different result: a
+    /// relative time becomes absolute, and a float increment becomes its result.
     pub instead: Option<Vec<ArgsBuf>>,
     /// Keys that were read and found.
     pub hits: u64,
     /// Keys that were read and not found.
     pub misses: u64,
-    /// Keys that were deleted because their time was up.
+    /// Keys that were deleted because they had expired.
     pub expired: u64,
     /// `FLUSHALL` has run.
     pub emptied: bool,
-    /// The command was given a value of a type that does not exist here (`RESTORE` of a stream): what type. Whoever must
-    /// do as a master or a file says cannot.
+    /// The name of an unsupported type that the command was given, as in `RESTORE` of a stream. If the
+    /// command came from a master or a file, the node cannot reproduce that data.
     pub missing: Option<&'static str>,
-    /// The command was given a payload whose value does not hold together: what is wrong with it. The client hears only
-    /// that it was refused.
+    /// Why a `RESTORE` payload is corrupt. The client gets only a generic error.
     pub damaged: Option<crate::rdb::RdbErrorKind>,
-    /// The command found nothing to take and waits. It has not replied.
+    /// Set if the command blocks. It has not replied.
     pub wait: Option<Wait>,
-    /// Keys that have become a list or a sorted set: whoever waits for them gets a try.
+    /// Keys that have become a list or sorted set. Clients that are blocked on them should retry.
     pub ready: Vec<(usize, Box<[u8]>)>,
-    /// The events that anybody wants to hear of. Set by whoever runs the command, and kept until it is set anew.
+    /// The event classes to record. The caller sets this, and [`clear`](Effects::clear) keeps it.
     pub wanted: Classes,
-    /// With more bytes than this waiting the client is closed. Set and kept as `wanted` is.
+    /// The client's output limit in bytes. The caller sets this, and [`clear`](Effects::clear) keeps it.
     pub most_reply: Option<u64>,
-    /// What has happened to keys, in order, as far as it is wanted.
+    /// The keyspace events of the `wanted` classes, in order.
     pub events: Vec<Event>,
-    /// Databases that were emptied or exchanged: any of their keys may have changed, without an event.
+    /// Databases that were flushed or swapped. Any of their keys may have changed without an event.
     pub replaced: Vec<usize>,
 }
 
-/// What a client waits for.
+/// What a blocked client is waiting for.
 ///
-/// When one of the keys is [`ready`](Effects::ready), whoever runs the node runs the very same command
-/// again for the client, in the order in which clients began to wait. It may come to wait once more (the
-/// key may be gone again); the first deadline is then the one that counts.
+/// When one of the keys is [`ready`](Effects::ready), the node runs the same command again, serving clients
+/// in the order in which they blocked. If the command blocks again, its first deadline still applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wait {
-    /// Any of these keys, in the database the client has selected.
+    /// The keys to wait for, in the client's selected database. One is enough.
     pub keys: Vec<Box<[u8]>>,
-    /// The moment at which it gives up, if ever.
+    /// When the wait times out, if ever.
     pub deadline: Option<Millis>,
-    /// What it then replies.
+    /// The reply after a timeout.
     pub on_timeout: TimeoutReply,
 }
 
-/// The reply of a client that has waited in vain.
+/// The reply to a blocking command that times out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimeoutReply {
-    /// No value.
+    /// A null.
     Null,
-    /// No list of values.
+    /// A null array.
     NullArray,
 }
 
 impl TimeoutReply {
-    /// Writes it.
+    /// Writes the reply.
     pub fn write(self, reply: &mut dyn Reply) {
         match self {
             TimeoutReply::Null => reply.null(),
@@ -102,7 +100,7 @@ impl TimeoutReply {
 }
 
 impl Effects {
-    /// Forgets everything but what is wanted, and keeps the memory.
+    /// Resets the effects for the next command. Keeps `wanted`, `most_reply` and the allocations.
     pub fn clear(&mut self) {
         self.dirty = 0;
         self.before.clear();
@@ -123,8 +121,8 @@ impl Effects {
         self.instead = Some(vec![ArgsBuf::from_parts(command)]);
     }
 
-    /// All commands that must be propagated, in order; `command` is the one that ran. Those for
-    /// other databases ([`elsewhere`](Effects::elsewhere)) go first.
+    /// The commands to propagate after running `command`, in order. The caller must propagate
+    /// [`elsewhere`](Effects::elsewhere) first.
     pub fn propagated<'a>(&'a self, command: Args<'a>) -> impl Iterator<Item = Args<'a>> {
         let as_it_came = (self.instead.is_none() && self.dirty > 0).then_some(command);
         let instead = self.instead.iter().flatten();
@@ -133,7 +131,7 @@ impl Effects {
 }
 
 impl Ctx<'_> {
-    /// Looks for a key and settles what is to be done if its time is up. Counts neither hit nor miss.
+    /// Looks up a key, and applies the expiry policy to it. Does not count a hit or a miss.
     #[inline]
     pub(crate) fn find_in(&mut self, db: usize, key: &[u8]) -> Option<usize> {
         let position = self.keyspace.db(db).find(key)?;
@@ -146,13 +144,13 @@ impl Ctx<'_> {
         Some(position)
     }
 
-    /// True if a client must not see the key at `position` any more.
+    /// True if the key at `position` has expired and must be hidden from this command.
     #[inline]
     pub(crate) fn is_gone(&self, db: usize, position: usize) -> bool {
         self.keyspace.db(db).at(position).1.is_expired(self.now) && self.expired != ExpiredKey::Keep
     }
 
-    /// Deletes a key whose time is up, and propagates a `DEL`.
+    /// Deletes an expired key and propagates a `DEL`.
     pub(crate) fn expire(&mut self, db: usize, key: &[u8]) {
         self.keyspace.db_mut(db).delete(key);
         self.event_in(db, Classes::EXPIRED, "expired", key);
@@ -165,14 +163,14 @@ impl Ctx<'_> {
         self.effects.expired += 1;
     }
 
-    /// Notes what has happened to `key`, if anybody wants to hear of it. Every change of a key is an event: who
-    /// watches the key hears of it, too.
+    /// Records a keyspace event, if its class is wanted. Every change to a key needs one: `WATCH` relies on
+    /// it.
     #[inline]
     pub(crate) fn event(&mut self, class: Classes, name: &'static str, key: &[u8]) {
         self.event_in(self.db, class, name, key);
     }
 
-    /// As [`event`](Ctx::event), in any database.
+    /// Like [`event`](Ctx::event), in database `db`.
     #[inline]
     pub(crate) fn event_in(&mut self, db: usize, class: Classes, name: &'static str, key: &[u8]) {
         if self.effects.wanted.meets(class) {
@@ -180,14 +178,14 @@ impl Ctx<'_> {
         }
     }
 
-    /// Makes `key`, which is not there, a new one without expiry. Returns its position.
+    /// Creates `key`, which must not exist, without an expiry. Returns its position.
     #[inline]
     pub(crate) fn create(&mut self, key: &[u8], value: Value) -> usize {
         self.event(Classes::NEW, "new", key);
         self.keyspace.db_mut(self.db).insert(key, value, self.now)
     }
 
-    /// Deletes `key`. False if it is not there.
+    /// Deletes `key`. Returns false if it does not exist.
     pub(crate) fn delete(&mut self, key: &[u8]) -> bool {
         let deleted = self.keyspace.db_mut(self.db).delete(key);
         if deleted {
@@ -196,7 +194,7 @@ impl Ctx<'_> {
         deleted
     }
 
-    /// Looks for a key to read it, and counts a hit or a miss.
+    /// Looks up a key for reading, and counts a hit or a miss.
     #[inline]
     pub(crate) fn read(&mut self, key: &[u8]) -> Option<usize> {
         let found = self.peek(key);
@@ -207,7 +205,7 @@ impl Ctx<'_> {
         found
     }
 
-    /// As [`read`](Ctx::read), for a command that asks about a key and does not use its value.
+    /// Like [`read`](Ctx::read), but does not update the key's access statistics.
     #[inline]
     pub(crate) fn peek(&mut self, key: &[u8]) -> Option<usize> {
         let found = self.inspect(key);
@@ -217,7 +215,7 @@ impl Ctx<'_> {
         found
     }
 
-    /// As [`peek`](Ctx::peek), for a command that asks how a key is kept: that it is missing is no event.
+    /// Like [`peek`](Ctx::peek), but does not record a `keymiss` event.
     #[inline]
     pub(crate) fn inspect(&mut self, key: &[u8]) -> Option<usize> {
         let found = self.find_in(self.db, key);
@@ -228,16 +226,16 @@ impl Ctx<'_> {
         found
     }
 
-    /// Looks for a key to change it.
+    /// Looks up a key for writing.
     #[inline]
     pub(crate) fn write(&mut self, key: &[u8]) -> Option<usize> {
         self.write_in(self.db, key)
     }
 
-    /// As [`write`](Ctx::write), in any database.
+    /// Like [`write`](Ctx::write), in database `db`.
     ///
-    /// A hidden key does not outlive a write: a replica that takes writes from clients starts anew with
-    /// it, as Redis does, and propagates nothing, for its own replicas follow the master.
+    /// As in Redis, a writable replica deletes an expired key before a client writes to it. It does not
+    /// propagate the deletion, because its own replicas receive the master's stream.
     #[inline]
     pub(crate) fn write_in(&mut self, db: usize, key: &[u8]) -> Option<usize> {
         let found = self.find_in(db, key);
@@ -251,13 +249,12 @@ impl Ctx<'_> {
         found
     }
 
-    /// Notes that a client that waits for `key` may find something there now: to be called by every
-    /// command that makes a key a list or a sorted set.
+    /// Signals `key` to blocked clients. Every command that creates a list or sorted set must call this.
     pub(crate) fn make_ready(&mut self, db: usize, key: &[u8]) {
         self.effects.ready.push((db, key.into()));
     }
 
-    /// As [`make_ready`](Ctx::make_ready), if a client can wait for what `key` holds.
+    /// Calls [`make_ready`](Ctx::make_ready) if `key` holds a list or sorted set.
     pub(crate) fn announce(&mut self, db: usize, key: &[u8]) {
         let value = self.keyspace.db(db).get(key).map(|entry| &entry.value);
         if matches!(value, Some(Value::List(_) | Value::Zset(_))) {
@@ -265,10 +262,10 @@ impl Ctx<'_> {
         }
     }
 
-    /// Waits for one of `keys`, or replies `at_once` if this is no place to wait.
+    /// Blocks on `keys`, or replies with `at_once` if blocking is not allowed.
     ///
-    /// Redis replies a null array to everybody whose time is up, also where the command has one value
-    /// as its reply; clients of RESP2 can tell.
+    /// After a timeout Redis always replies with a null array, even for commands that return a single value.
+    /// RESP2 clients can see the difference.
     pub(crate) fn wait<'k>(
         &mut self,
         keys: impl Iterator<Item = &'k [u8]>,
@@ -283,7 +280,7 @@ impl Ctx<'_> {
         }
     }
 
-    /// Deletes `key`, which lies at `position`, if its value has lost its last element.
+    /// Deletes `key`, at `position`, if it holds an empty collection.
     pub(crate) fn drop_if_empty(&mut self, key: &[u8], position: usize) {
         let db = self.keyspace.db_mut(self.db);
         if db.at(position).1.value.is_empty_collection() {
@@ -298,9 +295,9 @@ impl Ctx<'_> {
         self.expired == ExpiredKey::Keep
     }
 
-    /// The length of a string of `length` bytes that a command makes longer by `more`, if it may.
+    /// Returns `length + more`, or an error if a string may not be that long.
     ///
-    /// A client has a limit. What a master has done is done here, too, and so is what a file says.
+    /// The limit applies only to clients, not to commands from a master or the append-only file.
     pub(crate) fn grown(&self, length: usize, more: usize) -> Result<usize, Refusal> {
         let most = if self.is_propagated() { isize::MAX as usize } else { self.keyspace.longest_string };
         length.checked_add(more).filter(|grown| *grown <= most).ok_or_else(|| errors::TOO_LONG.into())
@@ -312,10 +309,10 @@ impl Ctx<'_> {
     }
 }
 
-/// What a handler comes to: it has replied, or the text of the error to reply.
+/// The result of a handler: `Ok` if it has replied, otherwise the error to reply with.
 pub(crate) type Outcome = Result<(), Refusal>;
 
-/// The text of an error reply, its code first.
+/// The text of an error reply, starting with its error code.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Refusal(pub(crate) Cow<'static, str>);
 
@@ -327,7 +324,7 @@ impl From<&'static str> for Refusal {
 
 impl From<String> for Refusal {
     fn from(text: String) -> Refusal {
-        // It may quote what the client sent, and an error is one line.
+        // The text may quote client input, and an error reply must be a single line.
         Refusal(Cow::Owned(text.replace(['\r', '\n'], " ")))
     }
 }

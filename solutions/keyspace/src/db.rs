@@ -7,47 +7,46 @@ use crate::snapshot::Capture;
 use crate::usage::AccessStats;
 use crate::{Entry, Usage, Value};
 
-/// One database: its keys in a definite order.
+/// One database, with its keys in a deterministic order.
 ///
-/// Keys lie in a dense table in the order in which they were first set; removing one moves the last key
-/// into the gap. The order follows from the commands alone, never from a hash, so two nodes that ran the
-/// same commands iterate in the same order, and a failing simulation replays exactly.
+/// Keys are stored in a dense table, in insertion order. Removing a key moves the last key into the gap. The
+/// order depends only on the commands, never on a hash. So two nodes that ran the same commands iterate in
+/// the same order, and a failing simulation replays exactly.
 ///
-/// The dense table also gives `SCAN` its guarantee at no cost. A scan walks *downward*, and its cursor is
-/// the number of keys still below it. A new key goes to the top, which the scan has left behind. A removal
-/// moves the topmost key down: either a key the scan has already shown (then it may be shown again, which
-/// Redis allows too), or one that was still to come (and then it stays so). No key that is there all the
-/// time is ever missed. The active expiry cycle walks the keys with a TTL in the same way.
+/// The dense table also provides the `SCAN` guarantee. A scan walks *downward*, and its cursor is the number
+/// of keys below it. New keys are added at the top, which the scan has already passed. A removal moves the
+/// top key down. If the scan has already returned that key, it may return it again, which Redis allows too.
+/// Otherwise the key stays below the cursor. So a key that exists during the whole scan is never missed.
 #[derive(Clone)]
 pub struct Db {
     pub(crate) entries: Dense<Kept>,
-    /// Where the entries that expire lie. Each of them knows its place in this list.
+    /// The positions of the entries with an expiry. Each of these entries stores its index in this list.
     volatile: Chunks<u32>,
-    /// How far the active expiry has come in `volatile`.
+    /// The cursor of active expiry in `volatile`.
     pub(crate) expire_cursor: u32,
-    /// The number of the last snapshot that has begun; new entries carry it.
+    /// The epoch of the latest snapshot. New entries get this epoch.
     pub(crate) epoch: u16,
-    /// Set while a snapshot in progress has not seen all of this database.
+    /// Set while a running snapshot has not finished this database.
     pub(crate) capture: Option<Box<Capture>>,
-    /// Deleted, and not free yet.
+    /// Deleted values that have not been freed yet.
     pub(crate) leftovers: Leftovers,
     /// In a cluster: the keys of each slot.
     slots: Option<Box<SlotIndex>>,
-    /// What is kept about the use of keys.
+    /// Which access statistics are tracked.
     usage: Usage,
-    /// For that alone: what is counted by chance must not change what `RANDOMKEY` draws.
+    /// A separate generator for LFU counters, so that they do not affect what `RANDOMKEY` returns.
     usage_rng: Rng,
     seed: u64,
 }
 
-/// A key and its entry as they lie in the table: just one line of a processor's cache.
+/// A key and its entry, as stored in the table. It fills exactly one cache line.
 #[derive(Clone)]
 #[repr(align(64))]
 pub(crate) struct Kept {
     pub(crate) key: Box<[u8]>,
     pub(crate) entry: Entry,
     hash: u32,
-    /// If the entry expires, its place in the list of those.
+    /// The entry's index in `Db::volatile`, if it has an expiry.
     listed: u32,
 }
 
@@ -64,7 +63,8 @@ impl Slot for Kept {
 }
 
 impl Db {
-    /// An empty database. The seed only makes collisions hard to construct; nothing else depends on it.
+    /// An empty database. The seed makes hash collisions hard to construct, and does not affect the key
+    /// order.
     pub fn new(seed: u64) -> Db {
         Db {
             entries: Dense::new(seed),
@@ -80,35 +80,35 @@ impl Db {
         }
     }
 
-    /// Keeps from now on an index of the keys by slots of a cluster, those that are there already included.
+    /// Starts indexing keys by hash slot, including the existing keys.
     pub fn index_slots(&mut self, slot_of: SlotOf) {
         let mut slots = SlotIndex::new(slot_of);
         self.entries.iter().for_each(|kept| slots.push(&kept.key));
         self.slots = Some(Box::new(slots));
     }
 
-    /// How many keys lie in a slot, expired ones that nobody has met yet included. Without an index: none.
+    /// The number of keys in a slot, including expired keys that are not deleted yet. 0 without an index.
     pub fn count_in_slot(&self, slot: core_types::Slot) -> usize {
         self.slots.as_ref().map_or(0, |slots| slots.count(slot))
     }
 
-    /// The keys of a slot, the latest first. Without an index: none.
+    /// The keys of a slot, newest first. Empty without an index.
     pub fn keys_in_slot(&self, slot: core_types::Slot) -> impl Iterator<Item = &[u8]> {
         let positions = self.slots.iter().flat_map(move |slots| slots.positions(slot));
         positions.map(|position| &*self.entries.at(position).key)
     }
 
-    /// About how many bytes the index of slots takes.
+    /// The approximate size of the slot index, in bytes.
     pub fn slot_index_memory(&self) -> usize {
         self.slots.as_ref().map_or(0, |slots| slots.memory())
     }
 
-    /// How many keys there are, expired ones that nobody has met yet included.
+    /// The number of keys, including expired keys that are not deleted yet.
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// True without any key.
+    /// True if there are no keys.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -118,7 +118,7 @@ impl Db {
         self.volatile.len()
     }
 
-    /// Where `key` lies at the moment. The position holds until the next key is removed.
+    /// The position of `key`. It stays valid until any key is removed.
     #[inline]
     pub fn find(&self, key: &[u8]) -> Option<usize> {
         self.entries.find(key)
@@ -132,24 +132,24 @@ impl Db {
     /// The key and entry at a position.
     ///
     /// # Panics
-    /// If there is none. Positions come from [`find`](Db::find).
+    /// If the position is out of range. Positions come from [`find`](Db::find).
     #[inline]
     pub fn at(&self, position: usize) -> (&[u8], &Entry) {
         let kept = self.entries.at(position);
         (&kept.key, &kept.entry)
     }
 
-    /// The entry at a position, to change its value.
+    /// The entry at a position, for writing.
     ///
     /// # Panics
-    /// As [`at`](Db::at).
+    /// If the position is out of range.
     #[inline]
     pub fn at_mut(&mut self, position: usize) -> &mut Entry {
         self.before_change(position);
         &mut self.entries.at_mut(position).entry
     }
 
-    /// Notes that a command used the key at a position. That is no change: no snapshot cares.
+    /// Updates the access statistics of the key at a position. Snapshots do not treat this as a change.
     #[inline]
     pub(crate) fn touch(&mut self, position: usize, now: Millis) {
         let (usage, rng) = (self.usage, &mut self.usage_rng);
@@ -157,27 +157,27 @@ impl Db {
         entry.touched = usage.used(entry.touched, now, rng);
     }
 
-    /// Keeps this about the use of keys from now on.
+    /// Sets which access statistics are tracked.
     pub(crate) fn set_usage(&mut self, usage: Usage) {
         self.usage = usage;
     }
 
-    /// How often the key at a position is used, if that is counted.
+    /// The LFU counter of the key at a position, if frequencies are tracked.
     pub(crate) fn frequency(&self, position: usize, now: Millis) -> Option<u8> {
         self.usage.frequency(self.at(position).1.touched, now)
     }
 
-    /// An entry for a new key, that does not expire.
+    /// An entry for a new key, without an expiry.
     pub fn new_entry(&self, value: Value, now: Millis) -> Entry {
         Entry::with_use(value, self.usage.first(now))
     }
 
-    /// The same for one with access statistics from a file or from `RESTORE`.
+    /// Like [`new_entry`](Db::new_entry), with access statistics from an RDB file or `RESTORE`.
     pub(crate) fn entry_used(&self, value: Value, stats: AccessStats, now: Millis) -> Entry {
         Entry::with_use(value, self.usage.import(stats, now))
     }
 
-    /// What is kept about the use of keys.
+    /// Which access statistics are tracked.
     pub(crate) fn usage(&self) -> Usage {
         self.usage
     }
@@ -187,10 +187,10 @@ impl Db {
         self.entries.iter().map(|kept| (&*kept.key, &kept.entry))
     }
 
-    /// Sets `key` to `value` without expiry, whatever it was before. Returns its position.
+    /// Sets `key` to `value` and clears its expiry. Returns its position.
     pub fn insert(&mut self, key: &[u8], value: Value, now: Millis) -> usize {
         let mut entry = self.new_entry(value, now);
-        // A new value makes a key that is used often no new key.
+        // Overwriting a key keeps its LFU counter.
         if let (Usage::Frequency { .. }, Some(position)) = (self.usage, self.find(key)) {
             entry.touched = self.at(position).1.touched;
         }
@@ -222,7 +222,7 @@ impl Db {
         }
     }
 
-    /// Gives the key at `position` an expiry, or takes it away. Returns the one it had.
+    /// Sets or clears the expiry of the key at `position`. Returns the previous expiry.
     pub fn set_expire_at(&mut self, position: usize, at: Option<Millis>) -> Option<Millis> {
         self.before_change(position);
         let entry = &mut self.entries.at_mut(position).entry;
@@ -232,12 +232,12 @@ impl Db {
         before
     }
 
-    /// Keeps the list of entries that expire in step with a change of expiry.
+    /// Updates `volatile` after the expiry of the key at `position` has changed.
     #[inline]
     fn list(&mut self, position: usize, before: Option<Millis>, now: Option<Millis>) {
         match (before, now) {
             (None, Some(_)) => {
-                // Fewer than four billion: the table has seen to that.
+                // The table limits its length to `u32::MAX`, so these casts are lossless.
                 self.entries.at_mut(position).listed = self.volatile.len() as u32;
                 self.volatile.push(position as u32);
             }
@@ -249,7 +249,7 @@ impl Db {
         }
     }
 
-    /// Takes the place `listed` out of the list of entries that expire.
+    /// Removes the element at `volatile_index` from `volatile`.
     fn unlist(&mut self, listed: u32) {
         self.volatile.swap_remove(listed as usize);
         if (listed as usize) < self.volatile.len() {
@@ -258,7 +258,7 @@ impl Db {
         }
     }
 
-    /// Takes `key` out, to put it elsewhere.
+    /// Removes `key` and returns its entry.
     pub fn remove(&mut self, key: &[u8]) -> Option<Entry> {
         self.find(key).map(|position| self.take(position))
     }
@@ -282,7 +282,7 @@ impl Db {
         removed.entry
     }
 
-    /// About how many bytes the key at a position and its value take.
+    /// The approximate size of the key at a position and its value, in bytes.
     pub(crate) fn memory_at(&self, position: usize) -> usize {
         let (key, entry) = self.at(position);
         let listed = if entry.expire_at().is_some() { size_of::<u32>() } else { 0 };
@@ -300,13 +300,13 @@ impl Db {
         self.find(key).map(|position| self.delete_at(position)).is_some()
     }
 
-    /// Something was deleted that still takes memory.
+    /// True if some deleted values have not been freed yet.
     #[inline]
     pub fn has_leftovers(&self) -> bool {
         !self.leftovers.is_empty()
     }
 
-    /// Forgets everything.
+    /// Deletes all keys.
     pub fn clear(&mut self) {
         let entries = std::mem::replace(&mut self.entries, Dense::new(self.seed));
         self.volatile = Chunks::new();
@@ -317,15 +317,15 @@ impl Db {
         self.keep_flushed(entries);
     }
 
-    /// The position of the key at a place of the list of keys that expire.
+    /// The position of the `index`th key with an expiry.
     ///
     /// # Panics
-    /// If the list is shorter.
+    /// If `index` is out of range.
     pub(crate) fn volatile_at(&self, place: usize) -> usize {
         self.volatile[place] as usize
     }
 
-    /// What must hold between commands.
+    /// Checks the invariants that hold between commands.
     pub fn check_invariants(&self) -> Result<(), Broken> {
         const RULE: &str = "the list of keys that expire holds exactly the keys with an expiry";
         let expiring = self.iter().filter(|(_, entry)| entry.expire_at().is_some()).count();

@@ -1,11 +1,11 @@
-//! What the two file formats, RDB and commands, need to write a collection one element at a time.
+//! Support for writing a collection one element at a time, in RDB format or as commands.
 
 use crate::{Item, Value};
 
 /// One element of a collection.
 #[derive(Clone, Copy)]
 pub(crate) enum Element<'a> {
-    /// Of a list or a set.
+    /// An element of a list or a set.
     Single(Item<'a>),
     /// A field of a hash, and its value.
     Field(Item<'a>, Item<'a>),
@@ -30,7 +30,7 @@ impl Value {
     }
 }
 
-/// Where encoded bytes go.
+/// A destination for encoded bytes.
 pub(crate) trait Sink {
     fn put(&mut self, bytes: &[u8]);
 }

@@ -1,4 +1,4 @@
-//! What happens to keys, in Redis's words: for clients that subscribe to it, and for those that watch a key.
+//! Keyspace events, with Redis's names. Keyspace notifications and `WATCH` use them.
 
 use std::fmt;
 
@@ -17,7 +17,7 @@ macro_rules! classes {
 }
 
 classes! {
-    /// What no type has to itself: `DEL`, `EXPIRE`, `RENAME`.
+    /// Commands that work on any type: `DEL`, `EXPIRE`, `RENAME`.
     GENERIC = 0 'g';
     /// Strings.
     STRING = 1 '$';
@@ -29,21 +29,21 @@ classes! {
     HASH = 4 'h';
     /// Sorted sets.
     ZSET = 5 'z';
-    /// A key's time was up.
+    /// A key expired.
     EXPIRED = 6 'x';
-    /// A key had to go since memory was short.
+    /// A key was evicted to free memory.
     EVICTED = 7 'e';
-    /// Streams. Nothing here makes such an event.
+    /// Streams. This node never generates these events.
     STREAM = 8 't';
-    /// Modules. Nothing here makes such an event.
+    /// Modules. This node never generates these events.
     MODULE = 9 'd';
-    /// A key has come into being.
+    /// A key was created.
     NEW = 10 'n';
-    /// Not events: they are published on `__keyspace@<db>__:<key>`.
+    /// Not an event class: enables publishing on `__keyspace@<db>__:<key>`.
     KEYSPACE = 11 'K';
-    /// Not events: they are published on `__keyevent@<db>__:<event>`.
+    /// Not an event class: enables publishing on `__keyevent@<db>__:<event>`.
     KEYEVENT = 12 'E';
-    /// A command has asked for a key that is not there.
+    /// A command looked up a key that does not exist.
     KEY_MISS = 13 'm';
 }
 
@@ -51,10 +51,10 @@ impl Classes {
     /// No class.
     pub const NONE: Classes = Classes(0);
 
-    /// Every class whose event says that a key has changed. The letter `A` stands for them.
+    /// All classes that report a change to a key. The letter `A` selects them.
     pub const CHANGES: Classes = Classes(0x3ff);
 
-    /// Reads the value of `notify-keyspace-events`.
+    /// Parses the value of `notify-keyspace-events`.
     ///
     /// ```
     /// # use keyspace::Classes;
@@ -74,12 +74,12 @@ impl Classes {
         })
     }
 
-    /// These classes and those of `other`.
+    /// The union of the two sets.
     pub const fn with(self, other: Classes) -> Classes {
         Classes(self.0 | other.0)
     }
 
-    /// True if any of `other` is among these.
+    /// True if the two sets have a class in common.
     #[inline]
     pub const fn meets(self, other: Classes) -> bool {
         self.0 & other.0 != 0
@@ -99,12 +99,12 @@ impl fmt::Display for Classes {
     }
 }
 
-/// Something that has happened to a key.
+/// A keyspace event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// Its class: just one.
+    /// The event's class. Exactly one bit is set.
     pub class: Classes,
-    /// Its name: that of the command, mostly.
+    /// The event's name, usually that of the command.
     pub name: &'static str,
     /// The database of the key.
     pub db: usize,

@@ -2,25 +2,25 @@ use core_types::Millis;
 
 use crate::Keyspace;
 
-/// Which of a few keys drawn at random has to go when memory is short.
+/// The rule for choosing a key to evict from a random sample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Evict {
-    /// The one that nobody has used for the longest time.
+    /// The key with the longest idle time (LRU).
     LeastRecentlyUsed,
-    /// Any.
+    /// A random key.
     Random,
-    /// The one that is used least often. Wants a count to be kept: [`Usage::Frequency`](crate::Usage).
+    /// The key that is used least often (LFU). Requires [`Usage::Frequency`](crate::Usage).
     LeastFrequentlyUsed,
-    /// The one that expires first.
+    /// The key that expires first.
     SoonestToExpire,
 }
 
 impl Keyspace {
-    /// Draws up to `samples` keys from each database, among those that expire if `volatile`, and names
-    /// the one to evict. `None`: there is no such key. The caller deletes it and propagates a `DEL`.
+    /// Samples up to `samples` keys from each database, and returns the one to evict, if any. With
+    /// `volatile`, only keys with an expiry are sampled. The caller deletes the key and propagates a `DEL`.
     ///
-    /// Redis keeps the best candidates of earlier draws in a pool besides, and so comes a little closer to
-    /// the true order. Time of use is kept in seconds, by both.
+    /// Redis also keeps a pool of the best candidates from earlier samples, which makes it slightly more
+    /// accurate. Both track access times in seconds.
     pub fn draw_victim(
         &mut self,
         by: Evict,

@@ -5,32 +5,31 @@ use crate::{Db, Keyspace};
 /// A key that the active expiry cycle has deleted. A `DEL` must be propagated for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deleted {
-    /// The database it was in.
+    /// The key's database.
     pub db: usize,
-    /// Its name.
+    /// The key's name.
     pub key: Box<[u8]>,
 }
 
-/// Keys looked at before the cycle asks whether a database is worth more of its time
-/// (`ACTIVE_EXPIRE_CYCLE_KEYS_PER_LOOP` in Redis's `expire.c`).
+/// Keys per sample (`ACTIVE_EXPIRE_CYCLE_KEYS_PER_LOOP` in Redis's `expire.c`).
 const SAMPLE: usize = 20;
 
-/// It goes on in the same database while more than this percentage of a sample was expired
-/// (`ACTIVE_EXPIRE_CYCLE_ACCEPTABLE_STALE`, in force since Redis 6).
+/// The cycle stays in a database while more than this percentage of a sample has expired
+/// (`ACTIVE_EXPIRE_CYCLE_ACCEPTABLE_STALE`, since Redis 6).
 const ACCEPTABLE_STALE: usize = 10;
 
 impl Keyspace {
-    /// Begins a new round of active expiry: every database is to be looked at again.
+    /// Starts a new round of active expiry over all databases.
     pub fn begin_expiry(&mut self) {
         self.expire_left = self.databases();
     }
 
-    /// Makes one step of the round: looks at 20 keys with an expiry in one database, and deletes those whose time is
-    /// up. They are added to `deleted`. False if the round is over.
+    /// Runs one step of the round: samples 20 keys with an expiry in one database, deletes the expired ones,
+    /// and adds them to `deleted`. Returns false if the round is over.
     ///
-    /// The round stays in a database while more than 10 % of such a sample were dead. So it takes as many steps as there is
-    /// work, and the caller decides how much time they get. Only a master calls this: a replica waits for its master's
-    /// `DEL`.
+    /// The round stays in a database while more than 10% of a sample has expired. So the number of steps
+    /// depends on the work, and the caller limits the time. Only a master calls this: a replica waits for its
+    /// master's `DEL`.
     pub fn expire_some(&mut self, now: Millis, deleted: &mut Vec<Deleted>) -> bool {
         while self.expire_left > 0 {
             let index = self.expire_next;
@@ -49,12 +48,12 @@ impl Keyspace {
 }
 
 impl Db {
-    /// Looks at a sample of the keys that expire. Returns how many it saw, and how many of them it deleted.
+    /// Samples keys with an expiry. Returns how many were checked and how many were deleted.
     ///
-    /// The sample has to tell how many of *all* these keys are dead, and keys that were written together lie, and die,
-    /// together. So the walk takes places in the order of their reversed bits, as `SCAN` does in Redis: any few in a row
-    /// lie evenly over the whole list, and one walk comes to every place. It stays at a place while the key there is dead,
-    /// since the last key of the list fills the gap.
+    /// The sample must be representative, but keys that were written together are adjacent and expire
+    /// together. So the cursor visits indexes in bit-reversed order, like `SCAN` in Redis: consecutive steps
+    /// spread evenly over the list, and a full pass visits every index. After a deletion the cursor stays,
+    /// because the last key fills the gap.
     fn expire_sample(&mut self, now: Millis, mut deleted: impl FnMut(Box<[u8]>)) -> (usize, usize) {
         let sample = SAMPLE.min(self.volatile_len());
         let (mut seen, mut dead) = (0, 0);
@@ -76,10 +75,10 @@ impl Db {
         (seen, dead)
     }
 
-    /// Where the walk is. The list may be shorter than that, at every other step at most.
+    /// The index for the current cursor. It can be out of range, but at most on every second step.
     fn place_to_expire(&self) -> usize {
         let bits = self.volatile_len().next_power_of_two().ilog2();
-        // The lowest bits of the count, in reverse. With one place there are none.
+        // Reverse the low `bits` bits of the cursor. `bits` is 0 for a list of one key.
         self.expire_cursor.reverse_bits().checked_shr(u32::BITS - bits).unwrap_or(0) as usize
     }
 }

@@ -1,15 +1,14 @@
-//! Floating-point numbers as `INCRBYFLOAT` adds them.
+//! Extended-precision floating-point numbers, for `INCRBYFLOAT`.
 //!
-//! Redis computes in C's `long double`. On x86-64 that has 64 bits of precision, eleven more than an
-//! `f64`, and the 17 decimals of the reply show them: 10.5 + 0.1 is 10.6 there, and
-//! 10.59999999999999964 in `f64`. So this is the x87 format in software: a 64-bit mantissa, an
-//! exponent, round to nearest, ties to even. Besides the same reply as Redis's it gives the same
-//! reply on every processor.
+//! Redis computes in C's `long double`. On x86-64 that has 64 bits of precision, eleven more than an `f64`,
+//! and the reply's 17 decimals show the difference: 10.5 + 0.1 is 10.6 in Redis, but 10.59999999999999964 in
+//! `f64`. This module implements the x87 format in software, rounding to nearest with ties to even. Replies
+//! match Redis's, and are the same on every processor.
 
 use std::cmp::Ordering;
 
-/// `mantissa * 2^exponent`, negated if `negative`. The mantissa's top bit is set, but for zero and for
-/// numbers too small for that.
+/// `mantissa * 2^exponent`, negated if `negative`. The mantissa's top bit is set, except for zero and
+/// subnormal numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Extended {
     Finite { negative: bool, mantissa: u64, exponent: i32 },
@@ -20,18 +19,18 @@ pub(crate) enum Extended {
 const MAX_EXPONENT: i32 = 16383 - 63;
 const MIN_EXPONENT: i32 = -16382 - 63;
 
-/// The decimal exponent beyond which every number is infinite, and below whose negative it is zero.
+/// A decimal exponent above this always overflows, and one below its negative always underflows.
 const MAX_DECIMAL: i64 = 5000;
 
-/// The longest text that is taken for a number (`MAX_LONG_DOUBLE_CHARS`).
+/// Text of this length or more is rejected (`MAX_LONG_DOUBLE_CHARS`).
 const LONGEST: usize = 5 * 1024;
 
 impl Extended {
     pub(crate) const ZERO: Extended =
         Extended::Finite { negative: false, mantissa: 0, exponent: MIN_EXPONENT };
 
-    /// Reads what C's `strtold` reads, in whole: decimal or hexadecimal, with or without exponent,
-    /// `inf`, `infinity`. Not a number, nor one too large or too small: `None`.
+    /// Parses the whole text like C's `strtold`: decimal or hexadecimal with an optional exponent, `inf`, or
+    /// `infinity`. Returns `None` for invalid text, NaN, overflow and underflow.
     pub(crate) fn parse(text: &[u8]) -> Option<Extended> {
         if text.len() >= LONGEST {
             return None;
@@ -59,7 +58,7 @@ impl Extended {
         }
     }
 
-    /// The sum; `None` if it is infinite or no number.
+    /// The sum, or `None` if it is infinite or NaN.
     pub(crate) fn add(self, other: Extended) -> Option<Extended> {
         use Extended::Finite;
         let (
@@ -71,8 +70,7 @@ impl Extended {
         };
         let ((m, e, n), (m2, e2, n2)) =
             if (e, m) >= (e2, m2) { ((m, e, n), (m2, e2, n2)) } else { ((m2, e2, n2), (m, e, n)) };
-        // 62 bits more behind the larger one; what the smaller one loses beyond them only matters as
-        // "a little more than this", which is what its lowest bit then says.
+        // Use 62 guard bits. Bits of the smaller number that are shifted beyond them become a sticky bit.
         let large = u128::from(m) << 62;
         let small = shift_right_sticky(u128::from(m2) << 62, e.abs_diff(e2));
         let (sum, negative) = match (n == n2, large.cmp(&small)) {
@@ -87,7 +85,8 @@ impl Extended {
         }
     }
 
-    /// The nearest number to `mantissa * 2^exponent`. Bits that do not fit must be in the lowest one.
+    /// Rounds `mantissa * 2^exponent` to the nearest number. Lost bits must be recorded in the lowest
+    /// (sticky) bit.
     fn round(negative: bool, mantissa: u128, exponent: i64) -> Extended {
         if mantissa == 0 {
             return Extended::Finite { negative, mantissa: 0, exponent: MIN_EXPONENT };
@@ -112,10 +111,10 @@ impl Extended {
         }
     }
 
-    /// The nearest double, infinite if there is none that large.
+    /// Converts to the nearest `f64`, or to infinity on overflow.
     pub(crate) fn to_f64(self) -> f64 {
         let Extended::Finite { negative, mantissa, exponent } = self else { return f64::INFINITY };
-        // In steps, for no single power of two that is a double covers the range of the exponents.
+        // Scale in steps, because the exponent can be outside the range of `f64`.
         const STEP: i32 = 512;
         let mut value = mantissa as f64;
         let mut left = exponent;
@@ -127,7 +126,7 @@ impl Extended {
         if negative { -value } else { value }
     }
 
-    /// As C's `printf("%.17Lf")`, without trailing zeros.
+    /// Formats like C's `printf("%.17Lf")`, without trailing zeros.
     pub(crate) fn to_text(self) -> String {
         let Extended::Finite { negative, mantissa, exponent } = self else { return "inf".into() };
         let (whole, fraction) = if exponent >= 0 {
@@ -138,7 +137,7 @@ impl Extended {
             let scale = exponent.unsigned_abs();
             let whole = if scale < 64 { mantissa >> scale } else { 0 };
             let rest = if scale < 64 { mantissa & ((1 << scale) - 1) } else { mantissa };
-            // Below 2^64 * 10^17, which 128 bits hold.
+            // The product is below 2^64 * 10^17, so it fits in 128 bits.
             let fraction = round_shift(u128::from(rest) * 10u128.pow(17), scale);
             let carry = fraction / 10u128.pow(17);
             ((u128::from(whole) + carry).to_string(), fraction % 10u128.pow(17))
@@ -170,7 +169,7 @@ fn round_shift(value: u128, by: u32) -> u128 {
     }
 }
 
-/// Digits without their point: `number * base^exponent`, the base being 10, or 2 for hexadecimal.
+/// Parsed digits: `number * base^exponent`. The base is 10, or 2 for hexadecimal text.
 struct Scanned {
     number: Natural,
     exponent: i64,
@@ -214,7 +213,7 @@ impl Scanned {
             return Extended::Infinite;
         }
         let mut divisor = Natural::from(1);
-        // With 5120 digits at most, this is below anything that could be told from zero.
+        // The text has at most 5120 digits, so this exponent always underflows.
         if self.exponent < -MAX_DECIMAL - LONGEST as i64 {
             return Extended::ZERO;
         }
@@ -228,7 +227,7 @@ impl Scanned {
     }
 }
 
-/// The exponent behind its marker. So large a one that 64 bits cannot hold it is as good as a billion.
+/// Parses the exponent after `e` or `p`. Its magnitude is capped at a billion, to avoid overflow.
 fn scan_exponent(text: &[u8]) -> Option<i64> {
     let (sign, digits) = match text {
         [b'-', rest @ ..] => (-1, rest),
@@ -242,9 +241,9 @@ fn scan_exponent(text: &[u8]) -> Option<i64> {
     Some(sign * digits.iter().fold(0, |sum: i64, digit| (sum * 10 + i64::from(digit - b'0')).min(BILLION)))
 }
 
-/// `number / divisor * 2^exponent`, rounded once. Neither may be zero.
+/// Computes `number / divisor * 2^exponent`, rounded once. `number` and `divisor` must not be zero.
 fn divide(negative: bool, mut number: Natural, mut divisor: Natural, exponent: i64) -> Extended {
-    // Long division in binary: 66 bits of the quotient, and whether anything is left.
+    // Binary long division: 66 bits of the quotient, and a sticky bit for the remainder.
     let shift = number.bits() as i64 - divisor.bits() as i64;
     if shift < 0 {
         number.shift_left(shift.unsigned_abs() as u32);
@@ -264,7 +263,7 @@ fn divide(negative: bool, mut number: Natural, mut divisor: Natural, exponent: i
     Extended::round(negative, quotient << 1 | sticky, exponent + shift - 66)
 }
 
-/// A natural number of any size: words of 32 bits, the lowest first, the highest not zero.
+/// An unsigned big integer: 32-bit words, least significant first, without leading zeros.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Natural(Vec<u32>);
 
@@ -312,7 +311,7 @@ impl Natural {
         }
     }
 
-    /// `other` must not be larger.
+    /// Subtracts `other`, which must not be larger than `self`.
     fn subtract(&mut self, other: &Natural) {
         let mut borrow = 0i64;
         for (index, word) in self.0.iter_mut().enumerate() {
@@ -359,7 +358,7 @@ impl Ord for Natural {
 mod tests {
     use super::Extended;
 
-    /// What `INCRBYFLOAT` of Redis 7.0 on x86-64 replied.
+    /// The expected sums are replies of `INCRBYFLOAT` in Redis 7.0 on x86-64.
     #[test]
     fn sums_are_those_of_redis() {
         for (a, b, sum) in [

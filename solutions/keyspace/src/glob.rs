@@ -1,15 +1,14 @@
-/// True if `text` matches `pattern`, as `KEYS`, `SCAN MATCH` and `PSUBSCRIBE` understand patterns.
+/// True if `text` matches the glob `pattern`, as in `KEYS`, `SCAN MATCH` and `PSUBSCRIBE`.
 ///
-/// `*` stands for any bytes, `?` for one, `[abc]`, `[a-z]` and `[^a]` for one of (or outside) a set, and
-/// `\` takes the next byte as it is. A set that is never closed ends with the pattern.
+/// `*` matches any bytes and `?` matches one. `[abc]` and `[a-z]` match one byte in a set, and `[^a]` one
+/// outside it. `\` escapes the next byte. An unclosed set extends to the end of the pattern.
 ///
-/// Every element but `*` takes exactly one byte. So when the rest does not match, it is enough to let
-/// the *last* star take one byte more: no earlier star could do better. The work is at most the product
-/// of the two lengths, whatever the pattern; Redis 7.0 tries every star against every other, and a
-/// client can keep it busy for minutes with `KEYS a*a*a*a*a*b`.
+/// Every element except `*` matches exactly one byte, so backtracking to the *last* star is enough. The time
+/// is therefore at most the product of the two lengths. Redis 7.0 backtracks to every star, and
+/// `KEYS a*a*a*a*a*b` can keep it busy for minutes.
 pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
     let (mut p, mut t) = (0, 0);
-    // Where the pattern goes on behind the last star, and where in the text that star ends so far.
+    // For backtracking: the pattern index after the last star, and the text index where its match ends.
     let mut star: Option<(usize, usize)> = None;
     loop {
         if pattern.get(p) == Some(&b'*') {
@@ -48,7 +47,7 @@ fn match_one(pattern: &[u8], p: usize, byte: u8) -> Option<usize> {
     }
 }
 
-/// Matches `byte` with the set that begins at `p`, just behind its bracket.
+/// Matches `byte` with the set that begins at `p`, just after the `[`.
 fn match_set(pattern: &[u8], mut p: usize, byte: u8) -> Option<usize> {
     let negated = pattern.get(p) == Some(&b'^');
     p += usize::from(negated);

@@ -5,18 +5,18 @@ use crate::packed::{At, Item, Packed};
 
 /// A hash: fields, each with a value.
 ///
-/// A short one is a single piece of memory that is searched from the front; beyond the bounds of
-/// [`Compact`] it becomes a table, and stays one. The table is dense and in a definite order for the
-/// reasons that [`Db`](crate::Db) gives, and `HSCAN` walks it in the same way.
+/// A small hash is a single allocation that is searched linearly. Once it exceeds the limits in [`Compact`],
+/// it becomes a table permanently. The table has the same deterministic order as a [`Db`](crate::Db), and
+/// `HSCAN` walks it in the same way.
 #[derive(Clone, Debug)]
 pub enum Hash {
-    /// Field, value, field, value.
+    /// The compact encoding: fields and values alternate.
     Packed(Packed),
-    /// Values by field.
+    /// The hash table encoding.
     Table(Box<Fields>),
 }
 
-/// Values by field, in the order in which the fields came.
+/// The fields of a large hash, in insertion order.
 #[derive(Clone, Debug)]
 pub struct Fields(Dense<Field>);
 
@@ -46,7 +46,7 @@ impl Slot for Field {
 }
 
 impl Fields {
-    /// The fields alone, to be freed.
+    /// Returns the fields, to be freed incrementally.
     pub(crate) fn into_slots(self) -> Chunks<Field> {
         self.0.into_slots()
     }
@@ -56,12 +56,12 @@ impl Fields {
         self.0.slots_mut()
     }
 
-    /// The length of each of the fields, in bytes.
+    /// The size of each field and its value, in bytes.
     pub(crate) fn sizes(&self) -> impl Iterator<Item = usize> {
         self.0.iter().map(|field| field.name.len() + field.value.len())
     }
 
-    /// Gives a field a value. True if the field is new.
+    /// Sets a field. Returns true if the field is new.
     fn set(&mut self, name: &[u8], value: &[u8]) -> bool {
         let hash = self.0.hash(name);
         match self.0.find_hashed(name, hash) {
@@ -84,12 +84,12 @@ impl Default for Hash {
 }
 
 impl Hash {
-    /// A hash without fields.
+    /// An empty hash.
     pub fn new() -> Hash {
         Hash::Packed(Packed::new())
     }
 
-    /// The name `OBJECT ENCODING` answers.
+    /// The name that `OBJECT ENCODING` reports.
     pub(crate) fn encoding(&self) -> &'static str {
         match self {
             Hash::Packed(_) => "listpack",
@@ -105,12 +105,12 @@ impl Hash {
         }
     }
 
-    /// True without any field.
+    /// True if there are no fields.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// About how many bytes it takes beyond the entry that holds it.
+    /// The approximate heap size in bytes.
     pub(crate) fn memory(&self) -> usize {
         match self {
             Hash::Packed(packed) => packed.size(),
@@ -138,7 +138,7 @@ impl Hash {
         }
     }
 
-    /// Gives a field a value. True if the field is new. A table that has to be made hashes with `seed`.
+    /// Sets a field. Returns true if it is new. `seed` is used if the hash is converted to a table.
     pub fn set(&mut self, field: &[u8], value: &[u8], bounds: &Compact, seed: u64) -> bool {
         if field.len().max(value.len()) > bounds.hash_value {
             self.make_table(seed);
@@ -177,7 +177,7 @@ impl Hash {
         }
     }
 
-    /// Takes a field out. True if it was there.
+    /// Removes a field. Returns true if it existed.
     pub fn remove(&mut self, field: &[u8]) -> bool {
         match self {
             Hash::Packed(packed) => match find(packed, field) {
@@ -206,10 +206,10 @@ impl Hash {
         pairs.chain(rows.map(|field| (Item::Bytes(&field.name), Item::Bytes(&field.value))))
     }
 
-    /// The field and value at a place in the order of the hash.
+    /// The field and value at `index`, in iteration order.
     ///
     /// # Panics
-    /// If there are not so many.
+    /// If `index` is out of range.
     pub fn at(&self, index: usize) -> (Item<'_>, Item<'_>) {
         match self {
             Hash::Packed(packed) => {
@@ -225,7 +225,7 @@ impl Hash {
     }
 }
 
-/// Where a field lies.
+/// The position of a field.
 #[inline]
 fn find(packed: &Packed, field: &[u8]) -> Option<At> {
     packed.find(Item::new(field), packed.first()?, 2)

@@ -1,13 +1,12 @@
 use std::cmp::Ordering;
 
-/// A sorted sequence of different numbers in one piece of memory: a set of numbers, while it is small.
+/// A sorted array of distinct integers: the compact encoding of a set.
 ///
-/// All numbers take the same room, 2, 4 or 8 bytes: what the widest one needs that was ever there. The
-/// first byte says which. As in Redis's intset, looking a number up is a binary search, and adding one
-/// moves what is behind it, so the size must be bounded.
+/// All integers have the same width of 2, 4 or 8 bytes, which never shrinks. As in Redis's intset, a lookup
+/// is a binary search, and an insert moves all later elements, so the size must be limited.
 #[derive(Clone, Debug)]
 pub struct IntSet {
-    /// The width, then the numbers, little-endian.
+    /// One byte for the width, then the integers, little-endian.
     bytes: Box<[u8]>,
 }
 
@@ -21,7 +20,7 @@ impl Default for IntSet {
 }
 
 impl IntSet {
-    /// A set that holds nothing.
+    /// An empty set.
     pub fn new() -> IntSet {
         IntSet { bytes: Box::new([WIDTHS[0] as u8]) }
     }
@@ -37,7 +36,7 @@ impl IntSet {
         (self.bytes.len() - HEAD) / self.width()
     }
 
-    /// True without any number.
+    /// True if the set is empty.
     pub fn is_empty(&self) -> bool {
         self.bytes.len() == HEAD
     }
@@ -45,7 +44,7 @@ impl IntSet {
     /// The number at `index`, in ascending order.
     ///
     /// # Panics
-    /// If there are not so many.
+    /// If `index` is out of range.
     #[inline]
     pub fn at(&self, index: usize) -> i64 {
         let width = self.width();
@@ -58,7 +57,7 @@ impl IntSet {
         self.bytes[HEAD..].chunks_exact(self.width()).map(read)
     }
 
-    /// Where `number` lies, or where it would have to.
+    /// Binary search: `Ok` with the index of `number`, or `Err` with the index at which to insert it.
     fn search(&self, number: i64) -> Result<usize, usize> {
         let (mut low, mut high) = (0, self.len());
         while low < high {
@@ -78,7 +77,7 @@ impl IntSet {
         self.search(number).is_ok()
     }
 
-    /// Adds a number. False if it was there already.
+    /// Adds a number. Returns false if it was already present.
     pub fn insert(&mut self, number: i64) -> bool {
         let Err(index) = self.search(number) else { return false };
         let needed = width_of(number);
@@ -97,7 +96,7 @@ impl IntSet {
         true
     }
 
-    /// Takes a number out. False if it was not there.
+    /// Removes a number. Returns false if it was not present.
     pub fn remove(&mut self, number: i64) -> bool {
         let Ok(index) = self.search(number) else { return false };
         let width = self.width();
@@ -148,7 +147,7 @@ mod tests {
             let mut rng = Rng::new(seed);
             let (mut set, mut model) = (IntSet::new(), BTreeSet::new());
             for _ in 0..400 {
-                // Wide numbers are rare, so that each width is seen for a while.
+                // Make wide numbers rare, so that the narrow widths are tested too.
                 let bits = if rng.chance(1) { 63 } else { 5 + rng.below(4 + seed % 20) };
                 let number = (rng.next_u64() as i64) >> (63 - bits);
                 if rng.chance(60) {

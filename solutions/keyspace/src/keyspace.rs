@@ -2,22 +2,21 @@ use core_types::{Broken, Rng};
 
 use crate::{Db, Entry};
 
-/// Up to which size values are kept in a compact form. The names are those of Redis's directives, and so
-/// are the defaults.
+/// The size limits of the compact encodings. The directives and their defaults are those of Redis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Compact {
     /// `hash-max-listpack-entries`: fields of a hash.
     pub hash_entries: usize,
-    /// `hash-max-listpack-value`: bytes of its longest field or value.
+    /// `hash-max-listpack-value`: bytes of a hash's longest field or value.
     pub hash_value: usize,
-    /// `list-max-listpack-size`: above zero, elements of a list's node; -1 to -5, its size: 4, 8, 16, 32
-    /// or 64 KiB.
+    /// `list-max-listpack-size`: if positive, elements per list node. -1 to -5 limit a node's size to 4, 8,
+    /// 16, 32 or 64 KiB.
     pub list_node: i32,
     /// `set-max-intset-entries`: members of a set of numbers.
     pub set_intset: usize,
     /// `zset-max-listpack-entries`: members of a sorted set.
     pub zset_entries: usize,
-    /// `zset-max-listpack-value`: bytes of its longest member.
+    /// `zset-max-listpack-value`: bytes of a sorted set's longest member.
     pub zset_value: usize,
 }
 
@@ -38,21 +37,21 @@ impl Default for Compact {
 #[derive(Clone, Debug)]
 pub struct Keyspace {
     databases: Vec<Db>,
-    /// Up to where values keep their compact forms.
+    /// The size limits of the compact encodings.
     pub compact: Compact,
     /// The longest string that a client's command may build, in bytes: `proto-max-bulk-len`.
     pub longest_string: usize,
-    /// `OBJECT REFCOUNT` shows small numbers as shared, as Redis keeps them.
+    /// Whether `OBJECT REFCOUNT` reports small integers as shared, as Redis does.
     pub numbers_are_shared: bool,
-    /// `RESTORE` compares the checksum of a payload. Only tests, which make payloads by hand, do without.
+    /// Whether `RESTORE` verifies checksums. Only tests with hand-made payloads turn this off.
     pub checks_sums: bool,
-    /// Makes collisions hard to construct in the hash tables of values; nothing else depends on it.
+    /// Makes collisions hard to construct in the hash tables of values. It does not affect their order.
     pub(crate) hash_seed: u64,
-    /// For `RANDOMKEY`, `SPOP` and other commands that draw.
+    /// For `RANDOMKEY`, `SPOP` and other random commands.
     pub(crate) rng: Rng,
     /// The database that the active expiry cycle looks at next.
     pub(crate) expire_next: usize,
-    /// How many databases the present cycle has still to look at.
+    /// The number of databases that the current expiry round has not finished.
     pub(crate) expire_left: usize,
 }
 
@@ -60,7 +59,7 @@ impl Keyspace {
     /// Empty databases. The same seed and the same commands give the same replies and the same order.
     ///
     /// # Panics
-    /// Without at least one database: a connection starts in database 0.
+    /// If `databases` is 0: a connection starts in database 0.
     pub fn new(databases: usize, seed: u64) -> Keyspace {
         assert!(databases > 0, "a node has at least one database");
         let mut rng = Rng::new(seed);
@@ -78,17 +77,17 @@ impl Keyspace {
         }
     }
 
-    /// As many empty databases, in which commands accept the same arguments as here.
+    /// An empty keyspace with the same number of databases and the same `checks_sums` setting.
     pub fn empty_like(&self) -> Keyspace {
         Keyspace { checks_sums: self.checks_sums, ..Keyspace::new(self.databases(), self.hash_seed) }
     }
 
-    /// Keeps from now on an index of the keys by slots of a cluster, in database 0: a cluster has no other.
+    /// Starts indexing keys by hash slot in database 0, the only database of a cluster.
     pub fn index_slots(&mut self, slot_of: crate::SlotOf) {
         self.databases[0].index_slots(slot_of);
     }
 
-    /// Keeps this about the use of keys from now on.
+    /// Sets which access statistics are tracked.
     pub fn set_usage(&mut self, usage: crate::Usage) {
         self.databases.iter_mut().for_each(|db| db.set_usage(usage));
     }
@@ -101,16 +100,16 @@ impl Keyspace {
     /// One database.
     ///
     /// # Panics
-    /// If there is no such database. `SELECT` checks what a client asks for.
+    /// If there is no such database. `SELECT` validates the number that a client sends.
     #[inline]
     pub fn db(&self, index: usize) -> &Db {
         &self.databases[index]
     }
 
-    /// One database, to change it.
+    /// One database, for writing.
     ///
     /// # Panics
-    /// As [`db`](Keyspace::db).
+    /// If there is no such database.
     #[inline]
     pub fn db_mut(&mut self, index: usize) -> &mut Db {
         &mut self.databases[index]
@@ -134,7 +133,7 @@ impl Keyspace {
         self.databases.swap(a, b);
     }
 
-    /// Forgets every key. Returns how many there were.
+    /// Deletes all keys. Returns their number.
     pub fn flush_all(&mut self) -> usize {
         let keys = self.databases.iter().map(Db::len).sum();
         self.databases.iter_mut().filter(|db| !db.is_empty()).for_each(Db::clear);
@@ -149,7 +148,7 @@ impl Keyspace {
             .flat_map(|(index, db)| db.iter().map(move |(key, entry)| (index, key, entry)))
     }
 
-    /// What must hold between commands.
+    /// Checks the invariants that hold between commands.
     pub fn check_invariants(&self) -> Result<(), Broken> {
         self.databases.iter().try_for_each(Db::check_invariants)
     }

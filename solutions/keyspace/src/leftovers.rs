@@ -1,11 +1,12 @@
-//! What was deleted and still takes memory.
+//! Incremental freeing of deleted values.
 //!
-//! Freeing one value of a million elements takes as long as freeing a million values, and no client should wait for it. So
-//! a large value, or the table of an emptied database, comes here when it is deleted. [`Keyspace::free_some`] takes it
-//! apart in small steps between commands.
+//! Freeing a value with a million elements takes as long as freeing a million values, and no client should
+//! wait for that. So deleted large values and flushed tables are queued here, and [`Keyspace::free_some`]
+//! frees them in small steps between commands.
 //!
-//! Redis has a thread for this (`lazyfree.c`), and uses it for `UNLINK` and `FLUSHALL ASYNC`; other commands wait until the
-//! memory is free, unless a directive such as `lazyfree-lazy-user-del` says otherwise. Here nobody waits.
+//! Redis uses a thread for this (`lazyfree.c`), for `UNLINK` and `FLUSHALL ASYNC`. Its other commands free
+//! memory synchronously, unless a directive such as `lazyfree-lazy-user-del` is set. Here, all deletions are
+//! lazy.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use crate::db::Kept;
 use crate::dense::Chunks;
 use crate::{Keyspace, Value};
 
-/// Something that can be freed part by part.
+/// A collection that can be freed one part at a time.
 pub(crate) trait Parts {
     /// How many parts there are.
     fn count(&self) -> usize;
@@ -42,10 +43,10 @@ impl<T> Parts for VecDeque<T> {
     }
 }
 
-/// A value with no more parts than this is freed at once (`LAZYFREE_THRESHOLD` in Redis's `lazyfree.c`).
+/// A value with at most this many parts is freed at once (`LAZYFREE_THRESHOLD` in Redis's `lazyfree.c`).
 pub(crate) const FEW_PARTS: usize = 64;
 
-/// Tables and values on their way out.
+/// Tables and values that are waiting to be freed.
 #[derive(Default)]
 pub(crate) struct Leftovers {
     tables: Vec<Chunks<Kept>>,
@@ -58,7 +59,7 @@ impl Leftovers {
         self.tables.is_empty() && self.values.is_empty()
     }
 
-    /// A value that nobody can reach any more.
+    /// Takes a deleted value. A small one is freed immediately.
     #[inline]
     pub(crate) fn add_value(&mut self, value: Value) {
         if !matches!(value, Value::String(_)) {
@@ -66,7 +67,7 @@ impl Leftovers {
         }
     }
 
-    /// What a cancelled snapshot had not written of a large value. The parts that the value still uses are not freed.
+    /// Takes the unwritten part of a large value from a cancelled snapshot. Parts still in use are not freed.
     pub(crate) fn add_view<T: 'static>(&mut self, mut view: VecDeque<Arc<T>>) {
         view.retain(|part| Arc::strong_count(part) == 1);
         if !view.is_empty() {
@@ -74,20 +75,20 @@ impl Leftovers {
         }
     }
 
-    /// The keys of a table that nobody can reach any more.
+    /// Takes the entries of a flushed table.
     pub(crate) fn add_table(&mut self, table: Chunks<Kept>) {
         if !table.is_empty() {
             self.tables.push(table);
         }
     }
 
-    /// Takes over what another has.
+    /// Moves everything from `other` to this queue.
     fn append(&mut self, other: &mut Leftovers) {
         self.tables.append(&mut other.tables);
         self.values.append(&mut other.values);
     }
 
-    /// Frees up to `budget` parts. Returns how many of them it did not need.
+    /// Frees up to `budget` parts. Returns the unused budget.
     fn free(&mut self, mut budget: usize) -> usize {
         while budget > 0 {
             if let Some(value) = self.values.last_mut() {
@@ -117,7 +118,7 @@ impl Leftovers {
     }
 }
 
-/// A copy of a data set needs nothing of what the original has deleted.
+/// A copy of a data set does not need the original's deleted values.
 impl Clone for Leftovers {
     fn clone(&self) -> Leftovers {
         Leftovers::default()
@@ -125,8 +126,8 @@ impl Clone for Leftovers {
 }
 
 impl Keyspace {
-    /// Frees up to `budget` parts of what was deleted: keys, or elements of large values. Returns how many it has freed:
-    /// if that is less, nothing is left.
+    /// Frees up to `budget` deleted keys or elements of large values. Returns how many were freed. A result
+    /// below `budget` means that nothing is left.
     pub fn free_some(&mut self, budget: usize) -> usize {
         let mut unused = budget;
         for index in 0..self.databases() {
@@ -143,7 +144,7 @@ impl Keyspace {
         (0..self.databases()).map(|index| self.db(index).leftovers.count()).sum()
     }
 
-    /// Takes it upon itself to free another data set, in the steps of [`free_some`](Keyspace::free_some).
+    /// Takes ownership of another data set, and frees it incrementally in [`free_some`](Keyspace::free_some).
     pub fn free_later(&mut self, mut other: Keyspace) {
         other.flush_all();
         for index in 0..other.databases() {

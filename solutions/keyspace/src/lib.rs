@@ -1,23 +1,22 @@
 //! The data set of a node: keys, values, expiry and databases, the commands on them, and RDB files.
 //!
-//! Nothing here does any input or output or reads a clock. A command gets its arguments, the moment at
-//! which it runs and a place for its reply in a [`Ctx`], and leaves in [`Effects`] what must be
-//! propagated to replicas. [`COMMANDS`] is the list of them.
+//! This crate does no I/O and reads no clock. A command gets its arguments and a [`Ctx`], which holds the
+//! current time and receives the reply. The command records in [`Effects`] what must be propagated to
+//! replicas. [`COMMANDS`] lists all commands.
 //!
-//! Whoever runs commands also says what becomes of a key whose time is up
-//! ([`ExpiredKey`](core_types::ExpiredKey)): a master deletes it and propagates a `DEL`, a
-//! replica hides it from clients and leaves it to its master.
+//! The caller chooses how expired keys are treated ([`ExpiredKey`](core_types::ExpiredKey)). A master deletes
+//! them and propagates a `DEL`. A replica hides them from clients and waits for that `DEL`.
 //!
 //! # Differences from Redis
-//! - The order of keys (`KEYS`, `SCAN`) follows from the commands alone: see [`Db`].
-//! - The memory of large values is freed in small steps, whichever command deletes them: see [`Keyspace::free_some`]. There is
-//!   no background thread.
+//! - The order of keys (`KEYS`, `SCAN`) depends only on the commands that have run: see [`Db`].
+//! - The memory of large values is freed in small steps, whichever command deletes them: see
+//!   [`Keyspace::free_some`]. There is no background thread.
 //! - Patterns never take exponential time: see [`matches()`].
-//! - A large sorted set is ordered by a treap, not by a skip list; `OBJECT ENCODING` says `skiplist` all
-//!   the same.
-//! - `SORT` leaves the sorted set it reads in its small form, and never refuses numbers because an earlier
-//!   command met one that was out of range (Redis 7.0 does, by a stale `errno`).
-//! - Ranges by member of a sorted set whose scores differ have no meaning, and another one here.
+//! - A large sorted set uses a treap, not a skip list. `OBJECT ENCODING` still reports `skiplist`.
+//! - `SORT` does not change the encoding of the sorted set that it reads. It also never rejects valid numbers
+//!   after an earlier command parsed one that was out of range (Redis 7.0 does, because of a stale `errno`).
+//! - A lexicographic range over members with different scores is unspecified, and the result may differ from
+//!   Redis's.
 
 mod aof;
 mod commands;
@@ -37,7 +36,7 @@ mod keyspace;
 mod leftovers;
 mod list;
 mod number;
-/// Small sequences in one piece of memory.
+/// Small sequences stored in a single allocation.
 pub mod packed;
 pub mod rdb;
 mod score;

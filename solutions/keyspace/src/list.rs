@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use crate::packed::{Item, Packed};
 
-/// A list: short runs of elements, each in one piece of memory, in a ring.
+/// A list: a deque of nodes, each of which packs a short run of elements.
 ///
-/// Both ends take constant time. A place in the middle is found by counting runs, from the nearer end,
-/// and then walking through one of them. As in Redis's quicklist a run is bounded (8 KiB by default), and
-/// an element beyond the bound has a run of its own.
+/// Operations at both ends take constant time. An index in the middle is found by walking the nodes from the
+/// nearer end, and then the elements of one node. As in Redis's quicklist, a node's size is limited (8 KiB by
+/// default), and a larger element gets its own node.
 #[derive(Clone, Debug)]
 pub struct List {
-    /// None of them is empty.
+    /// No node is empty.
     nodes: VecDeque<Node>,
     len: usize,
-    /// What bounds a node; see [`Compact::list_node`](crate::Compact::list_node).
+    /// The size limit of a node: see [`Compact::list_node`](crate::Compact::list_node).
     fill: i32,
 }
 
-/// A run of elements. One that is shared with a snapshot is copied by the first write to it.
+/// A run of elements. A node that is shared with a snapshot is copied on the first write.
 #[derive(Clone, Debug)]
 pub(crate) enum Node {
     Owned(Packed),
@@ -56,8 +56,7 @@ pub enum End {
     Back,
 }
 
-/// The largest node of a list whose nodes are bounded by a number of elements, in bytes
-/// (`SIZE_SAFETY_LIMIT` in Redis's `quicklist.c`).
+/// The byte limit of a node when `fill` is an element count (`SIZE_SAFETY_LIMIT` in Redis's `quicklist.c`).
 const SAFE_SIZE: usize = 8192;
 
 impl Default for List {
@@ -67,17 +66,17 @@ impl Default for List {
 }
 
 impl List {
-    /// An empty list; `fill` bounds its nodes, see [`Compact::list_node`](crate::Compact::list_node).
+    /// An empty list. `fill` limits its nodes: see [`Compact::list_node`](crate::Compact::list_node).
     pub fn new(fill: i32) -> List {
         List { nodes: VecDeque::new(), len: 0, fill }
     }
 
-    /// The runs alone, to be freed.
+    /// Returns the nodes, to be freed incrementally.
     pub(crate) fn into_nodes(self) -> VecDeque<Node> {
         self.nodes
     }
 
-    /// Returns the runs as a view that later changes do not affect. Takes time per run, not per element.
+    /// Returns a view that later changes do not affect. Takes time per node, not per element.
     pub(crate) fn share(&mut self) -> VecDeque<Arc<Packed>> {
         let share = |node: &mut Node| {
             let shared = match node {
@@ -90,7 +89,7 @@ impl List {
         self.nodes.iter_mut().map(share).collect()
     }
 
-    /// The size of each run, in bytes.
+    /// The size of each node, in bytes.
     pub(crate) fn node_sizes(&self) -> impl Iterator<Item = usize> {
         self.nodes.iter().map(|node| node.size())
     }
@@ -100,18 +99,18 @@ impl List {
         self.len
     }
 
-    /// True without any element.
+    /// True if the list is empty.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// About how many bytes it takes.
+    /// The approximate size in bytes.
     pub(crate) fn memory(&self) -> usize {
         let nodes: usize = self.node_sizes().sum();
         size_of::<List>() + self.nodes.capacity() * size_of::<Node>() + nodes
     }
 
-    /// Would `node` still be within its bounds with `elements` more of `bytes` in all?
+    /// True if `node` stays within its limit after adding `elements` elements with a total size of `bytes`.
     fn fits(&self, node: &Packed, elements: usize, bytes: usize) -> bool {
         let size = node.size() + bytes;
         match self.fill {
@@ -154,13 +153,13 @@ impl List {
         }
     }
 
-    /// Drops `count` elements from an end, or all.
+    /// Drops up to `count` elements from an end.
     pub fn drop(&mut self, end: End, count: usize) {
         let count = count.min(self.len);
         self.remove(if end == End::Front { 0 } else { self.len - count }, count);
     }
 
-    /// The node that holds element `index`, and its place there.
+    /// The node that holds element `index`, and the element's index within that node.
     fn locate(&self, index: usize) -> Option<(usize, usize)> {
         if index >= self.len {
             return None;
@@ -203,7 +202,7 @@ impl List {
         self.nodes.range(node..).flat_map(|node| node.iter()).skip(inside)
     }
 
-    /// Puts another element in the place of element `index`; false if there is none.
+    /// Replaces element `index`. Returns false if it is out of range.
     pub fn set(&mut self, index: usize, text: &[u8]) -> bool {
         let Some((number, inside)) = self.locate(index) else { return false };
         let item = Item::new(text);
@@ -222,7 +221,7 @@ impl List {
         true
     }
 
-    /// Adds an element before element `index`, or at the end if there are only `index`.
+    /// Inserts an element before element `index`, or at the end if `index` is out of range.
     pub fn insert(&mut self, index: usize, text: &[u8]) {
         let Some((number, inside)) = self.locate(index) else { return self.push(End::Back, text) };
         if index == 0 {
@@ -235,7 +234,7 @@ impl List {
         if self.fits(&self.nodes[number], 1, size) {
             return self.nodes[number].insert(at, item);
         }
-        // The place between the two halves of the node, or between it and the one before.
+        // The node is full: split it at the insertion point, unless that is its start.
         let mut behind = number;
         if inside > 0 {
             let tail = self.nodes[number].split_off(at);
@@ -254,7 +253,7 @@ impl List {
         self.merge(behind - 1);
     }
 
-    /// Takes `count` elements out from element `index` on; so many there must be.
+    /// Removes up to `count` elements, starting at `index`.
     pub fn remove(&mut self, index: usize, count: usize) {
         let Some((number, inside)) = self.locate(index) else { return };
         let count = count.min(self.len - index);
@@ -285,13 +284,13 @@ impl List {
         }
     }
 
-    /// Drops all but `count` elements from element `start` on.
+    /// Keeps only the `count` elements that start at `start`.
     pub fn trim(&mut self, start: usize, count: usize) {
         self.remove((start + count).min(self.len), self.len);
         self.remove(0, start.min(self.len));
     }
 
-    /// Removes up to `limit` elements equal to `text`, the first or the last ones. Returns how many.
+    /// Removes up to `limit` elements equal to `text`, searching from one end. Returns their number.
     pub fn remove_equal(&mut self, text: &[u8], from: End, limit: usize) -> usize {
         let item = Item::new(text);
         let mut left = limit;
@@ -315,8 +314,8 @@ impl List {
         limit - left
     }
 
-    /// Makes node `number` and the next one a single one if that is within its bounds, so that a list
-    /// does not crumble where it is changed again and again.
+    /// Merges node `number` with the next one if the result fits, so that repeated edits do not fragment the
+    /// list.
     fn merge(&mut self, number: usize) {
         let (Some(first), Some(second)) = (self.nodes.get(number), self.nodes.get(number + 1)) else {
             return;
@@ -327,7 +326,7 @@ impl List {
         }
     }
 
-    /// What must hold between commands.
+    /// True if the list's invariants hold.
     #[cfg(test)]
     pub(crate) fn is_sound(&self) -> bool {
         let bounded = |node: &Packed| node.len() == 1 || self.fits(node, 0, 0);
@@ -336,7 +335,7 @@ impl List {
     }
 }
 
-/// Equal if the elements are: where the nodes begin is nobody's business.
+/// Compares the elements, ignoring node boundaries.
 impl PartialEq for List {
     fn eq(&self, other: &List) -> bool {
         self.len == other.len && self.iter().eq(other.iter())
@@ -350,7 +349,7 @@ mod tests {
     use super::*;
     use core_types::Rng;
 
-    /// Random changes against a ring of texts, with nodes so small that they split and merge all the time.
+    /// Compares random changes with a `VecDeque`, using small nodes that split and merge often.
     #[test]
     fn a_list_is_a_sequence_whatever_its_nodes() {
         for seed in 0..60 {

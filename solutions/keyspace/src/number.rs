@@ -1,9 +1,9 @@
-//! Numbers as clients write them.
+//! Parsing of integer arguments.
 
-/// The number whose canonical decimal form is `text`.
+/// Parses a decimal integer in canonical form.
 ///
-/// Strict, as Redis's `string2ll`: no blanks, no `+`, no leading zero, no `-0`. What this accepts can be
-/// kept as a number and written back byte for byte.
+/// Like Redis's `string2ll`, it rejects spaces, `+`, leading zeros and `-0`. So accepted text can be stored
+/// as an integer and reproduced byte for byte.
 #[inline]
 pub fn parse_i64(text: &[u8]) -> Option<i64> {
     let (negative, digits) = match text {
@@ -20,13 +20,13 @@ pub fn parse_i64(text: &[u8]) -> Option<i64> {
         if !digit.is_ascii_digit() {
             return None;
         }
-        // Nineteen digits are below 10^19, which 64 bits hold.
+        // Nineteen digits always fit in a `u64`.
         magnitude = magnitude * 10 + u64::from(digit - b'0');
     }
     if negative { 0i64.checked_sub_unsigned(magnitude) } else { i64::try_from(magnitude).ok() }
 }
 
-/// A scan cursor: decimal digits, nothing else. Nothing at all means 0, as `strtoul` has it.
+/// Parses a scan cursor, which has only decimal digits. Empty text means 0, as with `strtoul`.
 pub(crate) fn parse_cursor(text: &[u8]) -> Option<u64> {
     text.iter().try_fold(0u64, |sum, &digit| {
         if !digit.is_ascii_digit() {

@@ -1,9 +1,9 @@
-//! Scores and the bounds of ranges, as clients write them.
+//! Parsing of scores and range bounds.
 
 use crate::extended::Extended;
 
-/// What C's `strtod` makes of the whole of `text`, and whether it reports that no double is near it.
-/// `None`: it is no number, or `nan`.
+/// Parses the whole text like C's `strtod`. Also returns whether it is out of range. `None` if invalid or
+/// NaN.
 fn read(text: &[u8]) -> Option<(f64, bool)> {
     let unsigned = match text {
         [b'-' | b'+', rest @ ..] => rest,
@@ -21,13 +21,13 @@ fn read(text: &[u8]) -> Option<(f64, bool)> {
     Some((value, out_of_range))
 }
 
-/// A score or a weight.
+/// Parses a score or a weight.
 pub(crate) fn parse_score(text: &[u8]) -> Option<f64> {
     read(text).filter(|(_, out_of_range)| !out_of_range).map(|(value, _)| value)
 }
 
-/// What `strtod` makes of a C string of which nothing is left over: blanks in front are passed over,
-/// a zero byte ends it, and nothing at all is 0.
+/// Like [`read`], with the rules of a C string: leading whitespace is skipped, a zero byte ends the text, and
+/// empty text is 0.
 fn read_loosely(text: &[u8]) -> Option<(f64, bool)> {
     let text = text.split(|byte| *byte == 0).next().unwrap_or_default();
     let start = text.iter().position(|byte| !matches!(byte, b' ' | b'\t'..=b'\r'));
@@ -38,12 +38,12 @@ fn read_loosely(text: &[u8]) -> Option<(f64, bool)> {
     }
 }
 
-/// An element by which `SORT` sorts.
+/// Parses a numeric sort key for `SORT`.
 pub(crate) fn parse_weight(text: &[u8]) -> Option<f64> {
     read_loosely(text).filter(|(_, out_of_range)| !out_of_range).map(|(value, _)| value)
 }
 
-/// The scores from one bound to another, each with or without the bound itself.
+/// A range of scores. Each bound has a flag that is true if it is exclusive.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct ScoreRange {
     min: (f64, bool),
@@ -65,14 +65,14 @@ impl ScoreRange {
         score < min || excluded && score == min
     }
 
-    /// True if `score` does not come behind the range.
+    /// True if `score` is within the upper bound.
     pub(crate) fn reaches(&self, score: f64) -> bool {
         let (max, excluded) = self.max;
         score < max || !excluded && score == max
     }
 }
 
-/// The members from one bound to another, in the order of their bytes.
+/// A lexicographic range of members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LexRange<'a> {
     min: LexBound<'a>,
@@ -90,7 +90,7 @@ enum LexBound<'a> {
 impl<'a> LexRange<'a> {
     pub(crate) fn parse(min: &'a [u8], max: &'a [u8]) -> Option<LexRange<'a>> {
         let bound = |text: &'a [u8]| match text {
-            // C looks no further than a zero byte.
+            // Redis treats this as a C string, which ends at a zero byte.
             [b'-'] | [b'-', 0, ..] => Some(LexBound::First),
             [b'+'] | [b'+', 0, ..] => Some(LexBound::Last),
             [b'[', rest @ ..] => Some(LexBound::Including(rest)),
@@ -110,7 +110,7 @@ impl<'a> LexRange<'a> {
         }
     }
 
-    /// True if `member` does not come behind the range.
+    /// True if `member` is within the upper bound.
     pub(crate) fn reaches(&self, member: &[u8]) -> bool {
         match self.max {
             LexBound::First => false,

@@ -7,18 +7,17 @@ use crate::value::Digits;
 
 /// A set.
 ///
-/// It begins as a sorted sequence of numbers and becomes a hash table with the first member that is no
-/// number, or when there are too many; it never goes back. The table is dense and ordered like a
-/// database, and for the same reasons: see [`Db`](crate::Db).
+/// A set starts as an intset. It becomes a hash table permanently when it gets a member that is not an
+/// integer, or too many members. The table has the same deterministic order as a [`Db`](crate::Db).
 #[derive(Clone, Debug)]
 pub enum Set {
-    /// Not too many members, and all of them numbers.
+    /// The compact encoding, for a small set of integers.
     Ints(IntSet),
-    /// Any members.
+    /// The hash table encoding.
     Members(Box<Members>),
 }
 
-/// The members of a large set in the order in which they came.
+/// The members of a large set, in insertion order.
 #[derive(Clone, Debug)]
 pub struct Members(Dense<Member>);
 
@@ -47,7 +46,7 @@ impl Slot for Member {
 }
 
 impl Members {
-    /// The members alone, to be freed.
+    /// Returns the members, to be freed incrementally.
     pub(crate) fn into_slots(self) -> Chunks<Member> {
         self.0.into_slots()
     }
@@ -62,7 +61,7 @@ impl Members {
         self.0.iter().map(|member| member.text.len())
     }
 
-    /// Adds a member. False if it was there already.
+    /// Adds a member. Returns false if it was already present.
     fn insert(&mut self, text: &[u8]) -> bool {
         let hash = self.0.hash(text);
         let new = self.0.find_hashed(text, hash).is_none();
@@ -79,7 +78,7 @@ impl Members {
 }
 
 impl Set {
-    /// A set that holds nothing.
+    /// An empty set.
     pub fn new() -> Set {
         Set::Ints(IntSet::new())
     }
@@ -92,7 +91,7 @@ impl Set {
         }
     }
 
-    /// True without any member.
+    /// True if the set is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -106,7 +105,7 @@ impl Set {
         }
     }
 
-    /// As [`contains`](Set::contains), for the member of another set.
+    /// Like [`contains`](Set::contains), for a member of another set.
     #[inline]
     pub(crate) fn contains_item(&self, member: Item<'_>) -> bool {
         match (self, member) {
@@ -115,8 +114,8 @@ impl Set {
         }
     }
 
-    /// Adds a member. False if it was there already. `compact` says how long the set may stay small,
-    /// `seed` is for its hash table.
+    /// Adds a member. Returns false if it was already present. If the set exceeds the limit in `compact`, it
+    /// is converted to a hash table with `seed`.
     pub fn add(&mut self, member: &[u8], compact: &Compact, seed: u64) -> bool {
         if let Set::Ints(ints) = self {
             match Item::new(member) {
@@ -130,7 +129,7 @@ impl Set {
         members.insert(member)
     }
 
-    /// Becomes a hash table.
+    /// Converts the set to a hash table.
     fn grow(&mut self, seed: u64) {
         let Set::Ints(ints) = self else { return };
         let mut members = Members(Dense::new(seed));
@@ -141,7 +140,7 @@ impl Set {
         *self = Set::Members(Box::new(members));
     }
 
-    /// Takes a member out. False if it was not there.
+    /// Removes a member. Returns false if it was not present.
     pub fn remove(&mut self, member: &[u8]) -> bool {
         match self {
             Set::Ints(ints) => matches!(Item::new(member), Item::Int(number) if ints.remove(number)),
@@ -149,10 +148,10 @@ impl Set {
         }
     }
 
-    /// Takes the member at `index` out, as bytes.
+    /// Removes the member at `index`, and returns its bytes.
     ///
     /// # Panics
-    /// If there are not so many.
+    /// If `index` is out of range.
     pub fn take(&mut self, index: usize) -> Box<[u8]> {
         match self {
             Set::Ints(ints) => {
@@ -167,7 +166,7 @@ impl Set {
     /// The member at `index`, in the set's order.
     ///
     /// # Panics
-    /// If there are not so many.
+    /// If `index` is out of range.
     pub fn at(&self, index: usize) -> Item<'_> {
         match self {
             Set::Ints(ints) => Item::Int(ints.at(index)),
@@ -175,12 +174,12 @@ impl Set {
         }
     }
 
-    /// The members in the set's order. Of a large one they all come as bytes, numbers too.
+    /// The members in the set's order. A hash table yields all members as bytes, even integers.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = Item<'_>> {
         (0..self.len()).map(|index| self.at(index))
     }
 
-    /// About how many bytes it takes beyond the entry that holds it.
+    /// The approximate heap size in bytes.
     pub(crate) fn memory(&self) -> usize {
         match self {
             Set::Ints(ints) => size_of::<i64>() * ints.len(),
@@ -188,7 +187,7 @@ impl Set {
         }
     }
 
-    /// The name `OBJECT ENCODING` answers.
+    /// The name that `OBJECT ENCODING` reports.
     pub(crate) fn encoding(&self) -> &'static str {
         match self {
             Set::Ints(_) => "intset",
@@ -203,7 +202,7 @@ impl Default for Set {
     }
 }
 
-/// Equal if they hold the same members, however and in whatever order.
+/// Compares the members, ignoring encoding and order.
 impl PartialEq for Set {
     fn eq(&self, other: &Set) -> bool {
         self.len() == other.len() && self.iter().all(|member| other.contains_item(member))

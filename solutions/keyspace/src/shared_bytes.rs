@@ -1,7 +1,8 @@
-//! Copy-on-write for a large string: a snapshot reads it while `SETBIT`, `SETRANGE` and `APPEND` keep changing it.
+//! Copy-on-write for a large string: a snapshot reads it while `SETBIT`, `SETRANGE` and `APPEND` keep
+//! changing it.
 //!
-//! Commands need the string as one slice, so they change it in place. Before they do, the pages that they overwrite are
-//! saved for the snapshot.
+//! Commands need the string as one slice, so they change it in place. Before they do, the pages that they
+//! overwrite are saved for the snapshot.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,7 +24,7 @@ pub(crate) struct BytesView(Arc<Mutex<Original>>);
 
 #[derive(Debug)]
 struct Original {
-    /// The same buffer as the string's. It outlives a string that is deleted or replaced.
+    /// The string's own buffer. This reference keeps it alive if the key is deleted or overwritten.
     bytes: Arc<Vec<u8>>,
     /// The range that the snapshot has not read yet.
     unread: Range<usize>,
@@ -59,7 +60,7 @@ impl SharedBytes {
         let Some(reader) = self.reader.upgrade() else { return change(Arc::make_mut(&mut self.bytes)) };
         let mut original = lock(&reader);
         original.save(range);
-        // With the reader's reference out of the way, the buffer has one owner, and `make_mut` does not copy it.
+        // Drop the reader's reference temporarily, so that `make_mut` does not copy the buffer.
         original.bytes = Arc::default();
         let result = change(Arc::make_mut(&mut self.bytes));
         original.bytes = Arc::clone(&self.bytes);
@@ -93,7 +94,8 @@ impl Original {
 }
 
 impl BytesView {
-    /// Appends the next pages to `out`, until `budget` bytes are reached. True if those were the last.
+    /// Appends the next pages to `out`, until `budget` bytes are reached. Returns true at the end of the
+    /// string.
     pub(crate) fn read(&self, budget: usize, out: &mut Vec<u8>) -> bool {
         let mut original = lock(&self.0);
         let end = original.unread.end.min(original.unread.start.saturating_add(budget));

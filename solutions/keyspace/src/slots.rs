@@ -1,12 +1,11 @@
-//! Which keys lie in which slot of a cluster: an index that only a node of a cluster keeps.
+//! An index of keys by hash slot, used only in cluster mode.
 //!
-//! To move a slot, or to give it up, a node must name its keys, and it has millions of others. The index holds
-//! no key. A database has its keys in a table, and each has a position in it; the keys of a slot are a chain
-//! of positions, like beads: each knows the next and the one before. That is 12 bytes a key, and 8 bytes a
-//! slot for the beginning of its chain and its length. (Redis 7.0 threads a list through its dictionary in the
-//! same way, with 16 bytes a key.)
+//! To migrate or drop a slot, a node must list its keys without scanning millions of others. The index stores
+//! no keys, only their positions in the database's table: each slot has a doubly linked list of positions.
+//! That costs 12 bytes per key, and 8 bytes per slot for the list's head and length. (Redis 7.0 links its
+//! dictionary entries in the same way, with 16 bytes per key.)
 //!
-//! Measured with `DEBUG POPULATE`, in bytes a key above those of the empty server, `used_memory` and resident:
+//! Bytes per key (`used_memory`, resident) above an empty server, measured with `DEBUG POPULATE`:
 //!
 //! | keys        | server           |        alone | in a cluster |  the index |
 //! |-------------|------------------|-------------:|-------------:|-----------:|
@@ -15,8 +14,8 @@
 //! | two million | ours             | 105.0, 118.9 | 117.0, 133.0 | 12.0, 14.1 |
 //! | two million | redis-server 7.0 |   96.4, 99.0 | 112.4, 114.6 | 16.0, 15.6 |
 //!
-//! A new key goes to the front of its slot's chain. Removing a key moves the last key of the table into the
-//! gap, so the neighbours of that one are told of its new position; all of it takes a fixed number of steps.
+//! A new key is added at the front of its slot's list. Removing a key moves the table's last key into the
+//! gap, so the links to that key are updated. Both operations take constant time.
 
 use std::collections::BTreeSet;
 
@@ -24,13 +23,13 @@ use core_types::{Broken, Slot};
 
 use crate::dense::Chunks;
 
-/// Tells the slot of a key.
+/// Computes the hash slot of a key.
 pub type SlotOf = fn(&[u8]) -> Slot;
 
-/// Where a chain ends.
+/// Marks the end of a list.
 const NONE: u32 = u32::MAX;
 
-/// One key's place in its chain.
+/// A key's node in its slot's list.
 #[derive(Clone, Copy)]
 struct Bead {
     before: u32,
@@ -38,7 +37,7 @@ struct Bead {
     slot: Slot,
 }
 
-/// The chain of one slot.
+/// The linked list of one slot.
 #[derive(Clone, Copy)]
 struct Chain {
     first: u32,
@@ -51,26 +50,26 @@ const EMPTY: Chain = Chain { first: NONE, len: 0 };
 #[derive(Clone)]
 pub(crate) struct SlotIndex {
     slot_of: SlotOf,
-    /// For every position of the table.
+    /// One link per table position.
     beads: Chunks<Bead>,
     chains: Box<[Chain]>,
 }
 
 impl SlotIndex {
-    /// For a table without keys.
+    /// An index for an empty table.
     pub(crate) fn new(slot_of: SlotOf) -> SlotIndex {
         SlotIndex { slot_of, beads: Chunks::new(), chains: vec![EMPTY; usize::from(Slot::COUNT)].into() }
     }
 
-    /// The same, for a table that has been emptied.
+    /// A new, empty index with the same slot function.
     pub(crate) fn emptied(&self) -> SlotIndex {
         SlotIndex::new(self.slot_of)
     }
 
-    /// `key` has come to the end of the table.
+    /// Records that `key` was appended to the table.
     pub(crate) fn push(&mut self, key: &[u8]) {
         let slot = (self.slot_of)(key);
-        // The table has fewer than four billion keys; it sees to that itself.
+        // The table limits its length to `u32::MAX`, so this cast is lossless.
         let position = self.beads.len() as u32;
         let chain = &mut self.chains[slot.index()];
         let next = std::mem::replace(&mut chain.first, position);
@@ -81,7 +80,7 @@ impl SlotIndex {
         }
     }
 
-    /// The key at a position is gone, and the last one has come into its place.
+    /// Records that the key at `position` was removed, and the last key moved into its place.
     pub(crate) fn swap_remove(&mut self, position: usize) {
         let gone = self.beads[position];
         self.chains[gone.slot.index()].len -= 1;
@@ -101,7 +100,7 @@ impl SlotIndex {
         }
     }
 
-    /// Lets two beads be neighbours.
+    /// Links two positions to each other.
     fn join(&mut self, before: u32, next: u32, slot: Slot) {
         match before {
             NONE => self.chains[slot.index()].first = next,
@@ -117,7 +116,7 @@ impl SlotIndex {
         self.chains[slot.index()].len as usize
     }
 
-    /// The positions of a slot's keys, the latest first.
+    /// The positions of a slot's keys, newest first.
     pub(crate) fn positions(&self, slot: Slot) -> impl Iterator<Item = usize> + '_ {
         let mut next = self.chains[slot.index()].first;
         std::iter::from_fn(move || {
@@ -127,12 +126,12 @@ impl SlotIndex {
         })
     }
 
-    /// About how many bytes it takes.
+    /// The approximate size in bytes.
     pub(crate) fn memory(&self) -> usize {
         self.beads.memory() + size_of_val(&*self.chains)
     }
 
-    /// What must hold between commands: with `keys`, in the table's order, the chains say what a scan says.
+    /// Checks that the index agrees with `keys`, which must be in the table's order.
     pub(crate) fn check<'a>(&self, keys: impl ExactSizeIterator<Item = &'a [u8]>) -> Result<(), Broken> {
         const RULE: &str = "each slot's chain holds exactly the keys of that slot";
         let broken = |what: String| Err(Broken::new(RULE, what));
@@ -145,11 +144,11 @@ impl SlotIndex {
             }
         }
         let mut listed = 0;
-        // Only the slots that have keys: this runs after every step of a simulation.
+        // Check only non-empty slots, because this runs after every step of a simulation.
         let used: BTreeSet<Slot> = self.beads.iter().map(|bead| bead.slot).collect();
         for slot in used {
             let mut before = NONE;
-            // One more than there should be is enough to know, whatever a chain looks like.
+            // Stop after one extra element: a broken list may contain a cycle.
             for position in self.positions(slot).take(self.count(slot) + 1) {
                 let bead = self.beads[position];
                 if bead.slot != slot || bead.before != before {

@@ -1,4 +1,4 @@
-//! What is known about a command without running it, and the notation in which the tables of commands say it.
+//! Command metadata, and the macro that defines command tables.
 
 use std::ops::BitOr;
 
@@ -7,7 +7,8 @@ use core_types::Args;
 use crate::commands::sort;
 use crate::number::parse_i64;
 
-/// A table of commands. Each row becomes a [`CommandSpec`], with the values that `COMMAND INFO` of Redis 7.0 shows:
+/// A table of commands. Each row becomes a [`CommandSpec`], with the values that `COMMAND INFO` of Redis 7.0
+/// shows:
 ///
 /// ```
 /// # use keyspace::{CommandSpec, command_table};
@@ -22,11 +23,12 @@ use crate::number::parse_i64;
 ///
 /// A row begins with name, arity, group and [`Flags`]. The rest is optional, in this order:
 ///
-/// - `keys(…)`: the fixed places of its [`Keys`], and its [`key_flags`](CommandSpec::key_flags).
+/// - `keys(…)`: the fixed positions of its [`Keys`], and its [`key_flags`](CommandSpec::key_flags).
 /// - `numkeys(…)`: see [`numkeys`](CommandSpec::numkeys).
 /// - `acl(…)`: see [`acl`](CommandSpec::acl).
 /// - `tips(…)`: constants of [`tips`].
-/// - `=> function`, in this crate only: the row becomes a pair of the `CommandSpec` and its [`Handler`](crate::Handler).
+/// - `=> function`, in this crate only: the row becomes a pair of the `CommandSpec` and its
+///   [`Handler`](crate::Handler).
 #[macro_export]
 macro_rules! command_table {
     ($(
@@ -54,23 +56,24 @@ macro_rules! command_table {
     };
 }
 
-/// Command tips: what a cluster client needs to know to send a command to several nodes, and to combine their replies.
+/// Command tips: what a cluster client needs to know to send a command to several nodes, and to combine their
+/// replies.
 pub mod tips {
     /// The reply may differ the next time, even if nothing was written.
     pub const VARIES: &str = "nondeterministic_output";
     /// The reply has the same elements, in any order.
     pub const ORDER_VARIES: &str = "nondeterministic_output_order";
-    /// Send it to all masters and replicas.
+    /// Send the command to all masters and replicas.
     pub const ALL_NODES: &str = "request_policy:all_nodes";
-    /// Send it to all masters.
+    /// Send the command to all masters.
     pub const ALL_SHARDS: &str = "request_policy:all_shards";
-    /// Split it by the slots of its keys.
+    /// Split the command by the slots of its keys.
     pub const MULTI_SHARD: &str = "request_policy:multi_shard";
     /// The client must know this command to route it.
     pub const SPECIAL_REQUEST: &str = "request_policy:special";
-    /// It succeeds if no node replies with an error.
+    /// The command succeeds if no node replies with an error.
     pub const ALL_SUCCEEDED: &str = "response_policy:all_succeeded";
-    /// It succeeds if it does on one node.
+    /// The command succeeds if at least one node succeeds.
     pub const ONE_SUCCEEDED: &str = "response_policy:one_succeeded";
     /// The result is the smallest reply.
     pub const AGG_MIN: &str = "response_policy:agg_min";
@@ -103,17 +106,17 @@ flags! {
     WRITE = 0 "write";
     /// Reads keys and never changes them.
     READONLY = 1 "readonly";
-    /// Refused when memory is short.
+    /// Refused when the memory limit is exceeded.
     DENYOOM = 2 "denyoom";
     /// Comes from a module.
     MODULE = 3 "module";
     /// For administrators.
     ADMIN = 4 "admin";
-    /// Belongs to publish and subscribe.
+    /// A pub/sub command.
     PUBSUB = 5 "pubsub";
     /// Not allowed in scripts.
     NOSCRIPT = 6 "noscript";
-    /// May wait.
+    /// May block the client.
     BLOCKING = 7 "blocking";
     /// Allowed while a data set is being loaded.
     LOADING = 8 "loading";
@@ -121,15 +124,15 @@ flags! {
     STALE = 9 "stale";
     /// Not shown by `MONITOR`.
     SKIP_MONITOR = 10 "skip_monitor";
-    /// Not noted in the slow log.
+    /// Not recorded in the slow log.
     SKIP_SLOWLOG = 11 "skip_slowlog";
-    /// Sets `ASKING` by itself.
+    /// Implies `ASKING`.
     ASKING = 12 "asking";
     /// Takes constant or logarithmic time.
     FAST = 13 "fast";
     /// Allowed before a client has authenticated.
     NO_AUTH = 14 "no_auth";
-    /// Not a write, yet it may be propagated to replicas.
+    /// Not a write, but may be propagated to replicas.
     MAY_REPLICATE = 15 "may_replicate";
     /// Its keys are optional.
     NO_MANDATORY_KEYS = 16 "no_mandatory_keys";
@@ -137,24 +140,24 @@ flags! {
     NO_ASYNC_LOADING = 17 "no_async_loading";
     /// Not allowed between `MULTI` and `EXEC`.
     NO_MULTI = 18 "no_multi";
-    /// Its keys are not at fixed places.
+    /// Its keys are not at fixed positions.
     MOVABLE_KEYS = 19 "movablekeys";
     /// Allowed while a script runs too long.
     ALLOW_BUSY = 20 "allow_busy";
 }
 
 impl Flags {
-    /// True if all of `flags` are among these.
+    /// True if all of `flags` are set.
     pub const fn contains(self, flags: Flags) -> bool {
         self.0 & flags.0 == flags.0
     }
 
-    /// These flags and those of `other`.
+    /// The union of the two sets.
     pub const fn with(self, other: Flags) -> Flags {
         Flags(self.0 | other.0)
     }
 
-    /// The names, in the order in which `COMMAND INFO` prints them. Redis keeps `MAY_REPLICATE` to itself.
+    /// The names, in the order of `COMMAND INFO`. Like Redis, it omits `MAY_REPLICATE`.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
         let is_shown = move |flag| self.contains(flag) && flag != Flags::MAY_REPLICATE;
         Flags::NAMES.iter().filter(move |(flag, _)| is_shown(*flag)).map(|(_, name)| *name)
@@ -168,19 +171,19 @@ impl BitOr for Flags {
     }
 }
 
-/// Where a command's arguments are keys, counting the name as 0.
+/// The positions of a command's keys. The command name is argument 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Keys {
     /// The first key; 0 if there is none.
     pub first: i32,
     /// The last key; negative counts from the end, -1 being the last argument.
     pub last: i32,
-    /// Every how many arguments there is a key.
+    /// The distance from one key to the next.
     pub step: i32,
 }
 
 impl Keys {
-    /// The command has no keys at fixed places.
+    /// The command has no keys at fixed positions.
     pub const NONE: Keys = Keys { first: 0, last: 0, step: 0 };
     /// As in `GET key`.
     pub const FIRST: Keys = Keys { first: 1, last: 1, step: 1 };
@@ -199,7 +202,7 @@ impl Keys {
     /// As in `MSET key value …`.
     pub const PAIRS: Keys = Keys { first: 1, last: -1, step: 2 };
 
-    /// The places of the keys among `count` arguments, the name included.
+    /// The indexes of the keys in a call with `count` arguments, including the name.
     pub fn places(self, count: usize) -> impl Iterator<Item = usize> + use<> {
         let last = if self.last < 0 { count as i64 + i64::from(self.last) } else { i64::from(self.last) };
         let last = last.min(count as i64 - 1);
@@ -209,23 +212,24 @@ impl Keys {
     }
 }
 
-/// What is known about a command without running it.
+/// A command's metadata, as `COMMAND INFO` reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommandSpec {
     /// Its name in lower case.
     pub name: &'static str,
-    /// How many arguments it takes, the name included; negative means at least so many.
+    /// The number of arguments, including the name. `-n` means at least `n`.
     pub arity: i32,
-    /// Its properties.
+    /// The command flags.
     pub flags: Flags,
-    /// Where its keys are.
+    /// The fixed positions of its keys.
     pub keys: Keys,
-    /// The argument that says how many more keys follow it.
+    /// The index of the `numkeys` argument, which gives the number of keys after it.
     pub numkeys: Option<usize>,
     /// What it does to its first key and, if that differs, to the others. Users need permissions accordingly.
     ///
-    /// The key is read (`RO`), read and written (`RW`), overwritten (`OW`) or removed (`RM`). With `access` the reply reveals
-    /// the value; `insert`, `delete` and `update` change it. Without any of these four, only the key's metadata is read.
+    /// The key is read (`RO`), read and written (`RW`), overwritten (`OW`) or removed (`RM`). With `access`
+    /// the reply reveals the value; `insert`, `delete` and `update` change it. Without any of these four,
+    /// only the key's metadata is read.
     pub key_flags: &'static [&'static [&'static str]],
     /// The group under which Redis documents it.
     pub group: &'static str,
@@ -236,7 +240,7 @@ pub struct CommandSpec {
 }
 
 impl CommandSpec {
-    /// The values of whatever a row of a [`command_table!`] leaves out.
+    /// The defaults for fields that a row of [`command_table!`] omits.
     pub const EMPTY: CommandSpec = CommandSpec {
         name: "",
         arity: 0,
@@ -258,8 +262,8 @@ impl CommandSpec {
         }
     }
 
-    /// The places of the keys in a call, also for a command that says how many keys there are, and for
-    /// `SORT` with the key it stores to. (The keys that its patterns name are nowhere in the call.)
+    /// The indexes of the keys in a call. This includes keys after `numkeys` and the `STORE` key of `SORT`,
+    /// but not the keys that `SORT` reads through patterns.
     pub fn key_places(&self, args: Args<'_>) -> impl Iterator<Item = usize> + use<> {
         let count = self.numkeys.and_then(|place| parse_i64(args.get(place)?)).unwrap_or(0).max(0) as usize;
         let first = self.numkeys.unwrap_or(0) + 1;
@@ -267,7 +271,7 @@ impl CommandSpec {
         let stored = if self.name == "sort" { sort::place_of_store(args) } else { None };
         let (keys, first, end) = match self.name {
             "migrate" => migrated_keys(self.keys, args),
-            // The command will be refused: then Redis finds no key in it at all, not even one that is certain.
+            // The command will be rejected. Redis then reports no keys, not even those at fixed positions.
             _ if self.numkeys.is_some() && (count == 0 || end > args.len()) => (Keys::NONE, 0, 0),
             _ => (self.keys, first, end),
         };
@@ -284,7 +288,8 @@ impl CommandSpec {
     }
 }
 
-/// `MIGRATE` names its key, or an empty one and its keys after the word `KEYS`. (`migrateGetKeys` in Redis's `db.c`)
+/// `MIGRATE` has either one key, or an empty key and a list after `KEYS` (`migrateGetKeys` in Redis's
+/// `db.c`).
 fn migrated_keys(usual: Keys, args: Args<'_>) -> (Keys, usize, usize) {
     let mut place = 6;
     while place < args.len() {
@@ -292,7 +297,7 @@ fn migrated_keys(usual: Keys, args: Args<'_>) -> (Keys, usize, usize) {
             return match (args[3].is_empty(), place + 1 < args.len()) {
                 (true, true) => (Keys::NONE, place + 1, args.len()),
                 (true, false) => (usual, 0, 0),
-                // It is refused, as it asks for both.
+                // A call with both a key and `KEYS` will be rejected.
                 (false, _) => (Keys::NONE, 0, 0),
             };
         }

@@ -9,12 +9,12 @@ use crate::commands::{
 use crate::context::run;
 use crate::{CommandSpec, Ctx, command_table};
 
-/// Runs one command: exactly one reply, and what it changed in [`Ctx::effects`].
+/// Runs one command. It writes one reply unless it blocks, and records its changes in [`Ctx::effects`].
 ///
-/// The number of arguments has been checked with [`CommandSpec::accepts`] before.
+/// The caller must have checked the number of arguments with [`CommandSpec::accepts`].
 pub type Handler = fn(&mut Ctx<'_>, Args<'_>);
 
-/// Every command of the data set: what it is, and what runs it.
+/// The metadata and handler of every data command.
 pub static COMMANDS: &[(CommandSpec, Handler)] = command_table! {
     "get"          2 "string" [READONLY FAST] keys(FIRST [RO access]) => strings::get;
     "set"         -3 "string" [WRITE DENYOOM] keys(FIRST [OW update]) => strings::set;

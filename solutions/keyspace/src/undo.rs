@@ -1,4 +1,4 @@
-//! Saving small values before a transaction, to take the transaction back if one of its commands fails.
+//! Saves small values before a transaction, so that it can be rolled back if one of its commands fails.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +10,13 @@ use crate::{CommandSpec, Entry, Keyspace, Value};
 const MAX_ELEMENTS: usize = 128;
 const MAX_BYTES: usize = 8 * 1024;
 
-/// What some keys held, by database and key. `None`: the key did not exist.
+/// The saved entries, by database and key. `None` means that the key did not exist.
 #[derive(Default)]
 pub struct Undo<'a>(BTreeMap<(usize, &'a [u8]), Option<Entry>>);
 
 impl<'a> Undo<'a> {
-    /// Saves the keys of a write that is about to run in database `db`. False if the write cannot be taken
-    /// back: a value is too large to copy, or the command changes more than the keys that it names in that
-    /// database.
+    /// Saves the keys of a write that is about to run in database `db`. Returns false if the write cannot be
+    /// undone: a value is too large to copy, or the command changes more than its keys in that database.
     pub fn save(&mut self, keyspace: &Keyspace, db: usize, spec: &CommandSpec, args: Args<'a>) -> bool {
         let mut keys = spec.key_places(args).filter_map(|index| args.get(index)).peekable();
         if db >= keyspace.databases() || keys.peek().is_none() || ["move", "copy"].contains(&spec.name) {
@@ -33,7 +32,7 @@ impl<'a> Undo<'a> {
         })
     }
 
-    /// Gives each saved key its old value and expiry.
+    /// Restores the old value and expiry of each saved key.
     pub fn restore(self, keyspace: &mut Keyspace) {
         for ((db, key), entry) in self.0 {
             match entry {

@@ -1,36 +1,37 @@
-//! What is kept about the use of a key: when it was last used, or how often. Eviction and `OBJECT` want to know.
+//! Access statistics for eviction and `OBJECT`: when a key was last used (LRU), or how often (LFU).
 //!
-//! Both fit into the same four bytes of an entry. Which of the two they hold follows from the eviction policy. After a
-//! change of policy the old bytes are read in the new way until the key is used again, as in Redis.
+//! Both use the same four bytes of an entry, and the eviction policy decides which is stored. As in Redis,
+//! after a policy change the old bytes are reinterpreted until the key is used again.
 
 use core_types::{Millis, Rng};
 
-/// What is kept about the use of keys.
+/// Which access statistics are tracked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Usage {
     /// When a key was last used, in seconds.
     Time {
-        /// Files tell it, too. Redis writes it only with a policy that looks at it (LRU).
+        /// Whether RDB files include idle times. Redis writes them only under an LRU policy.
         in_files: bool,
     },
-    /// How often it is used: a counter that grows by chance, ever more seldom, and falls with time.
+    /// How often a key is used: a probabilistic, logarithmic counter that decays over time.
     Frequency {
-        /// How seldom the counter grows; with 10 it is full after about a million uses (`lfu-log-factor`).
+        /// How slowly the counter grows. With 10, it saturates after about a million accesses
+        /// (`lfu-log-factor`).
         log_factor: u32,
-        /// After so many minutes without a use the counter falls by one; 0: it never falls (`lfu-decay-time`).
+        /// The counter drops by one per this many idle minutes. 0 disables decay (`lfu-decay-time`).
         decay: u32,
     },
 }
 
-/// A new key begins with this count, so that it is not the first to go (`LFU_INIT_VAL` in Redis's `server.h`).
+/// A new key's counter, so that it is not evicted first (`LFU_INIT_VAL` in Redis's `server.h`).
 const FIRST: u8 = 5;
 
-/// How a key has been used, as an RDB file or `RESTORE` gives it.
+/// A key's access statistics, as in an RDB file or `RESTORE`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct AccessStats {
-    /// Seconds since it was last used.
+    /// Seconds since the last access.
     pub(crate) idle: Option<u64>,
-    /// The counter.
+    /// The LFU counter.
     pub(crate) frequency: Option<u8>,
 }
 
@@ -41,7 +42,7 @@ impl Default for Usage {
 }
 
 impl Usage {
-    /// What a new key begins with.
+    /// The value to store for a new key.
     pub(crate) fn first(self, now: Millis) -> u32 {
         match self {
             Usage::Time { .. } => now.as_secs() as u32,
@@ -49,7 +50,7 @@ impl Usage {
         }
     }
 
-    /// What is kept after a use; `before` was kept until now.
+    /// The value to store after an access. `before` is the previous value.
     #[inline]
     pub(crate) fn used(self, before: u32, now: Millis, rng: &mut Rng) -> u32 {
         match self {
@@ -60,7 +61,7 @@ impl Usage {
         }
     }
 
-    /// The counter as it is now, `kept` being what was kept at the last use. `None` if none is kept.
+    /// The current LFU counter for the `stored` value, after decay. `None` if frequencies are not tracked.
     pub fn frequency(self, kept: u32, now: Millis) -> Option<u8> {
         match self {
             Usage::Time { .. } => None,
@@ -68,7 +69,7 @@ impl Usage {
         }
     }
 
-    /// The value to keep for a key with these statistics. If they do not fit the policy, the key counts as new.
+    /// The value to store for these statistics. If they do not fit the policy, the key counts as new.
     pub(crate) fn import(self, stats: AccessStats, now: Millis) -> u32 {
         match (self, stats) {
             (Usage::Time { .. }, AccessStats { idle: Some(idle), .. }) => {
@@ -89,7 +90,7 @@ impl Usage {
     }
 }
 
-/// Minutes since 1970; only the lower 16 bits, as Redis keeps them.
+/// Unix time in minutes, truncated to 16 bits as in Redis.
 fn minutes(now: Millis) -> u16 {
     (now.as_secs() / 60) as u16
 }
@@ -98,15 +99,15 @@ fn pack(minutes: u16, counter: u8) -> u32 {
     u32::from(minutes) << 8 | u32::from(counter)
 }
 
-/// The counter, less what it has lost since (`LFUDecrAndReturn` in Redis's `evict.c`).
+/// The counter after decay (`LFUDecrAndReturn` in Redis's `evict.c`).
 fn counted(kept: u32, now: Millis, decay: u32) -> u8 {
     let (then, counter) = ((kept >> 8) as u16, kept as u8);
-    // Without a decay nothing is lost.
+    // A `decay` of 0 disables decay.
     let lost = u32::from(minutes(now).wrapping_sub(then)).checked_div(decay).unwrap_or(0);
     counter.saturating_sub(u8::try_from(lost).unwrap_or(u8::MAX))
 }
 
-/// One use more. The chance that it counts is one in `1 + log_factor * (counter - FIRST)` (`LFULogIncr`).
+/// Increments the counter with a probability of `1 / (1 + log_factor * (counter - LFU_INIT))` (`LFULogIncr`).
 fn grown(counter: u8, log_factor: u32, rng: &mut Rng) -> u8 {
     let above = u64::from(counter.saturating_sub(FIRST));
     match rng.below(1 + above * u64::from(log_factor)) {
@@ -145,7 +146,7 @@ mod tests {
         assert_eq!([after(0), after(1), after(19), after(500)], [Some(20), Some(19), Some(1), Some(0)]);
         let forever = Usage::Frequency { log_factor: 10, decay: 0 };
         assert_eq!(forever.frequency(kept, Millis::from_secs(1 << 20)), Some(20));
-        // The clock of minutes turns over every 45 days.
+        // The 16-bit minute clock wraps around every 45 days.
         let late = Millis::from_secs(60 * 65_535);
         assert_eq!(COUNTS.frequency(pack(minutes(late), 20), Millis::from_secs(60 * 65_537)), Some(18));
     }

@@ -9,20 +9,20 @@ use crate::{Hash, List, Set, Usage, Zset};
 /// What a key holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
-    /// Any bytes, or a number kept as a number.
+    /// A byte string, which may be stored as an integer.
     String(Str),
     /// Elements in the order in which they were pushed.
     List(Box<List>),
     /// Fields, each with a value.
     Hash(Hash),
-    /// Members, in no order that matters.
+    /// Unordered members.
     Set(Set),
     /// Members in the order of their scores.
     Zset(Zset),
 }
 
 impl Value {
-    /// The name `TYPE` answers.
+    /// The name that `TYPE` reports.
     pub fn type_name(&self) -> &'static str {
         match self {
             Value::String(_) => "string",
@@ -33,7 +33,7 @@ impl Value {
         }
     }
 
-    /// About how many bytes it takes beyond the entry that holds it.
+    /// The approximate heap size in bytes.
     pub(crate) fn memory(&self) -> usize {
         match self {
             Value::String(Str::Int(_)) => 0,
@@ -46,7 +46,7 @@ impl Value {
         }
     }
 
-    /// What is left to be freed of a large value. A small one is gone when this returns.
+    /// Returns the parts of a large value, to be freed incrementally. A small value is freed immediately.
     pub(crate) fn into_parts(self) -> Option<Box<dyn Parts>> {
         match self {
             Value::String(_) => None,
@@ -69,7 +69,7 @@ impl Value {
         }
     }
 
-    /// True for a collection that has lost its last element: its key must go.
+    /// True for a collection without elements, whose key must be deleted.
     pub(crate) fn is_empty_collection(&self) -> bool {
         match self {
             Value::String(_) => false,
@@ -80,7 +80,7 @@ impl Value {
         }
     }
 
-    /// The string, for a command that works on nothing else.
+    /// The string, or an error for another type.
     pub fn as_string(&self) -> Result<&Str, WrongType> {
         match self {
             Value::String(string) => Ok(string),
@@ -88,7 +88,7 @@ impl Value {
         }
     }
 
-    /// The string, to change it.
+    /// The string for writing, or an error for another type.
     pub fn as_string_mut(&mut self) -> Result<&mut Str, WrongType> {
         match self {
             Value::String(string) => Ok(string),
@@ -96,7 +96,7 @@ impl Value {
         }
     }
 
-    /// The list, for a command that works on nothing else.
+    /// The list, or an error for another type.
     pub fn as_list(&self) -> Result<&List, WrongType> {
         match self {
             Value::List(list) => Ok(list),
@@ -104,7 +104,7 @@ impl Value {
         }
     }
 
-    /// The list, to change it.
+    /// The list for writing, or an error for another type.
     pub fn as_list_mut(&mut self) -> Result<&mut List, WrongType> {
         match self {
             Value::List(list) => Ok(list),
@@ -112,7 +112,7 @@ impl Value {
         }
     }
 
-    /// The hash, for a command that works on nothing else.
+    /// The hash, or an error for another type.
     pub fn as_hash(&self) -> Result<&Hash, WrongType> {
         match self {
             Value::Hash(hash) => Ok(hash),
@@ -120,7 +120,7 @@ impl Value {
         }
     }
 
-    /// The hash, to change it.
+    /// The hash for writing, or an error for another type.
     pub fn as_hash_mut(&mut self) -> Result<&mut Hash, WrongType> {
         match self {
             Value::Hash(hash) => Ok(hash),
@@ -128,7 +128,7 @@ impl Value {
         }
     }
 
-    /// The set, for a command that works on nothing else.
+    /// The set, or an error for another type.
     pub fn as_set(&self) -> Result<&Set, WrongType> {
         match self {
             Value::Set(set) => Ok(set),
@@ -136,7 +136,7 @@ impl Value {
         }
     }
 
-    /// The set, to change it.
+    /// The set for writing, or an error for another type.
     pub fn as_set_mut(&mut self) -> Result<&mut Set, WrongType> {
         match self {
             Value::Set(set) => Ok(set),
@@ -144,7 +144,7 @@ impl Value {
         }
     }
 
-    /// The sorted set, for a command that works on nothing else.
+    /// The sorted set, or an error for another type.
     pub fn as_zset(&self) -> Result<&Zset, WrongType> {
         match self {
             Value::Zset(zset) => Ok(zset),
@@ -152,7 +152,7 @@ impl Value {
         }
     }
 
-    /// The sorted set, to change it.
+    /// The sorted set for writing, or an error for another type.
     pub fn as_zset_mut(&mut self) -> Result<&mut Zset, WrongType> {
         match self {
             Value::Zset(zset) => Ok(zset),
@@ -161,31 +161,31 @@ impl Value {
     }
 }
 
-/// Nothing for few parts: they are gone.
+/// Boxes a large collection for incremental freeing, and drops a small one.
 fn parts(all: impl Parts + 'static) -> Option<Box<dyn Parts>> {
     (all.count() > FEW_PARTS).then(|| Box::new(all) as Box<dyn Parts>)
 }
 
-/// A command met a value of a type it does not work on.
+/// The key holds a type that the command does not support.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WrongType;
 
 /// A string value.
 ///
-/// Decimal numbers of 64 bits are kept as such, as Redis does: they need no memory of their own and
-/// `INCR` has nothing to parse. Clients cannot tell, but for `OBJECT ENCODING`.
+/// As in Redis, 64-bit integers are stored as numbers: they need no allocation, and `INCR` does not parse
+/// them. Only `OBJECT ENCODING` shows the difference.
 #[derive(Clone, Debug)]
 pub enum Str {
-    /// The canonical decimal form of this number: no `+`, no leading zero.
+    /// An integer, which stands for its canonical decimal form: no `+`, no leading zero.
     Int(i64),
-    /// Anything else.
+    /// Any other bytes.
     Bytes(Vec<u8>),
     /// A large string that was shared with a snapshot.
     Shared(Box<SharedBytes>),
 }
 
 impl Str {
-    /// Keeps `text`, as a number if it is one.
+    /// Stores `text`, as an integer if it is one.
     pub fn new(text: &[u8]) -> Str {
         match crate::number::parse_i64(text) {
             Some(number) => Str::Int(number),
@@ -193,7 +193,7 @@ impl Str {
         }
     }
 
-    /// Replaces the value and reuses its memory, unless most of that would lie idle.
+    /// Replaces the value. Reuses the allocation unless most of it would be unused.
     pub fn assign(&mut self, text: &[u8]) {
         if let Some(number) = crate::number::parse_i64(text) {
             *self = Str::Int(number);
@@ -217,7 +217,8 @@ impl Str {
         }
     }
 
-    /// The text as bytes to change; a number becomes its digits. Copies a string that a snapshot is reading.
+    /// The bytes, for writing. Converts an integer to its digits, and copies a string that a snapshot is
+    /// reading.
     pub fn make_bytes(&mut self) -> &mut Vec<u8> {
         match self {
             Str::Int(_) => *self = Str::Bytes(self.to_vec()),
@@ -228,8 +229,8 @@ impl Str {
         bytes
     }
 
-    /// Runs `change`, which may overwrite `range` and append, but must leave all other bytes alone. Of a string that a
-    /// snapshot is reading, only that range is copied.
+    /// Runs `change`, which may overwrite `range` and append, but must leave all other bytes alone. If a
+    /// snapshot is reading the string, only that range is copied.
     #[inline]
     pub(crate) fn edit<R>(&mut self, range: Range<usize>, change: impl FnOnce(&mut Vec<u8>) -> R) -> R {
         match self {
@@ -271,10 +272,10 @@ impl Str {
     }
 }
 
-/// Memory a reassigned string may keep beyond twice its need, in bytes.
+/// The capacity that a reassigned string may keep beyond twice its length, in bytes.
 const SLACK: usize = 64;
 
-/// Equal if the texts are: how a string is kept is nobody's business.
+/// Compares the text, ignoring the encoding.
 impl PartialEq for Str {
     fn eq(&self, other: &Str) -> bool {
         match (self, other) {
@@ -287,7 +288,7 @@ impl PartialEq for Str {
 
 impl Eq for Str {}
 
-/// Room on the stack for the digits of a number.
+/// A stack buffer for the digits of an integer.
 #[derive(Default)]
 pub struct Digits(itoa::Buffer);
 
@@ -298,18 +299,20 @@ impl Digits {
     }
 }
 
-/// A value and what is known about it.
+/// A value with its expiry and access statistics.
 #[derive(Clone, Debug)]
 pub struct Entry {
     /// What the key holds.
     pub value: Value,
-    /// [`NEVER`], or the last millisecond of its life. Not an `Option`: eight bytes less for every key.
+    /// The last millisecond at which the key exists, or [`NEVER`]. An `Option` would cost 8 more bytes per
+    /// key.
     expire_at: u64,
-    /// When a command last used it, or how often: see [`Usage`](crate::Usage).
+    /// The last access time or the LFU counter: see [`Usage`](crate::Usage).
     pub(crate) touched: u32,
-    /// The string was changed in place. Redis then keeps it in its `raw` form, and `OBJECT ENCODING` shows it.
+    /// The string was changed in place. Redis then keeps it in its `raw` form, and `OBJECT ENCODING` shows
+    /// it.
     pub(crate) edited: bool,
-    /// The snapshot that it was last seen by: see [`Snapshot`](crate::Snapshot). Room that was unused.
+    /// The epoch of the last [`Snapshot`](crate::Snapshot) that handled this entry. It fits in padding.
     pub(crate) epoch: u16,
 }
 
@@ -321,36 +324,36 @@ impl Entry {
         Entry::with_use(value, Usage::default().first(now))
     }
 
-    /// The same with what is kept about its use.
+    /// Like [`new`](Entry::new), with the given access statistics.
     pub(crate) fn with_use(value: Value, touched: u32) -> Entry {
         Entry { value, expire_at: NEVER, touched, edited: false, epoch: 0 }
     }
 
-    /// When it expires: Unix time, the last millisecond at which the key is still there.
+    /// The expiry in Unix time: the last millisecond at which the key still exists.
     pub fn expire_at(&self) -> Option<Millis> {
         (self.expire_at != NEVER).then_some(Millis(self.expire_at))
     }
 
-    /// True if its time is up at `now`.
+    /// True if the entry has expired at `now`.
     #[inline]
     pub fn is_expired(&self, now: Millis) -> bool {
         now.0 > self.expire_at
     }
 
-    /// Only [`Db`](crate::Db) calls this: it keeps the list of keys that expire in step.
+    /// Use [`Db::set_expire_at`](crate::Db::set_expire_at) for a stored entry, to update the database's
+    /// expiry list.
     pub(crate) fn set_expire_at(&mut self, at: Option<Millis>) {
-        // The very last instant is taken; nobody will see the difference in 500 million years.
+        // `NEVER` is reserved, so clamp to one millisecond less. That is over 500 million years away.
         self.expire_at = at.map_or(NEVER, |at| at.0.min(NEVER - 1));
     }
 
-    /// When a command last used it, in seconds since 1970; with a policy that counts, something else.
+    /// The last access time in Unix seconds. Under an LFU policy, the packed counter instead.
     pub fn touched_at(&self) -> u64 {
         u64::from(self.touched)
     }
 }
 
-/// Two entries are equal if they hold the same value until the same time; when they were last used
-/// differs from replica to replica.
+/// Compares value and expiry. Access statistics are ignored, because they differ between replicas.
 impl PartialEq for Entry {
     fn eq(&self, other: &Entry) -> bool {
         self.value == other.value && self.expire_at == other.expire_at
@@ -363,7 +366,7 @@ impl Eq for Entry {}
 mod tests {
     use super::*;
 
-    /// Every key pays for it: the variants hide in what is left unused by the string.
+    /// Every key pays for this size. The other variants must fit into the string's layout.
     #[test]
     fn a_value_takes_three_words() {
         assert_eq!(size_of::<Value>(), 24);

@@ -2,7 +2,7 @@
 
 use bytes::{Buf, BytesMut};
 
-/// An empty buffer with this much capacity is freed, so that one large value does not cost memory for ever.
+/// An empty buffer with this much capacity is freed, so that one large value does not hold memory forever.
 const LARGE: usize = 4 * 1024 * 1024;
 
 /// Removes the first `count` bytes.

@@ -1,4 +1,4 @@
-//! A client's connection: what it asked, and the answers in the order of its questions.
+//! A client's connection, which returns replies in the order of its commands.
 
 use std::collections::VecDeque;
 
@@ -11,23 +11,23 @@ use crate::buffer::consume;
 use crate::frames::{read, write};
 use crate::server::Server;
 
-/// A client that has so many commands under way is not read until some are answered.
+/// The proxy stops reading from a client that has this many commands in flight.
 const UNDER_WAY: usize = 4096;
 
-/// A client that has so many bytes to read is not served until it has read some.
+/// The proxy stops reading from a client that has this many bytes of unread replies.
 const UNREAD: usize = 1024 * 1024;
 
 #[derive(Default)]
 pub(crate) struct Client {
     pub(crate) pool: usize,
-    /// Its number, for `CLIENT ID`.
+    /// The number that `CLIENT ID` returns.
     pub(crate) id: i64,
-    /// What `CLIENT SETNAME` called it.
+    /// The name from `CLIENT SETNAME`.
     pub(crate) name: Vec<u8>,
-    /// What `HELLO` agreed on. Its commands go to servers that answer in the same.
+    /// The protocol chosen with `HELLO`. Commands are sent over server links with the same protocol.
     pub(crate) protocol: Protocol,
     pub(crate) decoder: CommandDecoder,
-    /// What has been received and is no whole command yet.
+    /// The received bytes of an incomplete command.
     pub(crate) input: BytesMut,
     pub(crate) out: BytesMut,
     /// An offset in `out` at which a reply ends: the output can be cut there without breaking the protocol.
@@ -36,32 +36,32 @@ pub(crate) struct Client {
     held: usize,
     /// The last server whose full queue this client has added to.
     pub(crate) full_server: Option<usize>,
-    /// It stands in the list of those with something to write.
+    /// True while the client is in `Proxy::writers`.
     pub(crate) queued: bool,
-    /// It has given the pool's password, or none is needed.
+    /// True if the client has sent the pool's password, or none is needed.
     pub(crate) authenticated: bool,
-    /// No more commands are taken: it ends when everything is answered.
+    /// No more commands are accepted. The connection closes after the last reply.
     pub(crate) leaving: bool,
-    /// The driver has been asked to close it.
+    /// The driver has been asked to close the connection.
     pub(crate) closing: bool,
-    /// It was told to wait with its commands.
+    /// The driver has been told to stop reading from this client.
     pub(crate) paused: bool,
-    /// The commands that have no complete answer yet, oldest first, and the number of the first.
+    /// The commands whose replies are not in `out` yet, oldest first, and the sequence number of the first.
     waiting: VecDeque<Answer>,
     first: u64,
 }
 
-/// What is known of an answer.
+/// The state of a pending reply.
 enum Answer {
-    /// Nothing: one server will send it.
+    /// Waiting for a single server.
     Expected,
-    /// All of it, but an earlier one is missing.
+    /// Complete, but waiting for an earlier reply.
     Here(Bytes),
-    /// Some of its parts.
+    /// Waiting for several servers.
     Parts(Box<Divided>),
 }
 
-/// A command that several servers answer.
+/// A command that was split across several servers.
 struct Divided {
     join: Join,
     protocol: Protocol,
@@ -76,7 +76,7 @@ impl Client {
         Client { pool, id, authenticated, ..Client::default() }
     }
 
-    /// May more of what it sends be read?
+    /// True if the proxy may read more commands from this client.
     pub(crate) fn has_room(&self, servers: &[Server]) -> bool {
         self.waiting.len() < UNDER_WAY
             && self.unread() < UNREAD
@@ -88,23 +88,23 @@ impl Client {
         self.out.len() + self.held
     }
 
-    /// The first `count` bytes of the output have been written.
+    /// Removes the first `count` bytes of the output, which have been written.
     pub(crate) fn sent(&mut self, count: usize) {
         consume(&mut self.out, count);
         self.reply_boundary = self.reply_boundary.checked_sub(count).unwrap_or(self.out.len());
     }
 
-    /// Every command has its answer.
+    /// True if no reply is pending.
     pub(crate) fn is_idle(&self) -> bool {
         self.waiting.is_empty()
     }
 
-    /// A command that one server answers; the number by which its answer will be given.
+    /// Registers a command for one server. Returns its sequence number.
     pub(crate) fn expect(&mut self) -> u64 {
         self.push(Answer::Expected)
     }
 
-    /// A command that several servers answer, each a part.
+    /// Registers a command that was split across several servers. Returns its sequence number.
     pub(crate) fn expect_parts(&mut self, join: Join, parts: Vec<Part>) -> u64 {
         let replies = vec![None; parts.len()];
         self.push(Answer::Parts(Box::new(Divided {
@@ -116,7 +116,7 @@ impl Client {
         })))
     }
 
-    /// A command that is answered on the spot.
+    /// Queues a reply that the proxy has produced itself.
     pub(crate) fn answer(&mut self, reply: &[u8]) {
         if self.waiting.is_empty() {
             self.first += 1;
@@ -142,14 +142,13 @@ impl Client {
         self.first + (self.waiting.len() - 1) as u64
     }
 
-    /// A server's answer to command `number`, or to part `part` of it. What is complete, and has no gap before
-    /// it, goes out.
+    /// Stores a server's reply to `part` of command `number`. Moves complete replies to the output, in order.
     pub(crate) fn answered(&mut self, number: u64, part: usize, reply: &[u8]) {
         let Some(index) = number.checked_sub(self.first) else { return };
         let Some(answer) = self.waiting.get_mut(index as usize) else { return };
         match answer {
             Answer::Expected if index == 0 => {
-                // By far the most common case: no copy but the one into the output.
+                // The common case: copy the reply straight to the output.
                 self.out.extend_from_slice(reply);
                 self.waiting.pop_front();
                 self.first += 1;

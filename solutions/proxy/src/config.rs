@@ -1,4 +1,4 @@
-//! The configuration file: pools of servers, in TOML or as Twemproxy has it, with the settings of Twemproxy.
+//! The configuration file: pools of servers with Twemproxy's settings, in TOML or in Twemproxy's YAML.
 
 mod pool;
 mod twemproxy;
@@ -14,7 +14,7 @@ use toml::{Table, Value};
 
 use pool::RawPool;
 
-/// What the file says.
+/// A parsed configuration file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
     /// The pools, by name.
@@ -24,21 +24,21 @@ pub struct Config {
 /// One pool: where clients connect, and the servers behind it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pool {
-    /// Its name in the file.
+    /// The pool's name.
     pub name: String,
-    /// Where it listens.
+    /// The address that clients connect to.
     pub listen: Endpoint,
-    /// The function that makes a number of a key.
+    /// The hash function for keys.
     pub hash: Hash,
-    /// Two characters: only what stands between them in a key is hashed.
+    /// Two delimiters. If a key contains them, only the text between them is hashed.
     pub hash_tag: Option<[u8; 2]>,
     /// How a command finds its server (`distribution` in the file).
     pub spread: Spread,
-    /// How long a server may take to answer; `None` is for ever.
+    /// How long a server may take to reply. `None` means no limit.
     pub timeout: Option<Millis>,
-    /// When a server that fails is left out, and for how long.
+    /// When a failing server is ejected, and for how long.
     pub health: HealthSettings,
-    /// Commands a second that the pool takes from all its clients together; `None` is any number.
+    /// The maximum commands per second, for all clients together. `None` means no limit.
     pub rate_limit: Option<u32>,
     /// How many clients may be connected to this pool; `None` leaves only the limit of the whole proxy.
     pub client_connections: Option<usize>,
@@ -46,39 +46,40 @@ pub struct Pool {
     pub client_query_buffer_limit: usize,
     /// How many bytes of unread replies are stored for one client.
     pub client_output_buffer_limit: usize,
-    /// The password for the servers; clients must give it too.
+    /// The password for the servers. Clients must send it too.
     pub redis_auth: Option<String>,
-    /// The database that is used at the servers.
+    /// The database to select on the servers.
     pub redis_db: u32,
-    /// The servers are connected to at the start, and not when the first command needs them.
+    /// Connect to the servers at startup instead of on first use.
     pub preconnect: bool,
     /// The servers, in the order of the file.
     pub servers: Vec<Server>,
-    /// Settings of Twemproxy that the file has and nothing here heeds.
+    /// The Twemproxy settings in the file that this proxy ignores.
     pub without_effect: Vec<&'static str>,
 }
 
 /// How a command finds its server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spread {
-    /// By its key's hash: `ketama`, the ring, or `modula` (so spelled by Twemproxy), the remainder.
+    /// By the key's hash: `ketama` (consistent hashing) or `modula` (Twemproxy's spelling of modulo).
     ByKey(Distribution),
-    /// `random`: any server will do, since all have the same data.
+    /// `random`: any server, for pools in which all servers have the same data.
     Random,
 }
 
 /// One server of a pool, `host:port:weight name` in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Server {
-    /// Where it is.
+    /// The server's address.
     pub at: Endpoint,
-    /// How much of the keys it gets, beside the others' weights.
+    /// The server's share of the keys, relative to the other weights.
     pub weight: u32,
-    /// What its points on the ring are made of. A server that moves keeps its keys if it keeps its name.
+    /// The name from which its points on the ring are computed. It keeps its keys if only its address
+    /// changes.
     pub name: String,
 }
 
-/// The file cannot be used, and why.
+/// Why a configuration file is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError(String);
 
@@ -92,12 +93,12 @@ impl fmt::Display for ConfigError {
 impl Error for ConfigError {}
 
 impl Config {
-    /// Reads the text of a file.
+    /// Parses a configuration file.
     ///
     /// # Errors
     ///
-    /// It is neither TOML nor a file of Twemproxy's, a setting is unknown or missing, or a value makes no sense. The
-    /// message names the place.
+    /// If the text is neither TOML nor Twemproxy's YAML, a setting is unknown or missing, or a value is
+    /// invalid. The message includes the line or the setting.
     pub fn parse(text: &str) -> Result<Config, ConfigError> {
         let text = text.trim_start_matches('\u{feff}');
         let from_twemproxy = twemproxy::is_twemproxy(text);
@@ -115,16 +116,16 @@ impl Config {
         if table.is_empty() {
             return Err(ConfigError("there is no pool: begin one with a line like [alpha]".to_owned()));
         }
-        // A TOML file is read again, since only its text knows the lines that errors name.
+        // Parse TOML again from the text, so that errors include line numbers.
         let file = if from_twemproxy { table.try_into() } else { toml::from_str(text) };
         let file: BTreeMap<String, RawPool> = file.map_err(|error| ConfigError(error.to_string()))?;
         let mut pools: Vec<Pool> = Vec::new();
         for (name, mut raw) in file {
             let wrong = |what: String| ConfigError(format!("pool {name}: {what}"));
             if from_twemproxy {
-                // Twemproxy serves Memcached unless it is told otherwise.
+                // Twemproxy defaults to Memcached.
                 raw.redis.get_or_insert(false);
-                // The first failure counts there, whether 0 or 1 are allowed.
+                // Twemproxy ejects after the first failure with a limit of either 0 or 1.
                 raw.server_failure_limit = raw.server_failure_limit.map(|limit| limit.max(1));
             }
             let pool = raw.check(name.clone()).map_err(wrong)?;
@@ -240,7 +241,7 @@ mod tests {
             let error = Config::parse(&text).unwrap_err().to_string();
             assert!(error.contains(says), "{text}\n{error}");
         }
-        // Templates write quotes around everything.
+        // Files generated from templates often quote every value.
         let quoted: String = text
             .lines()
             .map(|line| match line.split_once(": ").filter(|(_, value)| !value.starts_with('"')) {

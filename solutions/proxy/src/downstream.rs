@@ -1,4 +1,4 @@
-//! The clients' side: commands in, answers out.
+//! The client side of the proxy: reading commands and returning replies.
 
 use bytes::BytesMut;
 use core_types::{Args, LogLevel, Millis};
@@ -11,11 +11,11 @@ use crate::proxy::Effect;
 use crate::server::Requester;
 use crate::{LinkId, Proxy, own};
 
-/// The log tells of HTTP requests no more often: a web page may send many.
+/// The minimum time between log messages about HTTP requests. A web page may send many.
 const HTTP_SILENCE: Millis = Millis(60_000);
 
 impl Proxy {
-    /// Deals with the whole commands at the beginning of `bytes`; how many bytes they took.
+    /// Handles the complete commands at the start of `bytes`. Returns the number of bytes consumed.
     pub(crate) fn commands(&mut self, link: LinkId, bytes: &[u8]) -> usize {
         let mut used = 0;
         let Some(client) = self.links.client_mut(link) else { return used };
@@ -48,7 +48,7 @@ impl Proxy {
         used
     }
 
-    /// One command of a client; `raw` is how it came.
+    /// Handles one command. `raw` holds its bytes as received.
     pub(crate) fn command(&mut self, link: LinkId, args: Args<'_>, raw: &[u8]) {
         let clients = self.links.clients();
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return };
@@ -74,7 +74,7 @@ impl Proxy {
             return client.answer(text.as_bytes());
         }
         let keys = &pool.keys;
-        // Where any server will do, one has to do for all keys of a command.
+        // With random distribution, all keys of a command must go to the same server.
         let any = if pool.config.spread == Spread::Random { Some(pool.any(&mut self.rng)) } else { None };
         let mut nobody = false;
         let route = route(args, |key| {
@@ -96,7 +96,7 @@ impl Proxy {
                 if raw.first() == Some(&b'*') {
                     self.ask(server, requester, raw);
                 } else {
-                    // An inline command: a server gets it as an array.
+                    // Forward an inline command as an array.
                     let mut bytes = BytesMut::new();
                     core_types::write_command(&mut bytes, args.iter());
                     self.ask(server, requester, &bytes);
@@ -117,7 +117,7 @@ impl Proxy {
                     self.ask(server, requester, &bytes);
                 }
             }
-            // What a client asks when it connects is answered here, even if one server could not do it for all.
+            // The proxy answers handshake commands itself, including some that the router refuses.
             Route::Own | Route::Refuse(_) => {
                 let context = own::Context { pool, now: self.now, clients };
                 match (own::answer(args, client, &context), route) {
@@ -125,7 +125,7 @@ impl Proxy {
                     (None, Route::Refuse(refusal)) if refusal != Refusal::Unknown => {
                         client.answer(format!("-{refusal}\r\n").as_bytes());
                     }
-                    // Clients know these words, and do without the command.
+                    // Client libraries recognize this error, and continue without the command.
                     (None, _) => {
                         let name = String::from_utf8_lossy(name);
                         client
@@ -136,7 +136,7 @@ impl Proxy {
         }
     }
 
-    /// Gives a client an answer, or a part of one.
+    /// Delivers a reply, or one part of it, to a client.
     pub(crate) fn give(&mut self, link: LinkId, number: u64, part: u32, reply: &[u8]) {
         let Some(client) = self.links.client_mut(link) else { return };
         if client.unread() + reply.len() > self.pools[client.pool].config.client_output_buffer_limit {
@@ -176,7 +176,7 @@ impl Proxy {
         self.settle(link);
     }
 
-    /// Something has changed for a client: it may have something to read, may end, may go on.
+    /// Updates a client after a change: schedules a write, closes it, or resumes reading, as needed.
     pub(crate) fn settle(&mut self, link: LinkId) {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return };
         if !client.out.is_empty() && !client.queued {

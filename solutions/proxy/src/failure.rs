@@ -5,7 +5,7 @@ use std::fmt;
 /// Why a link to a server ends. The text completes "the server failed: ".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Failure<'a> {
-    /// The system's reason why no connection was made.
+    /// The connection attempt failed, with the operating system's error message.
     Connect(&'a str),
     Closed,
     Timeout,
@@ -15,7 +15,7 @@ pub(crate) enum Failure<'a> {
     WrongPassword,
     NoResp3,
     NoDatabase,
-    /// It refused the handshake for a reason that may pass.
+    /// The server refused the handshake with a temporary error.
     Unavailable,
 }
 
@@ -36,7 +36,8 @@ impl fmt::Display for Failure<'_> {
     }
 }
 
-/// Is this error about the state of the server, and not about the command? Twemproxy counts the first three as failures, too.
+/// True for an error about the server's state, not the command. Twemproxy also counts the first three as
+/// failures.
 pub(crate) fn is_unavailable(reply: &[u8]) -> bool {
     // With the space, `-BUSYKEY` does not match.
     const ERRORS: [&[u8]; 4] = [b"-OOM ", b"-LOADING ", b"-BUSY ", b"-ERR max number of clients"];

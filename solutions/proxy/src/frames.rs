@@ -1,20 +1,20 @@
-//! Replies as values: needed only where several become one.
+//! Decoding and encoding of replies, needed only to join the parts of a split command.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{Frame, Protocol, Reply};
 use node::layers::wire::{Encoder, FrameDecoder};
 
-/// The value of a whole reply, whose end the [`Scanner`](crate::reply::Scanner) has found.
+/// Decodes a complete reply, as found by the [`Scanner`](crate::reply::Scanner).
 pub(crate) fn read(reply: &[u8]) -> Frame {
     let mut bytes = BytesMut::from(reply);
     match FrameDecoder::new().decode(&mut bytes) {
         Ok(Some(frame)) => frame,
-        // The scanner counts lengths only; a number that is none ends here.
+        // The scanner checks only lengths, so a reply can still contain an invalid number.
         Ok(None) | Err(_) => Frame::Error("ERR the server sent no reply".to_owned()),
     }
 }
 
-/// A value as a reply.
+/// Encodes a reply.
 pub(crate) fn write(frame: &Frame, protocol: Protocol) -> Bytes {
     let mut out = BytesMut::new();
     append(frame, &mut Encoder::new(&mut out, protocol));

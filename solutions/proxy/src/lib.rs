@@ -1,23 +1,23 @@
-//! A sharding proxy as one machine, without input or output.
+//! A sharding proxy, as a state machine without I/O.
 //!
-//! Clients speak to it as to one Redis server. Behind it stand several, and each key lives at one of them.
-//! Where, is decided by chapter 6's layer ([`node::layers::sharding`]); here is what surrounds the decision:
-//! connections, the order of answers, servers that fail, a limit on the rate.
+//! Clients use the proxy like a single Redis server, and each key is stored on one of the servers behind it.
+//! Chapter 6's layer ([`node::layers::sharding`]) chooses the server. This crate handles connections, reply
+//! order, server failures and rate limiting.
 //!
-//! A driver (`server::proxy` on tokio, a test with bytes in its hands) tells it what happened and carries out
-//! what it asks for, as with [`node::Node`]: bytes in by [`Proxy::receive`], bytes out from [`Proxy::pending`],
-//! acknowledged by [`Proxy::sent`]; time by [`Proxy::tick`]; everything else as an [`Effect`].
+//! It is driven like a [`node::Node`], by `server::proxy` on tokio or by a test. The driver passes input to
+//! [`Proxy::receive`], writes the bytes from [`Proxy::pending`], acknowledges them with [`Proxy::sent`],
+//! calls [`Proxy::tick`] at each deadline, and performs each [`Effect`].
 //!
-//! # How a command travels
+//! # Forwarding
 //!
-//! All clients of a pool that speak one protocol (RESP2 or RESP3) share one link to each server, so that many small
-//! commands become few large writes. A command goes on byte for byte as it came. The server answers in order, so a queue of [tickets](server) says whose
-//! answer comes next; a client reads its answers in the order of its questions, so an answer that is early waits
-//! at the [client](client) until the ones before it are there.
+//! All clients of a pool that use the same protocol (RESP2 or RESP3) share one link to each server, so that
+//! many small commands become a few large writes. Commands are forwarded byte for byte. A server replies in
+//! order, so a queue of [tickets](server) identifies the client for each reply. A [client](client) must get
+//! its replies in the order of its commands, so an early reply is held until the previous ones arrive.
 //!
 //! # Limits
 //!
-//! A client that passes a limit gets an error and is closed. The other clients are not affected.
+//! A client that exceeds a limit gets an error and is closed. The other clients are not affected.
 //!
 //! | limit | default | setting of a pool |
 //! |---|---|---|
@@ -26,14 +26,17 @@
 //! | clients of one pool | none | `client_connections` |
 //! | clients of all pools | [`MAX_CLIENTS`], or what the open file limit allows | |
 //!
-//! The proxy stops reading from a client long before its output limit. That is not enough, because the server links are
-//! shared: replies to commands that were already sent must be read, or every other client would wait behind them.
+//! The proxy stops reading from a client long before its output limit. That is not enough, because the server
+//! links are shared: replies to commands that were already sent must be read, or every other client would
+//! wait behind them.
 //!
 //! # What it does not do
 //!
-//! Blocking commands, transactions, pub/sub and everything else that ties a client to one server or needs all
-//! keys together is refused with an error, and the connection stays usable. (Twemproxy closes it.) A command that was sent to a server that then failed may have been executed or not; the error says
-//! that the server failed, and nothing is sent twice.
+//! Blocking commands, transactions, pub/sub and other commands that tie a client to one server or need all
+//! keys are refused with an error. The connection stays usable (Twemproxy closes it).
+//!
+//! If a server fails, its in-flight commands get an error, and may or may not have run. They are never
+//! retried.
 
 mod buffer;
 mod client;

@@ -1,10 +1,10 @@
-//! The connections, by name: clients, and one link to each server.
+//! The table of connections, to clients and to servers.
 
 use std::fmt;
 
 use crate::client::Client;
 
-/// Names a connection. Never used again for another.
+/// Identifies a connection. IDs are not reused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LinkId {
     slot: u32,
@@ -24,10 +24,10 @@ impl fmt::Debug for LinkId {
     }
 }
 
-/// What a connection is for.
+/// The peer of a connection.
 pub(crate) enum Link {
     Client(Box<Client>),
-    /// A link to the server of this index.
+    /// A link to the server with this index.
     Server(usize),
 }
 
@@ -39,7 +39,7 @@ pub(crate) struct Links {
 }
 
 impl Links {
-    /// A new connection, and its name.
+    /// Adds a connection, and returns its ID.
     pub(crate) fn add(&mut self, link: Link) -> LinkId {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.slots.push((0, None));

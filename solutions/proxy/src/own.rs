@@ -1,4 +1,4 @@
-//! What the proxy answers itself: all that a client says about its connection, and asks when it makes one.
+//! The commands that the proxy answers itself: the handshake, and connection settings.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{Args, Millis, Protocol, Reply};
@@ -8,23 +8,23 @@ use node::layers::wire::{Encoder, parse_hello};
 use crate::client::Client;
 use crate::proxy::Pool;
 
-/// What a client may say before it has given the password.
+/// True for the commands that are allowed before authentication.
 pub(crate) fn before_auth(name: &[u8]) -> bool {
     ["AUTH", "HELLO", "QUIT"].iter().any(|known| name.eq_ignore_ascii_case(known.as_bytes()))
 }
 
-/// What clients say when they connect. No limit on the rate may keep them out.
+/// True for the commands that clients send when they connect. The rate limit does not apply to them.
 pub(crate) fn is_greeting(name: &[u8]) -> bool {
     let others = ["CLIENT", "COMMAND", "INFO", "SELECT"];
     before_auth(name) || others.iter().any(|known| name.eq_ignore_ascii_case(known.as_bytes()))
 }
 
-/// Is this a line of an HTTP request? A web page can have a browser send one with commands in its body.
+/// True for a line of an HTTP request. A web page can make a browser send commands in a request's body.
 pub(crate) fn is_http(name: &[u8]) -> bool {
     name.eq_ignore_ascii_case(b"POST") || name.eq_ignore_ascii_case(b"Host:")
 }
 
-/// What is known besides the client.
+/// The proxy state that these commands need.
 pub(crate) struct Context<'a> {
     pub(crate) pool: &'a Pool,
     pub(crate) now: Millis,
@@ -32,7 +32,7 @@ pub(crate) struct Context<'a> {
     pub(crate) clients: usize,
 }
 
-/// The reply to a command for which no server is asked; `None` if it is none of those.
+/// The reply to a command that the proxy answers itself, or `None` for any other command.
 pub(crate) fn answer(args: Args<'_>, client: &mut Client, context: &Context<'_>) -> Option<Bytes> {
     let mut out = BytesMut::new();
     let is = |name: &str| args.is(0, name);
@@ -56,7 +56,7 @@ pub(crate) fn answer(args: Args<'_>, client: &mut Client, context: &Context<'_>)
             b"0" => reply.simple("OK"),
             _ => reply.error("ERR the proxy has one database, number 0"),
         },
-        // Clients that want to complete names live well without.
+        // Clients use `COMMAND` for completion, and cope with an empty list.
         _ if is("COMMAND") => reply.array(0),
         1 if is("TIME") => {
             let Millis(now) = context.now;
@@ -75,7 +75,7 @@ pub(crate) fn answer(args: Args<'_>, client: &mut Client, context: &Context<'_>)
     Some(out.freeze())
 }
 
-/// `AUTH [user] password`. As in Redis there is one user, `default`, and without a password set any is right.
+/// `AUTH [user] password`. The only user is `default`. As in Redis, any password works if none is set.
 fn log_in(args: &Args<'_>, client: &mut Client, pool: &Pool) -> Result<(), &'static str> {
     if args.len() == 2 && pool.config.redis_auth.is_none() {
         return Err("ERR AUTH <password> called without any password configured for the default user. \
@@ -138,7 +138,7 @@ fn hello(args: Args<'_>, client: &mut Client, pool: &Pool, out: &mut BytesMut) {
     reply.array(0);
 }
 
-/// `CLIENT`, as far as it concerns the connection to the proxy and not the proxy's own to the servers.
+/// The `CLIENT` subcommands that concern only the client's connection to the proxy.
 fn about_client(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>) {
     let is = |name: &str| args.is(1, name);
     match args.len() {
@@ -152,7 +152,7 @@ fn about_client(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>) {
             client.name = args[2].to_vec();
             reply.simple("OK");
         }
-        // The name and version of a library: nothing here shows them.
+        // The library's name and version are accepted and ignored.
         4 if is("SETINFO") => reply.simple("OK"),
         _ => {
             let name = String::from_utf8_lossy(&args[1]);
@@ -161,7 +161,7 @@ fn about_client(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>) {
     }
 }
 
-/// What holds for the pool as a whole: each server has an `INFO` of its own.
+/// `INFO` for the pool as a whole. It does not include the servers' own `INFO`.
 fn info(context: &Context<'_>) -> String {
     let Context { pool, clients, .. } = context;
     let servers = pool.config.servers.len();

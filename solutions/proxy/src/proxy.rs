@@ -1,4 +1,4 @@
-//! The proxy: what it does with each event.
+//! The proxy's state and its event handlers.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -17,24 +17,24 @@ use crate::server::Server;
 /// How many clients a proxy accepts by default, like a node's `maxclients`.
 pub const MAX_CLIENTS: usize = 10_000;
 
-/// What the proxy asks its driver to do, in this order.
+/// An action for the driver. Effects must be performed in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Open a connection. The answer is [`Proxy::connected`] or [`Proxy::connect_failed`].
+    /// Open a connection, and report the result with [`Proxy::connected`] or [`Proxy::connect_failed`].
     Connect {
-        /// The name it has.
+        /// The ID of the new connection.
         link: LinkId,
-        /// Where to. A name is resolved by the driver.
+        /// The address. The driver resolves host names.
         to: Endpoint,
     },
-    /// Write what is pending as far as the socket takes it, close, then say so by [`Proxy::closed`].
+    /// Write as much pending output as the socket accepts, close it, and call [`Proxy::closed`].
     Close {
         /// The connection to close.
         link: LinkId,
     },
     /// A line for the log.
     Log {
-        /// How much it matters.
+        /// The severity.
         level: LogLevel,
         /// The text.
         text: String,
@@ -49,35 +49,35 @@ pub struct Proxy {
     pub(crate) now: Millis,
     pub(crate) outbox: VecDeque<Effect>,
     pub(crate) writers: VecDeque<LinkId>,
-    /// Clients that were told to wait, and may go on.
+    /// Paused clients that may be read again.
     pub(crate) resumed: VecDeque<LinkId>,
-    /// Clients that wait.
+    /// Clients that the driver must not read from.
     pub(crate) paused: BTreeSet<LinkId>,
     /// The limit on the clients of all pools together.
     max_clients: usize,
-    /// For pools in which any server will do.
+    /// For pools with random distribution.
     pub(crate) rng: Rng,
-    /// How many clients there have been.
+    /// The number of clients accepted so far.
     pub(crate) clients_seen: i64,
-    /// When the log last told of an HTTP request.
+    /// When an HTTP request was last logged.
     pub(crate) http_logged: Option<Millis>,
 }
 
 pub(crate) struct Pool {
     pub(crate) config: config::Pool,
-    /// Where keys live, and how the servers are.
+    /// The key distribution and the servers' health.
     pub(crate) keys: sharding::Pool,
     pub(crate) rate: Option<Rate>,
-    /// The index of its first server among all servers: first all links that speak RESP2, then all for RESP3.
+    /// The pool's first index in `Proxy::servers`. Its RESP2 links come first, then its RESP3 links.
     first: usize,
     /// No server has refused RESP3 yet.
     pub(crate) speaks_resp3: bool,
-    /// How many clients are connected to it.
+    /// The number of clients connected to this pool.
     clients: usize,
 }
 
 impl Pool {
-    /// The index of the server at `place` in the file, with a link that speaks `protocol`.
+    /// The index in `Proxy::servers` of the `protocol` link to the pool's server at `position`.
     pub(crate) fn server(&self, place: usize, protocol: Protocol) -> usize {
         match protocol {
             Protocol::Resp2 => self.first + place,
@@ -85,7 +85,7 @@ impl Pool {
         }
     }
 
-    /// Any server that is in service.
+    /// A random server that is in service.
     pub(crate) fn any(&self, rng: &mut Rng) -> Option<usize> {
         let well = || (0..self.config.servers.len()).filter(|&place| self.keys.health(place).is_in());
         let count = well().count() as u64;
@@ -94,7 +94,7 @@ impl Pool {
 }
 
 impl Proxy {
-    /// A proxy without connections. The time is also the seed for what is left to chance.
+    /// A proxy without connections. `now` also seeds its random generator.
     pub fn new(config: &Config, now: Millis) -> Proxy {
         let mut servers = Vec::new();
         let pools = config.pools.iter().enumerate().map(|(index, pool)| {
@@ -142,7 +142,7 @@ impl Proxy {
         self.max_clients = limit;
     }
 
-    /// A client has connected to the pool of this index in the configuration. One too many gets an error and is closed.
+    /// Accepts a client for the pool with this index. A client over the limit gets an error and is closed.
     pub fn accept(&mut self, now: Millis, pool: usize) -> LinkId {
         self.now = now;
         self.clients_seen += 1;
@@ -164,7 +164,7 @@ impl Proxy {
         self.links.clients()
     }
 
-    /// May more be read from this connection? If not, [`Proxy::poll_resumed`] names it when it may.
+    /// True if the driver may read from this connection. If not, it must wait for [`Proxy::poll_resumed`].
     pub fn accepts_input(&mut self, link: LinkId) -> bool {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return true };
         let accepts = client.has_room(&self.servers);
@@ -175,12 +175,12 @@ impl Proxy {
         accepts
     }
 
-    /// The next client that was told to wait and may go on.
+    /// The next paused client that may be read again.
     pub fn poll_resumed(&mut self) -> Option<LinkId> {
         self.resumed.pop_front()
     }
 
-    /// Bytes have arrived.
+    /// Handles bytes received on a connection.
     pub fn receive(&mut self, now: Millis, link: LinkId, bytes: &[u8]) {
         self.now = now;
         match self.links.get_mut(link) {
@@ -190,7 +190,7 @@ impl Proxy {
                 self.replies(server, bytes);
             }
             Some(Link::Client(client)) => {
-                // Most often whole commands arrive: they are read where they lie.
+                // Usually whole commands arrive, and they can be parsed without copying.
                 let mut input = std::mem::take(&mut client.input);
                 if input.is_empty() {
                     let used = self.commands(link, bytes);
@@ -205,7 +205,7 @@ impl Proxy {
         }
     }
 
-    /// A connection that was asked for stands.
+    /// Reports that a requested connection is established.
     pub fn connected(&mut self, now: Millis, link: LinkId) {
         self.now = now;
         let Some(Link::Server(index)) = self.links.get(link) else { return };
@@ -217,7 +217,7 @@ impl Proxy {
         }
     }
 
-    /// A connection that was asked for does not come to stand; `why` in the system's words.
+    /// Reports that a requested connection failed. `reason` is the operating system's error message.
     pub fn connect_failed(&mut self, now: Millis, link: LinkId, why: &str) {
         self.now = now;
         if let Some(Link::Server(index)) = self.links.get(link) {
@@ -226,7 +226,7 @@ impl Proxy {
         }
     }
 
-    /// A connection is over, whoever ended it.
+    /// Reports that a connection was closed, by either side.
     pub fn closed(&mut self, now: Millis, link: LinkId) {
         self.now = now;
         if let Some(Link::Server(index)) = self.links.get(link) {
@@ -256,7 +256,7 @@ impl Proxy {
         Some(link)
     }
 
-    /// What is to be written to a connection.
+    /// The output waiting to be written to a connection.
     pub fn pending(&self, link: LinkId) -> &[u8] {
         match self.links.get(link) {
             Some(Link::Client(client)) => &client.out,
@@ -268,7 +268,7 @@ impl Proxy {
         }
     }
 
-    /// So many bytes of it have been written.
+    /// Reports that `bytes` bytes of the pending output have been written.
     pub fn sent(&mut self, now: Millis, link: LinkId, bytes: usize) {
         self.now = now;
         match self.links.get_mut(link) {
@@ -288,12 +288,12 @@ impl Proxy {
         }
     }
 
-    /// What to do next, if anything.
+    /// The next effect to perform, if any.
     pub fn poll_effect(&mut self) -> Option<Effect> {
         self.outbox.pop_front()
     }
 
-    /// When [`Proxy::tick`] has something to do.
+    /// When [`Proxy::tick`] must be called next.
     pub fn next_deadline(&self) -> Option<Millis> {
         let late = self.servers.iter().filter_map(|server| {
             let timeout = self.pools[server.pool].config.timeout?;
@@ -303,7 +303,7 @@ impl Proxy {
         late.chain(back).min()
     }
 
-    /// Time has passed.
+    /// Handles server timeouts, and readmits ejected servers.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
         for index in 0..self.servers.len() {

@@ -1,14 +1,13 @@
-//! A limit on how many commands a second a pool takes.
+//! The limit on a pool's commands per second.
 
 use core_types::Millis;
 
-/// A bucket of permits. It holds as many as one second gives, and starts full: a burst may use up what a quiet
-/// second has saved, and no more.
+/// A token bucket. It holds one second's worth of permits, which bounds a burst, and starts full.
 #[derive(Debug)]
 pub(crate) struct Rate {
-    /// Permits a second.
+    /// Permits per second.
     limit: u32,
-    /// In thousandths of a permit, so that every millisecond adds a whole number.
+    /// Available permits in thousandths, so that every millisecond adds a whole number.
     level: u64,
     filled_at: Millis,
 }

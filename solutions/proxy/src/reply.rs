@@ -1,38 +1,38 @@
-//! Finding the end of a reply without understanding it.
+//! Finds the end of a reply without decoding it.
 //!
-//! A proxy passes replies on byte for byte. All it must know of one is where it ends, and that is a matter of
-//! counting: each element is one less to come, each header of an aggregate promises some more.
+//! A proxy forwards replies byte for byte, so it only needs their boundaries. The scanner counts the
+//! remaining elements: each element subtracts one, and each aggregate header adds its length.
 
-/// What a server sent is no reply.
+/// The server sent invalid RESP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NoReply;
 
-/// No longer than this is a line of a reply that is still expected to end: a length, a number, an error.
+/// The longest unterminated line that is buffered, in bytes.
 const LINE: usize = 64 * 1024;
 
 /// The longest bulk string that a server may send (`proto-max-bulk-len` of Redis, 512 MB).
 const BULK: usize = 512 * 1024 * 1024;
 
-/// Elements that one reply may have: more would be a mistake or malice.
+/// The maximum number of elements in a reply. More indicate a bug or an attack.
 const ELEMENTS: u64 = u32::MAX as u64;
 
-/// Looks for the end of one reply in bytes that come in pieces.
+/// Finds the end of one reply in input that arrives in pieces.
 #[derive(Clone, Debug, Default)]
 pub struct Scanner {
-    /// So far everything is known.
+    /// The number of bytes scanned so far.
     at: usize,
-    /// So many elements are still to come, less one while the reply has not begun.
+    /// The number of elements left to scan, once the reply has begun.
     missing: u64,
     begun: bool,
 }
 
 impl Scanner {
-    /// Where the reply at the beginning of `buffer` ends, if it ends there. Called again with more bytes it
-    /// goes on where it was; after `Some` it begins anew.
+    /// Returns the length of the reply at the start of `buffer`, or `None` if it is incomplete. After `None`,
+    /// the next call resumes the scan. After `Some`, it starts a new reply.
     ///
     /// # Errors
     ///
-    /// The bytes are no RESP.
+    /// If the bytes are not valid RESP.
     pub fn end(&mut self, buffer: &[u8]) -> Result<Option<usize>, NoReply> {
         if !self.begun {
             self.begun = true;
@@ -64,7 +64,7 @@ impl Scanner {
                     self.owe(length(text)?.unwrap_or(0).saturating_mul(2))?;
                     after
                 }
-                // An attribute comes before an element and is none itself.
+                // An attribute precedes an element, and does not count as one.
                 b'|' => {
                     self.owe(length(text)?.unwrap_or(0).saturating_mul(2))?;
                     self.owe(1)?;
@@ -80,7 +80,8 @@ impl Scanner {
         Ok(Some(end))
     }
 
-    /// Returns how many bytes of an unfinished reply are scanned. The next call of [`Scanner::end`] gets only the rest.
+    /// Returns how many bytes of an unfinished reply are scanned. The next call of [`Scanner::end`] gets only
+    /// the rest.
     pub(crate) fn discard_scanned(&mut self) -> usize {
         std::mem::take(&mut self.at)
     }
@@ -90,7 +91,7 @@ impl Scanner {
         if self.missing > ELEMENTS { Err(NoReply) } else { Ok(()) }
     }
 
-    /// The length of the line that begins at `self.at`, without its end.
+    /// The length of the line that begins at `self.at`, without its CRLF.
     fn line(&self, buffer: &[u8]) -> Result<Option<usize>, NoReply> {
         let rest = &buffer[self.at.min(buffer.len())..];
         match memchr::memchr(b'\r', rest) {
@@ -109,7 +110,7 @@ impl Scanner {
     }
 }
 
-/// A length of an aggregate or a string; `-1` is RESP2's null.
+/// Parses the length of an aggregate or a string. `-1` is RESP2's null.
 fn length(digits: &[u8]) -> Result<Option<u64>, NoReply> {
     if digits == b"-1" {
         return Ok(None);
@@ -124,7 +125,7 @@ fn length(digits: &[u8]) -> Result<Option<u64>, NoReply> {
 mod tests {
     use super::*;
 
-    /// Whole replies, one of each kind, nested ones among them.
+    /// Complete replies of each type, including nested ones.
     const REPLIES: [&[u8]; 14] = [
         b"+OK\r\n",
         b"-ERR no\r\n",

@@ -1,4 +1,4 @@
-//! A link to one server of a pool, and whose answers it owes.
+//! A link to one server of a pool, and its in-flight requests.
 
 use std::collections::VecDeque;
 
@@ -9,35 +9,35 @@ use crate::LinkId;
 use crate::failure::Failure;
 use crate::reply::Scanner;
 
-/// A server that owes so many bytes of commands is fed no more: the clients that want it wait.
+/// When a server has this many bytes of unsent commands, the clients that send to it are paused.
 const UNSENT: usize = 16 * 1024 * 1024;
 
 #[derive(Default)]
 pub(crate) struct Server {
     pub(crate) pool: usize,
-    /// Its index in the pool.
+    /// The server's index in its pool.
     pub(crate) place: usize,
-    /// What is spoken on the link: the answers have the types that the clients expect.
+    /// The link's protocol, which matches that of the clients who use it.
     pub(crate) protocol: Protocol,
     pub(crate) link: Option<LinkId>,
-    /// The link stands; until then what is to be sent waits.
+    /// True once the link is established. Until then, output is buffered.
     pub(crate) connected: bool,
     pub(crate) out: BytesMut,
-    /// It stands in the list of those with something to write.
+    /// True while the link is in `Proxy::writers`.
     pub(crate) queued: bool,
     pub(crate) input: BytesMut,
     pub(crate) scanner: Scanner,
     /// The current reply is too large for its client, and is discarded as it arrives.
     pub(crate) discarding: bool,
-    /// Whose answer comes next.
+    /// The in-flight requests, oldest first.
     pub(crate) tickets: VecDeque<Ticket>,
 }
 
-/// An answer that a server owes.
+/// An in-flight request.
 #[derive(Clone, Copy)]
 pub(crate) struct Ticket {
     pub(crate) requester: Requester,
-    /// When it was asked.
+    /// When the request was queued.
     pub(crate) since: Millis,
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct Ticket {
 pub(crate) enum Requester {
     /// Part `part` of command `number` of a client.
     Client { client: LinkId, number: u64, part: u32 },
-    /// The proxy itself, before anything else; what it means if the server refuses.
+    /// A handshake command from the proxy, with the failure to report if the server refuses it.
     Greeting(Failure<'static>),
 }
 
@@ -54,12 +54,12 @@ impl Server {
         Server { pool, place, protocol, ..Server::default() }
     }
 
-    /// May more be asked of it?
+    /// True if the output buffer is below its limit.
     pub(crate) fn has_room(&self) -> bool {
         self.out.len() < UNSENT
     }
 
-    /// Forgets the link. The answers it owed are returned.
+    /// Resets the link, and returns its in-flight requests.
     pub(crate) fn unlink(&mut self) -> VecDeque<Ticket> {
         self.link = None;
         self.connected = false;

@@ -1,4 +1,4 @@
-//! The servers' side: commands go out, answers come in, and some never come.
+//! The server side of the proxy: forwarding commands, reading replies and handling failures.
 
 use core_types::{LogLevel, Protocol};
 
@@ -10,7 +10,7 @@ use crate::proxy::Effect;
 use crate::server::{Requester, Ticket};
 
 impl Proxy {
-    /// Asks for a link to a server, and has it say first what makes it ours.
+    /// Requests a connection to a server, and queues the handshake.
     pub(crate) fn connect(&mut self, index: usize) {
         let server = &mut self.servers[index];
         let pool = &self.pools[server.pool].config;
@@ -32,7 +32,7 @@ impl Proxy {
         }
     }
 
-    /// Has `bytes` sent to a server, over a new link if there is none.
+    /// Queues `bytes` for a server, and connects if there is no link.
     pub(crate) fn ask(&mut self, index: usize, requester: Requester, bytes: &[u8]) {
         if self.servers[index].link.is_none() {
             self.connect(index);
@@ -52,7 +52,7 @@ impl Proxy {
         }
     }
 
-    /// A server has sent something.
+    /// Handles bytes received from a server.
     pub(crate) fn replies(&mut self, index: usize, bytes: &[u8]) {
         let mut input = std::mem::take(&mut self.servers[index].input);
         let outcome = if input.is_empty() {
@@ -67,7 +67,7 @@ impl Proxy {
         }
     }
 
-    /// Hands on the complete replies at the start of `bytes`. Returns how many bytes are no longer needed.
+    /// Delivers the complete replies at the start of `bytes`. Returns how many bytes are no longer needed.
     fn take_replies(&mut self, index: usize, bytes: &[u8]) -> Result<usize, Failure<'static>> {
         let mut used = 0;
         loop {
@@ -103,14 +103,15 @@ impl Proxy {
             Requester::Greeting(_) if is_unavailable(reply) => return Err(Failure::Unavailable),
             Requester::Greeting(_) if reply.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
             Requester::Greeting(failure) if reply.starts_with(b"-") => return Err(failure),
-            // A successful handshake does not reset the count of failures: a server that is loading accepts it, too.
+            // A successful handshake does not reset the count of failures: a server that is loading accepts
+            // it, too.
             Requester::Greeting(_) => drop(server.tickets.pop_front()),
         }
         Ok(())
     }
 
-    /// Closes the client of an unfinished reply that is already over the output limit, and keeps the shared link usable by
-    /// skipping the reply. Returns how many bytes of it can be dropped now.
+    /// Closes the client of an unfinished reply that is already over the output limit, and keeps the shared
+    /// link usable by skipping the reply. Returns how many bytes of it can be dropped now.
     fn discard_oversized(&mut self, index: usize, reply: &[u8]) -> Result<usize, Failure<'static>> {
         let server = &mut self.servers[index];
         if !server.discarding {
@@ -138,7 +139,7 @@ impl Proxy {
         let config = &self.pools[pool].config;
         let (name, at) = (&config.name, &config.servers[place].at);
         let error = format!("-ERR the proxy's server {at} failed: {why}\r\n");
-        // A server may end a connection that nobody uses; that is no failure.
+        // A server may close an idle connection. That does not count as a failure.
         if !owed.is_empty() {
             let text = format!("pool {name}: server {at} failed: {why} ({} answers are missing)", owed.len());
             self.log(LogLevel::Warning, text);
@@ -167,7 +168,7 @@ impl Proxy {
         }
     }
 
-    /// A server's queue has room again, so the clients that filled it can be read.
+    /// Resumes the paused clients whose server's queue is no longer full.
     pub(crate) fn resume_clients(&mut self) {
         for link in self.paused.clone() {
             self.settle(link);

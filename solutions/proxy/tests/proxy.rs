@@ -1,4 +1,4 @@
-//! The proxy with bytes in its hands: clients and servers are played by the test, time too.
+//! Tests of the proxy without I/O. The tests play the clients, the servers and the clock.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,7 +8,7 @@ use node::layers::wire::{CommandDecoder, Limits};
 use proxy::config::Config;
 use proxy::{Effect, LinkId, Proxy};
 
-/// A proxy and what surrounds it.
+/// A proxy with a fake driver.
 struct Stage {
     proxy: Proxy,
     now: Millis,
@@ -40,7 +40,7 @@ impl Stage {
         self.settle();
     }
 
-    /// Carries out effects: connections are made at once, or refused where a server is down.
+    /// Performs the effects. Connections succeed at once, unless the server is down.
     fn settle(&mut self) {
         while let Some(effect) = self.proxy.poll_effect() {
             match effect {
@@ -75,7 +75,7 @@ impl Stage {
         String::from_utf8(bytes).unwrap() + &last_words
     }
 
-    /// What a server has been sent and not been asked for before.
+    /// Takes the commands that were sent to a server since the last call.
     fn asked(&mut self, port: u16) -> String {
         self.links.get(&port).copied().map(|link| self.take(link)).unwrap_or_default()
     }
@@ -92,7 +92,7 @@ impl Stage {
         self.settle();
     }
 
-    /// A key that lives at this server now.
+    /// Finds a key that currently maps to this server.
     fn key_at(&mut self, port: u16) -> String {
         let probe = self.client();
         for number in 0.. {
@@ -218,7 +218,7 @@ fn a_dead_server_is_ejected_and_comes_back() {
     stage.say(client, &get(&one));
     assert!(stage.take(client).contains("Connection refused"));
     assert!(stage.log.last().unwrap().contains("is ejected for 5000 ms"), "{:?}", stage.log);
-    // Its keys live at the other one for now.
+    // The ejected server's keys go to the other server.
     stage.say(client, &get(&one));
     assert_eq!(stage.asked(2), get(&one));
     stage.answer(2, "$-1\r\n");
@@ -269,7 +269,7 @@ fn a_password_is_asked_for_and_given() {
     assert_eq!(stage.take(client), "$-1\r\n");
 }
 
-/// What redis-py, node-redis, ioredis, redis-rs and Lettuce say first: some of it all of them, some of it one.
+/// The handshake commands of redis-py, node-redis, ioredis, redis-rs and Lettuce, combined.
 #[test]
 fn a_client_shakes_hands_in_the_newer_protocol() {
     let mut stage = Stage::new("", 2);
@@ -290,7 +290,7 @@ fn a_client_shakes_hands_in_the_newer_protocol() {
         info.starts_with('=') && info.contains("\r\nredis_version:7.") && info.contains("\r\npool:p\r\n")
     );
 
-    // The servers speak it, too, and their types arrive as they are. One that speaks unasked answers nobody.
+    // The server link uses RESP3 too. Replies are forwarded unchanged, and push messages are skipped.
     let key = "k";
     stage.say(client, &format!("HGETALL {key}\r\n"));
     let port = if stage.links.contains_key(&1) { 1 } else { 2 };
@@ -322,7 +322,7 @@ fn servers_without_the_newer_protocol_are_found_out_once() {
     stage.answer(1, "-ERR unknown command `HELLO`\r\n$-1\r\n");
     let reply = stage.take(client);
     assert!(reply.starts_with("-ERR the proxy's server s:1 failed: it speaks RESP2 only"), "{reply}");
-    // The server is well, and the next client hears in time what it must know.
+    // The server is not ejected, and the next client's `HELLO 3` is refused.
     let client = stage.client();
     stage.say(client, "HELLO 3\r\nHELLO 2\r\nGET a\r\n");
     let replies = stage.take(client);
@@ -381,7 +381,7 @@ fn any_server_will_do_where_the_file_says_so() {
     let client = stage.client();
     let mut counts = [0; 3];
     for _ in 0..300 {
-        // Keys that are needed together are found together.
+        // All keys of a command go to the same server.
         stage.say(client, "SINTER a b\r\n");
         let port = (1..=3).find(|&port| !stage.asked(port).is_empty()).unwrap();
         stage.answer(port, "*0\r\n");
@@ -395,7 +395,7 @@ fn any_server_will_do_where_the_file_says_so() {
 fn the_rate_limit_refuses_what_is_too_much() {
     let mut stage = Stage::new("rate_limit = 2", 1);
     let client = stage.client();
-    // A client library says a lot before its first command.
+    // A client library's handshake does not count against the limit.
     stage.say(client, "HELLO 2\r\nCLIENT SETINFO LIB-NAME x\r\nCLIENT SETINFO LIB-VER 1\r\nINFO\r\n");
     assert!(!stage.take(client).contains("rate limit"));
     stage.say(client, "PING\r\nPING\r\nPING\r\n");
@@ -416,7 +416,7 @@ fn who_does_not_read_is_not_served() {
     assert_eq!(stage.proxy.poll_resumed(), None);
     stage.take(client);
     assert_eq!(stage.proxy.poll_resumed(), Some(client));
-    // Likewise who asks a server that takes nothing.
+    // A client is also paused if its server does not read.
     stage.say(client, &format!("SET a {}\r\n", "x".repeat(60_000)));
     for _ in 0..300 {
         stage.say(client, &format!("SET a {}\r\n", "x".repeat(60_000)));
@@ -528,7 +528,7 @@ fn a_full_server_is_not_mistaken_for_one_without_resp3() {
     assert!(stage.take(client).starts_with('%'));
 }
 
-/// Servers answer `ECHO`-like: what they were asked, so that every reply can be recognised.
+/// The servers echo each key, so that every reply can be matched to its command.
 #[test]
 fn many_clients_and_servers_never_mix_up_their_replies() {
     for seed in 0..300 {
@@ -562,13 +562,13 @@ fn many_clients_and_servers_never_mix_up_their_replies() {
                     }
                 }
             }
-            // Some of what a client wants to say arrives.
+            // Part of the client's output arrives.
             let count = if quiet { unsent.len() } else { rng.below(unsent.len() as u64 + 1) as usize };
             let piece: Vec<u8> = unsent.drain(..count).collect();
             let client = *client;
             stage.proxy.receive(stage.now, client, &piece);
             stage.settle();
-            // One server reads, and says some of what it owes.
+            // One server reads its commands, and sends part of its replies.
             let port = 1 + rng.below(u64::from(servers)) as u16;
             let some = |owed| if quiet { owed } else { rng.below(owed as u64 + 1) as usize };
             echoes.entry(port).or_default().serve(&mut stage, port, some);
@@ -601,7 +601,7 @@ struct Echo {
 }
 
 impl Echo {
-    /// Reads all whole commands, and sends `some` of the bytes that it owes.
+    /// Reads all complete commands, and sends `some` of the pending output.
     fn serve(&mut self, stage: &mut Stage, port: u16, some: impl FnOnce(usize) -> usize) {
         self.input.extend_from_slice(stage.asked(port).as_bytes());
         let mut decoder = CommandDecoder::new();

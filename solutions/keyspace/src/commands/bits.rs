@@ -1,4 +1,4 @@
-//! Strings as rows of bits. Bit 0 is the highest bit of the first byte.
+//! Bitmap commands. Bit 0 is the most significant bit of the first byte.
 
 use core_types::Args;
 
@@ -10,7 +10,7 @@ use crate::{Classes, errors};
 
 const NOT_AN_OFFSET: &str = "ERR bit offset is not an integer or out of range";
 
-/// Argument `index` as the number of a bit: its byte, and its place in there as a mask.
+/// Parses argument `index` as a bit offset. Returns the byte index and the mask within that byte.
 fn offset(ctx: &Ctx<'_>, args: Args<'_>, index: usize) -> Result<(usize, u8), Refusal> {
     let offset =
         integer(args, index).ok().and_then(|offset| usize::try_from(offset).ok()).ok_or(NOT_AN_OFFSET)?;
@@ -54,7 +54,7 @@ pub(crate) fn getbit(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// The bits from one to another, both included; negative numbers count from the end.
+/// An inclusive range of bit offsets.
 #[derive(Clone, Copy)]
 struct Bits {
     first: i64,
@@ -62,7 +62,8 @@ struct Bits {
 }
 
 impl Bits {
-    /// What the arguments from `first` on say about a string of `length` bytes.
+    /// Parses the range that starts at argument `first`, for a string of `length` bytes. Negative indexes
+    /// count from the end.
     fn parse(args: Args<'_>, first: usize, length: usize) -> Result<Bits, Refusal> {
         let start = if args.len() > first { integer(args, first)? } else { 0 };
         let in_bits = match args.len() > first + 2 {
@@ -82,7 +83,7 @@ impl Bits {
         Ok(Bits { first: start * unit, last: end * unit + unit - 1 })
     }
 
-    /// The bytes that hold these bits, all other bits `filled` with the given value.
+    /// The bytes that cover this range. Bits outside the range are set to `filled`.
     fn bytes(self, text: &[u8], filled: bool) -> impl Iterator<Item = u8> + '_ {
         let (first, last) = ((self.first >> 3) as usize, (self.last >> 3) as usize);
         let count = if self.first > self.last { 0 } else { last - first + 1 };
@@ -109,7 +110,7 @@ pub(crate) fn bitcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
     if args.len() > 3 {
         let (start, end) = (integer(args, 2)?, integer(args, 3)?);
-        // Whatever the unit is called.
+        // Redis returns 0 here before it checks the `BYTE` or `BIT` argument.
         if start < 0 && end < 0 && start > end {
             ctx.reply.integer(0);
             return Ok(());
@@ -126,7 +127,7 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         _ => return Err("ERR The bit argument must be 1 or 0.".into()),
     };
     let Some(position) = ctx.read(&args[1]) else {
-        // A key that is not there is an endless row of zeros.
+        // A missing key is treated as an infinite string of zeros.
         ctx.reply.integer(if wanted { -1 } else { 0 });
         return Ok(());
     };
@@ -146,7 +147,7 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         .map(|(index, skipped)| (bits.first >> 3 << 3) + index as i64 * 8 + i64::from(skipped));
     ctx.reply.integer(match found {
         Some(bit) => bit,
-        // Without an end the string counts as followed by zeros, unless there is nothing to look at.
+        // Without an end argument, a non-empty range is treated as padded with zeros.
         None if !wanted && args.len() < 5 && bits.first <= bits.last => text.len() as i64 * 8,
         None => -1,
     });
@@ -177,7 +178,7 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             None => Vec::new(),
         });
     }
-    // Shorter strings count as followed by zeros.
+    // Shorter strings are padded with zeros.
     let length = texts.iter().map(Vec::len).max().unwrap_or(0);
     let mut result = texts.remove(0);
     result.resize(length, 0);
@@ -186,7 +187,7 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     } else if ["AND", "OR", "XOR"].iter().any(|name| args.is(1, name)) {
         texts.iter().for_each(|text| combine(&mut result, text, operation));
     } else {
-        // The bits that are set in any of the other sources, and in several of them.
+        // The bits that are set in at least one of the other sources, and in at least two.
         let (mut any, mut several) = (vec![0; length], vec![0; length]);
         for text in &texts {
             for ((any, several), byte) in any.iter_mut().zip(&mut several).zip(text) {
@@ -210,8 +211,7 @@ pub(crate) fn bitop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// Applies `operation` to each byte of `result` and the byte of `other` at the same index, or zero behind its
-/// end.
+/// Combines each byte of `result` with the same byte of `other`, which is padded with zeros.
 fn combine(result: &mut [u8], other: &[u8], operation: fn(u8, u8) -> u8) {
     let other = other.iter().copied().chain(std::iter::repeat(0));
     result.iter_mut().zip(other).for_each(|(byte, other)| *byte = operation(*byte, other));

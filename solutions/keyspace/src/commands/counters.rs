@@ -39,7 +39,7 @@ fn add(ctx: &mut Ctx<'_>, key: &[u8], by: i64) -> Outcome {
     Ok(())
 }
 
-/// Replaces the value and leaves the expiry alone.
+/// Replaces the value and keeps the expiry.
 fn put(ctx: &mut Ctx<'_>, key: &[u8], found: Option<usize>, string: Str) {
     match found {
         Some(position) => {
@@ -66,11 +66,11 @@ pub(crate) fn incrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     };
     let by = Extended::parse(&args[2]).ok_or(errors::NOT_A_FLOAT)?;
     let sum = before.add(by).ok_or("ERR increment would produce NaN or Infinity")?.to_text();
-    // Not kept as a number even if it looks like one: so does Redis, and `OBJECT ENCODING` tells.
+    // Like Redis, store the sum as a string even if it is an integer. `OBJECT ENCODING` shows this.
     put(ctx, key, found, Str::Bytes(sum.as_bytes().to_vec()));
     ctx.event(Classes::STRING, "incrbyfloat", key);
     ctx.reply.bulk(sum.as_bytes());
-    // The result, not the sum to be done again: a replica's processor may round otherwise.
+    // Propagate the result, not the increment: a replica's processor may round differently.
     ctx.effects.propagate_as([b"SET", key, sum.as_bytes(), b"KEEPTTL"]);
     Ok(())
 }

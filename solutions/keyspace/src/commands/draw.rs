@@ -1,24 +1,24 @@
-//! Random choices, all from the generator of the data set, so that a run can be replayed.
+//! Random choices. All use the keyspace's seeded generator, so that a run can be replayed.
 
 use std::collections::BTreeSet;
 
 use core_types::Rng;
 
-/// A position among `len`, which must not be 0.
+/// A random position below `len`, which must not be 0.
 pub(super) fn one(rng: &mut Rng, len: usize) -> usize {
     rng.below(len as u64) as usize
 }
 
-/// How often to draw for a client that wants `count` members, the same one perhaps more than once (a count below zero).
-/// Each takes six bytes of the reply at least: with more of them than it may have waiting, the client is closed anyway.
+/// The number of draws for `count`. A negative count allows repeats and can be huge, so it is capped. Each
+/// member takes at least six bytes of the reply, and a client is closed once it exceeds `reply_limit`.
 pub(super) fn repeated(count: i64, most_reply: Option<u64>) -> usize {
     let wanted = count.unsigned_abs();
     let enough = most_reply.filter(|_| count < 0).map_or(wanted, |most| most / 6 + 1);
     wanted.min(enough) as usize
 }
 
-/// `count` different positions among `len`, or all of them if there are fewer; in ascending order. Every
-/// choice is equally likely. (R. Floyd's algorithm: no draw is wasted.)
+/// Samples `count` distinct positions below `len` uniformly, or all of them if there are fewer. Uses Floyd's
+/// algorithm, which never has to redraw.
 pub(super) fn different(rng: &mut Rng, len: usize, count: usize) -> BTreeSet<usize> {
     let mut drawn = BTreeSet::new();
     for top in len.saturating_sub(count)..len {

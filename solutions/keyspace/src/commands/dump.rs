@@ -51,7 +51,7 @@ impl RestoreOptions {
     }
 }
 
-/// The error for an intact payload of a type that this node does not have. It begins as Redis's does.
+/// The error for a valid payload of an unsupported type. It starts with the text of Redis's error.
 fn unsupported(key: &[u8], kind: &str) -> Refusal {
     let key = show_bytes(key);
     format!("ERR Bad data format: key \"{key}\" is a {kind}, a type that does not exist here").into()
@@ -104,7 +104,7 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.event(Classes::GENERIC, "restore", key);
     ctx.announce(ctx.db, key);
     ctx.changed();
-    // A replica must not count the time anew, and may not read what is newer than Redis 7.0.
+    // Propagate an absolute expiry, and a payload that a Redis 7.0 replica can read.
     let until = until.filter(|_| !options.absolute);
     if until.is_some() || newer.is_some() {
         let mut digits = Digits::default();

@@ -1,4 +1,4 @@
-//! What hashes, sets and sorted sets have in common: their elements can be drawn at random, and scanned.
+//! Random sampling and scanning, shared by hashes, sets and sorted sets.
 
 use core_types::{Args, Protocol, Reply};
 
@@ -8,7 +8,7 @@ use crate::context::Outcome;
 use crate::value::{Digits, Value};
 use crate::{Hash, Item, Keyspace, Set, WrongType, Zset, errors};
 
-/// The type that a command is for.
+/// The value type that a command expects.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Hash,
@@ -33,7 +33,7 @@ enum Detail<'k> {
 }
 
 impl Kind {
-    /// The collection at `position`, if there is anything.
+    /// The collection at `position`, or `None` for a missing key.
     fn found(
         self,
         keyspace: &Keyspace,
@@ -99,8 +99,8 @@ pub(crate) fn zrandmember(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     random(ctx, args, Kind::Zset, args.is(3, "WITHSCORES"))
 }
 
-/// A count above zero asks for so many different elements, one below zero for so many draws. Without a count, the reply is one
-/// element and no array.
+/// A positive count returns distinct elements, and a negative count allows repeats. Without a count, the
+/// reply is a single element instead of an array.
 fn random(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind, with_details: bool) -> Outcome {
     let count = args.get(2).map(|_| within(args, 2, -i64::MAX, i64::MAX)).transpose()?;
     if args.len() > 3 + usize::from(with_details) {
@@ -118,7 +118,7 @@ fn random(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind, with_details: bool) -> 
         (Some(all), Some(count)) => {
             let (len, wanted) = (all.len(), draw::repeated(count, ctx.effects.most_reply));
             let shown = if count < 0 { wanted } else { wanted.min(len) };
-            // RESP2 has the details between the elements, RESP3 has pairs.
+            // Values and scores come in a flat array in RESP2, and in pairs in RESP3.
             let in_pairs = with_details && ctx.protocol == Protocol::Resp3;
             ctx.reply.array(if with_details && !in_pairs { 2 * shown } else { shown });
             let mut show = |element| reply_element(ctx.reply, element, with_details, in_pairs);
@@ -173,7 +173,7 @@ fn scan_step(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind) -> Outcome {
     };
     let options = ScanOptions::parse(args, 3, false)?;
     let (mut next, mut shown) = (0, Vec::new());
-    // A compact collection comes at once: it could not keep its order from one step to the next.
+    // A compact collection is returned in one step, because its order can change between steps.
     match all {
         Collection::Hash(Hash::Packed(_)) | Collection::Zset(Zset::Small(_)) => {
             all.for_each(|element| shown.push(element));

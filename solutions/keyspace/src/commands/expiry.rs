@@ -22,7 +22,7 @@ pub(crate) fn pexpireat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     set_expiry(ctx, args, Unit::PXAT, "pexpireat")
 }
 
-/// On which condition the new expiry replaces the present one.
+/// The options that decide whether the new expiry replaces the current one.
 #[derive(Default)]
 struct Condition {
     nx: bool,
@@ -60,7 +60,7 @@ impl Condition {
         Ok(condition)
     }
 
-    /// A key without expiry lives for ever: nothing is greater, everything is less.
+    /// A key without an expiry counts as having an infinite one: `GT` never holds, and `LT` always does.
     fn holds(&self, present: Option<Millis>, instant: i64) -> bool {
         let present = present.map(|at| at.0 as i64);
         !(self.nx && present.is_some()
@@ -118,7 +118,7 @@ pub(crate) fn pexpiretime(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     reply_time(ctx, &args[1], |at| at.0)
 }
 
-/// Rounded to the nearest second.
+/// Rounds to the nearest second.
 fn to_seconds(time: Millis) -> u64 {
     time.0.saturating_add(500) / 1000
 }

@@ -7,7 +7,7 @@ use crate::{Classes, errors};
 pub(crate) fn del(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let mut deleted = 0;
     for key in args.from(1).iter() {
-        // What is found expired goes with a DEL of its own and does not count, as in Redis.
+        // As in Redis, an expired key is propagated as a separate `DEL` and is not counted.
         ctx.find_in(ctx.db, key);
         deleted += u64::from(ctx.delete(key));
     }
@@ -92,7 +92,7 @@ pub(crate) fn copy(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         None => false,
         Some(_) if ctx.write_in(target, to).is_some() && !replace => false,
         Some(_) => {
-            // Looked up again: the target may have been found expired, and its removal moves keys.
+            // Look up the source again: deleting an expired target may have moved it.
             let entry = ctx.keyspace.db(ctx.db).get(from).expect("the key has just been found").clone();
             ctx.keyspace.db_mut(target).insert_entry(to, entry);
             ctx.event_in(target, Classes::NEW, "new", to);

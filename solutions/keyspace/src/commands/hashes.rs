@@ -8,19 +8,19 @@ use crate::packed::Item;
 use crate::value::{Digits, Value};
 use crate::{Classes, Keyspace, WrongType, errors};
 
-/// The hash at `position`, if there is anything.
+/// The hash at `position`, or `None` for a missing key.
 fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Option<&Hash>, WrongType> {
     position.map(|position| keyspace.db(db).at(position).1.value.as_hash()).transpose()
 }
 
-/// Looks for the hash of a command that changes it, and checks that it is one.
+/// Looks up a key for writing, and checks that it holds a hash.
 fn find(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, Refusal> {
     let position = ctx.write(key);
     found(ctx.keyspace, ctx.db, position)?;
     Ok(position)
 }
 
-/// Gives a field of the hash at `position`, or of a new one, a value. The event is that of the command.
+/// Sets a field of the hash at `position`, or of a new hash, and records the keyspace `event`.
 fn put(
     ctx: &mut Ctx<'_>,
     key: &[u8],
@@ -31,7 +31,7 @@ fn put(
     put_all(ctx, key, position, std::iter::once((field, value)), event);
 }
 
-/// As [`put`], for many fields. Returns how many are new.
+/// Like [`put`], for several fields. Returns the number of new fields.
 fn put_all<'k>(
     ctx: &mut Ctx<'_>,
     key: &[u8],
@@ -200,7 +200,7 @@ pub(crate) fn hincrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let sum = before.add(by).ok_or("ERR increment would produce NaN or Infinity")?.to_text();
     put(ctx, &args[1], position, (&args[2], sum.as_bytes()), "hincrbyfloat");
     ctx.reply.bulk(sum.as_bytes());
-    // The result, not the sum to be done again: a replica's processor may round otherwise.
+    // Propagate the result, not the increment: a replica's processor may round differently.
     ctx.effects.propagate_as([b"HSET", &args[1], &args[2], sum.as_bytes()]);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `LCS`: the longest text whose bytes stand in both of two strings in the same order, perhaps with others between them.
+//! `LCS`: the longest common subsequence of two strings.
 
 use core_types::Args;
 
@@ -9,13 +9,13 @@ use crate::value::Value;
 
 #[derive(Default)]
 struct Query {
-    /// Only how long it is.
+    /// `LEN`: return only the length.
     length: bool,
-    /// Where its pieces are.
+    /// `IDX`: return the positions of the matches.
     places: bool,
-    /// How long each piece is, too.
+    /// `WITHMATCHLEN`: also return the length of each match.
     piece_lengths: bool,
-    /// Shorter pieces are not shown.
+    /// `MINMATCHLEN`: omit shorter matches.
     least: i64,
 }
 
@@ -43,21 +43,21 @@ impl Query {
     }
 }
 
-/// Bytes that stand in both strings one behind the other.
+/// A run of consecutive bytes that both strings contain.
 struct Piece {
-    /// Where it begins in the first string, and in the second.
+    /// The start index in the first string and in the second.
     begin: (usize, usize),
     length: usize,
 }
 
 impl Piece {
-    /// The first and the last place in a string.
+    /// The first and last index of this match, if it starts at `begin`.
     fn places(&self, begin: usize) -> [usize; 2] {
         [begin, begin + self.length - 1]
     }
 }
 
-/// How long the result is for each pair of beginnings of the two strings.
+/// The dynamic programming table: the LCS length for each pair of prefixes.
 struct Lengths {
     width: usize,
     cells: Vec<u32>,
@@ -85,12 +85,12 @@ impl Lengths {
         Ok(lengths)
     }
 
-    /// Of the first `i` bytes of the first string and the first `j` of the second.
+    /// The LCS length of the first `i` bytes of the first string and the first `j` of the second.
     fn at(&self, i: usize, j: usize) -> u32 {
         self.cells[i * self.width + j]
     }
 
-    /// The pieces of the result, the last one first.
+    /// The matches that make up the LCS, last match first.
     fn pieces(&self, a: &[u8], b: &[u8]) -> Vec<Piece> {
         let mut pieces: Vec<Piece> = Vec::new();
         let (mut i, mut j) = (a.len(), b.len());

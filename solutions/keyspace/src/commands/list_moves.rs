@@ -1,15 +1,14 @@
-//! Commands that take elements out of one of several lists or move them to another one, and their
-//! blocking forms.
+//! Commands that pop from one of several lists or move elements between lists, and their blocking forms.
 //!
-//! A blocking command that finds nothing leaves a [`Wait`](crate::Wait) and is run again when one of its
-//! keys is ready, so it needs no state of its own. Replicas always get the plain command,
-//! with what it took: a replica must never wait.
+//! A blocking command that finds no element returns a [`Wait`](crate::Wait). It is run again when one of its
+//! keys is ready, so it keeps no state. It is propagated in its non-blocking form, because a replica must
+//! never block.
 //!
 //! # Differences from Redis
-//! - A client that waits for several lists and finds more than one is served from the first in *its* order;
-//!   Redis takes the one that came first.
-//! - If one of the keys has meanwhile become a value of another type, the client gets that error; Redis
-//!   only looks at the key that is ready.
+//! - If several lists of a blocked client become ready at once, the client is served from the first in its
+//!   argument list. Redis uses the list that became ready first.
+//! - If one of a blocked client's keys now holds another type, the client gets a `WRONGTYPE` error. Redis
+//!   checks only the key that is ready.
 
 use core_types::{Args, Millis};
 
@@ -21,7 +20,7 @@ use crate::list::End;
 use crate::value::Digits;
 use crate::{Classes, errors};
 
-/// How the end of a list is written.
+/// Parses `LEFT` or `RIGHT`.
 fn end(args: Args<'_>, index: usize) -> Result<End, Refusal> {
     if args.is(index, "LEFT") {
         Ok(End::Front)
@@ -32,7 +31,7 @@ fn end(args: Args<'_>, index: usize) -> Result<End, Refusal> {
     }
 }
 
-/// The command that takes an element from this end.
+/// The command that pops from `end`.
 fn pop_name(end: End) -> &'static [u8] {
     match end {
         End::Front => b"LPOP",
@@ -40,7 +39,7 @@ fn pop_name(end: End) -> &'static [u8] {
     }
 }
 
-/// The first of `keys` that is there, which must be a list.
+/// The first of `keys` that exists. Fails if it is not a list.
 fn first_list<'k>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'k [u8]>,
@@ -97,7 +96,8 @@ pub(crate) fn blmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// Reads `numkeys key [key …] end [COUNT count]` from argument `first` on. Lists and sorted sets have their own words for the `end`.
+/// Parses `numkeys key [key …] end [COUNT count]`, starting at argument `first`. `end` parses `LEFT`/`RIGHT`
+/// for lists, or `MIN`/`MAX` for sorted sets.
 pub(super) fn parse_many<E>(
     args: Args<'_>,
     first: usize,
@@ -167,17 +167,17 @@ fn wait_for_source(ctx: &mut Ctx<'_>, args: Args<'_>, deadline: Option<Millis>) 
 }
 
 /// Moves an element from list `args[1]` to list `args[2]`, which may be the same, and replies with it.
-/// False if there is none.
+/// Returns false if the source does not exist.
 fn move_element(ctx: &mut Ctx<'_>, args: Args<'_>, from: End, to: End) -> Result<bool, Refusal> {
     let (source, target) = (&args[1], &args[2]);
     let Some(position) = ctx.write(source) else { return Ok(false) };
     ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;
-    // Before anything is taken: the target must be able to take it.
+    // Check the target's type before the source is changed.
     if let Some(position) = ctx.write(target) {
         ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;
     }
 
-    // Looked up again: the target may have been found expired, and its removal moves keys.
+    // Look up the source again: deleting an expired target may have moved it.
     let db = ctx.keyspace.db_mut(ctx.db);
     let position = db.find(source).expect("the source has just been found");
     let list = db.at_mut(position).value.as_list_mut()?;

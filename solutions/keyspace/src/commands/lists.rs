@@ -40,7 +40,7 @@ fn push(ctx: &mut Ctx<'_>, args: Args<'_>, end: End, create: bool) -> Outcome {
     Ok(())
 }
 
-/// What it is called when something is added at an end of a list.
+/// The name of the keyspace event for a push.
 pub(super) fn push_event(end: End) -> &'static str {
     match end {
         End::Front => "lpush",
@@ -48,7 +48,7 @@ pub(super) fn push_event(end: End) -> &'static str {
     }
 }
 
-/// What it is called when something is taken from an end of a list.
+/// The name of the keyspace event for a pop.
 pub(super) fn pop_event(end: End) -> &'static str {
     match end {
         End::Front => "lpop",
@@ -56,7 +56,7 @@ pub(super) fn pop_event(end: End) -> &'static str {
     }
 }
 
-/// Makes `key` an empty list, to which the caller adds elements. Returns its position.
+/// Creates an empty list, which the caller must fill. Returns its position.
 pub(super) fn make(ctx: &mut Ctx<'_>, key: &[u8]) -> usize {
     let list = List::new(ctx.keyspace.compact.list_node);
     ctx.make_ready(ctx.db, key);
@@ -94,8 +94,8 @@ fn pop(ctx: &mut Ctx<'_>, args: Args<'_>, end: End, command: &str) -> Outcome {
     Ok(())
 }
 
-/// Replies with up to `count` elements from an end of the list of `key`, which lies at `position`, and takes them
-/// out; the key goes with the last one. Returns how many there were.
+/// Pops up to `count` elements from the list at `position` and replies with them. Deletes the key if the list
+/// becomes empty. Returns the number of popped elements.
 pub(super) fn take(ctx: &mut Ctx<'_>, key: &[u8], position: usize, end: End, count: usize) -> usize {
     let value = &mut ctx.keyspace.db_mut(ctx.db).at_mut(position).value;
     let list = value.as_list_mut().expect("the caller has made sure that it is a list");
@@ -122,7 +122,7 @@ pub(crate) fn llen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// The place `index` means in a list: negative numbers count from the end, -1 being the last element.
+/// Converts a list index to an offset from the front. Negative indexes count from the end: -1 is the last.
 fn place(index: i64, len: usize) -> Option<usize> {
     let index = if index < 0 { index + len as i64 } else { index };
     usize::try_from(index).ok().filter(|index| *index < len)
@@ -204,7 +204,7 @@ pub(crate) fn ltrim(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         let (start, count) = span(start, end, before);
         list.trim(start, count);
         ctx.effects.dirty += (before - count) as u64;
-        // Even if nothing had to go.
+        // The event is recorded even if no element was removed.
         ctx.event(Classes::LIST, "ltrim", &args[1]);
         ctx.drop_if_empty(&args[1], position);
     }
@@ -212,7 +212,7 @@ pub(crate) fn ltrim(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// What `LPOS` looks for: which of the equal elements, how many of them, among how many.
+/// The options of `LPOS`: `RANK`, `COUNT` and `MAXLEN`.
 struct Search {
     backward: bool,
     skip: usize,
@@ -234,7 +234,7 @@ impl Search {
             }
             if args.is(index, "RANK") {
                 let rank = integer(args, index + 1)?;
-                // The smallest number has no opposite; Redis then looks for the first match.
+                // `i64::MIN` cannot be negated. Redis looks for the first match in that case.
                 let nth = rank.checked_abs().unwrap_or(1) as usize;
                 (search.backward, search.skip) = (rank < 0, nth.checked_sub(1).ok_or(RANK_ZERO)?);
             } else if args.is(index, "COUNT") {

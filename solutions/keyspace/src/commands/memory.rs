@@ -31,7 +31,7 @@ pub(crate) fn memory(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             return Err(errors::SYNTAX.into());
         }
     }
-    // Whether or not its time is up: it takes memory as long as it is there.
+    // An expired key counts too: it uses memory until it is deleted.
     match ctx.keyspace.db(ctx.db).find(&args[2]) {
         Some(position) => ctx.reply.integer(ctx.keyspace.db(ctx.db).memory_at(position) as i64),
         None => ctx.reply.null(),

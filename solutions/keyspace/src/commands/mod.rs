@@ -1,4 +1,4 @@
-//! What the commands do, one file for each kind. [`COMMANDS`](crate::COMMANDS) lists them.
+//! The command handlers, one file per group. [`COMMANDS`](crate::COMMANDS) lists them.
 
 pub(crate) mod bits;
 pub(crate) mod counters;
@@ -32,14 +32,14 @@ use crate::number::parse_i64;
 use crate::value::{Digits, Value};
 use crate::{Classes, Ctx, Item, WrongType, errors};
 
-/// Argument `index` as a 64-bit number.
+/// Parses argument `index` as a 64-bit integer.
 fn integer(args: Args<'_>, index: usize) -> Result<i64, Refusal> {
     parse_i64(&args[index]).ok_or_else(|| errors::NOT_AN_INTEGER.into())
 }
 
-/// Argument `index` as the number of a database.
+/// Parses argument `index` as a database number.
 fn database(ctx: &Ctx<'_>, args: Args<'_>, index: usize) -> Result<usize, Refusal> {
-    // Redis reads a C `int` here; a larger number has an error of its own.
+    // Redis parses a C `int` here, and has a separate error for larger numbers.
     let number = i32::try_from(integer(args, index)?).map_err(|_| errors::NOT_AN_INT)?;
     match usize::try_from(number) {
         Ok(db) if db < ctx.keyspace.databases() => Ok(db),
@@ -51,13 +51,13 @@ const NOT_POSITIVE: &str = "ERR value is out of range, must be positive";
 const NUMKEYS: &str = "ERR numkeys should be greater than 0";
 const NEGATIVE_LIMIT: &str = "ERR LIMIT can't be negative";
 
-/// Argument `index` as a number that is not below `least`; anything else is refused with `text`.
+/// Parses argument `index` as an integer of at least `min`. Fails with the error `text` otherwise.
 fn at_least(args: Args<'_>, index: usize, least: i64, text: &'static str) -> Result<usize, Refusal> {
     let number = parse_i64(&args[index]).filter(|number| *number >= least);
     number.and_then(|number| usize::try_from(number).ok()).ok_or_else(|| text.into())
 }
 
-/// Argument `index` as a number from `low` to `high`.
+/// Parses argument `index` as an integer from `low` to `high`.
 fn within(args: Args<'_>, index: usize, low: i64, high: i64) -> Result<i64, Refusal> {
     let number = integer(args, index)?;
     if (low..=high).contains(&number) {
@@ -67,7 +67,7 @@ fn within(args: Args<'_>, index: usize, low: i64, high: i64) -> Result<i64, Refu
     }
 }
 
-/// The elements from `start` to `end`, both included, as the first one and how many. Negative numbers count from the end.
+/// Converts an inclusive range to a start index and a count. Negative indexes count from the end.
 fn span(start: i64, end: i64, len: usize) -> (usize, usize) {
     let len = len as i64;
     let from_front = |index: i64| if index < 0 { index + len } else { index };
@@ -80,7 +80,8 @@ fn reply_item(reply: &mut dyn Reply, item: Item<'_>) {
     reply.bulk(item.as_bytes(&mut Digits::default()));
 }
 
-/// Lets `take_out` remove elements from the value of `key`, and replies with their number. The key goes with the last one.
+/// Removes elements from the value of `key` with `take_out`, and replies with their number. Deletes the key
+/// if the value becomes empty.
 fn remove(
     ctx: &mut Ctx<'_>,
     key: &[u8],
@@ -100,12 +101,12 @@ fn remove(
     Ok(())
 }
 
-/// Makes `value` the value of `key`, without expiry and whatever it was before; without one the key is
-/// deleted. True if anything has changed. The `event` is that of the command.
+/// Overwrites `key` with `value`, clears its expiry and records `event`. Deletes the key if `value` is
+/// `None`. Returns true if anything changed.
 fn store(ctx: &mut Ctx<'_>, key: &[u8], value: Option<Value>, event: (Classes, &'static str)) -> bool {
     let Some(value) = value else { return ctx.delete(key) };
     let awaited = matches!(value, Value::List(_) | Value::Zset(_));
-    // Looked for first: if its time is up, a `DEL` is propagated.
+    // Look up the key first, so that a `DEL` is propagated if it has expired.
     match ctx.write(key) {
         Some(_) => ctx.keyspace.db_mut(ctx.db).insert(key, value, ctx.now),
         None => ctx.create(key, value),

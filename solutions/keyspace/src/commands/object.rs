@@ -25,10 +25,10 @@ const NO_LFU: &str = "ERR An LFU maxmemory policy is not selected, access freque
 const LFU: &str = "ERR An LFU maxmemory policy is selected, idle time not tracked. \
     Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
-/// The longest text that Redis keeps in one piece with its object (`OBJ_ENCODING_EMBSTR_SIZE_LIMIT`).
+/// The longest string that Redis encodes as `embstr` (`OBJ_ENCODING_EMBSTR_SIZE_LIMIT`).
 const EMBEDDED: usize = 44;
 
-/// Redis keeps one shared object for each of these numbers (`OBJ_SHARED_INTEGERS`), with this count.
+/// The integers that Redis stores as shared objects (`OBJ_SHARED_INTEGERS`), and their reference count.
 const SHARED: std::ops::Range<i64> = 0..10_000;
 const SHARED_REFCOUNT: i64 = i32::MAX as i64;
 
@@ -68,7 +68,7 @@ pub(crate) fn object(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 impl Entry {
-    /// What `OBJECT ENCODING` calls the way in which the value is kept.
+    /// The value's encoding, as `OBJECT ENCODING` reports it.
     pub fn encoding(&self) -> &'static str {
         encoding(self)
     }

@@ -12,8 +12,8 @@ use crate::value::Digits;
 pub(crate) fn keys(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let pattern = &args[1];
     let db = ctx.keyspace.db(ctx.db);
-    // The reply begins with the number of keys, so they are counted first. Expired keys are left out
-    // but not deleted: this command only reads.
+    // Collect the keys first, because the reply starts with their number. Expired keys are omitted but not
+    // deleted: this command only reads.
     let positions: Vec<usize> = (0..db.len())
         .filter(|&position| !ctx.is_gone(ctx.db, position) && matches(pattern, db.at(position).0))
         .collect();
@@ -24,7 +24,7 @@ pub(crate) fn keys(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// What every command of the `SCAN` family takes as options.
+/// The options of `SCAN`, `HSCAN`, `SSCAN` and `ZSCAN`.
 pub(super) struct ScanOptions<'a> {
     count: usize,
     pattern: Option<&'a [u8]>,
@@ -32,7 +32,7 @@ pub(super) struct ScanOptions<'a> {
 }
 
 impl<'a> ScanOptions<'a> {
-    /// The options from argument `first` on. Only a scan of `keys` can ask for a type.
+    /// Parses the options from argument `first` on. `TYPE` is accepted only if `keys` is true.
     pub(super) fn parse(args: Args<'a>, first: usize, keys: bool) -> Result<ScanOptions<'a>, Refusal> {
         let mut options = ScanOptions { count: 10, pattern: None, type_name: None };
         let mut index = first;
@@ -54,13 +54,13 @@ impl<'a> ScanOptions<'a> {
         Ok(options)
     }
 
-    /// True if `text` is to be shown.
+    /// True if `text` matches the `MATCH` pattern, or there is no pattern.
     pub(super) fn shows(&self, text: &[u8]) -> bool {
         self.pattern.is_none_or(|pattern| matches(pattern, text))
     }
 
-    /// The positions at which this step of the scan looks, to be walked downward (see
-    /// [`Db`](crate::Db) for why), among `len`. Where they begin is the next cursor.
+    /// The positions to visit in this step, in a table of `len` entries. The caller walks them downward (see
+    /// [`Db`](crate::Db)). The start of the range is the next cursor.
     pub(super) fn positions(&self, cursor: u64, len: usize) -> Range<usize> {
         let top = match usize::try_from(cursor) {
             Ok(0) | Err(_) => len,
@@ -70,12 +70,12 @@ impl<'a> ScanOptions<'a> {
     }
 }
 
-/// The cursor that argument `index` is.
+/// Parses argument `index` as a cursor.
 pub(super) fn cursor(args: Args<'_>, index: usize) -> Result<u64, Refusal> {
     parse_cursor(&args[index]).ok_or_else(|| "ERR invalid cursor".into())
 }
 
-/// Begins the reply to a step of a scan: the `next` cursor, and an array of `len` strings, which follow.
+/// Starts a scan reply: the `next` cursor, and the header of an array of `len` strings.
 pub(super) fn begin_reply(reply: &mut dyn Reply, next: usize, len: usize) {
     reply.array(2);
     reply.bulk(Digits::default().write(next));
@@ -93,7 +93,8 @@ pub(crate) fn scan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// One step of a scan; see [`Db`](crate::Db) for why downward. Returns the next cursor and the keys to show.
+/// One step of `SCAN`, walking downward (see [`Db`](crate::Db)). Returns the next cursor and the matching
+/// keys.
 fn walk(ctx: &mut Ctx<'_>, cursor: u64, options: &ScanOptions<'_>) -> (usize, Vec<Box<[u8]>>) {
     let db = ctx.keyspace.db(ctx.db);
     let positions = options.positions(cursor, db.len());
@@ -131,8 +132,8 @@ pub(crate) fn randomkey(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
             ctx.expire(ctx.db, &key);
             continue;
         }
-        // A replica must not delete, and its database may hold nothing but expired keys: walk on from
-        // the place that was drawn, once around.
+        // A replica must not delete expired keys, and all its keys may be expired. So search from the random
+        // position, wrapping around once.
         let alive = (start..len).chain(0..start).find(|&position| !ctx.is_gone(ctx.db, position));
         match alive {
             Some(position) => ctx.reply.bulk(ctx.keyspace.db(ctx.db).at(position).0),

@@ -10,7 +10,7 @@ pub(crate) fn dbsize(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// `SYNC` and `ASYNC` are accepted and mean the same: memory is freed in small steps, and nobody waits for it.
+/// `SYNC` and `ASYNC` behave the same: memory is freed incrementally, and no client waits for it.
 fn check_flush(args: Args<'_>) -> Result<(), Refusal> {
     match args.len() {
         1 => Ok(()),
@@ -21,7 +21,7 @@ fn check_flush(args: Args<'_>) -> Result<(), Refusal> {
 
 pub(crate) fn flushdb(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     check_flush(args)?;
-    // One more than there were keys: the command is propagated even if there was nothing to delete.
+    // Add one, so that the command is propagated even if the database was empty.
     ctx.effects.dirty += ctx.keyspace.len(ctx.db) as u64 + 1;
     ctx.keyspace.db_mut(ctx.db).clear();
     ctx.effects.replaced.push(ctx.db);

@@ -16,7 +16,7 @@ pub(super) enum Operation {
 
 use Operation::{Difference, Intersection, Union};
 
-/// Where the sets at `keys` lie; `None` for those that are not there.
+/// The positions of the sets at `keys`, with `None` for missing keys.
 fn look_up<'a>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'a [u8]> + Clone,
@@ -26,7 +26,7 @@ fn look_up<'a>(
             ctx.keyspace.db(ctx.db).at(position).1.value.as_set()?;
         }
     }
-    // Looked up again: only now that no expired key is left to be deleted do positions hold.
+    // Look up the keys again: deleting an expired key in the loop above may have moved others.
     Ok(keys.map(|key| ctx.find_in(ctx.db, key)).collect())
 }
 
@@ -57,12 +57,12 @@ fn members<'s>(operation: Operation, sets: Vec<Option<&'s Set>>) -> Box<dyn Iter
     match operation {
         Intersection => intersection(&sets),
         Difference => difference(&sets),
-        // With repetitions.
+        // The result may contain duplicates.
         Union => Box::new(sets.into_iter().flatten().flat_map(Set::iter)),
     }
 }
 
-/// A set of its own made of the result.
+/// Collects `members` into a new set.
 fn collect<'s>(members: impl Iterator<Item = Item<'s>>, keyspace: &Keyspace) -> Set {
     let mut set = Set::new();
     let mut digits = Digits::default();

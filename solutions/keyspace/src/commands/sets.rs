@@ -5,12 +5,12 @@ use crate::context::{Outcome, Refusal};
 use crate::value::Value;
 use crate::{Classes, Keyspace, Set, errors};
 
-/// The set at a position that was just found.
+/// The set at `position`, or `None` for a missing key.
 fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Option<&Set>, Refusal> {
     Ok(position.map(|position| keyspace.db(db).at(position).1.value.as_set()).transpose()?)
 }
 
-/// Adds members to a set, which comes into being if it must. Returns how many were new.
+/// Adds members to a set, creating it if needed. Returns the number of new members.
 fn add<'m>(ctx: &mut Ctx<'_>, key: &[u8], members: impl Iterator<Item = &'m [u8]>) -> Result<usize, Refusal> {
     let position = match ctx.write(key) {
         Some(position) => position,
@@ -75,7 +75,7 @@ pub(crate) fn smove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let (from, to, member) = (&args[1], &args[2], &args[3]);
     let source = ctx.write(from);
     let target = ctx.write(to);
-    // The second lookup may have deleted an expired key, and moved the first one by that.
+    // Look up the source again: deleting an expired target may have moved it.
     let source = if source.is_some() { ctx.find_in(ctx.db, from) } else { None };
     let Some(source) = source else {
         ctx.reply.integer(0);

@@ -1,4 +1,4 @@
-//! `SORT`: the elements of a list, a set or a sorted set, ordered by themselves or by other keys.
+//! `SORT`: orders the elements of a list, set or sorted set by their own value or by other keys.
 
 use core_types::Args;
 
@@ -62,7 +62,7 @@ impl<'a> Query<'a> {
         Ok(query)
     }
 
-    /// What is to be shown of `len` elements: the first one and how many.
+    /// Applies `LIMIT` to `len` elements. Returns the start index and the count.
     fn slice(&self, len: usize) -> (usize, usize) {
         let first = usize::try_from(self.offset).unwrap_or(0).min(len);
         let count = usize::try_from(self.limit).unwrap_or(len);
@@ -70,7 +70,7 @@ impl<'a> Query<'a> {
     }
 }
 
-/// Where the key is that `SORT` stores to; the last one counts.
+/// The argument index of the `STORE` key. If there are several, the last one counts.
 pub(crate) fn place_of_store(args: Args<'_>) -> Option<usize> {
     let (mut index, mut found) = (2, None);
     while index < args.len() {
@@ -96,13 +96,13 @@ pub(crate) fn sort_ro(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
     let mut query = Query::parse(args, may_store)?;
-    // A pattern without a star is the same for all elements: they stay in the order they have.
+    // A `BY` pattern without `*` gives all elements the same weight, so they are not sorted.
     let mut as_is = query.by.is_some_and(|pattern| !pattern.contains(&b'*'));
     let mut elements = Vec::new();
     if let Some(position) = ctx.read(&args[1]) {
         let value = &ctx.keyspace.db(ctx.db).at(position).1.value;
         if as_is && query.store.is_some() && matches!(value, Value::Set(_)) {
-            // A set has no order that a replica would share, so it is given one before it is kept.
+            // A set's order may differ on a replica, so sort the members before storing them.
             (as_is, query.alpha, query.by) = (false, true, None);
         }
         elements = load(value)?;
@@ -147,14 +147,14 @@ fn load(value: &Value) -> Result<Vec<Text>, Refusal> {
     })
 }
 
-/// What an element is sorted by.
+/// The sort key of an element.
 enum Weight {
     Number(f64),
-    /// `None`, for a key that is not there, comes first.
+    /// `None` stands for a missing key, and sorts first.
     Text(Option<Text>),
 }
 
-/// Sorts. Elements of equal weight come in the order of their bytes, if the weights are numbers.
+/// Sorts the elements. Ties between numeric weights are broken by comparing the elements' bytes.
 fn order(ctx: &mut Ctx<'_>, query: &Query<'_>, elements: &mut Vec<Text>) -> Outcome {
     let mut weighted = Vec::with_capacity(elements.len());
     let mut readable = true;
@@ -191,15 +191,15 @@ fn order(ctx: &mut Ctx<'_>, query: &Query<'_>, elements: &mut Vec<Text>) -> Outc
     Ok(())
 }
 
-/// The value that a pattern names for an element: `#` is the element itself, otherwise it takes the
-/// place of the star in the name of a key, or of a key and a field of its hash (`key_*->field`).
+/// Resolves a `BY` or `GET` pattern for an element. `#` is the element itself. Otherwise the element replaces
+/// `*` in a key name, which may be followed by a hash field (`key_*->field`).
 fn look_up(ctx: &mut Ctx<'_>, pattern: &[u8], element: &[u8]) -> Option<Text> {
     if pattern == b"#" {
         return Some(element.to_vec());
     }
     let star = pattern.iter().position(|byte| *byte == b'*')?;
     let (prefix, postfix) = (&pattern[..star], &pattern[star + 1..]);
-    // An arrow with nothing behind it belongs to the name.
+    // A trailing `->` is part of the key name.
     let arrow = postfix.windows(2).position(|pair| pair == b"->").filter(|at| at + 2 < postfix.len());
     let (postfix, field) = match arrow {
         Some(at) => (&postfix[..at], Some(&postfix[at + 2..])),
@@ -213,7 +213,7 @@ fn look_up(ctx: &mut Ctx<'_>, pattern: &[u8], element: &[u8]) -> Option<Text> {
     }
 }
 
-/// Keeps the result as a list, in which what is not there is an empty text.
+/// Stores the result as a list. Missing values become empty strings.
 fn keep(ctx: &mut Ctx<'_>, key: &[u8], texts: &[Option<Text>]) {
     let mut list = List::new(ctx.keyspace.compact.list_node);
     texts.iter().for_each(|text| list.push(End::Back, text.as_deref().unwrap_or_default()));

@@ -12,7 +12,7 @@ pub(crate) fn get(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     reply_value(ctx, &args[1]).map(drop)
 }
 
-/// Replies with a string, or null; returns its position.
+/// Replies with the string at `key`, or null. Returns the key's position.
 fn reply_value(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, Refusal> {
     let found = ctx.read(key);
     match found {
@@ -25,18 +25,18 @@ fn reply_value(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, Refusal> 
     Ok(found)
 }
 
-/// What a new value means for the expiry of its key.
+/// What happens to a key's expiry when its value is set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ttl {
-    /// There is none afterwards.
+    /// Remove the expiry.
     Clear,
-    /// It stays as it was.
+    /// Keep the current expiry.
     Keep,
-    /// It ends then.
+    /// Expire at this time.
     At(Millis),
 }
 
-/// Gives `key`, which lies at `found` or is not there, a string.
+/// Sets `key` to a string. `found` is the key's position, if it exists.
 #[inline]
 fn put(ctx: &mut Ctx<'_>, key: &[u8], text: &[u8], found: Option<usize>, ttl: Ttl) {
     let position = match found {
@@ -108,7 +108,8 @@ impl<'a> SetOptions<'a> {
     }
 }
 
-/// The time behind `EX` and its kin. The same unit twice is allowed, the last one counts; two units are not.
+/// Parses the time after `EX`, `PX`, `EXAT` or `PXAT`. Repeating the same option is allowed, and the last one
+/// counts. Mixing two of them is an error.
 fn time_option<'a>(
     unit: Option<Unit>,
     before: Option<(Unit, &'a [u8])>,
@@ -154,7 +155,7 @@ pub(crate) fn set(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if let Ttl::At(at) = ttl {
         propagate_set_pxat(ctx, &args[1], &args[2], at);
     } else if options.get {
-        // A replica has nobody to give the old value to.
+        // Propagate the command without `GET`: a replica does not need the old value.
         let rest = args.iter().enumerate().filter(|(index, _)| *index < 3 || !args.is(*index, "GET"));
         ctx.effects.propagate_as(rest.map(|(_, arg)| arg));
     }
@@ -297,7 +298,7 @@ pub(crate) fn getrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// The part from `start` to `end`, both included; negative numbers count from the end, -1 being the last byte.
+/// The bytes from `start` to `end`, inclusive. Negative indexes count from the end: -1 is the last byte.
 fn range(text: &[u8], start: i64, end: i64) -> &[u8] {
     if start < 0 && end < 0 && start > end {
         return b"";
@@ -328,8 +329,8 @@ pub(crate) fn setrange(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// Lets `change` overwrite a range of the string of `key`, which lies at `found` or is made now. A string that is too
-/// short is padded with zeros first.
+/// Lets `change` overwrite a range of the string at position `found`, or of a new string. A string that is
+/// too short is padded with zeros first.
 pub(super) fn overwrite<R>(
     ctx: &mut Ctx<'_>,
     key: &[u8],
@@ -338,7 +339,7 @@ pub(super) fn overwrite<R>(
     change: impl FnOnce(&mut [u8]) -> R,
 ) -> Result<R, Refusal> {
     let length = range.end;
-    // There may be less memory than the limit allows.
+    // The allocation can fail even if the length is within the limit.
     let no_room = |_| errors::TOO_LONG;
     let position = match found {
         Some(position) => position,
@@ -362,7 +363,7 @@ pub(super) fn overwrite<R>(
 pub(crate) fn mget(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     ctx.reply.array(args.len() - 1);
     for key in args.from(1).iter() {
-        // A value of another type counts as none here: the list has already begun.
+        // `MGET` replies with null for a value of another type, not with an error.
         let found = ctx.read(key);
         match found.and_then(|position| ctx.keyspace.db(ctx.db).at(position).1.value.as_string().ok()) {
             Some(string) => ctx.reply.bulk(string.as_bytes(&mut Digits::default())),

@@ -12,19 +12,18 @@ use crate::score::parse_score;
 use crate::value::{Digits, Value, WrongType};
 use crate::{Classes, Item, Keyspace, Set, Zset, errors};
 
-/// What becomes of the scores of a member that several inputs have.
+/// How the scores of a member from several inputs are combined.
 #[derive(Clone, Copy)]
 enum Aggregate {
     Sum,
     Min,
     Max,
-    /// The sum of the weights, whatever the scores are (Redis 8.8).
+    /// The sum of the weights, ignoring the scores (Redis 8.8).
     Count,
 }
 
 impl Aggregate {
-    /// `inf - inf` counts as 0. A `NaN` on the right (a weight of 0 on an infinite score) is passed over
-    /// by `MIN` and `MAX`.
+    /// `inf - inf` counts as 0. `MIN` and `MAX` ignore a `NaN` in `b` (an infinite score with weight 0).
     fn apply(self, a: f64, b: f64) -> f64 {
         match self {
             Aggregate::Sum | Aggregate::Count => zero_if_nan(a + b),
@@ -86,7 +85,7 @@ impl<'k> Input<'k> {
     }
 }
 
-/// What a command asks for, but for the inputs themselves.
+/// A command's operation and options.
 struct Query {
     operation: Operation,
     weights: Vec<f64>,
@@ -95,7 +94,7 @@ struct Query {
     limit: usize,
 }
 
-/// The form of a command: it replies, stores, or counts.
+/// Whether a command replies with the result, stores it, or counts it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Form {
     Reply,
@@ -103,8 +102,7 @@ enum Form {
     Count,
 }
 
-/// Reads a command that has the number of its keys at argument `first`. Returns what it asks for, and
-/// where its inputs lie.
+/// Parses a command whose `numkeys` is argument `first`. Returns the query and the positions of its inputs.
 fn parse(
     ctx: &mut Ctx<'_>,
     args: Args<'_>,
@@ -135,7 +133,7 @@ fn parse(
         }
     }
     let query = parse_options(ctx, args, first + 1 + count, count, operation, form)?;
-    // Looked up again: only now that no expired key is left to be deleted do positions hold.
+    // Look up the keys again: deleting an expired key in the loop above may have moved others.
     let positions = keys.map(|key| ctx.find_in(ctx.db, key)).collect();
     Ok((query, positions))
 }
@@ -235,7 +233,7 @@ fn difference<'k>(inputs: &[Input<'k>]) -> impl Iterator<Item = (Item<'k>, f64)>
     inputs[0].iter().filter(move |(member, _)| others.iter().all(|input| input.score(*member).is_none()))
 }
 
-/// The result as a sorted set of its own, in its large form: a small one could not tell -0 from 0.
+/// Computes the result in the large encoding, because the compact one turns -0 into 0.
 fn compute(query: &Query, inputs: &[Input<'_>], keyspace: &Keyspace) -> Zset {
     let (compact, seed) = (&keyspace.compact, keyspace.hash_seed);
     let (mut zset, mut digits) = (Zset::new_large(seed), Digits::default());

@@ -1,4 +1,4 @@
-//! Commands that take the least or the greatest members out of sorted sets, and those that wait for one.
+//! Commands that pop the lowest or highest members of a sorted set, and their blocking forms.
 
 use core_types::{Args, Protocol};
 
@@ -10,7 +10,7 @@ use crate::context::{Outcome, Refusal, TimeoutReply};
 use crate::value::Digits;
 use crate::{Classes, errors};
 
-/// From which end members are taken.
+/// The end to pop from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
     Min,
@@ -42,21 +42,21 @@ impl End {
     }
 }
 
-/// How the members that were taken are shown.
+/// The layout of the reply.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shape {
     /// Member, score, member, score.
     Flat,
-    /// Pairs.
+    /// An array of member-score pairs.
     Nested,
-    /// The key in front of a flat list.
+    /// The key, followed by members and scores in the same array.
     KeyAndFlat,
     /// The key and a list of pairs.
     KeyAndNested,
 }
 
-/// Takes up to `count` members out of the sorted set at `key`, which is there, and replies with them.
-/// Returns how many there were.
+/// Pops up to `count` members from the existing sorted set at `key`, and replies with them. Returns their
+/// number.
 fn pop(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize, shape: Shape) -> Result<usize, Refusal> {
     let position = ctx.write(key);
     let zset = found(ctx.keyspace, ctx.db, position)?.expect("the key has just been found");
@@ -93,7 +93,7 @@ fn pop(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize, shape: Shape) -> R
     Ok(count)
 }
 
-/// The first of `keys` that is there; it must be a sorted set.
+/// The first of `keys` that exists. Fails if it is not a sorted set.
 fn first_found<'a>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'a [u8]>,

@@ -1,4 +1,4 @@
-//! Parts of sorted sets: by rank, by score, or by the members themselves.
+//! Range commands on sorted sets: by rank, by score, or lexicographic.
 
 use core_types::Args;
 
@@ -20,7 +20,7 @@ enum By {
     Lex,
 }
 
-/// Which part of a sorted set.
+/// The bounds of a range.
 enum Part<'a> {
     /// The first and the last rank; negative ones count from the end.
     Ranks(i64, i64),
@@ -58,18 +58,18 @@ impl<'a> Part<'a> {
     }
 }
 
-/// What a command of the `ZRANGE` family asks for.
+/// The arguments of a command in the `ZRANGE` family.
 struct Query<'a> {
     part: Part<'a>,
     backward: bool,
     with_scores: bool,
-    /// Members to pass over; below zero it passes over all of them.
+    /// The number of members to skip. A negative offset skips all.
     offset: i64,
-    /// Members to show at most, if not below zero.
+    /// The maximum number of members to return. Negative means no limit.
     limit: i64,
 }
 
-/// What a command's name says already.
+/// The options that a command's name implies.
 #[derive(Clone, Copy)]
 struct Fixed {
     by: Option<By>,
@@ -78,7 +78,7 @@ struct Fixed {
 }
 
 impl<'a> Query<'a> {
-    /// Reads the range from argument `first` on, and the options behind it.
+    /// Parses the range at argument `first`, and the options after it.
     fn parse(args: Args<'a>, first: usize, fixed: Fixed) -> Result<Query<'a>, Refusal> {
         let Fixed { mut by, mut backward, store } = fixed;
         let (mut with_scores, mut offset, mut limit) = (false, 0, -1);
@@ -109,7 +109,7 @@ impl<'a> Query<'a> {
         if by == By::Lex && with_scores {
             return Err("ERR syntax error, WITHSCORES not supported in combination with BYLEX".into());
         }
-        // A range by score or member is written as it is walked: backward, the greater bound comes first.
+        // In a reverse range by score or member, the upper bound is the first argument.
         let part = match backward && by != By::Rank {
             true => Part::parse(by, args, first + 1, first)?,
             false => Part::parse(by, args, first, first + 1)?,
@@ -174,7 +174,8 @@ pub(crate) fn zrangestore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         let mut digits = Digits::default();
         let members = query.run(zset);
         if matches!(query.part, Part::Ranks(..)) && members.len() > ctx.keyspace.compact.zset_entries {
-            // Only now is it known from the start, as in Redis, that the small form will not do.
+            // Like Redis, start with the large encoding only for a rank range, whose size it knows in
+            // advance.
             result = Zset::new_large(ctx.keyspace.hash_seed);
         }
         for (member, score) in members {

@@ -6,7 +6,7 @@ use crate::score::parse_score;
 use crate::value::{Digits, Value};
 use crate::{Classes, Item, Keyspace, Zset, errors};
 
-/// The sorted set at a position that was just found.
+/// The sorted set at `position`, or `None` for a missing key.
 pub(super) fn found(
     keyspace: &Keyspace,
     db: usize,
@@ -15,7 +15,7 @@ pub(super) fn found(
     Ok(position.map(|position| keyspace.db(db).at(position).1.value.as_zset()).transpose()?)
 }
 
-/// Replies with members, and perhaps their scores: a flat list in RESP2, pairs in RESP3.
+/// Replies with members, and optionally their scores: a flat array in RESP2, pairs in RESP3.
 pub(super) fn reply_members<'z>(
     reply: &mut dyn Reply,
     protocol: Protocol,
@@ -47,7 +47,7 @@ struct AddOptions {
 }
 
 impl AddOptions {
-    /// The options of a command, and the argument behind them.
+    /// Parses the options. Also returns the index of the first argument after them.
     fn parse(args: Args<'_>) -> (AddOptions, usize) {
         let mut options = AddOptions::default();
         for index in 2.. {
@@ -78,7 +78,7 @@ impl AddOptions {
         Ok(())
     }
 
-    /// The score a member gets that has `before`, if it is to get one.
+    /// The new score of a member whose score was `before`, or `None` if the options forbid the update.
     fn score(&self, before: Option<f64>, given: f64) -> Result<Option<f64>, Refusal> {
         let Some(before) = before else { return Ok((!self.if_present).then_some(given)) };
         if self.if_absent {
@@ -109,7 +109,7 @@ fn add(ctx: &mut Ctx<'_>, args: Args<'_>, options: AddOptions, first: usize) -> 
         return Err(errors::SYNTAX.into());
     }
     options.check(count / 2)?;
-    // All of them before the first change: the command is done in whole or not at all.
+    // Parse all scores before changing anything, so that the command is atomic.
     let scores = (first..args.len()).step_by(2).map(|index| parse_score(&args[index]));
     let scores: Vec<f64> = scores.collect::<Option<_>>().ok_or(errors::NOT_A_FLOAT)?;
 

@@ -2,24 +2,24 @@ use std::ops::{Index, IndexMut};
 
 use super::shared::SharedChunks;
 
-/// How many elements a chunk holds. With slots of 64 bytes, as databases have them, a chunk has 64 KiB: few
-/// enough for their list to stay in a processor's cache, small enough to be filled in no time.
+/// Elements per chunk. With a database's 64-byte slots, a chunk is 64 KiB: large enough that the list of
+/// chunks stays in the CPU cache, and small enough to fill quickly.
 pub(super) const CHUNK: usize = 1024;
 
-/// With fewer chunks than this, memory counts for more than the few moves that room saves.
+/// Below this number of chunks, saving memory matters more than avoiding reallocations.
 const FEW: usize = 8;
 
-/// So many elements the last of few chunks has room for beyond those it holds.
+/// The number of elements by which the last chunk grows while there are few chunks.
 const STEP: usize = CHUNK / 16;
 
-/// A vector that does not move its elements when it grows: they lie in chunks of equal size.
+/// A vector that stores its elements in fixed-size chunks, so that growing does not move them.
 ///
-/// Only while there are few chunks the last one grows and shrinks in small steps, so that little takes little and a
-/// small data set keeps to a small limit on memory. A chunk that has become empty is given back, but for one, lest a
-/// table at the brink allocates with every write.
+/// While there are few chunks, the last one grows and shrinks in small steps. This lets a small data set fit
+/// a small memory limit. Empty chunks are freed, except for one spare, so that a table at a chunk boundary
+/// does not allocate on every write.
 #[derive(Debug)]
 pub(crate) struct Chunks<T> {
-    /// All but the last that holds something are full. One more may be there, empty. A shared chunk is empty here.
+    /// All are full, except the last one in use and an optional empty spare. A shared chunk is empty here.
     pub(super) chunks: Vec<Vec<T>>,
     pub(super) len: usize,
     /// The chunks that were [shared](super::shared) with a snapshot.
@@ -44,7 +44,7 @@ impl<T> Chunks<T> {
         Iter { chunks: self, range: 0..self.len }
     }
 
-    /// About how many bytes it takes, without what its elements point to.
+    /// The approximate size in bytes, excluding heap memory that the elements own.
     pub(crate) fn memory(&self) -> usize {
         let own: usize = self.chunks.iter().map(Vec::capacity).sum();
         let shared: usize = self.shared.values().map(|chunk| chunk.capacity()).sum();
@@ -77,7 +77,7 @@ impl<T: Clone> Chunks<T> {
 
     #[cold]
     fn add_chunk(&mut self) {
-        // The list of one chunk, too: most tables need no other.
+        // Reserve as little as possible at first: most tables have only one chunk.
         self.chunks.reserve(if self.chunks.is_empty() { 1 } else { 2 });
         let room = if self.chunks.len() < FEW { 0 } else { CHUNK };
         self.chunks.push(Vec::with_capacity(room));
@@ -97,7 +97,7 @@ impl<T: Clone> Chunks<T> {
         Some(element)
     }
 
-    /// Takes an element out; the last one comes into its place.
+    /// Removes an element and moves the last one into its place.
     ///
     /// # Panics
     /// If there is no such element.
@@ -197,7 +197,7 @@ mod tests {
         let (mut chunks, mut model) = (Chunks::new(), Vec::new());
         let mut largest = 0;
         for round in 0..40 {
-            // Growing and shrinking in turn, further each time, over the brink of chunks again and again.
+            // Grow and shrink alternately, further in each round, to cross many chunk boundaries.
             let (count, chance) = (200 * round, if round % 2 == 0 { 90 } else { 10 });
             for number in 0..count {
                 if rng.chance(chance) || model.is_empty() {

@@ -1,53 +1,51 @@
 use hashbrown::HashTable;
 
-/// With more positions than this for each segment there is one segment more. A segment then holds between
-/// about this and twice this number, which fill up to 13/16 of 1024 places.
+/// A segment is added when the average number of positions per segment exceeds this. A segment then holds up
+/// to about twice as many, which fills 13/16 of its 1024 buckets.
 const PER_SEGMENT: usize = 416;
 
-/// With fewer than this for each there is one less.
+/// A segment is removed when the average falls below this.
 const TOO_FEW: usize = PER_SEGMENT / 2;
 
-/// With fewer segments than this, memory counts for more than the few moves that room saves.
+/// Below this number of segments, saving memory matters more than avoiding reallocations.
 const FEW: usize = 8;
 
-/// So many bits of a hash tell places inside a segment apart.
+/// The number of hash bits that select a bucket within a segment.
 const PLACE_BITS: u32 = 10;
 
-/// About how many bytes the index needs for one position: four, and one for the mark that a place is taken,
-/// and some of the places are free.
+/// The approximate bytes per position: four for the position, one control byte, and a share of empty buckets.
 pub(super) const MEMORY_OF_ONE: usize = 8;
 
-/// Positions by hash, in many small hash tables: the segments.
+/// Maps hashes to positions, using many small hash tables called segments.
 ///
-/// The scheme is known as linear hashing. Let there be 2ⁿ + s segments, s < 2ⁿ. Then n bits of a hash name
-/// its segment, and if that is one of the first s, which have been split already, one bit more decides
-/// between it and its other half, the segment 2ⁿ further. To grow is to split segment s into itself and a
-/// new one at the end; after 2ⁿ such steps n has grown by one. Which segment is split does not depend on
-/// which is full. That is what makes it simple: there is no directory, the number of segments says it all.
-/// It takes a hash that spreads well; what is still uneven, the tables inside cope with.
+/// This is linear hashing. With 2ⁿ + s segments (s < 2ⁿ), n bits of a hash select its segment. The first s
+/// segments have already been split. For those, one more bit chooses between segment i and its sibling i +
+/// 2ⁿ. The index grows by splitting segment s and appending the new sibling. After 2ⁿ splits, n increases by
+/// one. Segments are split in a fixed order, not when they are full, so no directory is needed. This requires
+/// a well-distributed hash. The inner tables absorb any remaining imbalance.
 #[derive(Clone, Debug)]
 pub(super) struct Index {
-    /// At least one, once there is a position.
+    /// Empty until the first insert.
     segments: Vec<HashTable<u32>>,
     len: usize,
 }
 
-/// The segment of a hash, among `count`.
+/// The segment for `hash`, if there are `count` segments.
 #[inline]
 fn segment_of(hash: u32, count: usize) -> usize {
     let mask = count.next_power_of_two() - 1;
-    // Inside a segment the lowest bits name the place, so here they come last.
+    // The lowest bits select the bucket within a segment, so use them last here.
     let segment = hash.rotate_right(PLACE_BITS) as usize & mask;
     if segment < count { segment } else { segment & (mask >> 1) }
 }
 
-/// What the hash tables inside want: they take places from the low bits and marks from the high ones.
+/// Expands a hash to 64 bits. The inner tables take buckets from the low bits and tags from the high bits.
 #[inline]
 fn spread(hash: u32) -> u64 {
     u64::from(hash).wrapping_mul(0x9E37_79B9_7F4A_7C15)
 }
 
-/// The segment from which the last of `count` was split.
+/// The segment from which the last of `count` segments was split.
 fn other_half(count: usize) -> usize {
     let last = count - 1;
     last & !(1 << last.ilog2())
@@ -62,14 +60,14 @@ impl Index {
         Index { segments: Vec::new(), len: 0 }
     }
 
-    /// The position with this hash for which `is_it` holds.
+    /// Finds the position with this hash for which `is_match` returns true.
     #[inline]
     pub(super) fn find(&self, hash: u32, is_it: impl Fn(usize) -> bool) -> Option<usize> {
         let segment = self.segments.get(segment_of(hash, self.segments.len()))?;
         segment.find(spread(hash), |position| is_it(*position as usize)).map(|position| *position as usize)
     }
 
-    /// Adds a position. `hash_of` tells the hash of those that are there.
+    /// Adds a position. `hash_of` returns the hash of an existing position.
     #[inline]
     pub(super) fn insert(&mut self, hash: u32, position: usize, hash_of: impl Fn(usize) -> u32) {
         if self.len >= self.segments.len() * PER_SEGMENT {
@@ -81,7 +79,7 @@ impl Index {
             .insert_unique(spread(hash), narrow(position), |position| spread(hash_of(*position as usize)));
     }
 
-    /// Takes a position out. `hash_of` tells the hash of all others.
+    /// Removes a position. `hash_of` returns the hash of any other position.
     #[inline]
     pub(super) fn remove(&mut self, hash: u32, position: usize, hash_of: impl Fn(usize) -> u32) {
         let segment = segment_of(hash, self.segments.len());
@@ -94,7 +92,7 @@ impl Index {
         }
     }
 
-    /// What lay at one position now lies at another.
+    /// Records that an entry has moved to another position.
     #[inline]
     pub(super) fn moved(&mut self, hash: u32, from: usize, to: usize) {
         let segment = segment_of(hash, self.segments.len());
@@ -103,7 +101,7 @@ impl Index {
         *found.expect("the index knows every position") = narrow(to);
     }
 
-    /// One segment more.
+    /// Adds a segment.
     #[cold]
     fn split(&mut self, hash_of: &impl Fn(usize) -> u32) {
         self.segments.push(HashTable::new());
@@ -112,11 +110,10 @@ impl Index {
             return;
         }
         let half = other_half(count);
-        // The hashes lie all over the table. Read one after another, with nothing in between that needs
-        // them, they come as fast as memory can bring them.
+        // The hashes are scattered across the table. Reading them all first lets the cache misses overlap.
         let all: Vec<(u32, u32)> =
             self.segments[half].drain().map(|position| (position, hash_of(position as usize))).collect();
-        // In a large table at once as much room as a segment will ever need.
+        // In a large table, allocate the segment's final capacity right away.
         let room = if count < FEW { all.len() / 2 } else { 2 * PER_SEGMENT };
         let hasher = |position: &u32| spread(hash_of(*position as usize));
         self.segments[count - 1].reserve(room, hasher);
@@ -127,7 +124,7 @@ impl Index {
         }
     }
 
-    /// One segment less, or less room in the only one.
+    /// Removes a segment, or shrinks the only one.
     #[cold]
     fn merge(&mut self, hash_of: &impl Fn(usize) -> u32) {
         let hasher = |position: &u32| spread(hash_of(*position as usize));
@@ -147,7 +144,7 @@ impl Index {
         self.segments.iter().map(HashTable::len).max().unwrap_or(0)
     }
 
-    /// About how many bytes it takes.
+    /// The approximate size in bytes.
     pub(super) fn memory(&self) -> usize {
         self.segments.iter().map(|segment| size_of::<HashTable<u32>>() + segment.allocation_size()).sum()
     }

@@ -1,21 +1,20 @@
-//! Tables that grow without ever stopping: what lies under databases, hashes, sets and sorted sets.
+//! Hash tables that grow without long pauses. Databases, hashes, sets and sorted sets are built on them.
 //!
-//! A [`Dense`] table keeps its slots in the order in which they came, without gaps: removing one moves the
-//! last one into its place. That order follows from the commands alone, never from a hash, and gives `SCAN`,
-//! `RANDOMKEY` and the snapshot what they stand on (see [`Db`](crate::Db)). `indexmap` offers the same, and
-//! we began with it. But it keeps everything in two pieces of memory, and a piece that is full is replaced
-//! by one of twice the size at once: at four million keys one write had to move 235 MiB and hash every key
-//! anew, and the client of that write, and all others, waited 200 ms for it. Redis spreads this work: it
-//! keeps two tables for a while and moves a few keys with each command.
+//! A [`Dense`] table stores its slots in insertion order, without gaps: removing one moves the last one into
+//! its place. The order depends only on the commands, never on a hash. `SCAN`, `RANDOMKEY` and snapshots rely
+//! on this (see [`Db`](crate::Db)).
 //!
-//! Here nothing is ever moved because the table has grown:
-//! - slots lie in [`Chunks`] of equal size, so there is only ever one more to add;
-//! - the [`Index`] from hash to position consists of many small hash tables, and growing means to split one
-//!   of them in two.
+//! `indexmap` has the same order, but doubles its two allocations when they are full. At four million keys,
+//! one write moved 235 MiB, rehashed every key, and blocked all clients for 200 ms. Redis avoids that by
+//! incremental rehashing: it keeps two tables for a while, and each command moves a few keys.
 //!
-//! The longest stall is thus the splitting of one small table, whatever the size of the whole. There are
-//! no two generations to look through, nothing has to be done later, and memory grows evenly, not by
-//! doubling.
+//! Here, growth never moves the whole table:
+//! - Slots are stored in fixed-size [`Chunks`], so the table grows by adding a chunk.
+//! - The [`Index`] from hash to position consists of many small hash tables, and grows by splitting one of
+//!   them.
+//!
+//! So the longest pause is the split of one small table, regardless of the total size. Lookups check only one
+//! table, no work is deferred, and memory grows evenly instead of doubling.
 //!
 //! A table also shrinks in the same small steps.
 
@@ -31,15 +30,15 @@ pub(crate) use chunks::Chunks;
 use index::Index;
 pub(crate) use shared::View;
 
-/// What a [`Dense`] table holds: something with a name that does not change, and the hash of that name.
+/// An element of a [`Dense`] table. It has an immutable key, and stores that key's hash.
 pub(crate) trait Slot: Clone {
-    /// Its name, unique in the table.
+    /// The key, unique in the table.
     fn key(&self) -> &[u8];
-    /// What [`Dense::hash`] said of its name.
+    /// The result of [`Dense::hash`] for the key.
     fn hash(&self) -> u32;
 }
 
-/// Slots in the order in which they came, to be found by name and by position. See the [module](self).
+/// Slots in insertion order, accessible by key and by position. See the [module](self).
 #[derive(Clone, Debug)]
 pub(crate) struct Dense<S> {
     slots: Chunks<S>,
@@ -61,7 +60,7 @@ impl<S: Slot> Dense<S> {
         self.slots.is_empty()
     }
 
-    /// What the index goes by. A slot keeps it: whoever moves a slot need not read its name for it.
+    /// Hashes a key. Each slot stores its hash, so that moving a slot does not have to read the key.
     #[inline]
     pub(crate) fn hash(&self, key: &[u8]) -> u32 {
         let mut hasher = self.hasher.build_hasher();
@@ -70,13 +69,13 @@ impl<S: Slot> Dense<S> {
         hasher.finish() as u32
     }
 
-    /// Where `key` lies.
+    /// The position of `key`.
     #[inline]
     pub(crate) fn find(&self, key: &[u8]) -> Option<usize> {
         self.find_hashed(key, self.hash(key))
     }
 
-    /// The same for a key whose hash is known.
+    /// Like [`find`](Dense::find), with a precomputed hash.
     #[inline]
     pub(crate) fn find_hashed(&self, key: &[u8], hash: u32) -> Option<usize> {
         self.index.find(hash, |position| self.slots[position].key() == key)
@@ -91,19 +90,19 @@ impl<S: Slot> Dense<S> {
     /// The slot at a position.
     ///
     /// # Panics
-    /// If there is none, as all that take a position.
+    /// If the position is out of range. The other methods that take a position panic too.
     #[inline]
     pub(crate) fn at(&self, position: usize) -> &S {
         &self.slots[position]
     }
 
-    /// The slot at a position, to change it, but not its key.
+    /// The slot at a position, for writing. Its key must not change.
     #[inline]
     pub(crate) fn at_mut(&mut self, position: usize) -> &mut S {
         &mut self.slots[position]
     }
 
-    /// Adds a slot whose key is not there yet. Returns its position.
+    /// Adds a slot whose key is not in the table yet. Returns its position.
     #[inline]
     pub(crate) fn push(&mut self, slot: S) -> usize {
         let position = self.slots.len();
@@ -113,7 +112,7 @@ impl<S: Slot> Dense<S> {
         position
     }
 
-    /// Takes the slot at `position` out; the last one comes into its place.
+    /// Removes the slot at `position` and moves the last slot into its place.
     pub(crate) fn swap_remove(&mut self, position: usize) -> S {
         let slots = &self.slots;
         let last = slots.len() - 1;
@@ -129,7 +128,7 @@ impl<S: Slot> Dense<S> {
         self.slots.iter()
     }
 
-    /// The slots in order, to change them, but not their keys.
+    /// The slots in order, for writing. Their keys must not change.
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut S> {
         self.slots.iter_mut()
     }
@@ -139,17 +138,17 @@ impl<S: Slot> Dense<S> {
         &mut self.slots
     }
 
-    /// The slots alone, when nobody has to find them any more.
+    /// Drops the index and returns the slots.
     pub(crate) fn into_slots(self) -> Chunks<S> {
         self.slots
     }
 
-    /// About how many bytes the table takes, without what its slots point to.
+    /// The approximate size in bytes, excluding heap memory that the slots own.
     pub(crate) fn memory(&self) -> usize {
         self.slots.memory() + self.index.memory()
     }
 
-    /// About how many bytes of that fall to one slot, in a table of any size.
+    /// The approximate bytes per slot, including the index.
     pub(crate) const MEMORY_OF_ONE: usize = size_of::<S>() + index::MEMORY_OF_ONE;
 }
 

@@ -1,11 +1,11 @@
 //! Copy-on-write for [`Chunks`]: a snapshot reads a large table while commands keep changing it.
 //!
-//! [`Chunks::share`] moves each chunk behind an [`Arc`], and leaves an empty vector in its place. An access to a shared
-//! chunk therefore fails the bounds check that every access makes anyway, and continues here. Tables that are not shared
-//! pay nothing.
+//! [`Chunks::share`] moves each chunk behind an [`Arc`], and leaves an empty vector in its place. An access
+//! to a shared chunk therefore fails the bounds check that every access makes anyway, and continues here.
+//! Tables that are not shared pay nothing.
 //!
-//! A write copies one element, not its chunk. A single `ZADD` changes nodes in dozens of chunks, so copying chunks would
-//! copy the whole set within a few commands.
+//! A write copies one element, not its chunk. A single `ZADD` changes nodes in dozens of chunks, so copying
+//! chunks would copy the whole set within a few commands.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -58,8 +58,8 @@ impl<T: Clone> Chunks<T> {
         view
     }
 
-    /// Takes back the chunks that the snapshot has released, which makes access to them fast again. Without this call, the
-    /// next write to a chunk takes it back.
+    /// Takes back the chunks that the snapshot has released, which makes access to them fast again. Without
+    /// this call, the next write to a chunk takes it back.
     pub(crate) fn reclaim(&mut self) {
         while let Some((&number, chunk)) = self.shared.first_key_value()
             && chunk.is_released()
@@ -68,8 +68,8 @@ impl<T: Clone> Chunks<T> {
         }
     }
 
-    /// Drops the last element, or its whole chunk if the snapshot still holds that and will free it. False if the table is
-    /// empty.
+    /// Drops the last element, or its whole chunk if the snapshot still holds that and will free it. False if
+    /// the table is empty.
     pub(crate) fn drop_last(&mut self) -> bool {
         let Some(last) = self.shared.last_entry() else { return self.pop().is_some() };
         let start = last.key() * CHUNK;

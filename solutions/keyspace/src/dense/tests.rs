@@ -1,4 +1,4 @@
-//! The table beside `indexmap`, whose behaviour it must have.
+//! Compares the table with `indexmap`, which it must behave like.
 
 use core_types::Rng;
 use indexmap::IndexMap;
@@ -25,7 +25,7 @@ impl Slot for Row {
 
 type Model = IndexMap<Box<[u8]>, u64, FixedState>;
 
-/// Both, changed alike.
+/// A table and its model, which get the same changes.
 struct Pair {
     table: Dense<Row>,
     model: Model,
@@ -99,7 +99,7 @@ proptest! {
 fn it_grows_to_many_segments_and_shrinks_to_one_and_is_right_all_the_time() {
     let mut rng = Rng::new(3);
     let mut pair = Pair::new(3);
-    // Up, down by half, up again, down to nothing: splits and merges in every order.
+    // Grow and shrink several times, to mix splits and merges.
     for (target, chance) in [(40_000, 90), (15_000, 20), (60_000, 85), (100, 5), (5_000, 80), (0, 0)] {
         while pair.model.len() != target {
             let key = rng.below(120_000).to_string().into_bytes();
@@ -121,12 +121,12 @@ fn it_grows_to_many_segments_and_shrinks_to_one_and_is_right_all_the_time() {
     assert!(pair.table.memory() < 2_000, "a table that was emptied takes {} bytes", pair.table.memory());
 }
 
-/// What a write costs at most does not depend on the size of the table, and memory stays in bounds.
+/// The worst-case cost of a write does not depend on the table's size, and the index's memory is bounded.
 #[test]
 fn segments_stay_small_and_memory_follows_the_number_of_slots() {
     let mut table = Dense::new(5);
     for number in 0..300_000u32 {
-        // Short ones, long ones, ones that differ in the first or in the last byte only.
+        // Short and long keys, some of which differ only in the first or last bytes.
         let key = match number % 3 {
             0 => number.to_le_bytes().to_vec(),
             1 => format!("user:{number}:name").into_bytes(),

@@ -1,4 +1,4 @@
-//! One element: how it is written and read. The layout is in [`Packed`](super::Packed).
+//! Encoding and decoding of one element. [`Packed`](super::Packed) describes the layout.
 
 use std::fmt;
 
@@ -7,18 +7,18 @@ use crate::value::Digits;
 
 /// An element of a [`Packed`](super::Packed).
 ///
-/// [`Item::new`] decides which of the two a text is; a text that could be a number must not be handed
-/// over as [`Item::Bytes`].
+/// Use [`Item::new`] to choose the variant. Text that is a canonical integer must not be passed as
+/// [`Item::Bytes`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Item<'a> {
-    /// The canonical decimal form of this number.
+    /// An integer, which stands for its canonical decimal form.
     Int(i64),
-    /// Anything else.
+    /// Any other text.
     Bytes(&'a [u8]),
 }
 
 impl<'a> Item<'a> {
-    /// What `text` is: a number, if its canonical form is one.
+    /// Returns `Int` if `text` is a canonical integer, otherwise `Bytes`.
     #[inline]
     pub fn new(text: &'a [u8]) -> Item<'a> {
         match parse_i64(text) {
@@ -49,7 +49,7 @@ impl<'a> Item<'a> {
         self.as_bytes(&mut Digits::default()).len()
     }
 
-    /// How many bytes head and body take.
+    /// The size of head and body, in bytes.
     fn size(&self) -> usize {
         match self {
             Item::Int(0..=MAX_SMALL) => 1,
@@ -59,7 +59,7 @@ impl<'a> Item<'a> {
         }
     }
 
-    /// How many bytes it takes in a [`Packed`](super::Packed).
+    /// The encoded size in a [`Packed`](super::Packed), in bytes.
     pub fn packed_size(&self) -> usize {
         let size = self.size();
         size + tail_width(size)
@@ -102,9 +102,9 @@ impl fmt::Debug for Item<'_> {
     }
 }
 
-/// The longest text whose length is its head.
+/// The longest text whose length fits in the head byte.
 const MAX_SHORT: usize = 0x7f;
-/// The largest number that is its head.
+/// The largest integer that fits in the head byte.
 const MAX_SMALL: i64 = 0x5f;
 const SMALL: u8 = 0x80;
 const INT: u8 = 0xe0;
@@ -125,7 +125,7 @@ pub(super) fn tail_width(size: usize) -> usize {
     if size < 1 << 7 { 1 } else { (usize::BITS as usize - size.leading_zeros() as usize).div_ceil(7) }
 }
 
-/// Up to eight little-endian bytes as a number without sign.
+/// Reads up to eight little-endian bytes as an unsigned integer.
 fn unsigned(bytes: &[u8]) -> u64 {
     let mut whole = [0; 8];
     whole[..bytes.len()].copy_from_slice(bytes);
@@ -143,7 +143,7 @@ pub(super) fn read(bytes: &[u8], at: usize) -> (Item<'_>, usize) {
         INT..LONG => {
             let width = usize::from(head - INT);
             let shift = 64 - 8 * width as u32;
-            // Up and down again: the sign bit of the short number fills what is above.
+            // Shift left and back to extend the sign.
             (Item::Int((unsigned(&rest[..width]) << shift) as i64 >> shift), 1 + width)
         }
         LONG.. => {
@@ -154,7 +154,7 @@ pub(super) fn read(bytes: &[u8], at: usize) -> (Item<'_>, usize) {
     }
 }
 
-/// How many bytes the element in front of `end` takes.
+/// The size in bytes of the element that ends at `end`.
 #[inline]
 pub(super) fn size_before(bytes: &[u8], end: usize) -> usize {
     let (mut size, mut shift, mut tail) = (0usize, 0, 1);

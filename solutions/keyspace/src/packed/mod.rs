@@ -6,12 +6,11 @@ use crate::number::parse_i64;
 pub use item::Item;
 use item::{read, size_before, tail_width};
 
-/// A sequence of texts and numbers in one piece of memory, for what is small: a short hash or set, a
-/// node of a list.
+/// A sequence of strings and integers in a single allocation. It holds a small hash or sorted set, or a list
+/// node.
 ///
-/// It serves the purpose of Redis's listpack: no pointers, no memory per element but its own bytes and
-/// two more, and a reader that walks through memory in order. The price is that everything but the two
-/// ends takes time in proportion to the size, so whoever uses it bounds the size.
+/// Like Redis's listpack, it has no pointers, adds about two bytes per element, and is read sequentially.
+/// Most operations take linear time, so callers must limit the size.
 ///
 /// # Layout
 /// The number of elements in four bytes, then the elements. Each is a head, a body, and a tail that
@@ -24,22 +23,21 @@ use item::{read, size_before, tail_width};
 /// | `0xe0` + w      | w bytes, little-endian                 | a number of 1 to 8 bytes           |
 /// | `0xf0` + w      | w bytes of length (1 to 4), the text   | a longer text                      |
 ///
-/// The tail is the size of head and body, seven bits to a byte, lowest bits last; all but the first
-/// byte have the top bit set. Numbers take the fewest bytes that hold them and a text that could be a
-/// number is one, so equal sequences are equal byte for byte.
+/// The tail is the size of head and body, in groups of seven bits, most significant first. All its bytes
+/// except the first have the top bit set. Integers use the fewest possible bytes, and numeric text is always
+/// stored as an integer, so equal sequences have equal bytes.
 ///
-/// Nothing at all is allocated for an empty sequence, and never more than is used: the next larger
-/// block of the allocator is what there is to grow into.
+/// An empty sequence allocates nothing. There is no spare capacity beyond the allocator's own rounding.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Packed {
     bytes: Box<[u8]>,
 }
 
-/// Where an element of a [`Packed`] lies. It holds until the sequence is changed at or before it.
+/// The position of an element in a [`Packed`]. It stays valid until the sequence changes at or before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct At(usize);
 
-/// The bytes in front of the first element.
+/// The size of the header, which holds the element count.
 const COUNT: usize = 4;
 
 impl Packed {
@@ -53,22 +51,22 @@ impl Packed {
         self.bytes.first_chunk::<COUNT>().map_or(0, |count| u32::from_le_bytes(*count) as usize)
     }
 
-    /// True without any element.
+    /// True if there are no elements.
     pub fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }
 
-    /// How many bytes it takes.
+    /// The size in bytes.
     pub fn size(&self) -> usize {
         self.bytes.len()
     }
 
-    /// Elements in order. It can be walked from both ends.
+    /// Iterates over the elements, from either end.
     pub fn iter(&self) -> Iter<'_> {
         Iter { bytes: &self.bytes, front: COUNT, back: self.bytes.len(), left: self.len() }
     }
 
-    /// As [`iter`](Packed::iter), with the place of each element.
+    /// Like [`iter`](Packed::iter), with the position of each element.
     pub fn places(&self) -> Places<'_> {
         Places(self.iter())
     }
@@ -82,29 +80,29 @@ impl Packed {
         read(&self.bytes, at.0).0
     }
 
-    /// The place of the first element.
+    /// The position of the first element.
     pub fn first(&self) -> Option<At> {
         (!self.is_empty()).then_some(At(COUNT))
     }
 
-    /// The place of the last element.
+    /// The position of the last element.
     pub fn last(&self) -> Option<At> {
         self.prev(self.end())
     }
 
-    /// The place behind the last element, where there is none.
+    /// The position just past the last element.
     pub fn end(&self) -> At {
         At(self.bytes.len().max(COUNT))
     }
 
-    /// The place behind the element at `at`; `None` if that was the last one.
+    /// The position of the element after `at`, or `None` if `at` is the last.
     #[inline]
     pub fn next(&self, at: At) -> Option<At> {
         let next = self.after(at);
         (next < self.bytes.len()).then_some(At(next))
     }
 
-    /// The place of the element before `at`, which may be [`end`](Packed::end).
+    /// The position of the element before `at`, which may be [`end`](Packed::end).
     #[inline]
     pub fn prev(&self, at: At) -> Option<At> {
         (at.0 > COUNT).then(|| At(at.0 - size_before(&self.bytes, at.0)))
@@ -116,7 +114,7 @@ impl Packed {
         at.0 + size + tail_width(size)
     }
 
-    /// The place of element `index`, looked for from the nearer end.
+    /// The position of element `index`. Searches from the nearer end.
     pub fn nth(&self, index: usize) -> Option<At> {
         let len = self.len();
         if index >= len {
@@ -137,8 +135,8 @@ impl Packed {
         Some(At(at))
     }
 
-    /// The first element equal to `item`, of those at `start` and every `step` elements behind it. A map
-    /// kept as field, value, field, value looks for a field with a step of 2.
+    /// Finds `item`, comparing every `step`th element from `start` on. A step of 2 finds a field among
+    /// alternating fields and values.
     pub fn find(&self, item: Item<'_>, start: At, step: usize) -> Option<At> {
         let mut at = start;
         while at.0 < self.bytes.len() {
@@ -166,13 +164,13 @@ impl Packed {
         self.insert(At(COUNT), item);
     }
 
-    /// Adds an element before the one at `at`, or at the end. It then lies at `at` itself.
+    /// Inserts an element at `at`, which may be [`end`](Packed::end).
     pub fn insert(&mut self, at: At, item: Item<'_>) {
         self.put(at, 0, item);
         self.set_len(self.len() + 1);
     }
 
-    /// Puts another element in the place of the one at `at`.
+    /// Replaces the element at `at`.
     pub fn replace(&mut self, at: At, item: Item<'_>) {
         self.put(at, self.after(at) - at.0, item);
     }
@@ -187,8 +185,7 @@ impl Packed {
         item.write(&mut self.bytes[at.0..at.0 + new]);
     }
 
-    /// Takes `count` elements out, from the one at `at` on, or as many as there are. What is left
-    /// behind them then lies at `at`.
+    /// Removes up to `count` elements, starting at `at`. The next element is then at `at`.
     pub fn remove(&mut self, at: At, count: usize) {
         let (mut end, mut removed) = (at, 0);
         while removed < count && end.0 < self.bytes.len() {
@@ -198,7 +195,7 @@ impl Packed {
         self.cut(at.0, end.0, removed);
     }
 
-    /// Keeps `count` elements and drops those behind them.
+    /// Keeps only the first `count` elements.
     pub fn truncate(&mut self, count: usize) {
         if let Some(at) = self.nth(count) {
             self.cut(at.0, self.bytes.len(), self.len() - count);
@@ -213,8 +210,8 @@ impl Packed {
         }
     }
 
-    /// Removes elements equal to `item`: not the first `spared` ones, and then no more than `limit`.
-    /// Returns how many. All in one pass, so that a long row of equal elements takes linear time.
+    /// Removes up to `limit` elements equal to `item`, after skipping the first `skip` matches. Returns their
+    /// number. It makes a single pass, so it takes linear time.
     pub fn remove_equal(&mut self, item: Item<'_>, spared: usize, limit: usize) -> usize {
         let len = self.len();
         let mut bytes = std::mem::take(&mut self.bytes).into_vec();
@@ -251,7 +248,7 @@ impl Packed {
         }
     }
 
-    /// Takes out the elements from `at` on, and returns them.
+    /// Removes the elements from `at` on, and returns them.
     pub fn split_off(&mut self, at: At) -> Packed {
         let mut tail = Packed::new();
         if at.0 < self.bytes.len() {
@@ -282,7 +279,7 @@ impl Packed {
         self.bytes[..COUNT].copy_from_slice(&len.to_le_bytes());
     }
 
-    /// Makes `new` bytes of the `old` ones at `at`; their content is left open.
+    /// Resizes the `old` bytes at `at` to `new` bytes. The caller must fill them.
     fn splice(&mut self, at: usize, old: usize, new: usize) {
         let mut bytes = std::mem::take(&mut self.bytes).into_vec();
         if bytes.is_empty() {
@@ -352,7 +349,7 @@ impl<'a> Iter<'a> {
         Some((At(self.back), read(self.bytes, self.back).0))
     }
 
-    /// How many elements lie between the two ends, whatever `left` says.
+    /// Counts the elements between `front` and `back`, without relying on `left`.
     fn raw_count(mut self) -> usize {
         let mut count = 0;
         while self.front < self.back {
@@ -381,7 +378,7 @@ impl DoubleEndedIterator for Iter<'_> {
 
 impl ExactSizeIterator for Iter<'_> {}
 
-/// The elements of a [`Packed`] with their places, from either end.
+/// The elements of a [`Packed`] with their positions, from either end.
 #[derive(Clone)]
 pub struct Places<'a>(Iter<'a>);
 

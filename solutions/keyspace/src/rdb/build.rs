@@ -6,24 +6,24 @@ use crate::score::parse_score;
 use crate::value::Digits;
 use crate::{Compact, Hash, Keyspace, List, Set, Str, Value, Zset};
 
-/// A value of which not everything has arrived.
+/// Builds a value incrementally, as its bytes arrive.
 ///
-/// The simple forms are a number and then as many strings; each string is taken into the value as soon as
-/// it is there. The compact forms are strings that hold a whole value, or a node of a list.
+/// A plain encoding is a count followed by strings, and each string is added as soon as it is complete. In a
+/// compact encoding, one string holds a whole value or a list node.
 pub(super) struct Build {
     kind: u8,
-    /// How many strings or nodes are still to come; `None` while not even that is known.
+    /// The number of strings or nodes left to read. `None` until the count has been read.
     left: Option<u64>,
     value: Value,
-    /// For pairs: the first of the two.
+    /// A field or member whose value or score has not been read yet.
     first: Option<Str>,
-    /// For a list of listpacks: whether the node that follows is a single element as it is.
+    /// In a quicklist: whether the next node is a plain element instead of a listpack.
     plain: Option<bool>,
     /// For a hash: whether one of its fields expires.
     expiring: bool,
 }
 
-/// What a value is built with.
+/// The settings for new values.
 #[derive(Clone, Copy)]
 pub(super) struct Means {
     pub(super) bounds: Compact,
@@ -36,12 +36,12 @@ impl Means {
     }
 }
 
-/// A node that is one element, and one that is a listpack (`QUICKLIST_NODE_CONTAINER_PLAIN`, `_PACKED`).
+/// The quicklist node types (`QUICKLIST_NODE_CONTAINER_PLAIN` and `_PACKED`).
 const PLAIN: u64 = 1;
 const PACKED: u64 = 2;
 
 impl Build {
-    /// Begins a value of the given type; `None` if the type is not known here.
+    /// Starts a value of the given type. Returns `None` for an unsupported type.
     pub(super) fn new(kind: u8, means: &Means) -> Option<Build> {
         let value = match kind {
             kind::STRING => Value::String(Str::Int(0)),
@@ -61,13 +61,13 @@ impl Build {
         Some(Build { kind, left: None, value, first: None, plain: None, expiring: false })
     }
 
-    /// What the value has that does not exist here, once it is complete.
+    /// The unsupported feature that the completed value uses, if any.
     pub(super) fn unsupported(&self) -> Option<&'static str> {
         self.expiring.then_some(kind::EXPIRING_HASH)
     }
 
-    /// Takes what has arrived. The value, if it is complete; it may be a collection without elements,
-    /// which nobody should have written.
+    /// Consumes the available input, and returns the value once it is complete. The caller must check for an
+    /// empty collection.
     pub(super) fn step(&mut self, input: &mut Input, means: &Means) -> Result<Option<Value>, RdbErrorKind> {
         match self.kind {
             kind::STRING => return Ok(input.string()?.map(Value::String)),
@@ -87,12 +87,12 @@ impl Build {
                 };
                 self.left = Some(left);
             }
-            // First the time at which a field expires next. It may be that of a field that does so no more.
+            // Skip the earliest field expiry. It can be stale: that field may no longer have an expiry.
             kind::HASH_LISTPACK_EX if self.left.is_none() => match input.bytes::<8>() {
                 Some(_) => self.left = Some(1),
                 None => return Ok(None),
             },
-            // Everything in one string.
+            // The whole value is one string.
             _ => self.left = Some(self.left.unwrap_or(1)),
         }
         while self.left != Some(0) {
@@ -103,7 +103,7 @@ impl Build {
                     None => return Ok(None),
                 }
             }
-            // Of a sorted set the member has arrived, and now its score.
+            // A sorted set member has been read, so its score comes next.
             if matches!(self.kind, kind::ZSET | kind::ZSET_2) && self.first.is_some() {
                 let score = match self.kind {
                     kind::ZSET => input.text_double()?,
@@ -127,7 +127,7 @@ impl Build {
         RdbErrorKind::Value(kind::name(self.kind, VERSION).unwrap_or("value"), why)
     }
 
-    /// Takes the score of the member that came before it.
+    /// Adds the pending member with this score.
     fn score(&mut self, score: f64, means: &Means) -> Result<(), RdbErrorKind> {
         let member = self.first.take().unwrap_or(Str::Int(0));
         self.left = self.left.map(|left| left - 1);
@@ -136,7 +136,7 @@ impl Build {
     }
 
     fn take(&mut self, string: Str, means: &Means) -> Result<(), RdbErrorKind> {
-        // A hash has two strings for each of its fields, a sorted set one and a score.
+        // Keep a hash field or sorted set member until its value or score arrives.
         if matches!(self.kind, kind::HASH | kind::ZSET | kind::ZSET_2) && self.first.is_none() {
             self.first = Some(string);
             return Ok(());
@@ -219,7 +219,8 @@ fn put_all<'a>(
     Ok(())
 }
 
-/// The same with a third element for each field: when it expires, or 0. False if one does.
+/// Like [`put_all`], for triples of field, value and expiry (0 for none). Returns false if a field has an
+/// expiry.
 fn put_all_that_stay<'a>(
     hash: &mut Hash,
     mut items: impl Iterator<Item = Result<Item<'a>, &'static str>>,
@@ -245,7 +246,7 @@ fn add(set: &mut Set, member: &[u8], means: &Means) -> Result<(), &'static str> 
     }
 }
 
-/// An intset: the width of a number and how many there are, four bytes each, and the numbers.
+/// Reads an intset: the integer width and the count, four bytes each, then the integers.
 fn add_numbers(set: &mut Set, blob: &[u8], means: &Means) -> Result<(), &'static str> {
     let (width, rest) = blob.split_first_chunk::<4>().ok_or("an intset that is too short")?;
     let (count, numbers) = rest.split_first_chunk::<4>().ok_or("an intset that is too short")?;

@@ -1,8 +1,7 @@
 /// The polynomial 0xad93d23594c935a9 (Jones), bits reversed.
 const POLYNOMIAL: u64 = 0x95ac_9329_ac4b_c9b5;
 
-/// `TABLES[n][byte]`: what `byte` does to the sum when `n` more bytes follow it. With eight of them the
-/// sum takes eight bytes in one step.
+/// `TABLES[n][byte]` is the contribution of `byte` when `n` more bytes follow it (slicing-by-8).
 static TABLES: [[u64; 256]; 8] = make_tables();
 
 const fn make_tables() -> [[u64; 256]; 8] {
@@ -31,7 +30,7 @@ const fn make_tables() -> [[u64; 256]; 8] {
     tables
 }
 
-/// The checksum of an RDB file, of bytes that arrive in pieces.
+/// An incremental RDB checksum.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Crc64(u64);
 
@@ -53,7 +52,7 @@ impl Crc64 {
         self.0 = sum;
     }
 
-    /// The sum of all bytes so far.
+    /// The checksum of all bytes so far.
     pub fn value(self) -> u64 {
         self.0
     }

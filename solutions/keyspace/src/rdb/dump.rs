@@ -5,29 +5,28 @@ use super::write::{kind_of, write_value};
 use super::{Options, RdbErrorKind, VALKEYS, VERSION, WITH_META, kind, opcode};
 use crate::{Keyspace, Value};
 
-/// The version of the format and the checksum behind a value.
+/// The size of the footer: the RDB version and the checksum.
 const FOOTER: usize = 2 + 8;
 
 /// Why a payload cannot be restored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BadDump {
-    /// It was damaged on its way.
+    /// The payload is too short, or its checksum is wrong.
     Footer,
-    /// The checksum is right, and what was summed up is no value.
+    /// The checksum is correct, but the content is not a valid value.
     Format(RdbErrorKind),
-    /// It is a value of this type, which does not exist here.
+    /// The value has this unsupported type.
     Unsupported(&'static str),
 }
 
-/// A single value as `DUMP` gives it: its type, the value as in a file, then the version of the format and a
-/// checksum.
+/// Serializes a value for `DUMP`: its type, its RDB encoding, the RDB version and a checksum.
 pub fn dump(value: &Value) -> Vec<u8> {
     let mut out = vec![kind_of(value)];
     write_value(value, &mut out);
     seal(out)
 }
 
-/// Adds the version of the format and a checksum, as they stand behind everything that is dumped.
+/// Appends the footer of a dump payload: the RDB version and a checksum.
 pub fn seal(mut payload: Vec<u8>) -> Vec<u8> {
     payload.extend_from_slice(&(VERSION as u16).to_le_bytes());
     let sum = crc64(&payload);
@@ -35,7 +34,7 @@ pub fn seal(mut payload: Vec<u8>) -> Vec<u8> {
     payload
 }
 
-/// What [`seal`] was given, unless the checksum is wrong.
+/// Strips the footer that [`seal`] added. Returns `None` if the checksum is wrong.
 pub fn unseal(payload: &[u8]) -> Option<&[u8]> {
     let (body, _) = payload.split_at_checked(payload.len().checked_sub(FOOTER)?)?;
     sum_is_right(payload).then_some(body)
@@ -46,23 +45,23 @@ fn sum_is_right(payload: &[u8]) -> bool {
     sum == crc64(summed).to_le_bytes()
 }
 
-/// The version of the format that a payload names; 0 if it is too short to name one.
+/// The RDB version in a payload's footer, or 0 if the payload is too short.
 fn version_of(payload: &[u8]) -> u32 {
     let footer = payload.len().checked_sub(FOOTER).map(|at| &payload[at..]);
     footer.map_or(0, |footer| u32::from(u16::from_le_bytes([footer[0], footer[1]])))
 }
 
-/// True if a payload is of a newer version than ours. Replicas and readers of an append-only file may be Redis 7.0, which
-/// refuses it: they get what [`dump`] makes of the value.
+/// True if a payload's RDB version is newer than ours. Redis 7.0 would reject it, so replicas and the
+/// append-only file get the value serialized again by [`dump`].
 pub fn is_newer(payload: &[u8]) -> bool {
     version_of(payload) > VERSION
 }
 
-/// The value in a payload that [`dump`], Redis or Valkey has made, for a key of `keyspace`. Its version is no reason to refuse
-/// it: slots move between servers of all versions.
+/// Deserializes a payload from [`dump`], Redis or Valkey, using the settings of `keyspace`. Every version is
+/// accepted, because slots migrate between servers of different versions.
 pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
     let body = payload.len().checked_sub(FOOTER).map(|at| &payload[..at]).ok_or(BadDump::Footer)?;
-    // Redis 8 leaves the sum out of what it tells its replicas.
+    // Redis 8 sends payloads to its replicas with a zero checksum.
     let is_unsummed = is_newer(payload) && payload.ends_with(&[0; 8]);
     if keyspace.checks_sums && !is_unsummed && !sum_is_right(payload) {
         return Err(BadDump::Footer);

@@ -4,26 +4,26 @@ use super::lzf;
 use crate::score::parse_score;
 use crate::{Str, parse_i64};
 
-/// The bytes that have arrived and are not yet understood, and what they are made of.
+/// Buffers the bytes of an RDB file, and reads lengths, numbers and strings from them.
 ///
-/// Every reader takes a whole piece or nothing: `Ok(None)` means that more bytes must arrive first, and
-/// that the next attempt begins at the same place. Only a string is taken as it comes, so that a long
-/// one is neither kept twice nor looked at twice.
+/// Each method consumes a whole item or nothing: `Ok(None)` means that more bytes are needed, and the call
+/// must be repeated. Only strings are consumed incrementally, so that a long string is not buffered or
+/// scanned twice.
 pub(super) struct Input {
     pending: Vec<u8>,
     at: usize,
-    /// How many bytes have been taken since the beginning of the file.
+    /// The number of bytes consumed since the start of the file.
     position: u64,
     sum: Crc64,
     string: Option<Partial>,
     longest_string: u64,
 }
 
-/// A string of which not all bytes have arrived.
+/// A partly received string.
 struct Partial {
     bytes: Vec<u8>,
     missing: usize,
-    /// For a compressed one: its length before it was compressed.
+    /// The uncompressed length, if the string is compressed.
     original: Option<usize>,
 }
 
@@ -46,31 +46,31 @@ impl Input {
         Input { pending: Vec::new(), at: 0, position: 0, sum: Crc64::default(), string: None, longest_string }
     }
 
-    /// Adds what has arrived, and forgets what has been taken.
+    /// Appends new bytes, and drops the consumed ones.
     pub(super) fn push(&mut self, bytes: &[u8]) {
         self.pending.drain(..self.at);
         self.at = 0;
         self.pending.extend_from_slice(bytes);
     }
 
-    /// How many bytes have been taken so far.
+    /// The number of bytes consumed so far.
     pub(super) fn position(&self) -> u64 {
         self.position
     }
 
-    /// Forgets what has arrived and was not taken: how many bytes that was.
+    /// Discards the unconsumed bytes, and returns their number.
     pub(super) fn take_rest(&mut self) -> usize {
         let rest = self.pending.len() - self.at;
         self.at = self.pending.len();
         rest
     }
 
-    /// True if bytes are left that have not been taken.
+    /// True if there are unconsumed bytes.
     pub(super) fn has_more(&self) -> bool {
         self.at < self.pending.len()
     }
 
-    /// The checksum of the bytes taken so far.
+    /// The checksum of the bytes consumed so far.
     pub(super) fn sum(&self) -> u64 {
         self.sum.value()
     }
@@ -86,14 +86,14 @@ impl Input {
         self.position += count as u64;
     }
 
-    /// Exactly `N` bytes.
+    /// Reads exactly `N` bytes.
     pub(super) fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
         let bytes = *self.rest().first_chunk::<N>()?;
         self.skip(N);
         Some(bytes)
     }
 
-    /// A length.
+    /// Reads a length.
     pub(super) fn length(&mut self) -> Read<u64> {
         match peek_length(self.rest())? {
             Some((Length::Plain(length), size)) => {
@@ -105,8 +105,8 @@ impl Input {
         }
     }
 
-    /// A number with a fraction as old versions of Redis wrote it: a length of one byte and digits, or one
-    /// of three special lengths.
+    /// Reads a double in the old text format: a length byte and digits. Lengths 253 to 255 mean NaN and
+    /// infinities.
     pub(super) fn text_double(&mut self) -> Read<f64> {
         let rest = self.rest();
         let Some((&length, rest)) = rest.split_first() else { return Ok(None) };
@@ -123,7 +123,7 @@ impl Input {
         Ok(Some(value))
     }
 
-    /// A string in any of its encodings.
+    /// Reads a string in any of its encodings.
     pub(super) fn string(&mut self) -> Read<Str> {
         if self.string.is_none()
             && let Some(number) = self.string_header()?
@@ -150,8 +150,8 @@ impl Input {
         }))
     }
 
-    /// Begins a string. A number is complete at once; anything else becomes `self.string`, unless not
-    /// even its length has arrived.
+    /// Reads the header of a string. Returns an integer-encoded string immediately. For any other string,
+    /// sets `self.string` once the header is complete.
     fn string_header(&mut self) -> Read<i64> {
         let Some((length, size)) = peek_length(self.rest())? else { return Ok(None) };
         let body = &self.rest()[size..];
@@ -183,7 +183,7 @@ impl Input {
         Ok(None)
     }
 
-    /// A claimed length of a string, if it is one that may be.
+    /// Checks a declared string length against the limit.
     fn check(&self, claimed: u64) -> Result<usize, RdbErrorKind> {
         match usize::try_from(claimed) {
             Ok(length) if claimed <= self.longest_string => Ok(length),
@@ -206,7 +206,7 @@ fn peek_length(bytes: &[u8]) -> Read<(Length, usize)> {
     })
 }
 
-/// As [`peek_length`], where a special encoding makes no sense.
+/// Like [`peek_length`], but a special encoding is an error.
 fn peek_plain(bytes: &[u8]) -> Read<(u64, usize)> {
     match peek_length(bytes)? {
         Some((Length::Plain(length), size)) => Ok(Some((length, size))),

@@ -1,13 +1,12 @@
 use crate::packed::Item;
 
-/// The elements of a Redis listpack, checked one by one.
+/// A validating iterator over the elements of a Redis listpack.
 ///
-/// A listpack is its size in bytes (32 bits), its number of elements (16 bits, all ones if there are more
-/// than they can say), the elements and a byte 0xff. An element is an encoding with the number or the
-/// length of the text in it, the text, and the size of both again, for a reader that walks backward.
+/// A listpack consists of its size in bytes (32 bits), its element count (16 bits, all ones on overflow), the
+/// elements, and a 0xff byte. Each element has an encoding with an integer or a string length, the string,
+/// and a *backlen*: the size of the first two parts, for iterating backward.
 ///
-/// Everything the bytes claim is compared with what is there; an error says what is wrong, and ends the
-/// iteration. `listpack::elements(blob)?` then `item?` for each is all a caller needs.
+/// All sizes and counts are checked against the data. The iteration ends after the first error.
 pub(super) struct Elements<'a> {
     rest: &'a [u8],
     seen: usize,
@@ -17,10 +16,10 @@ pub(super) struct Elements<'a> {
 
 const HEADER: usize = 6;
 const END: u8 = 0xff;
-/// As many elements or more are not counted.
+/// This count in the header means that the real count is unknown.
 const UNCOUNTED: usize = 0xffff;
 
-/// Looks at the frame and returns the elements.
+/// Checks the header and the end byte, and returns the elements.
 pub(super) fn elements(blob: &[u8]) -> Result<Elements<'_>, &'static str> {
     let Some((total, rest)) = blob.split_first_chunk::<4>() else { return Err("no header") };
     let Some((count, rest)) = rest.split_first_chunk::<2>() else { return Err("no header") };
@@ -63,7 +62,7 @@ impl<'a> Iterator for Elements<'a> {
     }
 }
 
-/// The element at the beginning, and the size of its encoding and text.
+/// Decodes the first element. Also returns its size without the backlen.
 fn element(bytes: &[u8]) -> Option<(Item<'_>, usize)> {
     let (&head, rest) = bytes.split_first()?;
     let text = |skip: usize, length: usize| {
@@ -76,7 +75,7 @@ fn element(bytes: &[u8]) -> Option<(Item<'_>, usize)> {
         0x80..=0xbf => text(0, usize::from(head & 0x3f)),
         0xc0..=0xdf => {
             let bits = u16::from(head & 0x1f) << 8 | u16::from(*rest.first()?);
-            // Thirteen bits, the topmost of which is the sign.
+            // A signed 13-bit integer.
             Some((Item::Int(i64::from((bits << 3) as i16 >> 3)), 2))
         }
         0xe0..=0xef => text(1, usize::from(head & 0x0f) << 8 | usize::from(*rest.first()?)),
@@ -89,7 +88,7 @@ fn element(bytes: &[u8]) -> Option<(Item<'_>, usize)> {
     }
 }
 
-/// Up to eight little-endian bytes in two's complement.
+/// Reads up to eight little-endian bytes in two's complement.
 pub(super) fn little_endian(bytes: &[u8]) -> i64 {
     let negative = bytes.last().is_some_and(|byte| byte & 0x80 != 0);
     let mut whole = [if negative { 0xff } else { 0 }; 8];
@@ -97,8 +96,8 @@ pub(super) fn little_endian(bytes: &[u8]) -> i64 {
     i64::from_le_bytes(whole)
 }
 
-/// How many bytes the size backward takes. The bounds are Redis's, who gives one value less to each width
-/// than would fit (`lpEncodeBacklen`).
+/// The size of the backlen field. As in Redis (`lpEncodeBacklen`), the multi-byte limits are one lower than
+/// needed.
 fn back_width(size: usize) -> usize {
     match size {
         0..=127 => 1,
@@ -109,7 +108,8 @@ fn back_width(size: usize) -> usize {
     }
 }
 
-/// Seven bits to a byte, highest first; all but the first have the top bit set.
+/// Decodes a backlen: seven bits per byte, most significant first. All but the first byte have the top bit
+/// set.
 fn back_size(bytes: &[u8]) -> Option<usize> {
     let mut size = 0;
     for (index, byte) in bytes.iter().enumerate() {

@@ -8,24 +8,24 @@ use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Compact, Keyspace, Str, Usage, Value, parse_i64};
 
-/// What a loader accepts.
+/// The settings of a [`Loader`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
     /// The longest string, in bytes (keys, values and fields).
     pub longest_string: u64,
-    /// `Some(now)`: keys whose time was up by then are left out, as a master does with its file.
-    /// `None`: they are loaded like any other, as a replica does; its master will delete them.
+    /// With `Some(now)`, keys that have expired by `now` are dropped, as on a master. With `None` they are
+    /// loaded, as on a replica, which waits for its master to delete them.
     pub drop_expired: Option<Millis>,
-    /// Up to where values get compact forms, as [`Keyspace::compact`].
+    /// The size limits of the compact encodings: see [`Keyspace::compact`].
     pub compact: Compact,
-    /// What is kept about the use of keys, as [`Keyspace::set_usage`].
+    /// Which access statistics are tracked: see [`Keyspace::set_usage`].
     pub usage: Usage,
-    /// The moment at which the file is loaded: a key counts as used then, unless the file tells otherwise.
+    /// The current time. It is the last access time of keys for which the file has none.
     pub now: Millis,
 }
 
 impl Default for Options {
-    /// Strings of any length, expired keys included.
+    /// Accepts strings of any length, and keeps expired keys.
     fn default() -> Options {
         Options {
             longest_string: u64::MAX,
@@ -39,12 +39,11 @@ impl Default for Options {
 
 /// Builds a data set from an RDB file that arrives in pieces.
 ///
-/// Each state waits for one piece of the file: it is either there as a whole, or the loader stays
-/// where it is until more bytes have arrived.
+/// This is a state machine. Each state reads one item, and the loader stays in it until the item is complete.
 pub struct Loader {
     input: Input,
     state: State,
-    /// Where in the file the present piece begins.
+    /// The file offset at which the current item starts.
     begun: u64,
     keyspace: Keyspace,
     aux: Aux,
@@ -53,21 +52,21 @@ pub struct Loader {
     db: usize,
     /// The format's version.
     version: u32,
-    /// The expiry of the key that follows, and its use so far.
+    /// The expiry and access statistics of the next key.
     expire_at: Option<Millis>,
     stats: AccessStats,
     loaded: u64,
     expired: u64,
-    /// Keys without elements: the first of them, and how many there were.
+    /// Empty collections: the first ten keys, and the total count.
     empty: (Vec<Vec<u8>>, u64),
     passed_over: Vec<&'static str>,
-    /// Modules' metadata of the key that follows.
+    /// Module metadata for the next key.
     meta: Meta,
     half_imported: bool,
     failed: Option<RdbError>,
 }
 
-/// Loads a file that has arrived as a whole; see [`Loader`].
+/// Loads a complete file. See [`Loader`].
 pub fn load(
     bytes: &[u8],
     databases: usize,
@@ -92,7 +91,7 @@ enum State {
     ExpireSeconds,
     Idle,
     Frequency,
-    /// What is read and not kept.
+    /// Items to skip.
     Parts(&'static [Part]),
     MetaCount,
     MetaClass,
@@ -102,7 +101,7 @@ enum State {
     Key {
         kind: u8,
     },
-    /// The key of a value that does not exist here.
+    /// The key of a value with an unsupported type.
     Unsupported {
         name: &'static str,
     },
@@ -114,11 +113,11 @@ enum State {
     End,
 }
 
-/// Bytes taken from a large piece at a time, so that it is not copied as a whole.
+/// Large input is processed in slices of this size, so that it is never copied whole.
 const SLICE: usize = 64 * 1024;
 
 impl Loader {
-    /// A loader that fills databases of its own, made as by [`Keyspace::new`].
+    /// Creates a loader with a new, empty keyspace: see [`Keyspace::new`].
     pub fn new(databases: usize, seed: u64, options: Options) -> Loader {
         let mut keyspace = Keyspace::new(databases, seed);
         keyspace.compact = options.compact;
@@ -145,13 +144,13 @@ impl Loader {
         }
     }
 
-    /// Database 0 is to have an index of slots, which grows with it. Called before the first byte.
+    /// Builds the slot index of database 0 while loading. Call this before feeding any bytes.
     pub fn index_slots(&mut self, slot_of: crate::SlotOf) {
         self.keyspace.index_slots(slot_of);
     }
 
-    /// Takes the next bytes of a file that holds nothing else: bytes after its end are an error. After an error every
-    /// further call returns the same.
+    /// Consumes the next bytes of a plain RDB file. Bytes after its end are an error. After an error, every
+    /// later call returns the same error.
     pub fn feed(&mut self, bytes: &[u8]) -> Result<(), RdbError> {
         match self.feed_until_end(bytes)? {
             taken if taken < bytes.len() => Err(self.fail(RdbErrorKind::Trailing)),
@@ -159,8 +158,8 @@ impl Loader {
         }
     }
 
-    /// Takes the next bytes, up to the end of the file: returns how many of them belong to it. What follows may be
-    /// commands, in an append-only file, or something that nobody needs.
+    /// Consumes bytes up to the end of the RDB data, and returns how many were used. The caller handles the
+    /// rest, such as the commands of an append-only file.
     pub fn feed_until_end(&mut self, bytes: &[u8]) -> Result<usize, RdbError> {
         if let Some(error) = &self.failed {
             return Err(error.clone());
@@ -190,7 +189,7 @@ impl Loader {
         error
     }
 
-    /// True if the file has arrived as a whole.
+    /// True if the whole file has been loaded.
     pub fn is_complete(&self) -> bool {
         matches!(self.state, State::End) && self.failed.is_none()
     }
@@ -200,32 +199,32 @@ impl Loader {
         self.loaded
     }
 
-    /// How many keys have been left out so far because their time was up.
+    /// How many expired keys have been dropped so far.
     pub fn keys_expired(&self) -> u64 {
         self.expired
     }
 
-    /// Collections without elements, which were left out so far: the names of the first ten, and how many there were.
+    /// The empty collections that were dropped so far: the first ten keys, and the total count.
     pub fn empty_keys(&self) -> (&[Vec<u8>], u64) {
         (&self.empty.0, self.empty.1)
     }
 
-    /// How many bytes have been taken so far.
+    /// How many bytes have been consumed so far.
     pub fn position(&self) -> u64 {
         self.input.position()
     }
 
-    /// What was found so far and not loaded, since there is no such thing here.
+    /// The kinds of unsupported content that have been skipped so far.
     pub fn passed_over(&self) -> &[&'static str] {
         &self.passed_over
     }
 
-    /// Slots were being imported when the file was written: the rest of their keys came later.
+    /// True if the file was written during a slot import, so that some keys of those slots are missing.
     pub fn is_half_imported(&self) -> bool {
         self.half_imported
     }
 
-    /// The data set, if the file has arrived as a whole.
+    /// Returns the data set, or an error if the file is invalid or incomplete.
     pub fn finish(self) -> Result<(Keyspace, Aux), RdbError> {
         match (self.failed, self.state) {
             (Some(error), _) => Err(error),
@@ -234,12 +233,12 @@ impl Loader {
         }
     }
 
-    /// What has been loaded so far of a file whose rest will not come.
+    /// Abandons an incomplete file, and returns the keys loaded so far.
     pub fn give_up(self) -> Keyspace {
         self.keyspace
     }
 
-    /// Takes one piece. `Ok(false)`: not all of it is there yet.
+    /// Reads one item. Returns `Ok(false)` if more bytes are needed.
     fn step(&mut self) -> Result<bool, RdbErrorKind> {
         let next = match &mut self.state {
             State::Magic => match self.input.bytes() {
@@ -256,7 +255,7 @@ impl Loader {
             State::AuxName => self.input.string()?.map(|name| State::AuxValue { name }),
             State::AuxValue { name } => self.input.string()?.map(|value| {
                 keep_aux(&mut self.aux, name, &value);
-                // Redis since 8.4: which import of slots is under way, if any.
+                // Since Redis 8.4, this field names the slot import in progress, if any.
                 self.half_imported |= name.to_vec() == b"cluster-asm-task" && !value.to_vec().is_empty();
                 State::Opcode
             }),
@@ -352,7 +351,7 @@ impl Loader {
         let stats = std::mem::take(&mut self.stats);
         let mut entry = self.keyspace.db(self.db).entry_used(value, stats, self.options.now);
         entry.set_expire_at(self.expire_at.take());
-        // Old versions of Redis could write a collection without elements; a key with one is no key.
+        // Old Redis versions could write empty collections. Such keys are dropped.
         if entry.value.is_empty_collection() {
             self.empty.1 += 1;
             if self.empty.0.len() < 10 {
@@ -391,7 +390,7 @@ impl Loader {
         after_opcode(code, self.version)
     }
 
-    /// The data of one module have ended: the next one's may follow.
+    /// The state after one module's data: another module's metadata may follow.
     fn after_module(&self) -> State {
         if self.meta.left > 0 { State::MetaClass } else { State::Opcode }
     }
@@ -403,7 +402,7 @@ impl Loader {
     }
 }
 
-/// The version of the format, from the first bytes of a file.
+/// Parses the RDB version from the file's signature.
 fn version_of(bytes: [u8; 9]) -> Result<u32, RdbErrorKind> {
     let number = |digits: &[u8]| {
         let all = digits.iter().all(u8::is_ascii_digit);
@@ -438,7 +437,7 @@ fn after_opcode(code: u8, version: u32) -> Result<State, RdbErrorKind> {
     })
 }
 
-/// Zero in the file means that no checksum was made.
+/// A stored checksum of zero means that checksums were disabled.
 fn check_sum(stored: u64, computed: u64) -> Result<State, RdbErrorKind> {
     if stored != 0 && stored != computed {
         return Err(RdbErrorKind::Checksum(stored, computed));
@@ -446,7 +445,7 @@ fn check_sum(stored: u64, computed: u64) -> Result<State, RdbErrorKind> {
     Ok(State::End)
 }
 
-/// Notes a field that matters. Unknown ones are passed over, as the format demands.
+/// Stores a known auxiliary field. Unknown fields are ignored, as the format requires.
 fn keep_aux(aux: &mut Aux, name: &Str, value: &Str) {
     let text = value.to_vec();
     let number = || parse_i64(&text);

@@ -1,18 +1,18 @@
 use std::error::Error;
 use std::fmt;
 
-/// The greatest factor by which LZF can shrink: three bytes stand for up to 264.
+/// The highest compression ratio of LZF: three bytes can encode up to 264.
 const MOST: usize = 88;
 
-/// Restores bytes that were compressed with LZF, as Redis does with strings above 20 bytes.
+/// Decompresses LZF, which Redis uses for strings longer than 20 bytes.
 ///
-/// The compressed form is a sequence of pieces, each led by a control byte. Below 32 it announces that
-/// many literal bytes and one more. Above, its upper three bits are the length of a copy (7: the next
-/// byte is added) less two, its lower five bits and the following byte the distance back, less one. A
-/// copy may overlap its own output: that is how runs are written.
+/// The input is a sequence of blocks, each starting with a control byte. A control byte below 32 is followed
+/// by `control + 1` literal bytes. Any other starts a back reference. Its upper three bits are the length
+/// minus two (if they are 7, the next byte is added). Its lower five bits and the following byte are the
+/// distance minus one. A back reference may overlap its own output, which encodes runs.
 ///
-/// `length` is what the file claims. Memory grows with the output, and a claim that the input cannot
-/// meet is refused before anything is done.
+/// `length` is the uncompressed length that the file declares. A length that the input is too short to
+/// produce is rejected before any memory is allocated.
 pub fn decompress(compressed: &[u8], length: usize) -> Result<Vec<u8>, BadLzf> {
     if length > compressed.len().saturating_mul(MOST) {
         return Err(BadLzf::TooShort);
@@ -50,14 +50,14 @@ fn next(input: &mut &[u8]) -> Option<u8> {
     Some(byte)
 }
 
-/// Why compressed bytes do not decompress.
+/// Why decompression failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BadLzf {
-    /// They end too early, or give less than they claim.
+    /// The input is truncated, or the output is shorter than declared.
     TooShort,
-    /// They give more than they claim.
+    /// The output is longer than declared.
     TooLong,
-    /// They copy from before the beginning.
+    /// A back reference points before the start of the output.
     BeforeStart,
 }
 

@@ -1,16 +1,15 @@
-//! RDB files: a data set at one moment, as bytes.
+//! RDB files: point-in-time snapshots of a data set.
 //!
-//! The same format is Redis's file on disk (`dump.rdb`) and the payload of a full resynchronisation.
-//! It begins with `REDIS` and four digits, then come opcodes: auxiliary fields, and for each database
-//! its number, its size and its keys, each with its expiry (if any) in front of it; at the end a
-//! checksum of everything before.
+//! Redis uses this format on disk (`dump.rdb`) and in a full resynchronisation. A file starts with `REDIS`
+//! and four digits, followed by auxiliary fields. Each database then has its number, its size and its keys.
+//! An expiry precedes its key. The file ends with a checksum.
 //!
-//! [`save`] writes the forms that every version of Redis reads. [`Loader`] takes bytes as they arrive,
-//! in pieces of any size, and never believes a length before the bytes are there: a file that claims
-//! ten gigabytes takes no more memory than what was really received. So strings may be of any length, as in Redis.
+//! [`save`] writes only the plain encodings, which every Redis version supports. [`Loader`] accepts input in
+//! pieces of any size, and allocates only for bytes that have arrived, not for declared lengths. So strings
+//! may have any length, as in Redis.
 //!
-//! A value of a type that does not exist here (a stream, say) is an error that names its key. Libraries of functions
-//! and the data of modules are passed over: [`Loader::passed_over`] names them, for the operator to be told.
+//! A value of an unsupported type, such as a stream, causes an error that names its key. Function libraries
+//! and module data are skipped, and [`Loader::passed_over`] lists them for the log.
 //!
 //! # Versions
 //!
@@ -22,8 +21,8 @@
 //! | 13, 14 | Redis 8.6, 8.8 | metadata of modules for a key; sparse arrays; more in streams |
 //! | 80 | Valkey 9 | a signature of its own; its own hashes with fields that expire; slots in the middle of an import |
 //!
-//! No version is refused for its number: a file can be read if every value in it can. Types from 22 on mean one thing in
-//! files of Redis and another in those of Valkey.
+//! A file of any version loads if all its values are supported. Type codes from 22 up have different meanings
+//! in Redis and Valkey.
 //!
 //! # Differences from Redis
 //! - Redis refuses every file and every `DUMP` payload of a version newer than its own.
@@ -54,40 +53,41 @@ pub(crate) use write::{
     moment, write_element, write_end, write_entry, write_header, write_prefix, write_select,
 };
 
-/// The format that is written. Redis 5 to 7.0 write and read 9 or 10, later ones read all before.
+/// The RDB version that we write. Redis 5 to 7.0 write version 9 or 10. Later releases read all older
+/// versions.
 const VERSION: u32 = 10;
 
-/// From this one on the format is Valkey's, which goes its own way since version 9.
+/// The first version of Valkey's own format, which diverged from Redis's in Valkey 9.
 const VALKEYS: u32 = 80;
 
-/// From this one on a checksum follows the end (Redis 2.6).
+/// The first version that ends with a checksum (Redis 2.6).
 const WITH_CHECKSUM: u32 = 5;
 
-/// What a file says about itself beside the data.
+/// The auxiliary fields of an RDB file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Aux {
     /// The version of the server that wrote it, such as `7.0.15`. Not written if empty.
     pub redis_ver: String,
-    /// When it was written, in seconds since 1970.
+    /// When the file was written, in Unix seconds.
     pub ctime: Option<u64>,
     /// The memory the server used at that moment, in bytes.
     pub used_mem: Option<u64>,
-    /// The database the replication stream had selected, -1 if none yet. A replica that continues the
-    /// stream from here must begin in it.
+    /// The database that the replication stream had selected, or -1 for none. A replica that continues the
+    /// stream must start in this database.
     pub repl_stream_db: Option<i64>,
-    /// The replication id of the data set.
+    /// The replication ID of the data set.
     pub repl_id: Option<ReplId>,
     /// The replication offset of the data set.
     pub repl_offset: Option<Offset>,
-    /// It is the first part of an append-only file, and more parts follow it.
+    /// True if the file is the base of an append-only file.
     pub aof_base: bool,
 }
 
-/// Opcodes: a byte that stands where a value's type could stand.
+/// Opcodes share their byte with the value types.
 mod opcode {
-    /// Data that a module keeps beside the key that follows (Redis since 8.6).
+    /// Module metadata for the next key (since Redis 8.6).
     pub(super) const KEY_META: u8 = 243;
-    /// The same number in a file of Valkey: slots that were being imported when it was written.
+    /// The same code in Valkey: slots that were being imported when the file was written.
     pub(super) const SLOT_IMPORT: u8 = 243;
     pub(super) const SLOT_INFO: u8 = 244;
     pub(super) const FUNCTION2: u8 = 245;
@@ -103,7 +103,7 @@ mod opcode {
     pub(super) const END: u8 = 255;
 }
 
-/// What a key is called beside which a module keeps data that must not be lost.
+/// The name used in errors for a key with module metadata that must not be dropped.
 const WITH_META: &str = "value with metadata of a module";
 
 /// Types of values.
@@ -124,10 +124,10 @@ mod kind {
     pub(super) const ZSET_LISTPACK: u8 = 17;
     pub(super) const QUICKLIST2: u8 = 18;
     pub(super) const SET_LISTPACK: u8 = 20;
-    /// Redis also writes a hash like this after the last of its fields that would have expired is one that stays.
+    /// A hash with field expiries. Redis keeps using this type after the last expiry has been removed.
     pub(super) const HASH_LISTPACK_EX: u8 = 25;
 
-    /// What a hash is called that has at least one field with an expiry.
+    /// The name used in errors for a hash in which at least one field has an expiry.
     pub(super) const EXPIRING_HASH: &str = "hash with fields that expire";
 
     /// True for a type that can be loaded from a file of this version.
@@ -156,7 +156,7 @@ mod kind {
         )
     }
 
-    /// What a type is called in an error, by the version of its file; `None` for a byte that is no type at all.
+    /// The name of a type in errors, which depends on the file's version. `None` for an unknown code.
     pub(super) fn name(code: u8, version: u32) -> Option<&'static str> {
         if version >= super::VALKEYS && code > 21 {
             return (code == 22).then_some(EXPIRING_HASH);
@@ -190,51 +190,51 @@ mod kind {
 /// Why a file cannot be loaded, and where.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RdbError {
-    /// How many bytes lie before the piece that is wrong.
+    /// The file offset of the invalid item.
     pub position: u64,
-    /// What is wrong with it.
+    /// The kind of error.
     pub kind: RdbErrorKind,
 }
 
 /// What is wrong with a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RdbErrorKind {
-    /// It does not begin with `REDIS` and four digits.
+    /// The file does not begin with `REDIS` and four digits.
     Magic,
-    /// A version that there never was.
+    /// An invalid version number.
     Version(u32),
     /// A byte that is neither an opcode nor a type.
     UnknownOpcode(u8),
-    /// A key of a type that does not exist here.
+    /// A key of an unsupported type.
     Unsupported {
-        /// What it is.
+        /// The name of the type.
         name: &'static str,
-        /// The number of its database.
+        /// The key's database.
         db: usize,
-        /// Its name.
+        /// The key.
         key: Vec<u8>,
     },
     /// Slots that were being imported when the file was written: some of their keys are still missing.
     HalfImported,
-    /// A length where a string encoding was found, or an encoding that does not exist: its first byte.
+    /// An invalid length or string encoding, with its first byte.
     Length(u8),
-    /// A string longer than is allowed: what was claimed and the limit, in bytes.
+    /// A string exceeds the limit: its declared length and the limit, in bytes.
     TooLong(u64, u64),
     /// A compressed string that does not decompress.
     Compression(BadLzf),
-    /// A value that does not hold together: of which type, and what is wrong.
+    /// A corrupt value: its type, and the reason.
     Value(&'static str, &'static str),
-    /// A database beyond those the server has: its number, and how many there are.
+    /// A database number is out of range: the number, and how many databases the server has.
     Database(u64, usize),
-    /// A key that the same database holds already.
+    /// A key appears twice in one database.
     DuplicateKey,
-    /// An item of a module's data that does not exist.
+    /// An unknown item type in module data.
     ModuleItem(u64),
-    /// The checksum in the file, and that of its bytes.
+    /// A checksum mismatch: the stored and the computed value.
     Checksum(u64, u64),
-    /// It ends too early.
+    /// The file ends too early.
     Truncated,
-    /// It goes on after its end.
+    /// There are bytes after the end of the file.
     Trailing,
 }
 
@@ -259,7 +259,7 @@ impl fmt::Display for RdbErrorKind {
             Length(byte) => write!(f, "invalid length or string encoding 0x{byte:02x}"),
             TooLong(claimed, limit) => write!(f, "a string claims {claimed} bytes, the limit is {limit}"),
             Compression(why) => write!(f, "invalid compressed string: {why}"),
-            // The words that Redis has in its log, where operators look for them.
+            // Use the wording of Redis's log, which operators search for.
             Value(name, why) => {
                 let (first, rest) = name.split_at(1);
                 write!(f, "{}{rest} integrity check failed: {why}", first.to_ascii_uppercase())

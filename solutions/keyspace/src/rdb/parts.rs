@@ -1,53 +1,52 @@
-//! What a file holds that is read and not kept: hints about sizes, libraries of functions, the data of modules.
+//! The parts of an RDB file that are skipped: size hints, function libraries and module data.
 
 use super::RdbErrorKind;
 use super::input::Input;
 
-/// What modules keep beside the key that follows.
+/// Module metadata for the next key.
 #[derive(Default)]
 pub(super) struct Meta {
-    /// How many classes of it are still to come.
+    /// The number of metadata classes left to read.
     pub(super) left: u64,
-    /// One of them does not allow that somebody who lacks its module passes over it.
+    /// True if a class must not be skipped by a server that lacks its module.
     pub(super) needed: bool,
 }
 
 impl Meta {
-    /// The next class of it begins with this description.
+    /// Starts the next class, whose `description` holds its flags.
     pub(super) fn begin_class(&mut self, description: u32) {
         self.left -= 1;
         self.needed |= description & MAY_BE_IGNORED == 0;
     }
 }
 
-/// A part of something that is read and not kept.
+/// An item to skip.
 #[derive(Clone, Copy)]
 pub(super) enum Part {
     Length,
     Four,
     Eight,
     String,
-    /// A length that says whether a string (a description) comes before the last one (the code).
+    /// A flag, encoded as a length: whether a description string precedes the code.
     HasDescription,
 }
 
-/// How many keys a database has, and how many of them expire. That is only meant for making room, which follows the keys
-/// themselves here.
+/// A database's number of keys and of expiries. They are only allocation hints, which our tables do not need.
 pub(super) const SIZES: &[Part] = &[Part::Length, Part::Length];
-/// The same for a slot, after its number.
+/// A slot number, and the slot's number of keys and of expiries.
 pub(super) const SLOT_INFO: &[Part] = &[Part::Length, Part::Length, Part::Length];
-/// A library of functions.
+/// A function library.
 pub(super) const FUNCTION2: &[Part] = &[Part::String];
-/// The same before Redis 7.0 was released: name, engine, description if any, code.
+/// A function in the pre-release format of Redis 7.0: name, engine, optional description, code.
 pub(super) const FUNCTION_PRE_GA: &[Part] = &[Part::String, Part::String, Part::HasDescription];
 pub(super) const DESCRIBED: &[Part] = &[Part::String, Part::String];
 pub(super) const NOT_DESCRIBED: &[Part] = &[Part::String];
 
-/// The bit in a class of metadata that lets those pass over it who lack its module (`KEY_META_FLAG_ALLOW_IGNORE`).
+/// The flag that lets a server without the module skip a metadata class (`KEY_META_FLAG_ALLOW_IGNORE`).
 const MAY_BE_IGNORED: u32 = 1;
 
-/// Module data is a sequence of items, each led by its type, so that one who does not know the module
-/// can pass over it. The first item says at which point the module wanted it loaded; type 0 ends it.
+/// Module data is a sequence of items, each prefixed with its type, so it can be skipped without the module.
+/// The first item specifies when to load the data. Type 0 ends the sequence.
 pub(super) fn of_module(code: u64) -> Result<Part, RdbErrorKind> {
     Ok(match code {
         1 | 2 => Part::Length,
@@ -58,7 +57,7 @@ pub(super) fn of_module(code: u64) -> Result<Part, RdbErrorKind> {
     })
 }
 
-/// Passes over one part; the number it holds, if it is a length.
+/// Skips one part. Returns its value if it is a length, otherwise 0, or `None` if more bytes are needed.
 pub(super) fn skip(input: &mut Input, part: Part) -> Result<Option<u64>, RdbErrorKind> {
     Ok(match part {
         Part::Length | Part::HasDescription => input.length()?,

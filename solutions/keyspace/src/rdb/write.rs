@@ -7,8 +7,8 @@ use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Entry, Item, Keyspace, Str, Value, parse_i64};
 
-/// Appends the whole data set to `out` as an RDB file. Keys whose time is up are written too: the one
-/// who loads the file decides what becomes of them. [`Snapshot`](crate::Snapshot) does the same in steps.
+/// Appends the whole data set to `out` as an RDB file. Expired keys are included: the loader decides whether
+/// to drop them. [`Snapshot`](crate::Snapshot) does the same incrementally.
 pub fn save(keyspace: &Keyspace, aux: &Aux, out: &mut Vec<u8>) {
     let start = out.len();
     let now = moment(aux);
@@ -28,19 +28,19 @@ pub fn save(keyspace: &Keyspace, aux: &Aux, out: &mut Vec<u8>) {
     out.extend_from_slice(&sum.to_le_bytes());
 }
 
-/// When the file is written.
+/// The time at which the file is written.
 pub(crate) fn moment(aux: &Aux) -> Millis {
     Millis::from_secs(aux.ctime.unwrap_or(0))
 }
 
-/// The first bytes of a file.
+/// Writes the signature and the auxiliary fields.
 pub(crate) fn write_header(aux: &Aux, out: &mut Vec<u8>) {
     out.extend_from_slice(format!("REDIS{VERSION:04}").as_bytes());
     write_aux(aux, out);
 }
 
-/// From here on keys belong to this database. `sizes`, so that the reader can make room: how many keys it
-/// has, and how many of them expire.
+/// Selects the database for the following keys. `sizes` is an allocation hint for the reader: the number of
+/// keys, and of keys with an expiry.
 pub(crate) fn write_select(index: usize, sizes: Option<(usize, usize)>, out: &mut Vec<u8>) {
     out.push(opcode::SELECT_DB);
     write_length(index as u64, out);
@@ -51,13 +51,13 @@ pub(crate) fn write_select(index: usize, sizes: Option<(usize, usize)>, out: &mu
     }
 }
 
-/// One key with its expiry, its use and its value.
+/// Writes a key with its expiry, access statistics and value.
 pub(crate) fn write_entry(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
     write_key(key, entry, stats, out);
     write_value(&entry.value, out);
 }
 
-/// All that precedes the elements of a collection, or the bytes of a large string.
+/// Writes what precedes the elements of a collection or the bytes of a large string.
 pub(crate) fn write_prefix(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
     write_key(key, entry, stats, out);
     write_length(entry.value.len() as u64, out);
@@ -80,7 +80,7 @@ fn write_key(key: &[u8], entry: &Entry, stats: AccessStats, out: &mut Vec<u8>) {
     write_string(key, out);
 }
 
-/// Nothing but the checksum follows.
+/// Writes the end opcode. Only the checksum may follow.
 pub(crate) fn write_end(out: &mut Vec<u8>) {
     out.push(opcode::END);
 }
@@ -136,7 +136,7 @@ pub(super) fn write_value(value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// Scores take eight bytes each, a form that every version since Redis 4 reads.
+/// Writes one element. Scores use the 8-byte binary encoding, which Redis 4 and later can read.
 #[inline]
 pub(crate) fn write_element(element: Element<'_>, out: &mut impl Sink) {
     match element {
@@ -159,10 +159,10 @@ fn write_item(item: Item<'_>, out: &mut impl Sink) {
     }
 }
 
-/// The longest text that can be a number of 32 bits: a sign and ten digits.
+/// The longest decimal form of an `i32`: a sign and ten digits.
 const LONGEST_INT32: usize = 11;
 
-/// Bytes behind their length; as a number, if they are a small one.
+/// Writes a length-prefixed string, or an integer if the string is a canonical `i32`.
 fn write_string(bytes: &[u8], out: &mut impl Sink) {
     if bytes.len() <= LONGEST_INT32
         && let Some(number) = parse_i64(bytes)
@@ -175,7 +175,7 @@ fn write_string(bytes: &[u8], out: &mut impl Sink) {
     out.put(bytes);
 }
 
-/// A number in the fewest bytes that hold it, or as text if it takes more than four.
+/// Writes an integer in 1, 2 or 4 bytes, or as text if it is larger.
 fn write_number(number: i64, out: &mut impl Sink) {
     if let Ok(byte) = i8::try_from(number) {
         out.put(&[0xc0]);
@@ -194,7 +194,7 @@ fn write_number(number: i64, out: &mut impl Sink) {
     }
 }
 
-/// A length: 6 bits in one byte, 14 in two, or a marker and 32 or 64 bits, big-endian.
+/// Writes a length: 6 bits in one byte, 14 in two, or a marker and 32 or 64 bits, big-endian.
 fn write_length(length: u64, out: &mut impl Sink) {
     if length < 1 << 6 {
         out.put(&[length as u8]);

@@ -1,15 +1,15 @@
 use super::listpack::little_endian;
 use crate::packed::Item;
 
-/// The elements of a ziplist, the form that Redis used before the listpack (until 7.0), checked one by one.
+/// A validating iterator over a ziplist, the encoding that listpacks replaced in Redis 7.0.
 ///
-/// A ziplist is its size in bytes and the place of its last element (32 bits each), its number of elements
-/// (16 bits, all ones if there are more than they can say), the elements and a byte 0xff. Each element
-/// begins with the size of the one before it. Usage as of `listpack::elements`.
+/// A ziplist consists of its size in bytes and the offset of its last element (32 bits each), its element
+/// count (16 bits, all ones on overflow), the elements, and a 0xff byte. Each element starts with the size of
+/// the previous one.
 pub(super) struct Elements<'a> {
     blob: &'a [u8],
     at: usize,
-    /// Size of the element in front of `at`.
+    /// The size of the previous element.
     before: usize,
     seen: usize,
     failed: bool,
@@ -19,7 +19,7 @@ const HEADER: usize = 10;
 const END: u8 = 0xff;
 const UNCOUNTED: usize = 0xffff;
 
-/// Looks at the frame and returns the elements.
+/// Checks the header and the end byte, and returns the elements.
 pub(super) fn elements(blob: &[u8]) -> Result<Elements<'_>, &'static str> {
     if blob.len() <= HEADER || word(blob, 0) != blob.len() {
         return Err("wrong size in the header");
@@ -78,7 +78,7 @@ impl<'a> Iterator for Elements<'a> {
     }
 }
 
-/// The element behind its backward size, and how many bytes it takes.
+/// Decodes the element that follows a previous-size field. Also returns its size.
 fn element(bytes: &[u8]) -> Option<(Item<'_>, usize)> {
     let (&head, rest) = bytes.split_first()?;
     let text = |skip: usize, length: usize| {
@@ -103,11 +103,11 @@ fn element(bytes: &[u8]) -> Option<(Item<'_>, usize)> {
 /// A field and its value.
 pub(super) type Pair<'a> = (&'a [u8], &'a [u8]);
 
-/// The fields and values of a zipmap, the form that Redis used for short hashes until 2.6.
+/// Parses a zipmap, the encoding of small hashes before Redis 2.6.
 ///
-/// The number of fields (one byte, 254 or more if it cannot say), then field, value, field, value, and a
-/// byte 0xff. Each is led by its length; between the length of a value and the value is a byte that says
-/// how many bytes behind the value lie idle.
+/// A zipmap consists of the field count (one byte, 254 or more if unknown), alternating fields and values,
+/// and a 0xff byte. Each string is prefixed with its length. A value's length is followed by one byte with
+/// the number of padding bytes after the value.
 pub(super) fn zipmap(blob: &[u8]) -> Result<Vec<Pair<'_>>, &'static str> {
     const CUT: &str = "a zipmap that is cut off";
     let (&claimed, mut rest) = blob.split_first().ok_or(CUT)?;

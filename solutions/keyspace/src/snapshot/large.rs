@@ -1,7 +1,7 @@
 //! A large value, written over many steps from a copy-on-write view.
 //!
-//! The view shares its memory with the value, and does not depend on the key. Commands may change, rename, move or delete
-//! the value meanwhile.
+//! The view shares its memory with the value, and does not depend on the key. Commands may change, rename,
+//! move or delete the value meanwhile.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::{Hash, Keyspace, Packed, Set, Value, Zset, aof, hash, rdb, set, zset}
 const LARGE_BYTES: usize = 128 * 1024;
 const LARGE_ELEMENTS: usize = 2048;
 
-/// Compact forms never count as large: the configuration limits their size.
+/// Compact encodings never count as large: the configuration limits their size.
 #[inline]
 pub(super) fn is_large(value: &Value) -> bool {
     fn exceeds(len: usize, sizes: impl Iterator<Item = usize>) -> bool {
@@ -67,7 +67,7 @@ impl LargeValue {
         LargeValue { content, writer }
     }
 
-    /// Appends about `budget` bytes to `out`. True if those were the last.
+    /// Appends about `budget` bytes to `out`. Returns true if the value is complete.
     pub(super) fn write(&mut self, budget: usize, out: &mut Vec<u8>) -> bool {
         let end = out.len().saturating_add(budget);
         let mut write = |element: Element<'_>| self.writer.write(element, end, out);
@@ -80,7 +80,7 @@ impl LargeValue {
         }
     }
 
-    /// Lets the value take back the chunks that are written, if it still has its key.
+    /// Returns the written chunks to the value, if it is still stored under the same key.
     pub(super) fn return_chunks(&self, keyspace: &mut Keyspace) {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
@@ -94,7 +94,7 @@ impl LargeValue {
         }
     }
 
-    /// The snapshot is cancelled. If the value was deleted meanwhile, the view owns it, and must not free it all at once.
+    /// Drops the view of a cancelled snapshot. If the value was deleted meanwhile, it is freed incrementally.
     pub(super) fn discard(self, leftovers: &mut Leftovers) {
         match self.content {
             Content::String(_) => {}
@@ -119,7 +119,7 @@ fn write_chunks<T>(view: &mut View<T>, next: &mut usize, mut write: impl FnMut(&
     true
 }
 
-/// The same for the nodes of a list.
+/// Like [`write_chunks`], for the nodes of a list.
 fn write_nodes(
     nodes: &mut VecDeque<Arc<Packed>>,
     next: &mut Option<At>,

@@ -1,33 +1,34 @@
-//! A data set at one moment, written in small steps while commands go on changing it.
+//! A point-in-time snapshot, written in small steps while commands keep changing the data.
 //!
-//! Redis forks: the child owns a frozen copy of all memory, and the kernel copies each page that the
-//! parent then writes. That needs a second process, up to twice the memory, and a fork whose time grows
-//! with the memory. Here the copying is done by hand, key by key, and only where it is needed:
+//! Redis forks: the child has a frozen copy of all memory, and the kernel copies each page that the parent
+//! then writes. That needs a second process, up to twice the memory, and a fork whose duration grows with the
+//! memory. This module implements copy-on-write per key instead:
 //!
-//! - A snapshot has an *epoch*, a number that grows by one with each snapshot. Every [`Entry`] carries one
-//!   too, in two bytes that its layout left unused. An entry whose epoch is the snapshot's is *settled*:
-//!   it is in the file already, or it was made after the snapshot had begun and does not belong into it.
+//! - Each snapshot has an *epoch*, one higher than the previous snapshot's. Every [`Entry`] stores an epoch
+//!   too, in two bytes of padding. An entry with the snapshot's epoch is *settled*: it is already written, or
+//!   it was created after the snapshot began and must not be written.
 //! - [`Snapshot::step`] walks each database downward by position, writes the entries that are not settled,
 //!   and settles them.
-//! - Before an entry that is not settled is changed, replaced or removed, [`Db`] writes its old value for
-//!   the snapshot and settles it. All changes go through a handful of functions of [`Db`], so this is one
-//!   place. Noting that a key was read is no change.
-//! - A removal moves the topmost key into the gap. If that lies in the part that is still to come, a
-//!   settled entry lands there; its epoch tells. An entry that is not settled can never leave that part,
-//!   for above the cursor there are only settled ones.
-//! - `FLUSHDB` gives the whole table to the snapshot, which writes and frees it piece by piece. `SWAPDB`
-//!   exchanges databases as they are; each remembers the number it had when the snapshot began.
+//! - Before an unsettled entry is changed, replaced or removed, [`Db`] writes its old value for the snapshot
+//!   and settles it. All changes go through a few methods of [`Db`]. Updating access statistics is not a
+//!   change.
+//! - A removal moves the top key into the gap. This can move a settled entry below the cursor, where its
+//!   epoch makes the walk skip it. Entries only move down, so an unsettled entry never ends up above the
+//!   cursor.
+//! - `FLUSHDB` hands the whole table to the snapshot, which writes and frees it incrementally. `SWAPDB` just
+//!   swaps the databases: each remembers the number it had when the snapshot began.
 //!
-//! So a step costs what its budget says, a first write to a key costs the encoding of its old value once,
-//! and nothing ever stops for the whole data set. The price is that keys are not in one order in the file,
-//! and that the number of a database may stand there several times, which the format allows.
+//! So the budget bounds the cost of a step, only the first write to a key has to encode its old value, and
+//! there is no pause for the whole data set. In exchange, the keys in the file are unordered, and a database
+//! may be selected several times, which the format allows.
 //!
-//! A large value is never encoded in one go. The snapshot takes a copy-on-write view of it instead ([`large`]), and
-//! writes the view over many steps. Taking the view costs one pointer per chunk, much as `fork` copies page tables. A write
-//! then copies only what it touches: an element of a hash, set or sorted set, a node of a list, a page of a string. A large
-//! sorted set is written in the order of its table, not by score.
+//! A large value is never encoded in one go. The snapshot takes a copy-on-write view of it instead
+//! ([`large`]), and writes the view over many steps. Taking the view costs one pointer per chunk, much as
+//! `fork` copies page tables. A write then copies only what it touches: an element of a hash, set or sorted
+//! set, a node of a list, a page of a string. A large sorted set is written in the order of its table, not by
+//! score.
 //!
-//! The same walk writes an RDB file or, for an append-only file that people want to read, the commands that make the
+//! The same walk writes either an RDB file or, for a readable append-only file, commands that rebuild the
 //! data set.
 
 mod large;
@@ -42,25 +43,25 @@ use crate::{Db, Entry, Keyspace, Usage, aof};
 use large::is_large;
 use queue::Queue;
 
-/// What a database does for the snapshot in progress.
+/// A database's state for the running snapshot.
 #[derive(Clone)]
 pub(crate) struct Capture {
     /// The number the database had when the snapshot began.
     number: usize,
-    /// So many entries, from the bottom, are still to be looked at.
+    /// The entries below this position have not been visited yet.
     cursor: usize,
-    /// Old values of keys that were changed before the walk had come to them.
+    /// Old values of keys that changed before the walk reached them.
     old: Queue,
     old_keys: u64,
-    /// What a table held that was emptied meanwhile; what is not settled in it is still to be written.
+    /// The entries of a table that was flushed meanwhile. The unsettled ones must still be written.
     flushed: Option<Chunks<Kept>>,
     form: Form,
 }
 
-/// How keys are written.
+/// The output format.
 #[derive(Clone, Copy, Debug)]
 enum Form {
-    /// As in an RDB file, with what is known of their use at this moment.
+    /// RDB, with access statistics as of `now`.
     Rdb {
         usage: Usage,
         now: Millis,
@@ -76,7 +77,7 @@ impl Form {
         }
     }
 
-    /// All that precedes the content of a large value.
+    /// Writes what precedes the content of a large value.
     fn write_prefix(self, key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
         match self {
             Form::Rdb { usage, now } => rdb::write_prefix(key, entry, usage.export(entry.touched, now), out),
@@ -84,7 +85,7 @@ impl Form {
         }
     }
 
-    /// All that follows it.
+    /// Writes what follows the content of a large value.
     fn write_suffix(self, key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
         if let Form::Commands = self {
             aof::write_suffix(key, entry, out);
@@ -93,7 +94,7 @@ impl Form {
 }
 
 impl Db {
-    /// The entry at `position` is about to be changed or removed.
+    /// Must be called before the entry at `position` is changed or removed.
     #[inline]
     pub(crate) fn before_change(&mut self, position: usize) {
         if self.capture.is_some() {
@@ -112,7 +113,7 @@ impl Db {
         }
     }
 
-    /// The whole table is about to go; `entries` is it.
+    /// Takes the `entries` of a flushed table, for the running snapshot or to be freed.
     pub(crate) fn keep_flushed(&mut self, entries: Dense<Kept>) {
         let slots = entries.into_slots();
         match &mut self.capture {
@@ -120,13 +121,13 @@ impl Db {
                 capture.flushed = Some(slots);
                 capture.cursor = 0;
             }
-            // A second flush finds nothing but settled entries.
+            // Either no snapshot is running, or this is a second flush and all entries are settled.
             _ => self.leftovers.add_table(slots),
         }
     }
 }
 
-/// What a skipped entry costs of a step's budget, in bytes: about the time it takes.
+/// The budget charged for a skipped entry, in bytes. It approximates the time that skipping takes.
 const SKIPPED: usize = 16;
 
 /// A step exceeds its budget by at most this many bytes, to keep up with the old values of changed keys.
@@ -135,7 +136,7 @@ const CATCH_UP: usize = 1024 * 1024;
 /// A snapshot in progress. A [`Keyspace`] has one at a time.
 #[derive(Debug)]
 pub struct Snapshot {
-    /// The first bytes of the file, until they are out.
+    /// The file's header, until it is written.
     header: Option<Vec<u8>>,
     sum: Crc64,
     form: Form,
@@ -143,7 +144,7 @@ pub struct Snapshot {
     queue: Queue,
     /// The database that is selected at the end of the queue.
     selected: Option<usize>,
-    /// Keys in all, and with an expiry, of each database when the snapshot began; taken once it is written.
+    /// Each database's number of keys and of expiries when the snapshot began. `None` once written.
     sizes: Vec<Option<(usize, usize)>>,
     keys: u64,
     written: u64,
@@ -151,11 +152,11 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Begins a snapshot of the data as they are now. From here on [`step`](Snapshot::step) must be called
-    /// with this same data set until it is done, or [`cancel`](Snapshot::cancel) once.
+    /// Starts a snapshot of the current data. The caller must then call [`step`](Snapshot::step) with the
+    /// same keyspace until it is done, or call [`cancel`](Snapshot::cancel).
     ///
     /// # Panics
-    /// If a snapshot of it is in progress.
+    /// If the keyspace already has a snapshot in progress.
     pub fn begin(keyspace: &mut Keyspace, aux: &Aux) -> Snapshot {
         let mut header = Vec::new();
         rdb::write_header(aux, &mut header);
@@ -163,10 +164,10 @@ impl Snapshot {
         Snapshot::begin_as(keyspace, form, header)
     }
 
-    /// The same as commands, after `header`: whoever runs them on an empty data set has this one.
+    /// Like [`begin`](Snapshot::begin), but writes `header` and then commands that rebuild the data set.
     ///
     /// # Panics
-    /// As [`begin`](Snapshot::begin).
+    /// If the keyspace already has a snapshot in progress.
     pub fn begin_commands(keyspace: &mut Keyspace, header: Vec<u8>) -> Snapshot {
         Snapshot::begin_as(keyspace, Form::Commands, header)
     }
@@ -175,7 +176,7 @@ impl Snapshot {
         assert!(!Snapshot::in_progress(keyspace), "there is one snapshot at a time");
         let epoch = match keyspace.db(0).epoch.checked_add(1) {
             Some(epoch) => epoch,
-            // Numbers are used up: all entries begin anew. Once in 65,535 snapshots.
+            // The epoch overflows once in 65,535 snapshots. Reset it in all entries.
             None => {
                 for index in 0..keyspace.databases() {
                     keyspace.db_mut(index).entries.iter_mut().for_each(|kept| kept.entry.epoch = 0);
@@ -215,11 +216,11 @@ impl Snapshot {
         (0..keyspace.databases()).any(|index| keyspace.db(index).capture.is_some())
     }
 
-    /// Appends about `budget` bytes more of the file to `out`, at least one key, or a piece of a large one.
-    /// True if that was the rest.
+    /// Appends about `budget` more bytes of the file to `out`: at least one key, or a piece of a large one.
+    /// Returns true if the file is complete.
     ///
     /// # Panics
-    /// At the end, if `keyspace` is not the data set with which it began.
+    /// At the end, if `keyspace` is not the one that the snapshot began with.
     pub fn step(&mut self, keyspace: &mut Keyspace, budget: usize, out: &mut Vec<u8>) -> bool {
         if self.done {
             return true;
@@ -228,7 +229,7 @@ impl Snapshot {
         out.extend(self.header.take().into_iter().flatten());
         let header = out.len() - start;
         let old = self.queue_old(keyspace).min(CATCH_UP);
-        // However many keys were changed meanwhile, the walk goes on.
+        // Reserve some budget for the walk, so that it advances even under many writes.
         let mut left = budget.saturating_sub(header).max(old + (budget / 4).max(1));
         let mut done = false;
         while self.queue.write(keyspace, &mut left, out) {
@@ -238,7 +239,7 @@ impl Snapshot {
             }
         }
         if done {
-            // Otherwise this is not the data set it began with, and the file would look whole.
+            // A mismatch means a different keyspace, and a wrong file that would look valid.
             assert_eq!(self.written, self.keys, "a snapshot holds every key of its beginning");
         }
         self.done = done;
@@ -254,7 +255,7 @@ impl Snapshot {
         done
     }
 
-    /// Gives it up.
+    /// Abandons the snapshot.
     pub fn cancel(self, keyspace: &mut Keyspace) {
         for index in 0..keyspace.databases() {
             let db = keyspace.db_mut(index);
@@ -277,7 +278,8 @@ impl Snapshot {
         self.written
     }
 
-    /// Queues the old values of the keys that were changed since the last step. Returns how many encoded bytes they take.
+    /// Queues the old values of the keys that were changed since the last step. Returns how many encoded
+    /// bytes they take.
     fn queue_old(&mut self, keyspace: &mut Keyspace) -> usize {
         let mut bytes = 0;
         for index in 0..keyspace.databases() {
@@ -308,7 +310,7 @@ impl Snapshot {
         true
     }
 
-    /// The same for one database.
+    /// Like [`walk_all`](Snapshot::walk_all), for one database.
     fn walk(&mut self, db: &mut Db, capture: &mut Capture, left: &mut usize, out: &mut Vec<u8>) -> bool {
         self.select(capture.number, out);
         while let Some(flushed) = &mut capture.flushed {
@@ -323,7 +325,7 @@ impl Snapshot {
                 None => capture.flushed = None,
             }
         }
-        // Removals may have made the table shorter than what was left of it.
+        // Removals may have shrunk the table below the cursor.
         capture.cursor = capture.cursor.min(db.entries.len());
         while let Some(position) = capture.cursor.checked_sub(1) {
             if *left == 0 || !self.queue.is_empty() {

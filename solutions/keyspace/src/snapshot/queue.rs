@@ -1,5 +1,5 @@
-//! Parts of the file that wait for their turn. A value is contiguous in the file, so while a large one is being written,
-//! the old values of changed keys queue up behind it.
+//! Pending parts of the file. A value is contiguous in the file, so while a large one is being written, the
+//! old values of changed keys queue up behind it.
 
 use std::collections::VecDeque;
 
@@ -11,7 +11,7 @@ use crate::{Entry, Keyspace};
 /// Encoded bytes are kept in buffers of about this size, so that no buffer is expensive to grow.
 const BUFFER: usize = 64 * 1024;
 
-/// The least that a step writes of a large value, in bytes. `rdb-key-save-delay` asks for steps of one byte.
+/// The minimum bytes of a large value that a step writes. `rdb-key-save-delay` uses a budget of one byte.
 const MIN_PIECE: usize = 4096;
 
 #[derive(Clone, Debug, Default)]
@@ -82,7 +82,7 @@ impl Queue {
         self.is_empty()
     }
 
-    /// The snapshot is cancelled.
+    /// Drops the queue of a cancelled snapshot.
     pub(super) fn discard(self, leftovers: &mut Leftovers) {
         for part in self.parts {
             if let Part::Large(value) = part {

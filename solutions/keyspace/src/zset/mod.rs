@@ -12,12 +12,12 @@ use crate::value::Digits;
 pub(crate) use tree::Node;
 pub use tree::Tree;
 
-/// A sorted set: members in the order of their scores, those of equal score in the order of their bytes.
+/// A sorted set: members ordered by score, and by their bytes if the scores are equal.
 #[derive(Clone, Debug)]
 pub enum Zset {
-    /// A short one, in order: member, score, member, score.
+    /// The compact encoding: members and scores alternate, in sorted order.
     Small(Packed),
-    /// Any one.
+    /// The tree encoding.
     Large(Box<Tree>),
 }
 
@@ -27,11 +27,10 @@ fn compare(a: (f64, &[u8]), b: (f64, &[u8])) -> Ordering {
     a.0.partial_cmp(&b.0).expect("a score is a number").then_with(|| a.1.cmp(b.1))
 }
 
-/// Whole numbers within these bounds are packed as such (`double2ll` in Redis's `util.c`).
+/// Integer scores up to this magnitude are packed as integers (`double2ll` in Redis's `util.c`).
 const WHOLE: f64 = (i64::MAX / 2) as f64;
 
-/// The mark in front of the eight bytes of a score that is no whole number. It keeps them from being
-/// taken for the digits of one.
+/// The prefix of the eight bytes of a non-integer score, so that they are never mistaken for decimal digits.
 const MARK: u8 = b'f';
 
 /// A score as an element of a [`Packed`]. -0 becomes 0, as in Redis's listpack.
@@ -52,7 +51,7 @@ fn unpack(item: Item<'_>) -> f64 {
 }
 
 impl Zset {
-    /// About how many bytes it takes beyond the entry that holds it.
+    /// The approximate heap size in bytes.
     pub(crate) fn memory(&self) -> usize {
         match self {
             Zset::Small(packed) => packed.size(),
@@ -60,18 +59,18 @@ impl Zset {
         }
     }
 
-    /// A sorted set that holds nothing.
+    /// An empty sorted set.
     pub fn new() -> Zset {
         Zset::Small(Packed::new())
     }
 
-    /// A set that holds nothing and is made for many members.
+    /// An empty sorted set in the tree encoding.
     pub(crate) fn new_large(seed: u64) -> Zset {
         Zset::Large(Box::new(Tree::new(seed)))
     }
 
-    /// Takes the small form if the set fits into it. Only a set that was computed or loaded as a whole
-    /// does that: one that was changed member by member stays large.
+    /// Converts to the compact encoding if the set fits. This is only for computed or loaded sets: a set that
+    /// shrinks member by member stays a tree.
     pub(crate) fn shrink(self, compact: &Compact) -> Zset {
         let Zset::Large(tree) = &self else { return self };
         let fits = tree.len() <= compact.zset_entries
@@ -95,7 +94,7 @@ impl Zset {
         }
     }
 
-    /// True without any member.
+    /// True if the set is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -108,8 +107,8 @@ impl Zset {
         }
     }
 
-    /// Gives a member a score, whether it is there or not. Returns the score it had. `compact` says how
-    /// long the set may stay small, `seed` is for what it becomes then.
+    /// Adds or updates a member. Returns its previous score. If the set exceeds the limits in `compact`, it
+    /// is converted to a tree with `seed`.
     pub fn set(&mut self, member: &[u8], score: f64, compact: &Compact, seed: u64) -> Option<f64> {
         if let Zset::Small(packed) = self {
             let found = find(packed, member);
@@ -140,7 +139,7 @@ impl Zset {
         *self = Zset::Large(Box::new(tree));
     }
 
-    /// Takes a member out. Returns the score it had.
+    /// Removes a member. Returns its score.
     pub fn remove(&mut self, member: &[u8]) -> Option<f64> {
         match self {
             Zset::Small(packed) => {
@@ -153,7 +152,7 @@ impl Zset {
         }
     }
 
-    /// Takes the members of ranks `start` to `start + count - 1` out. They must be there.
+    /// Removes `count` members, starting at rank `start`. The range must be valid.
     pub fn remove_range(&mut self, start: usize, count: usize) {
         match self {
             Zset::Small(packed) => {
@@ -165,7 +164,7 @@ impl Zset {
         }
     }
 
-    /// How many members come before this one.
+    /// The rank of a member, counting from 0.
     pub fn rank(&self, member: &[u8]) -> Option<usize> {
         match self {
             Zset::Small(packed) => {
@@ -176,7 +175,7 @@ impl Zset {
         }
     }
 
-    /// How many members from the first on satisfy a condition that no later one does.
+    /// The number of leading members that satisfy `holds`, like [`slice::partition_point`].
     pub(crate) fn partition(&self, holds: impl Fn(&[u8], f64) -> bool) -> usize {
         match self {
             Zset::Small(_) => {
@@ -187,8 +186,7 @@ impl Zset {
         }
     }
 
-    /// `count` members and their scores, or as many as there are, from the one of rank `start` on:
-    /// upward, or `backward`.
+    /// Up to `count` members with their scores, starting at rank `start`. Descending if `backward`.
     pub fn range(&self, start: usize, count: usize, backward: bool) -> Range<'_> {
         let len = self.len();
         let count = if start >= len { 0 } else { count.min(if backward { start + 1 } else { len - start }) };
@@ -205,8 +203,8 @@ impl Zset {
         self.range(0, self.len(), false)
     }
 
-    /// The member and score at `index` in an order that says nothing about ranks, but in which a large
-    /// set finds them fastest, and in which it can be scanned (see [`Db`](crate::Db)).
+    /// The member and score at `index` in storage order, which is not rank order in a tree. This order is
+    /// fast to index, and is safe to scan (see [`Db`](crate::Db)).
     pub(crate) fn at(&self, index: usize) -> (Item<'_>, f64) {
         match self {
             Zset::Small(packed) => {
@@ -220,7 +218,7 @@ impl Zset {
         }
     }
 
-    /// A score as `ZSCAN` shows it: large whole numbers of a small set in full, as they are kept.
+    /// Formats a score for `ZSCAN`. The compact encoding prints large integers in full, without an exponent.
     pub(crate) fn show_score(&self, score: f64) -> String {
         match (self, pack(score, &mut [0; 9])) {
             (Zset::Small(_), Item::Int(number)) => number.to_string(),
@@ -228,11 +226,11 @@ impl Zset {
         }
     }
 
-    /// The name `OBJECT ENCODING` answers.
+    /// The name that `OBJECT ENCODING` reports.
     pub(crate) fn encoding(&self) -> &'static str {
         match self {
             Zset::Small(_) => "listpack",
-            // A treap really; but this is the name that tools know for the large form.
+            // This is a treap, but tools expect Redis's name for the large encoding.
             Zset::Large(_) => "skiplist",
         }
     }
@@ -242,12 +240,12 @@ fn find(packed: &Packed, member: &[u8]) -> Option<At> {
     packed.find(Item::new(member), packed.first()?, 2)
 }
 
-/// The score behind the member at `at`.
+/// The score of the member at `at`.
 fn score_of(packed: &Packed, at: At) -> f64 {
     unpack(packed.get(packed.next(at).expect("a score behind every member")))
 }
 
-/// Puts a member that is not there at its place.
+/// Inserts a new member in sorted order.
 fn insert(packed: &mut Packed, member: &[u8], score: f64) {
     let mut digits = Digits::default();
     let mut place = packed.first();
@@ -268,7 +266,7 @@ impl Default for Zset {
     }
 }
 
-/// Equal if they hold the same members with the same scores, however.
+/// Compares members and scores, ignoring the encoding.
 impl PartialEq for Zset {
     fn eq(&self, other: &Zset) -> bool {
         let mut digits = Digits::default();

@@ -6,25 +6,22 @@ use crate::dense::{Chunks, Dense, Slot};
 use crate::element::Element;
 use crate::packed::Item;
 
-/// Members with their scores, to be found by member, by score and by rank.
+/// The large encoding of a sorted set, with lookup by member, by score and by rank.
 ///
-/// Two structures in one: a hash table from member to score, and a search tree over the same entries,
-/// in the order of score and then member. A node of the tree *is* an entry of the table, and its links
-/// are positions in the table, so neither members nor scores are kept twice and there is one allocation
-/// for all nodes. Every node knows the size of its subtree: that gives ranks.
+/// It combines a hash table from member to score with a search tree ordered by score and member. Each tree
+/// node *is* a table entry, and its links are table positions, so members and scores are stored once and
+/// nodes need no separate allocations. Each node stores the size of its subtree, which gives ranks.
 ///
-/// The tree is a treap: a search tree by score and member, and a heap by a priority that is drawn when
-/// the member comes. It then has the shape of a tree filled in random order, whatever the order really
-/// was, and its expected depth is logarithmic. Redis keeps a skip list instead, which makes the same
-/// bet on random draws; the treap needs two links per member and answers the same questions.
+/// The tree is a treap: a search tree by score and member, and a heap by a random priority. Its expected
+/// depth is logarithmic for any insertion order. Redis uses a skip list, which is also randomized. A treap
+/// supports the same queries with two links per member.
 ///
-/// Removing an entry from the table moves the last one into the gap; the link to that one is then
-/// corrected.
+/// Removing an entry from the table moves the last one into the gap, so the link to that entry is updated.
 #[derive(Clone, Debug)]
 pub struct Tree {
     nodes: Dense<Node>,
     root: u32,
-    /// Draws the priorities.
+    /// Generates the priorities.
     rng: Rng,
 }
 
@@ -36,7 +33,7 @@ pub(crate) struct Node {
     right: u32,
     /// How many nodes there are in the subtree, this one included.
     size: u32,
-    /// Not below that of any node in the subtree.
+    /// The heap priority: at least that of every node in the subtree.
     priority: u32,
     hash: u32,
 }
@@ -59,7 +56,7 @@ impl Slot for Node {
     }
 }
 
-/// A node whose place is looked for: what is needed on the way, so that it need not be read at each step.
+/// The fields needed to search for a node, copied so that each step does not have to read them again.
 #[derive(Clone, Copy)]
 struct Sought {
     index: u32,
@@ -75,7 +72,7 @@ impl Tree {
         Tree { nodes: Dense::new(seed), root: NONE, rng: Rng::new(seed) }
     }
 
-    /// The members alone, to be freed.
+    /// Returns the members, to be freed incrementally.
     pub(crate) fn into_slots(self) -> Chunks<Node> {
         self.nodes.into_slots()
     }
@@ -94,7 +91,7 @@ impl Tree {
         self.nodes.len()
     }
 
-    /// About how many bytes it takes.
+    /// The approximate size in bytes.
     pub(super) fn memory(&self) -> usize {
         self.nodes.memory() + self.sizes().sum::<usize>()
     }
@@ -103,7 +100,7 @@ impl Tree {
         self.nodes.get(member).map(|node| node.score)
     }
 
-    /// Gives a member a score, whether it is there or not. Returns the score it had.
+    /// Adds or updates a member. Returns its previous score.
     pub(super) fn set(&mut self, member: &[u8], score: f64) -> Option<f64> {
         let hash = self.nodes.hash(member);
         if let Some(index) = self.nodes.find_hashed(member, hash) {
@@ -126,13 +123,13 @@ impl Tree {
         None
     }
 
-    /// Takes a member out. Returns the score it had.
+    /// Removes a member. Returns its score.
     pub(super) fn remove(&mut self, member: &[u8]) -> Option<f64> {
         let index = self.nodes.find(member)?;
         Some(self.remove_at(index as u32))
     }
 
-    /// Takes the node at a position out. Returns its score.
+    /// Removes the node at a table position. Returns its score.
     fn remove_at(&mut self, index: u32) -> f64 {
         self.root = self.detach(self.root, self.seek(index));
         let last = self.nodes.len() as u32 - 1;
@@ -142,7 +139,7 @@ impl Tree {
         self.nodes.swap_remove(index as usize).score
     }
 
-    /// Makes the link to `from` one to `to`, where that node is about to go.
+    /// Redirects the link to node `from` to position `to`, before that node moves there.
     fn relink(&mut self, from: u32, to: u32) {
         if self.root == from {
             self.root = to;
@@ -162,7 +159,7 @@ impl Tree {
         }
     }
 
-    /// How many members come before this one.
+    /// The rank of a member, counting from 0.
     pub(super) fn rank(&self, member: &[u8]) -> Option<usize> {
         let index = self.nodes.find(member)? as u32;
         let (mut top, mut rank, sought) = (self.root, 0, self.seek(index));
@@ -178,7 +175,7 @@ impl Tree {
         Some((rank + self.size(self.node(top).left)) as usize)
     }
 
-    /// How many members from the first on satisfy a condition that no later one does.
+    /// The number of leading members that satisfy `holds`, like [`slice::partition_point`].
     pub(super) fn partition(&self, holds: impl Fn(&[u8], f64) -> bool) -> usize {
         let (mut top, mut count) = (self.root, 0);
         while top != NONE {
@@ -193,13 +190,13 @@ impl Tree {
         count as usize
     }
 
-    /// The member and score at a position of the table, which says nothing about ranks.
+    /// The member and score at a table position, which is unrelated to its rank.
     pub(super) fn at(&self, index: usize) -> (&[u8], f64) {
         let (member, node) = self.entry(index as u32);
         (member, node.score)
     }
 
-    /// Members from the one of rank `start` on, to the last or, `backward`, to the first.
+    /// Iterates from rank `start` to the last member, or to the first if `backward`.
     pub(super) fn walk(&self, start: usize, backward: bool) -> Walk<'_> {
         let mut walk = Walk { tree: self, path: Vec::new(), backward };
         let (mut top, mut rank) = (self.root, start);
@@ -229,7 +226,7 @@ impl Tree {
         walk
     }
 
-    /// Takes the members of ranks `start` to `start + count - 1` out.
+    /// Removes `count` members, starting at rank `start`.
     pub(super) fn remove_range(&mut self, start: usize, count: usize) {
         for _ in 0..count {
             let index = self.walk(start, false).path.last().copied();
@@ -258,13 +255,13 @@ impl Tree {
         if top == NONE { 0 } else { self.node(top).size }
     }
 
-    /// What must be known of a node to find its place.
+    /// The search key of the node at `index`.
     fn seek(&self, index: u32) -> Sought {
         let node = self.node(index);
         Sought { index, score: node.score, priority: node.priority }
     }
 
-    /// True if a node's place is before that of another. Only equal scores need a look at the members.
+    /// True if `key` sorts before `other`. Members are compared only if the scores are equal.
     #[inline]
     fn is_before(&self, sought: Sought, other: &Node) -> bool {
         match sought.score.partial_cmp(&other.score).expect("a score is a number") {
@@ -279,7 +276,7 @@ impl Tree {
         self.node_mut(top).size = size;
     }
 
-    /// Puts a node without children into the subtree at `top`. Returns what is now on top.
+    /// Inserts a childless node into the subtree at `top`. Returns the subtree's new root.
     fn attach(&mut self, top: u32, new: Sought) -> u32 {
         if top == NONE {
             return new.index;
@@ -304,7 +301,7 @@ impl Tree {
         top
     }
 
-    /// Splits a subtree into what comes before a node and what comes behind it.
+    /// Splits a subtree into the nodes before `pivot` and the nodes after it.
     fn split(&mut self, top: u32, pivot: Sought) -> (u32, u32) {
         if top == NONE {
             return (NONE, NONE);
@@ -323,7 +320,7 @@ impl Tree {
         halves
     }
 
-    /// Takes a node out of the subtree at `top`. Returns what is now on top.
+    /// Removes a node from the subtree at `top`. Returns the subtree's new root.
     fn detach(&mut self, top: u32, target: Sought) -> u32 {
         let node = self.node(top);
         if top == target.index {
@@ -341,7 +338,7 @@ impl Tree {
         top
     }
 
-    /// One subtree of two, of which all of the first comes before all of the second.
+    /// Merges two subtrees. All nodes of `left` must sort before all nodes of `right`.
     fn merge(&mut self, left: u32, right: u32) -> u32 {
         if left == NONE || right == NONE {
             return if left == NONE { right } else { left };
@@ -363,7 +360,7 @@ impl Tree {
 /// Members and scores of a [`Tree`] in order.
 pub(super) struct Walk<'a> {
     tree: &'a Tree,
-    /// The nodes that are still to come with what is behind them; the next one last.
+    /// A stack of the nodes still to visit, with the next one on top.
     path: Vec<u32>,
     backward: bool,
 }

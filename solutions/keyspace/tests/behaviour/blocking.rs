@@ -1,4 +1,4 @@
-//! What a blocking command waits for, and which commands make a key ready for it.
+//! The keys that blocking commands wait for, and the commands that make a key ready.
 
 use core_types::Millis;
 use keyspace::{TimeoutReply, Wait};

@@ -1,4 +1,4 @@
-//! Random commands on sets and sorted sets, against models that are too simple to be wrong, and with a replica.
+//! Random commands on sets and sorted sets, compared with simple models and with a replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,8 +8,7 @@ use keyspace::Compact;
 use crate::random::{self, member};
 use crate::support::{Pair, Shell, strings};
 
-/// A shell whose collections leave their small forms early, so that both forms and the change from one
-/// to the other are seen all the time.
+/// A shell with low limits for the compact encodings, so that both encodings and the conversion are tested.
 pub(crate) fn shell() -> Shell {
     let mut shell = Shell::new();
     shell.keyspace.compact = Compact { set_intset: 6, zset_entries: 6, zset_value: 3, ..Compact::default() };
@@ -71,7 +70,7 @@ fn sets_are_what_the_model_says() {
     }
 }
 
-/// One sorted set as a list in order.
+/// A sorted set, modelled as a sorted vector.
 #[derive(Default)]
 struct Model {
     members: Vec<(f64, String)>,

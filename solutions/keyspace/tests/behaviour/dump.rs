@@ -1,4 +1,4 @@
-//! DUMP and RESTORE, and through them every form in which a list or a hash may come in a file.
+//! `DUMP` and `RESTORE`, which also test every RDB encoding of lists and hashes.
 
 use core_types::{ArgsBuf, ExpiredKey, Rng, show_command};
 use keyspace::rdb::{BadDump, crc64, dump, restore};
@@ -7,7 +7,7 @@ use proptest::prelude::*;
 
 use crate::support::Shell;
 
-/// `type` and `value` as `DUMP` of this version of RDB would give them.
+/// Builds a `DUMP` payload with the given RDB version.
 fn payload_in(version: u8, kind: u8, value: &[u8]) -> Vec<u8> {
     let mut out = [&[kind], value, &[version, 0]].concat();
     out.extend_from_slice(&crc64(&out).to_le_bytes());
@@ -18,7 +18,7 @@ fn payload(kind: u8, value: &[u8]) -> Vec<u8> {
     payload_in(10, kind, value)
 }
 
-/// A string of a file: its length in 32 bits, then its bytes.
+/// An RDB string with a 32-bit length.
 fn string(bytes: &[u8]) -> Vec<u8> {
     [&[0x80], (bytes.len() as u32).to_be_bytes().as_slice(), bytes].concat()
 }
@@ -27,7 +27,7 @@ fn load(kind: u8, value: &[u8]) -> Result<Value, BadDump> {
     restore(&payload(kind, value), &Keyspace::new(1, 1))
 }
 
-/// What the value looks like from outside.
+/// The reply that a client gets when it reads the value.
 fn show(value: Value) -> String {
     let mut shell = Shell::new();
     shell.keyspace.db_mut(0).insert(b"k", value, shell.now);
@@ -38,7 +38,7 @@ fn show(value: Value) -> String {
     }
 }
 
-/// A listpack of elements that are encoded already.
+/// Builds a listpack from encoded elements.
 fn listpack(elements: &[&[u8]]) -> Vec<u8> {
     let mut body = Vec::new();
     for element in elements {
@@ -50,13 +50,13 @@ fn listpack(elements: &[&[u8]]) -> Vec<u8> {
     [&total.to_le_bytes()[..], &(elements.len() as u16).to_le_bytes(), &body, &[0xff]].concat()
 }
 
-/// A ziplist of elements that are encoded already.
+/// Builds a ziplist from encoded elements.
 fn ziplist(elements: &[&[u8]]) -> Vec<u8> {
     let (mut body, mut last, mut before) = (Vec::new(), 10, 0);
     for element in elements {
         last = 10 + body.len();
         let start = body.len();
-        // As Redis does after an element in front has shrunk, a small size may take five bytes.
+        // A small size may use the five-byte form, as in Redis after the previous element has shrunk.
         match before {
             5..254 => body.push(before as u8),
             _ if body.is_empty() => body.push(0),
@@ -102,7 +102,7 @@ const IN_ZIPLIST: &[&[u8]] = &[
     b"\x80\x00\x00\x00\x01x",
 ];
 
-/// What both hold.
+/// The contents of `IN_LISTPACK` and `IN_ZIPLIST`.
 const SHOWN: &str =
     "[\"5\" \"two\" \"300\" \"-5\" \"8000\" \"-70000\" \"-2147483648\" \"9000000000\" \"later\" \"x\"]";
 
@@ -120,7 +120,7 @@ fn every_form_of_a_list_or_hash_is_read() {
     }
     let two = [&[2, 1, 2, b'4', b'2', 2], &compact[..]].concat();
     assert_eq!(show(load(18, &two).unwrap()), format!("[\"42\" {}", &SHOWN[1..]));
-    // One byte behind the first value lies idle.
+    // The first value is followed by one byte of padding.
     let zipmap = b"\x02\x01a\x01\x01x_\x02bc\x00\x00\xff";
     assert_eq!(show(load(9, &string(zipmap)).unwrap()), "[\"a\" \"x\" \"bc\" \"\"]");
 }
@@ -143,18 +143,18 @@ fn what_does_not_hold_together_is_refused() {
         string(&blob)
     };
     for (kind, value) in [
-        // A field twice, in each form; a field without its value.
+        // Duplicate fields, and a field without a value.
         (4, b"\x02\x01a\x01x\x01a\x01y".to_vec()),
         (16, string(&listpack(&[b"\x05", b"\x01", b"\x05", b"\x01"]))),
         (16, string(&listpack(&[b"\x05"]))),
         (13, string(&ziplist(&[b"\xf6", b"\xf6", b"\xf6"]))),
-        // Nothing at all in it, a claim of much more than there is, a node of an unknown sort.
+        // Empty collections, a huge declared count, and invalid quicklist nodes.
         (1, vec![0]),
         (4, vec![0]),
         (1, b"\x81\xff\xff\xff\xff\xff\xff\xff\xff\x01x".to_vec()),
         (18, [&[1, 3], &string(&compact)[..]].concat()),
         (18, vec![1, 1, 0]),
-        // Sizes and numbers in the header, the end, an element's encoding and its size backward.
+        // Corrupt headers, end bytes, element encodings and backward sizes.
         (16, broken(&compact, 0, 99)),
         (16, broken(&compact, 4, 3)),
         (16, broken(&compact, compact.len() - 1, 0)),
@@ -172,7 +172,7 @@ fn what_does_not_hold_together_is_refused() {
         (9, string(b"\x01\x01a\x02\x00x\xff")),
         (9, string(b"\x02\x01a\x01\x00x\xff")),
         (9, string(b"\x01\x01a\xff")),
-        // What is no type of value.
+        // Unknown type codes.
         (8, b"\x00".to_vec()),
         (255, Vec::new()),
     ] {
@@ -199,7 +199,7 @@ fn the_footer_must_be_right() {
 fn the_version_of_a_payload_is_no_reason_to_refuse_it() {
     let keyspace = Keyspace::new(1, 1);
     let expiring = Err(BadDump::Unsupported("hash with fields that expire"));
-    // Of Redis 7.2, 7.4, 8.6, 8.8 and Valkey 9.
+    // The RDB versions of Redis 7.2, 7.4, 8.6, 8.8 and Valkey 9.
     for version in [11, 12, 13, 14, 80] {
         assert_eq!(show(restore(&payload_in(version, 0, b"\x01x"), &keyspace).unwrap()), "string");
     }
@@ -265,12 +265,12 @@ fn restore_is_propagated_with_an_absolute_time() {
     restore_as(&mut shell, "RESTORE k 5000 PAYLOAD REPLACE", &value);
     assert!(shell.propagated[0].starts_with("RESTORE k 1005000 "), "{:?}", shell.propagated);
     assert!(shell.propagated[0].ends_with(" REPLACE ABSTTL"), "{:?}", shell.propagated);
-    // A time that has passed: nothing is restored, and what was there goes.
+    // An expiry in the past restores nothing, and deletes the existing key.
     assert_eq!(restore_as(&mut shell, "RESTORE k 1 PAYLOAD REPLACE ABSTTL", &value), "OK");
     assert_eq!(shell.propagated, ["DEL k"]);
     assert_eq!(restore_as(&mut shell, "RESTORE k 1 PAYLOAD ABSTTL", &value), "OK");
     assert!(shell.propagated.is_empty());
-    // A replica leaves that to its master.
+    // A replica keeps the key until its master deletes it.
     shell.expired = ExpiredKey::Keep;
     restore_as(&mut shell, "RESTORE k 1 PAYLOAD ABSTTL", &value);
     assert_eq!(shell.run("EXISTS k"), "1");
@@ -316,7 +316,7 @@ fn blob() -> impl Strategy<Value = Vec<u8>> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
-    /// Whatever comes: a value that holds together, or an error; never a panic.
+    /// Any input gives a valid value or an error, never a panic.
     #[test]
     fn damaged_values_are_refused_or_sound(kind in 0u8..22, blob in blob(), wrapped in 0..4) {
         let value = match wrapped {

@@ -1,10 +1,10 @@
-//! What is said to have happened to keys. Real Redis says the same: `tests/system/tests/conformance/generated.rs` compares them.
+//! Keyspace events. `tests/system/tests/conformance/generated.rs` compares them with those of real Redis.
 
 use crate::support::Shell;
 use core_types::ExpiredKey;
 use keyspace::{Classes, Event};
 
-/// A shell in which everybody wants to hear of these classes.
+/// A shell that records events of these classes.
 fn shell(classes: &str) -> Shell {
     let mut shell = Shell::new();
     shell.effects.wanted = Classes::parse(classes).unwrap();
@@ -62,7 +62,7 @@ fn a_command_names_what_it_has_changed() {
 fn only_what_is_wanted_is_noted() {
     check(&mut shell(""), &[("SET k v", &[]), ("GET none", &[])]);
     check(&mut shell("gE"), &[("SET k v", &[]), ("DEL k", &["0 del k"])]);
-    // These two say of no key that it has changed, and `A` does not include them.
+    // `new` and `keymiss` are not change events, so `A` does not include them.
     let session: &[(&str, &[&str])] = &[
         ("SET k v", &["0 new k"]),
         ("SET k w", &[]),
@@ -80,7 +80,7 @@ fn a_key_whose_time_is_up_has_expired_when_it_is_met() {
     shell.run("SET k v PX 10");
     shell.pass(11);
     check(&mut shell, &[("GET k", &["0 expired k"]), ("GET k", &[])]);
-    // A replica leaves that to its master.
+    // A replica does not expire a key on a read.
     shell.run("SET k v PX 10");
     shell.pass(11);
     shell.expired = ExpiredKey::Hide;

@@ -1,4 +1,4 @@
-//! Keys whose time is up, on a master and on a replica, with a clock that the test moves.
+//! Key expiry on masters and replicas, in virtual time.
 
 use core_types::ExpiredKey;
 use keyspace::Deleted;
@@ -62,7 +62,7 @@ fn a_replica_hides_an_expired_key_and_keeps_it() {
         ("DBSIZE", "1"),
     ]);
     assert!(shell.propagated.is_empty());
-    // A writable replica starts anew with it.
+    // On a writable replica, a write replaces the expired key.
     shell.check(&[("INCR a", "1"), ("TTL a", "-1")]);
 }
 
@@ -120,7 +120,7 @@ fn active_expiry_finds_every_dead_key_in_small_steps() {
     assert_eq!((0..3).map(|db| shell.keyspace.db(db).volatile_len()).sum::<usize>(), 500);
 }
 
-/// Keys that were written together die together, and lie together among many that live on.
+/// Keys that were written together expire together, and are adjacent in the table.
 #[test]
 fn a_round_of_active_expiry_leaves_few_dead_keys_wherever_they_lie() {
     for dead in [0..300, 400..700, 700..1_000] {

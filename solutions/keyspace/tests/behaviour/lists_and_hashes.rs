@@ -1,4 +1,4 @@
-//! Random commands on lists and hashes, against models that are too simple to be wrong, and with a replica.
+//! Random commands on lists and hashes, compared with simple models and with a replica.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,7 +21,7 @@ fn bulk(text: Option<&String>) -> String {
 impl Model {
     fn run(&mut self, words: &[&str]) -> String {
         let reply = if words[0].starts_with('H') { self.hash(words) } else { self.list(words) };
-        // What has lost its last element is no key any more.
+        // Empty collections are deleted.
         self.lists.retain(|_, list| !list.is_empty());
         self.hashes.retain(|_, hash| !hash.is_empty());
         reply
@@ -30,7 +30,7 @@ impl Model {
     fn list(&mut self, words: &[&str]) -> String {
         let list = self.lists.entry(words[1].into()).or_default();
         let len = list.len();
-        // A place as the command means it: from the front, perhaps outside.
+        // Converts an index argument to an offset from the front, which may be out of range.
         let place = |index: usize| {
             let number = words[index].parse::<i64>().unwrap();
             if number < 0 { number + len as i64 } else { number }
@@ -170,7 +170,7 @@ fn draw(rng: &mut Rng) -> String {
 fn replies_are_the_models_and_a_replica_stays_equal() {
     for seed in 0..100 {
         let mut rng = Rng::new(seed);
-        // Small bounds, so that both forms of a hash and many nodes of a list occur.
+        // Use low limits, to test both hash encodings and lists with many nodes.
         let compact =
             Compact { hash_entries: 8, list_node: [-1, 3][seed as usize % 2], ..Compact::default() };
         let (mut pair, mut model) = (Pair::new(seed, compact), Model::default());

@@ -1,7 +1,7 @@
-//! What the data set does, seen from outside.
+//! Tests of the keyspace through its public interface.
 //!
-//! Replies are compared with transcripts of a real Redis: see [`transcript`] and [`replay`]. The other modules test what a
-//! transcript cannot show.
+//! Replies are compared with transcripts of a real Redis: see [`transcript`] and [`replay`]. The other
+//! modules test what a transcript cannot show.
 
 mod blocking;
 mod collections;

@@ -1,4 +1,4 @@
-//! What values cost: how large they may grow, how their memory is reused and counted, and how it is freed.
+//! The memory of values: size limits, reuse, accounting and freeing.
 
 use crate::support::Shell;
 
@@ -95,7 +95,7 @@ fn large_values_and_tables_are_freed_part_by_part() {
     };
     let mut shell = Shell::new();
     fill(&mut shell);
-    // However a value goes: overwritten, deleted, renamed over, expired.
+    // Overwriting, deleting, renaming over and expiring a value all free it incrementally.
     for command in ["SET hash v", "DEL zset", "RENAME hash set", "PEXPIRE list 0"] {
         shell.run(command);
         assert_eq!(shell.keyspace.leftovers(), 1, "{command}");

@@ -1,4 +1,4 @@
-//! Random commands on strings and expiries, against a model that is too simple to be wrong, and with a replica.
+//! Random commands on strings and expiries, compared with a simple model and with a replica.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use keyspace::{Compact, Keyspace};
 
 use crate::support::{Pair, Shell};
 
-/// Each key with its value and the last millisecond of its life. Expired keys are simply not there.
+/// Maps each key to its value and expiry. Expired keys are removed before each command.
 #[derive(Default)]
 struct Model {
     keys: BTreeMap<String, (String, Option<u64>)>,
@@ -106,7 +106,7 @@ fn replies_are_the_model_s_and_a_replica_stays_equal() {
         let (mut pair, mut model) = (Pair::new(seed, Compact::default()), Model::default());
         for step in 0..300 {
             let line = draw(&mut rng);
-            // A time of zero ends the key at once, a corner that has its own test.
+            // A time of zero deletes the key at once. That edge case has its own test.
             if line.ends_with(" 0") {
                 continue;
             }

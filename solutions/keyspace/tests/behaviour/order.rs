@@ -1,4 +1,4 @@
-//! Replies that Redis leaves to chance or to its hash tables: scans, random draws, and the order of keys.
+//! Replies that are random or unordered in Redis: scans, random members, and the order of keys.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ fn a_scan_finds_every_element_that_stays() {
             if cursor == "0" {
                 break;
             }
-            // Between two steps, elements go, come, and are written again.
+            // Remove, add and overwrite elements between steps.
             for index in 3 * round..3 * round + 3 {
                 shell.run(&remove.replace('$', &format!("goes{}", index * 7 % 300)));
             }

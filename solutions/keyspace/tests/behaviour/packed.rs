@@ -1,4 +1,4 @@
-//! Packed sequences against a vector.
+//! Compares packed sequences with a `Vec`.
 
 use keyspace::{Digits, Item, Packed};
 use proptest::prelude::*;
@@ -10,7 +10,7 @@ fn text() -> impl Strategy<Value = Vec<u8>> {
         (0u32..64).prop_map(|bits| (1i64 << bits).wrapping_neg().to_string().into_bytes()),
         (0u32..64).prop_map(|bits| (1i64 << bits).wrapping_sub(1).to_string().into_bytes()),
         prop::collection::vec(any::<u8>(), 0..10),
-        // Around the lengths at which head or tail take a byte more.
+        // Lengths near the points where the head or tail needs another byte.
         prop_oneof![120usize..135, 250usize..260, 16_370usize..16_390, 65_530usize..65_540]
             .prop_map(|length| vec![b'x'; length]),
     ]
@@ -116,7 +116,7 @@ proptest! {
             let size: usize = packed.iter().map(|item| item.packed_size()).sum();
             prop_assert_eq!(packed.size(), if model.is_empty() { 0 } else { size + 4 });
         }
-        // However it came about: equal content is equal.
+        // Equal contents have equal bytes, regardless of the edit history.
         prop_assert_eq!(model.iter().map(|text| Item::new(text)).collect::<Packed>(), packed);
     }
 

@@ -1,5 +1,5 @@
-//! What each command sends to replicas: nothing if it changed nothing, and its result wherever a replica could
-//! compute another one.
+//! What each command propagates to replicas: nothing if it changed nothing, and its result if a replica could
+//! compute a different one.
 
 use crate::support::{Shell, strings};
 

@@ -4,7 +4,7 @@ use core_types::Rng;
 
 use crate::support::{lookup, words};
 
-/// `K` is a key, `V` a value, `M` a member, `N` a number and `C` a small count. Each is drawn anew where it stands.
+/// `K` is a key, `V` a value, `M` a member, `N` a number and `C` a small count. Each occurrence is random.
 const TEMPLATES: &str = "
     SET K V, SET K N, SET K V PX N, APPEND K V, INCRBY K N, SETRANGE K 3 V, SETBIT K N 1, SETBIT K N 0,
     BITOP XOR K K K, GETDEL K, GETEX K PERSIST, MSET K V K V, GET K,
@@ -21,13 +21,13 @@ const TEMPLATES: &str = "
     DEL K K, UNLINK K, RENAME K K, COPY K K REPLACE, PEXPIRE K N, PEXPIRE K 100000, PERSIST K, TOUCH K,
     SORT K ALPHA STORE K";
 
-/// Each of these groups of commands has keys of its own, so that most commands meet their type.
+/// Each command group has its own keys, so that most commands find the right type.
 const GROUPS: [&str; 5] = ["string", "list", "hash", "set", "sorted-set"];
 
 const VALUES: [&str; 4] =
     ["x", "y", "12", "a-somewhat-longer-value-that-no-small-form-holds-because-it-is-long"];
 
-/// A command on one database, which has about `keys` keys of each type.
+/// A random command for a database with about `keys` keys of each type.
 pub(crate) fn command(rng: &mut Rng, keys: u64) -> String {
     let templates: Vec<&str> = TEMPLATES.split(',').collect();
     let template = rng.pick(&templates).unwrap().trim();

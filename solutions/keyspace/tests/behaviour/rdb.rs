@@ -1,4 +1,4 @@
-//! RDB files: what real Redis wrote, what we write, and what nobody should have written.
+//! RDB files: those of real Redis, our own, and corrupt ones.
 
 use core_types::{Millis, Offset, ReplId};
 use keyspace::rdb::{Aux, BadLzf, Loader, Options, RdbError, RdbErrorKind, load, save};
@@ -85,22 +85,23 @@ fn error(bytes: &[u8]) -> RdbErrorKind {
 #[test]
 fn every_opcode_is_understood_or_passed_over() {
     let body = [
-        // An auxiliary field that nobody knows, and functions as Redis 7.0 writes them.
+        // An unknown auxiliary field, and a function library of Redis 7.0.
         &b"\xfa\x03foo\x03bar"[..],
         b"\xf5\x04code",
-        // Functions as they were before: name, engine, perhaps a description, code.
+        // Functions in the pre-release format: name, engine, optional description, code.
         b"\xf6\x01n\x01e\x00\x04code",
         b"\xf6\x01n\x01e\x01\x04desc\x04code",
-        // A module's data: its id; an unsigned and a signed number, a string, a float, a double; the end.
+        // Module data: the ID, an unsigned and a signed integer, a string, a float, a double, and the end.
         b"\xf7\x81\x01\x02\x03\x04\x05\x06\x07\x08",
         b"\x02\x02\x01\x05\x05\x03\xff\x00\x00",
         b"\x03\x00\x00\x80\x3f\x04\x00\x00\x00\x00\x00\x00\xf0\x3f\x00",
-        // Database 1 and its sizes; a key with its idle time; a key with its expiry in seconds and its frequency.
+        // Database 1 and its sizes; a key with its idle time; a key with its expiry in seconds and its
+        // frequency.
         b"\xfe\x01\xfb\x02\x01",
         // The size of a slot, as Redis 7.4 writes it in a cluster.
         b"\xf4\x41\x00\x02\x01",
         b"\xf8\x0a\x00\x01a\x01x",
-        // What two modules of Redis 8.6 keep beside a key, and can do without.
+        // Optional key metadata from two modules (Redis 8.6).
         b"\xf3\x02\x01abc\x02\x07\x00\x09abc\x05\x01x\x00\x00\x01c\x01z",
         b"\xfd\x10\x00\x00\x00\xf9\x05\x00\x01b\xc0\x2a",
     ]
@@ -143,11 +144,11 @@ fn what_is_wrong_is_named() {
         (b"REDIS0010\x06\x01m", Unsupported { name: "module value", db: 0, key: b"m".into() }),
         (b"REDIS0012\x18\x01h", expiring()),
         (b"VALKEY080\x16\x01h", expiring()),
-        // In Valkey's files the next numbers are no hashes.
+        // In Valkey's files, the type codes after 22 are not hashes.
         (b"VALKEY080\x19\x01h", UnknownOpcode(25)),
         (b"REDIS0014\x1b\x01s", Unsupported { name: "stream", db: 0, key: b"s".into() }),
         (b"REDIS0014\x1c\x01a", Unsupported { name: "sparse array", db: 0, key: b"a".into() }),
-        // Metadata of two modules, one of which does not allow that they are lost.
+        // Metadata from two modules, one of which must not be skipped.
         (
             b"REDIS0014\xf3\x02\x01abc\x02\x07\x00\x00abc\x05\x01x\x00\x00\x01k",
             Unsupported { name: "value with metadata of a module", db: 0, key: b"k".into() },
@@ -172,8 +173,8 @@ fn what_is_wrong_is_named() {
     }
 }
 
-/// A hash of Redis 8.8 with the fields `b` and `a`, of which the second expires at this moment (or never, if 0), in the form
-/// that it has once a field was given an expiry.
+/// A Redis 8.8 hash in the encoding for field expiries, with fields `b` and `a`. `at` is the expiry of `a`,
+/// or 0 for none.
 fn hash_with_expiry(at: &[u8]) -> Vec<u8> {
     let elements = [b"\x81b\x02\x02\x01\x00\x01\x81a\x02\x01\x01", at, b"\xff"].concat();
     let length = elements.len() as u8 + 6;
@@ -234,7 +235,7 @@ fn the_loader_reports_where_the_file_ends() {
     }
 }
 
-/// A file of a data set of one key that was used 100 seconds before.
+/// A file with one key that was last used 100 seconds before `now`.
 fn used_before(usage: Usage, now: Millis) -> Vec<u8> {
     let mut keyspace = Keyspace::new(1, 1);
     keyspace.set_usage(usage);
@@ -251,7 +252,7 @@ fn the_use_of_a_key_survives_where_a_policy_looks_at_it() {
     for (wrote, reads, idle) in [
         (lru, lru, 100),
         (lru, Usage::default(), 100),
-        // Nobody told it: the key is as good as new.
+        // The file has no idle time, so the key counts as new.
         (Usage::default(), lru, 0),
         (Usage::Frequency { log_factor: 10, decay: 1 }, lru, 0),
     ] {
@@ -260,7 +261,7 @@ fn the_use_of_a_key_survives_where_a_policy_looks_at_it() {
         let touched = keyspace.db(0).get(b"k").unwrap().touched_at();
         assert_eq!(later.as_secs() - touched, idle, "{wrote:?}, {reads:?}");
     }
-    // The counter of a new key is 5, and two minutes have turned since.
+    // A new key's counter is 5, and it has decayed for two minutes.
     let lfu = Usage::Frequency { log_factor: 10, decay: 1 };
     let options = Options { usage: lfu, now: later, ..keep() };
     let (keyspace, _) = load(&used_before(lfu, now), 1, 1, options).unwrap();
@@ -304,7 +305,7 @@ fn saved(keyspace: &Keyspace) -> Vec<u8> {
     file
 }
 
-/// The result of loading `bytes` in pieces of the given sizes, over and over.
+/// Loads `bytes` in pieces, cycling through the given sizes.
 fn load_in_pieces(mut bytes: &[u8], sizes: &[usize]) -> Result<(Keyspace, Aux), RdbError> {
     let mut loader = Loader::new(4, 1, keep());
     for size in sizes.iter().cycle() {

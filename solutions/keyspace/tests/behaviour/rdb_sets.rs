@@ -1,4 +1,4 @@
-//! Sets and sorted sets in RDB files: every form that a version of Redis has written.
+//! Sets and sorted sets in RDB files, in every encoding that Redis has used.
 
 use core_types::{Millis, Rng};
 use keyspace::rdb::{Aux, Loader, Options, RdbErrorKind, load, save};
@@ -6,8 +6,8 @@ use keyspace::rdb::{Aux, Loader, Options, RdbErrorKind, load, save};
 use crate::support::Shell;
 use crate::{collections, random};
 
-/// Written by Redis 7.0.15: sets of numbers of each width, sets and sorted sets in their small and large
-/// forms, one with an expiry.
+/// Written by Redis 7.0.15: intsets of each width, and sets and sorted sets in their compact and large
+/// encodings, one with an expiry.
 const FROM_REDIS: &[u8] = include_bytes!("../fixtures/sets-redis-7.0.15.rdb");
 
 #[test]
@@ -41,7 +41,7 @@ fn file(kind: u8, value: &[u8]) -> Vec<u8> {
     [b"REDIS0010", &[kind][..], b"\x01k", value, &[255], &[0; 8]].concat()
 }
 
-/// A blob as a string.
+/// Encodes a blob as an RDB string.
 fn string(blob: &[u8]) -> Vec<u8> {
     [&[blob.len() as u8], blob].concat()
 }

@@ -1,4 +1,5 @@
-//! Each command replies as Redis did when `tests/transcripts/` was recorded, and a replica ends up with the same data.
+//! Each command replies as Redis did when `tests/transcripts/` was recorded, and a replica ends up with the
+//! same data.
 
 use std::path::Path;
 

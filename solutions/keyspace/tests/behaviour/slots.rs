@@ -1,4 +1,4 @@
-//! The index of keys by slots says at any moment what a scan of all keys would say.
+//! The slot index always agrees with a scan of all keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use keyspace::{Keyspace, Snapshot, Str, Value, rdb};
 
 use crate::support::Shell;
 
-/// Any function of the key will do; few slots make long chains.
+/// A simple slot function. It uses only seven slots, to get long lists.
 fn slot_of(key: &[u8]) -> Slot {
     let sum: u16 = key.iter().fold(0, |sum, byte| sum.wrapping_mul(31).wrapping_add(u16::from(*byte)));
     Slot::new(sum % 7 * 2340).expect("below 16384")

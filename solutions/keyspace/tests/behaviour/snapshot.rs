@@ -1,4 +1,4 @@
-//! A snapshot that is written while commands run holds the data of the moment at which it began.
+//! A snapshot holds the data from the time it began, even if commands run while it is written.
 
 use core_types::{Millis, Rng};
 use keyspace::rdb::{Aux, Options, load};
@@ -10,7 +10,7 @@ use crate::support::Shell;
 
 const DATABASES: u64 = 4;
 
-/// A command on keys, or now and then one on whole databases. Those are rare, or there is never much to save.
+/// A random command. Commands on whole databases are rare, so that there is data left to save.
 fn draw(rng: &mut Rng, keys: u64) -> String {
     let (one, other) = (rng.below(DATABASES), rng.below(DATABASES));
     match rng.below(400) {
@@ -40,7 +40,7 @@ fn loaded(bytes: &[u8]) -> Keyspace {
 /// Runs the commands of a file on an empty data set.
 fn replayed(bytes: &[u8]) -> Keyspace {
     let mut shell = Shell::new();
-    // A file is read as it was written, whatever the time.
+    // Keep expired keys, as when loading an append-only file.
     shell.expired = core_types::ExpiredKey::Keep;
     let (mut rest, mut decoder) = (bytes, CommandDecoder::new());
     while !rest.is_empty() {
@@ -66,7 +66,7 @@ fn a_snapshot_is_the_data_of_the_moment_at_which_it_began() {
         for _ in 0..rng.below(400) {
             random_work(&mut shell, &mut rng, keys);
         }
-        // Several in a row: what one leaves behind must not disturb the next.
+        // Take several snapshots in a row, to check that one does not affect the next.
         for round in 0..4 {
             let before = shell.keyspace.clone();
             let mut file = Vec::new();
@@ -205,7 +205,7 @@ fn write_to_large_value(shell: &mut Shell, rng: &mut Rng) {
             5 => "FLUSHALL".into(),
             6 => "SWAPDB 0 1".into(),
             7..20 => {
-                // Back under its old name, the value goes on being written to.
+                // Rename the value back, so that later writes still reach it.
                 shell.run(&format!("RENAME {key} elsewhere"));
                 format!("RENAME elsewhere {key}")
             }
@@ -240,7 +240,8 @@ fn large_values_are_written_in_bounded_steps_whatever_happens_to_them() {
                 (0..rng.below(6)).for_each(|_| write_to_large_value(&mut shell, &mut rng));
                 let so_far = file.len();
                 done = snapshot.step(&mut shell.keyspace, BUDGET, &mut file);
-                // A value that has shrunk to a small one is written whole, so only the first round has a bound.
+                // A value that has shrunk to a small one is written whole, so only the first round has a
+                // bound.
                 let step = file.len() - so_far;
                 assert!(round > 0 || step <= 2 * BUDGET, "seed {seed}: a step of {step} bytes");
             }

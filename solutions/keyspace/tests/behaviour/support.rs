@@ -1,4 +1,4 @@
-//! A keyspace that takes commands as one types them, alone or with a replica.
+//! A keyspace that runs command lines, alone or with a replica.
 
 use bytes::BytesMut;
 use core_types::{Args, ArgsBuf, ExpiredKey, Frame, Millis, Protocol, Rng, show_command};
@@ -7,12 +7,12 @@ use solution_0::{Encoder, FrameDecoder};
 
 use crate::transcript::show;
 
-/// The words of a command are separated by single spaces; `""` is the empty word.
+/// Splits a command line at single spaces. `""` is an empty argument.
 pub(crate) fn words(line: &str) -> ArgsBuf {
     ArgsBuf::from_parts(line.split(' ').map(|word| if word == "\"\"" { "" } else { word }))
 }
 
-/// The row of the command that `args` calls.
+/// Finds the command table's row for `args`.
 pub(crate) fn lookup(args: Args<'_>) -> &'static (CommandSpec, Handler) {
     COMMANDS.iter().find(|(spec, _)| args.is(0, spec.name)).expect("a command that exists")
 }
@@ -95,7 +95,7 @@ impl Shell {
         }
     }
 
-    /// Up to so many steps of a round of active expiry; what they delete.
+    /// Runs up to `steps` steps of active expiry, and returns the deleted keys.
     pub(crate) fn expire(&mut self, steps: usize) -> Vec<Deleted> {
         let mut deleted = Vec::new();
         self.keyspace.begin_expiry();
@@ -112,12 +112,12 @@ impl Shell {
     }
 }
 
-/// The strings in a reply that [`Shell::run`] has shown, however they are nested. None may contain a space.
+/// The strings in a reply from [`Shell::run`], at any depth. They must not contain spaces.
 pub(crate) fn strings(reply: &str) -> Vec<String> {
     reply.split(['[', ']', '"', ' ']).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
-/// A master, and a replica that knows only what the master propagates. After each command both must hold the same data.
+/// A master, and a replica that gets only the propagated commands. Their data must match after each command.
 pub(crate) struct Pair {
     pub(crate) master: Shell,
     replica: Shell,
@@ -126,7 +126,7 @@ pub(crate) struct Pair {
 }
 
 impl Pair {
-    /// The limits of the compact forms and the seed of random draws differ between the two: neither may matter.
+    /// The two get different encoding limits and random seeds, which must not affect the data.
     pub(crate) fn new(seed: u64, compact: Compact) -> Pair {
         let (mut master, mut replica) = (Shell::new(), Shell::new());
         master.keyspace.compact = compact;
@@ -158,7 +158,7 @@ impl Pair {
         reply
     }
 
-    /// One step of active expiry on the master, whose `DEL`s the replica must be able to follow.
+    /// Runs one step of active expiry on the master, and applies its `DEL`s to the replica.
     pub(crate) fn expire(&mut self) {
         for Deleted { key, .. } in self.master.expire(1) {
             let del = ArgsBuf::from_parts([b"DEL", &*key]);

@@ -1,4 +1,5 @@
-//! What the table of commands says about a call. `tests/system/tests/conformance/main.rs` compares its rows with Redis's.
+//! Arity and key positions in the command table. `tests/system/tests/conformance/main.rs` compares the table
+//! with Redis's.
 
 use crate::support::{lookup, words};
 
@@ -25,7 +26,7 @@ fn keys_are_found_in_a_call() {
         ("BZMPOP 0 2 a b MIN", &[3, 4]),
         ("SORT l BY store LIMIT 0 1 STORE x STORE to", &[1, 10]),
         ("SORT l GET STORE", &[1]),
-        // A call with a wrong count will be refused. It has no keys, not even the one at a fixed place.
+        // A call with an invalid `numkeys` will be rejected, so it has no keys, not even at fixed positions.
         ("LMPOP 99999999999 a LEFT", &[]),
         ("LMPOP -1 a LEFT", &[]),
         ("LMPOP x a LEFT", &[]),

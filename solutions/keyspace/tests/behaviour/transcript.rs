@@ -9,7 +9,7 @@
 //! ```
 //!
 //! - `512 times:` repeats the arguments after the key, with `$n` from 0 to 511.
-//! - `sorted:` sorts a reply whose order Redis leaves open.
+//! - `sorted:` sorts a reply whose order is unspecified.
 //! - `resp3:` asks for the reply in RESP3.
 //!
 //! To add a case, write its command and let Redis fill in the reply:
@@ -23,7 +23,7 @@ use solution_0::split_inline;
 
 const ARROW: &str = " ⇒ ";
 
-/// All transcripts in the crate `keyspace`, which lies in `folder`.
+/// The paths of all transcripts. `folder` is the directory of the `keyspace` crate.
 pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(format!("{folder}/tests/transcripts")).expect("the transcripts");
     entries.map(|entry| entry.expect("a file").path()).collect()
@@ -71,7 +71,7 @@ fn sort(reply: &mut Frame) {
     }
 }
 
-/// A reply on one line, in which each type looks different.
+/// Formats a reply on one line, with a distinct notation for each type.
 pub(crate) fn show(reply: &Frame) -> String {
     let all = |items: &[Frame]| items.iter().map(show).collect::<Vec<_>>().join(" ");
     match reply {
@@ -91,7 +91,7 @@ pub(crate) fn show(reply: &Frame) -> String {
     }
 }
 
-/// Fails with every line in which `played` differs from the file.
+/// Panics with a list of the lines in which `played` differs from `recorded`.
 pub(crate) fn assert_same(name: &str, recorded: &str, played: &str) {
     let lines = (1..).zip(recorded.lines().zip(played.lines()));
     let differences: String = lines

@@ -1,4 +1,4 @@
-//! One pool: from what the file says to what the proxy works with.
+//! Validation of one pool's settings.
 
 use core_types::{Endpoint, Millis};
 use node::layers::sharding::hash::UnknownHash;
@@ -13,7 +13,7 @@ const BUFFER_LIMIT: usize = 1 << 30;
 /// The lowest buffer limit, as in a node.
 const MIN_BUFFER_LIMIT: usize = 1 << 20;
 
-/// The settings as they stand in the file. All of Twemproxy's are known, so that its files can be used.
+/// A pool's unvalidated settings. All of Twemproxy's are accepted, so that its files work unchanged.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawPool {
@@ -40,7 +40,7 @@ pub(super) struct RawPool {
 }
 
 impl RawPool {
-    /// The pool, or what is wrong with it.
+    /// Validates the settings and fills in the defaults.
     pub(super) fn check(self, name: String) -> Result<Pool, String> {
         if self.redis == Some(false) {
             return Err(
@@ -65,7 +65,7 @@ impl RawPool {
             Some("random") => Spread::Random,
             Some(other) => return Err(format!("distribution: {other:?} is none of ketama, modula, random")),
         };
-        // What the file leaves out is as in Twemproxy.
+        // The defaults are those of Twemproxy.
         let usual = HealthSettings::default();
         let health = HealthSettings {
             auto_eject: self.auto_eject_hosts.unwrap_or(usual.auto_eject),
@@ -111,7 +111,7 @@ impl RawPool {
             hash,
             hash_tag,
             spread,
-            // As in Twemproxy, 0 is no limit.
+            // As in Twemproxy, 0 means no limit.
             timeout: self.timeout.filter(|time| *time > 0).map(Millis),
             health,
             rate_limit: self.rate_limit,
@@ -127,7 +127,7 @@ impl RawPool {
     }
 }
 
-/// `host:port`, the host in brackets if it has colons itself.
+/// Parses `host:port`. An IPv6 address is written in brackets.
 fn endpoint(text: &str) -> Option<Endpoint> {
     let (host, port) = text.rsplit_once(':')?;
     let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
@@ -135,7 +135,7 @@ fn endpoint(text: &str) -> Option<Endpoint> {
     (!host.is_empty()).then(|| Endpoint::new(host, port))
 }
 
-/// `host:port:weight`, and a name if there is one.
+/// Parses `host:port:weight`, with an optional name.
 fn server(line: &str) -> Option<Server> {
     let mut words = line.split_ascii_whitespace();
     let (at, weight) = words.next()?.rsplit_once(':')?;

@@ -1,7 +1,7 @@
-//! A file of Twemproxy's, which is YAML: read into the table that a TOML file would give.
+//! Converts Twemproxy's YAML into the table that an equivalent TOML file would give.
 //!
-//! To Twemproxy every value is a text, with quotes or without, and the setting decides what the text means. A number has
-//! only digits, and a truth is `true` or `false`.
+//! Twemproxy reads every value as a string, quoted or not, and the setting decides its type. A number has
+//! only digits, and a boolean is `true` or `false`.
 
 use saphyr_parser::{Event, Parser, StrInput};
 use toml::{Table, Value};
@@ -9,17 +9,17 @@ use toml::{Table, Value};
 /// Settings that are text, even if they look like a number.
 const TEXTS: [&str; 5] = ["listen", "hash", "hash_tag", "distribution", "redis_auth"];
 
-/// A valid file has three levels: pools, settings and the list of servers. The limit keeps the recursion off the end of the stack.
+/// Prevents a stack overflow. A valid file has three levels: pools, settings and the list of servers.
 const MAX_DEPTH: usize = 16;
 
-/// Is this a file of Twemproxy's? Such a file begins with the name of a pool and a colon.
+/// True for a Twemproxy file, which starts with a pool name and a colon.
 pub(super) fn is_twemproxy(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim);
     let first = lines.find(|line| !line.is_empty() && !line.starts_with('#')).unwrap_or_default();
     first == "---" || first.split(['=', '[', '#']).next().is_some_and(|name| name.contains(':'))
 }
 
-/// The pools with their settings.
+/// Parses the pools and their settings.
 pub(super) fn read(text: &str) -> Result<Table, String> {
     let mut reader = Reader { events: Parser::new_from_str(text), line: 1 };
     loop {
@@ -34,7 +34,7 @@ pub(super) fn read(text: &str) -> Result<Table, String> {
 
 struct Reader<'a> {
     events: Parser<'a, StrInput<'a>>,
-    /// Where the last event was.
+    /// The line of the last event.
     line: usize,
 }
 
@@ -54,7 +54,7 @@ impl<'a> Reader<'a> {
         format!("line {}: {what}", self.line)
     }
 
-    /// Names with their values, up to the end of the mapping that has begun.
+    /// Reads names and values up to the end of the current mapping.
     fn table(&mut self, depth: usize) -> Result<Table, String> {
         let mut table = Table::new();
         loop {
