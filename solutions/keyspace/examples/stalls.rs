@@ -28,7 +28,7 @@ fn now() -> Duration {
     BEGAN.elapsed()
 }
 
-fn text(number: u64) -> String {
+fn key_name(number: u64) -> String {
     format!("key:{number:012}")
 }
 
@@ -42,7 +42,7 @@ fn timed(work: impl FnOnce()) -> Duration {
 fn measure(name: &str, keys: u64, mut make: impl FnMut() -> Box<dyn FnMut(&[u8])>) {
     let rounds = (0..ROUNDS).map(|_| {
         let mut write = make();
-        (0..keys).map(text).map(|key| timed(|| write(key.as_bytes()))).collect::<Vec<_>>()
+        (0..keys).map(key_name).map(|key| timed(|| write(key.as_bytes()))).collect::<Vec<_>>()
     });
     show(name, rounds.min_by_key(|times| times.iter().max().copied()).unwrap_or_default());
 }
@@ -64,7 +64,7 @@ fn show(name: &str, mut times: Vec<Duration>) {
 }
 
 fn main() {
-    let keys: u64 = std::env::args().nth(1).and_then(|word| word.parse().ok()).unwrap_or(1_000_000);
+    let keys: u64 = std::env::args().nth(1).and_then(|arg| arg.parse().ok()).unwrap_or(1_000_000);
     measure("strings", keys, || {
         let mut keyspace = Keyspace::new(16, 1);
         Box::new(move |key| {
@@ -100,7 +100,7 @@ fn main() {
         })
     });
     let mut keyspace = Keyspace::new(16, 1);
-    (0..keys).for_each(|number| write(&mut keyspace, text(number).as_bytes()));
+    (0..keys).for_each(|number| write(&mut keyspace, key_name(number).as_bytes()));
     read(&mut keyspace, keys);
     (0..3).for_each(|_| snapshot(&mut keyspace, keys));
 }
@@ -122,11 +122,11 @@ fn read(keyspace: &mut Keyspace, keys: u64) {
     };
     let mut rng = Rng::new(1);
     best_of("a key drawn and looked up", &mut |keyspace, _| {
-        assert!(keyspace.db(0).get(text(rng.below(keys)).as_bytes()).is_some());
+        assert!(keyspace.db(0).get(key_name(rng.below(keys)).as_bytes()).is_some());
     });
     best_of("a key removed and set again", &mut |keyspace, number| {
-        keyspace.db_mut(0).remove(text(number).as_bytes());
-        write(keyspace, text(number).as_bytes());
+        keyspace.db_mut(0).remove(key_name(number).as_bytes());
+        write(keyspace, key_name(number).as_bytes());
     });
 }
 
@@ -134,7 +134,7 @@ fn read(keyspace: &mut Keyspace, keys: u64) {
 fn snapshot(keyspace: &mut Keyspace, keys: u64) {
     let mut rng = Rng::new(1);
     let mut write_any = |keyspace: &mut Keyspace| {
-        let key = text(rng.below(keys));
+        let key = key_name(rng.below(keys));
         timed(|| write(keyspace, key.as_bytes()))
     };
     show("write without a snapshot", (0..20_000).map(|_| write_any(keyspace)).collect());

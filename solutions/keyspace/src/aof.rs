@@ -9,7 +9,7 @@ use crate::value::Digits;
 use crate::{Entry, Value};
 
 /// Elements per command, so that no command runs long (`AOF_REWRITE_ITEMS_PER_CMD` in Redis's `server.h`).
-const ELEMENTS: usize = 64;
+const MAX_ELEMENTS: usize = 64;
 
 /// Writes the `SELECT` that applies to the following keys.
 pub(crate) fn write_select(index: usize, out: &mut Vec<u8>) {
@@ -59,7 +59,7 @@ pub(crate) fn write_suffix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     }
 }
 
-/// Writes the first `unwritten` element of a collection. A new `command` starts every [`ELEMENTS`] elements.
+/// Writes the first `unwritten` element of a collection. A new `command` starts every [`MAX_ELEMENTS`] elements.
 pub(crate) fn write_element(
     command: &str,
     key: &[u8],
@@ -67,9 +67,9 @@ pub(crate) fn write_element(
     element: Element<'_>,
     out: &mut impl Sink,
 ) {
-    if unwritten.start.is_multiple_of(ELEMENTS) {
+    if unwritten.start.is_multiple_of(MAX_ELEMENTS) {
         let width = if matches!(element, Element::Single(_)) { 1 } else { 2 };
-        begin_command(out, command, key, unwritten.len().min(ELEMENTS) * width);
+        begin_command(out, command, key, unwritten.len().min(MAX_ELEMENTS) * width);
     }
     let mut digits = Digits::default();
     match element {
@@ -104,8 +104,8 @@ fn write_part(out: &mut impl Sink, part: &[u8]) {
 }
 
 /// Writes a RESP type byte and a length.
-fn write_length(out: &mut impl Sink, sign: u8, length: usize) {
-    out.put(&[sign]);
+fn write_length(out: &mut impl Sink, type_byte: u8, length: usize) {
+    out.put(&[type_byte]);
     out.put(Digits::default().write(length));
     out.put(b"\r\n");
 }

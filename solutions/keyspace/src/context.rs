@@ -124,9 +124,9 @@ impl Effects {
     /// The commands to propagate after running `command`, in order. The caller must propagate
     /// [`elsewhere`](Effects::elsewhere) first.
     pub fn propagated<'a>(&'a self, command: Args<'a>) -> impl Iterator<Item = Args<'a>> {
-        let as_it_came = (self.instead.is_none() && self.dirty > 0).then_some(command);
+        let original = (self.instead.is_none() && self.dirty > 0).then_some(command);
         let instead = self.instead.iter().flatten();
-        self.before.iter().chain(instead).map(ArgsBuf::as_args).chain(as_it_came)
+        self.before.iter().chain(instead).map(ArgsBuf::as_args).chain(original)
     }
 }
 
@@ -299,8 +299,8 @@ impl Ctx<'_> {
     ///
     /// The limit applies only to clients, not to commands from a master or the append-only file.
     pub(crate) fn grown(&self, length: usize, more: usize) -> Result<usize, Refusal> {
-        let most = if self.is_propagated() { isize::MAX as usize } else { self.keyspace.longest_string };
-        length.checked_add(more).filter(|grown| *grown <= most).ok_or_else(|| errors::TOO_LONG.into())
+        let limit = if self.is_propagated() { isize::MAX as usize } else { self.keyspace.longest_string };
+        length.checked_add(more).filter(|grown| *grown <= limit).ok_or_else(|| errors::TOO_LONG.into())
     }
 
     /// Counts one change.

@@ -19,7 +19,7 @@ use crate::{Entry, Usage, Value};
 /// Otherwise the key stays below the cursor. So a key that exists during the whole scan is never missed.
 #[derive(Clone)]
 pub struct Db {
-    pub(crate) entries: Dense<Kept>,
+    pub(crate) entries: Dense<KeyEntry>,
     /// The positions of the entries with an expiry. Each of these entries stores its index in this list.
     volatile: Chunks<u32>,
     /// The cursor of active expiry in `volatile`.
@@ -42,15 +42,15 @@ pub struct Db {
 /// A key and its entry, as stored in the table. It fills exactly one cache line.
 #[derive(Clone)]
 #[repr(align(64))]
-pub(crate) struct Kept {
+pub(crate) struct KeyEntry {
     pub(crate) key: Box<[u8]>,
     pub(crate) entry: Entry,
     hash: u32,
     /// The entry's index in `Db::volatile`, if it has an expiry.
-    listed: u32,
+    volatile_index: u32,
 }
 
-impl Slot for Kept {
+impl Slot for KeyEntry {
     #[inline]
     fn key(&self) -> &[u8] {
         &self.key
@@ -83,7 +83,7 @@ impl Db {
     /// Starts indexing keys by hash slot, including the existing keys.
     pub fn index_slots(&mut self, slot_of: SlotOf) {
         let mut slots = SlotIndex::new(slot_of);
-        self.entries.iter().for_each(|kept| slots.push(&kept.key));
+        self.entries.iter().for_each(|row| slots.push(&row.key));
         self.slots = Some(Box::new(slots));
     }
 
@@ -126,7 +126,7 @@ impl Db {
 
     /// The entry of `key`, expired or not.
     pub fn get(&self, key: &[u8]) -> Option<&Entry> {
-        self.entries.get(key).map(|kept| &kept.entry)
+        self.entries.get(key).map(|row| &row.entry)
     }
 
     /// The key and entry at a position.
@@ -135,8 +135,8 @@ impl Db {
     /// If the position is out of range. Positions come from [`find`](Db::find).
     #[inline]
     pub fn at(&self, position: usize) -> (&[u8], &Entry) {
-        let kept = self.entries.at(position);
-        (&kept.key, &kept.entry)
+        let row = self.entries.at(position);
+        (&row.key, &row.entry)
     }
 
     /// The entry at a position, for writing.
@@ -154,7 +154,7 @@ impl Db {
     pub(crate) fn touch(&mut self, position: usize, now: Millis) {
         let (usage, rng) = (self.usage, &mut self.usage_rng);
         let entry = &mut self.entries.at_mut(position).entry;
-        entry.touched = usage.used(entry.touched, now, rng);
+        entry.touched = usage.touch(entry.touched, now, rng);
     }
 
     /// Sets which access statistics are tracked.
@@ -169,12 +169,12 @@ impl Db {
 
     /// An entry for a new key, without an expiry.
     pub fn new_entry(&self, value: Value, now: Millis) -> Entry {
-        Entry::with_use(value, self.usage.first(now))
+        Entry::with_access(value, self.usage.first(now))
     }
 
     /// Like [`new_entry`](Db::new_entry), with access statistics from an RDB file or `RESTORE`.
-    pub(crate) fn entry_used(&self, value: Value, stats: AccessStats, now: Millis) -> Entry {
-        Entry::with_use(value, self.usage.import(stats, now))
+    pub(crate) fn entry_with_stats(&self, value: Value, stats: AccessStats, now: Millis) -> Entry {
+        Entry::with_access(value, self.usage.import(stats, now))
     }
 
     /// Which access statistics are tracked.
@@ -184,7 +184,7 @@ impl Db {
 
     /// Keys and entries in the database's order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&[u8], &Entry)> {
-        self.entries.iter().map(|kept| (&*kept.key, &kept.entry))
+        self.entries.iter().map(|row| (&*row.key, &row.entry))
     }
 
     /// Sets `key` to `value` and clears its expiry. Returns its position.
@@ -205,18 +205,19 @@ impl Db {
         match self.entries.find_hashed(key, hash) {
             Some(position) => {
                 self.before_change(position);
-                let kept = self.entries.at_mut(position);
-                let old = std::mem::replace(&mut kept.entry, entry);
-                self.list(position, old.expire_at(), at);
+                let row = self.entries.at_mut(position);
+                let old = std::mem::replace(&mut row.entry, entry);
+                self.update_volatile(position, old.expire_at(), at);
                 self.leftovers.add_value(old.value);
                 position
             }
             None => {
-                let position = self.entries.push(Kept { key: key.into(), entry, hash, listed: 0 });
+                let position =
+                    self.entries.push(KeyEntry { key: key.into(), entry, hash, volatile_index: 0 });
                 if let Some(slots) = &mut self.slots {
                     slots.push(key);
                 }
-                self.list(position, None, at);
+                self.update_volatile(position, None, at);
                 position
             }
         }
@@ -228,33 +229,33 @@ impl Db {
         let entry = &mut self.entries.at_mut(position).entry;
         let before = entry.expire_at();
         entry.set_expire_at(at);
-        self.list(position, before, at);
+        self.update_volatile(position, before, at);
         before
     }
 
     /// Updates `volatile` after the expiry of the key at `position` has changed.
     #[inline]
-    fn list(&mut self, position: usize, before: Option<Millis>, now: Option<Millis>) {
+    fn update_volatile(&mut self, position: usize, before: Option<Millis>, now: Option<Millis>) {
         match (before, now) {
             (None, Some(_)) => {
                 // The table limits its length to `u32::MAX`, so these casts are lossless.
-                self.entries.at_mut(position).listed = self.volatile.len() as u32;
+                self.entries.at_mut(position).volatile_index = self.volatile.len() as u32;
                 self.volatile.push(position as u32);
             }
             (Some(_), None) => {
-                let listed = self.entries.at(position).listed;
-                self.unlist(listed);
+                let volatile_index = self.entries.at(position).volatile_index;
+                self.remove_volatile(volatile_index);
             }
             _ => {}
         }
     }
 
     /// Removes the element at `volatile_index` from `volatile`.
-    fn unlist(&mut self, listed: u32) {
-        self.volatile.swap_remove(listed as usize);
-        if (listed as usize) < self.volatile.len() {
-            let moved = self.volatile[listed as usize];
-            self.entries.at_mut(moved as usize).listed = listed;
+    fn remove_volatile(&mut self, volatile_index: u32) {
+        self.volatile.swap_remove(volatile_index as usize);
+        if (volatile_index as usize) < self.volatile.len() {
+            let moved = self.volatile[volatile_index as usize];
+            self.entries.at_mut(moved as usize).volatile_index = volatile_index;
         }
     }
 
@@ -265,9 +266,9 @@ impl Db {
 
     fn take(&mut self, position: usize) -> Entry {
         self.before_change(position);
-        let kept = self.entries.at(position);
-        if kept.entry.expire_at().is_some() {
-            self.unlist(kept.listed);
+        let row = self.entries.at(position);
+        if row.entry.expire_at().is_some() {
+            self.remove_volatile(row.volatile_index);
         }
         let removed = self.entries.swap_remove(position);
         if let Some(slots) = &mut self.slots {
@@ -276,7 +277,7 @@ impl Db {
         if position < self.entries.len() {
             let moved = self.entries.at(position);
             if moved.entry.expire_at().is_some() {
-                self.volatile[moved.listed as usize] = position as u32;
+                self.volatile[moved.volatile_index as usize] = position as u32;
             }
         }
         removed.entry
@@ -285,8 +286,8 @@ impl Db {
     /// The approximate size of the key at a position and its value, in bytes.
     pub(crate) fn memory_at(&self, position: usize) -> usize {
         let (key, entry) = self.at(position);
-        let listed = if entry.expire_at().is_some() { size_of::<u32>() } else { 0 };
-        Dense::<Kept>::MEMORY_OF_ONE + key.len() + listed + entry.value.memory()
+        let expiry = if entry.expire_at().is_some() { size_of::<u32>() } else { 0 };
+        Dense::<KeyEntry>::BYTES_PER_SLOT + key.len() + expiry + entry.value.memory()
     }
 
     /// Deletes the key at a position.
@@ -321,8 +322,8 @@ impl Db {
     ///
     /// # Panics
     /// If `index` is out of range.
-    pub(crate) fn volatile_at(&self, place: usize) -> usize {
-        self.volatile[place] as usize
+    pub(crate) fn volatile_at(&self, index: usize) -> usize {
+        self.volatile[index] as usize
     }
 
     /// Checks the invariants that hold between commands.
@@ -332,17 +333,17 @@ impl Db {
         if expiring != self.volatile.len() {
             return Err(Broken::new(RULE, format!("{} listed, {expiring} expire", self.volatile.len())));
         }
-        let out_of_step = |&(place, position): &(usize, &u32)| {
+        let is_inconsistent = |&(index, position): &(usize, &u32)| {
             let position = *position as usize;
             position >= self.len() || {
-                let kept = self.entries.at(position);
-                kept.listed as usize != place || kept.entry.expire_at().is_none()
+                let row = self.entries.at(position);
+                row.volatile_index as usize != index || row.entry.expire_at().is_none()
             }
         };
-        if let Some((place, position)) = self.volatile.iter().enumerate().find(out_of_step) {
-            return Err(Broken::new(RULE, format!("place {place}: position {position}")));
+        if let Some((index, position)) = self.volatile.iter().enumerate().find(is_inconsistent) {
+            return Err(Broken::new(RULE, format!("place {index}: position {position}")));
         }
-        self.slots.as_ref().map_or(Ok(()), |slots| slots.check(self.entries.iter().map(|kept| &*kept.key)))
+        self.slots.as_ref().map_or(Ok(()), |slots| slots.check(self.entries.iter().map(|row| &*row.key)))
     }
 }
 

@@ -7,11 +7,11 @@ use std::fmt;
 pub struct Classes(u16);
 
 macro_rules! classes {
-    ($($(#[$doc:meta])* $name:ident = $bit:literal $letter:literal;)*) => {
+    ($($(#[$doc:meta])* $name:ident = $bit:literal $ch:literal;)*) => {
         impl Classes {
             $($(#[$doc])* pub const $name: Classes = Classes(1 << $bit);)*
             /// Classes and their letters, in the order in which `CONFIG GET` shows them.
-            const LETTERS: &[(Classes, char)] = &[$((Classes::$name, $letter)),*];
+            const LETTERS: &[(Classes, char)] = &[$((Classes::$name, $ch)),*];
         }
     };
 }
@@ -64,11 +64,11 @@ impl Classes {
     /// assert_eq!(Classes::parse("KA$m").unwrap().to_string(), "AKm");
     /// assert_eq!(Classes::parse("Ky"), None);
     /// ```
-    pub fn parse(letters: &str) -> Option<Classes> {
-        letters.chars().try_fold(Classes::NONE, |classes, letter| {
-            let class = match letter {
+    pub fn parse(text: &str) -> Option<Classes> {
+        text.chars().try_fold(Classes::NONE, |classes, ch| {
+            let class = match ch {
                 'A' => Classes::CHANGES,
-                _ => Classes::LETTERS.iter().find(|(_, known)| *known == letter)?.0,
+                _ => Classes::LETTERS.iter().find(|(_, known)| *known == ch)?.0,
             };
             Some(classes.with(class))
         })
@@ -95,7 +95,7 @@ impl fmt::Display for Classes {
         Classes::LETTERS
             .iter()
             .filter(|(class, _)| self.meets(*class) && !(all && Classes::CHANGES.meets(*class)))
-            .try_for_each(|(_, letter)| write!(f, "{letter}"))
+            .try_for_each(|(_, ch)| write!(f, "{ch}"))
     }
 }
 

@@ -42,7 +42,7 @@ impl Keyspace {
                     Evict::LeastFrequentlyUsed => u64::from(db.frequency(position, now).unwrap_or(0)),
                     Evict::Random => 0,
                 };
-                if best.as_ref().is_none_or(|(least, ..)| rank < *least) {
+                if best.as_ref().is_none_or(|(lowest, ..)| rank < *lowest) {
                     best = Some((rank, index, key.into()));
                 }
             }

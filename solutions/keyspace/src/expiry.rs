@@ -33,9 +33,9 @@ impl Keyspace {
     pub fn expire_some(&mut self, now: Millis, deleted: &mut Vec<Deleted>) -> bool {
         while self.expire_left > 0 {
             let index = self.expire_next;
-            let (seen, dead) =
+            let (seen, expired) =
                 self.db_mut(index).expire_sample(now, |key| deleted.push(Deleted { db: index, key }));
-            if dead * 100 <= seen * ACCEPTABLE_STALE {
+            if expired * 100 <= seen * ACCEPTABLE_STALE {
                 self.expire_next = (index + 1) % self.databases();
                 self.expire_left -= 1;
             }
@@ -56,27 +56,27 @@ impl Db {
     /// because the last key fills the gap.
     fn expire_sample(&mut self, now: Millis, mut deleted: impl FnMut(Box<[u8]>)) -> (usize, usize) {
         let sample = SAMPLE.min(self.volatile_len());
-        let (mut seen, mut dead) = (0, 0);
+        let (mut seen, mut expired) = (0, 0);
         while seen < sample && self.volatile_len() > 0 {
-            let place = self.place_to_expire();
-            if place < self.volatile_len() {
+            let index = self.expire_index();
+            if index < self.volatile_len() {
                 seen += 1;
-                let position = self.volatile_at(place);
+                let position = self.volatile_at(index);
                 let (key, entry) = self.at(position);
                 if entry.is_expired(now) {
                     deleted(key.into());
                     self.delete_at(position);
-                    dead += 1;
+                    expired += 1;
                     continue;
                 }
             }
             self.expire_cursor = self.expire_cursor.wrapping_add(1);
         }
-        (seen, dead)
+        (seen, expired)
     }
 
     /// The index for the current cursor. It can be out of range, but at most on every second step.
-    fn place_to_expire(&self) -> usize {
+    fn expire_index(&self) -> usize {
         let bits = self.volatile_len().next_power_of_two().ilog2();
         // Reverse the low `bits` bits of the cursor. `bits` is 0 for a list of one key.
         self.expire_cursor.reverse_bits().checked_shr(u32::BITS - bits).unwrap_or(0) as usize

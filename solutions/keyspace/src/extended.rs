@@ -23,7 +23,7 @@ const MIN_EXPONENT: i32 = -16382 - 63;
 const MAX_DECIMAL: i64 = 5000;
 
 /// Text of this length or more is rejected (`MAX_LONG_DOUBLE_CHARS`).
-const LONGEST: usize = 5 * 1024;
+const MAX_CHARS: usize = 5 * 1024;
 
 impl Extended {
     pub(crate) const ZERO: Extended =
@@ -32,7 +32,7 @@ impl Extended {
     /// Parses the whole text like C's `strtold`: decimal or hexadecimal with an optional exponent, `inf`, or
     /// `infinity`. Returns `None` for invalid text, NaN, overflow and underflow.
     pub(crate) fn parse(text: &[u8]) -> Option<Extended> {
-        if text.len() >= LONGEST {
+        if text.len() >= MAX_CHARS {
             return None;
         }
         let (negative, digits) = match text {
@@ -214,7 +214,7 @@ impl Scanned {
         }
         let mut divisor = Natural::from(1);
         // The text has at most 5120 digits, so this exponent always underflows.
-        if self.exponent < -MAX_DECIMAL - LONGEST as i64 {
+        if self.exponent < -MAX_DECIMAL - MAX_CHARS as i64 {
             return Extended::ZERO;
         }
         let scaled = if self.exponent < 0 { &mut divisor } else { &mut self.number };
@@ -269,9 +269,9 @@ struct Natural(Vec<u32>);
 
 impl From<u64> for Natural {
     fn from(value: u64) -> Natural {
-        let mut made = Natural(vec![value as u32, (value >> 32) as u32]);
-        made.trim();
-        made
+        let mut number = Natural(vec![value as u32, (value >> 32) as u32]);
+        number.trim();
+        number
     }
 }
 
@@ -360,7 +360,7 @@ mod tests {
 
     /// The expected sums are replies of `INCRBYFLOAT` in Redis 7.0 on x86-64.
     #[test]
-    fn sums_are_those_of_redis() {
+    fn sums_match_redis() {
         for (a, b, sum) in [
             ("1", "1", "2"),
             ("10.5", "0.1", "10.6"),
@@ -381,14 +381,14 @@ mod tests {
     }
 
     #[test]
-    fn very_large_numbers_are_written_out() {
+    fn large_numbers_are_printed_without_an_exponent() {
         let sum = Extended::parse(b"1e300").unwrap().add(Extended::ZERO).unwrap().to_text();
         assert_eq!(sum.len(), 301);
         assert!(sum.starts_with("1000000000000000000008997324079559193870523944273290747"), "{sum}");
     }
 
     #[test]
-    fn what_is_no_number_is_refused() {
+    fn invalid_numbers_are_rejected() {
         for text in [
             "",
             "-",
@@ -411,10 +411,10 @@ mod tests {
     }
 
     #[test]
-    fn infinity_is_read_and_cannot_be_added() {
+    fn infinity_is_parsed_but_cannot_be_added() {
         let infinite = Extended::parse(b"-inf").unwrap();
         assert_eq!(infinite.add(Extended::ZERO), None);
-        let most = Extended::parse(b"1.18e4932").unwrap();
-        assert_eq!(most.add(most), None);
+        let largest = Extended::parse(b"1.18e4932").unwrap();
+        assert_eq!(largest.add(largest), None);
     }
 }

@@ -28,9 +28,9 @@ pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
             continue;
         }
         match star {
-            Some((behind, end)) if end < text.len() => {
-                star = Some((behind, end + 1));
-                (p, t) = (behind, end + 1);
+            Some((after_star, end)) if end < text.len() => {
+                star = Some((after_star, end + 1));
+                (p, t) = (after_star, end + 1);
             }
             _ => return false,
         }
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn many_stars_take_no_longer_than_one() {
+    fn many_stars_do_not_take_exponential_time() {
         let pattern = "a*".repeat(200) + "b";
         assert!(!matches(pattern.as_bytes(), "a".repeat(5000).as_bytes()));
     }

@@ -139,8 +139,8 @@ impl Hash {
     }
 
     /// Sets a field. Returns true if it is new. `seed` is used if the hash is converted to a table.
-    pub fn set(&mut self, field: &[u8], value: &[u8], bounds: &Compact, seed: u64) -> bool {
-        if field.len().max(value.len()) > bounds.hash_value {
+    pub fn set(&mut self, field: &[u8], value: &[u8], compact: &Compact, seed: u64) -> bool {
+        if field.len().max(value.len()) > compact.hash_value {
             self.make_table(seed);
         }
         match self {
@@ -157,7 +157,7 @@ impl Hash {
                         true
                     }
                 };
-                if packed.len() / 2 > bounds.hash_entries {
+                if packed.len() / 2 > compact.hash_entries {
                     self.make_table(seed);
                 }
                 new

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_a_sorted_set_of_numbers_of_any_width() {
+    fn an_intset_behaves_like_a_btree_set_at_every_width() {
         for seed in 0..50 {
             let mut rng = Rng::new(seed);
             let (mut set, mut model) = (IntSet::new(), BTreeSet::new());
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ends_of_the_range_fit() {
+    fn minimum_and_maximum_integers_are_stored() {
         let mut set = IntSet::new();
         for number in [i64::MAX, i64::MIN, 0, i64::from(i16::MIN), i64::from(i32::MAX)] {
             assert!(set.insert(number));

@@ -11,7 +11,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::db::Kept;
+use crate::db::KeyEntry;
 use crate::dense::Chunks;
 use crate::{Keyspace, Value};
 
@@ -49,7 +49,7 @@ pub(crate) const FEW_PARTS: usize = 64;
 /// Tables and values that are waiting to be freed.
 #[derive(Default)]
 pub(crate) struct Leftovers {
-    tables: Vec<Chunks<Kept>>,
+    tables: Vec<Chunks<KeyEntry>>,
     values: Vec<Box<dyn Parts>>,
 }
 
@@ -76,7 +76,7 @@ impl Leftovers {
     }
 
     /// Takes the entries of a flushed table.
-    pub(crate) fn add_table(&mut self, table: Chunks<Kept>) {
+    pub(crate) fn add_table(&mut self, table: Chunks<KeyEntry>) {
         if !table.is_empty() {
             self.tables.push(table);
         }
@@ -98,7 +98,7 @@ impl Leftovers {
                 }
             } else if let Some(table) = self.tables.last_mut() {
                 match table.pop() {
-                    Some(kept) => self.add_value(kept.entry.value),
+                    Some(row) => self.add_value(row.entry.value),
                     None => {
                         self.tables.pop();
                         continue;

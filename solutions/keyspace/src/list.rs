@@ -235,22 +235,22 @@ impl List {
             return self.nodes[number].insert(at, item);
         }
         // The node is full: split it at the insertion point, unless that is its start.
-        let mut behind = number;
+        let mut next = number;
         if inside > 0 {
             let tail = self.nodes[number].split_off(at);
-            behind += 1;
-            self.nodes.insert(behind, Node::Owned(tail));
+            next += 1;
+            self.nodes.insert(next, Node::Owned(tail));
         }
-        if self.fits(&self.nodes[behind - 1], 1, size) {
-            self.nodes[behind - 1].push_back(item);
-        } else if self.fits(&self.nodes[behind], 1, size) {
-            self.nodes[behind].push_front(item);
+        if self.fits(&self.nodes[next - 1], 1, size) {
+            self.nodes[next - 1].push_back(item);
+        } else if self.fits(&self.nodes[next], 1, size) {
+            self.nodes[next].push_front(item);
         } else {
-            self.nodes.insert(behind, Node::Owned(Packed::from_iter([item])));
-            self.merge(behind);
+            self.nodes.insert(next, Node::Owned(Packed::from_iter([item])));
+            self.merge(next);
         }
-        self.merge(behind);
-        self.merge(behind - 1);
+        self.merge(next);
+        self.merge(next - 1);
     }
 
     /// Removes up to `count` elements, starting at `index`.
@@ -303,11 +303,11 @@ impl List {
             if matches!(node, Node::Shared(_)) && !node.iter().any(|found| found == item) {
                 continue;
             }
-            let spared = match from {
+            let skip = match from {
                 End::Front => 0,
                 End::Back => node.iter().filter(|found| *found == item).count().saturating_sub(left),
             };
-            left -= node.remove_equal(item, spared, left);
+            left -= node.remove_equal(item, skip, left);
         }
         self.nodes.retain(|node| !node.is_empty());
         self.len -= limit - left;
@@ -328,7 +328,7 @@ impl List {
 
     /// True if the list's invariants hold.
     #[cfg(test)]
-    pub(crate) fn is_sound(&self) -> bool {
+    pub(crate) fn is_valid(&self) -> bool {
         let bounded = |node: &Packed| node.len() == 1 || self.fits(node, 0, 0);
         self.nodes.iter().map(|node| node.len()).sum::<usize>() == self.len
             && self.nodes.iter().all(|node| !node.is_empty() && bounded(node))
@@ -351,7 +351,7 @@ mod tests {
 
     /// Compares random changes with a `VecDeque`, using small nodes that split and merge often.
     #[test]
-    fn a_list_is_a_sequence_whatever_its_nodes() {
+    fn a_list_behaves_like_a_deque_at_every_node_size() {
         for seed in 0..60 {
             let mut rng = Rng::new(seed);
             let fill = [1, 2, 5, -1, -2][seed as usize % 5];
@@ -359,7 +359,7 @@ mod tests {
             let mut model: VecDeque<Vec<u8>> = VecDeque::new();
             for step in 0..400 {
                 change(&mut rng, &mut list, &mut model);
-                assert!(list.is_sound(), "seed {seed}, step {step}");
+                assert!(list.is_valid(), "seed {seed}, step {step}");
                 assert_eq!(list.len(), model.len());
                 let texts = list.iter().map(|item| item.to_vec());
                 assert!(texts.eq(model.iter().cloned()), "seed {seed}, step {step}");
@@ -383,7 +383,7 @@ mod tests {
     fn change(rng: &mut Rng, list: &mut List, model: &mut VecDeque<Vec<u8>>) {
         let len = model.len();
         let text = draw(rng);
-        let place = rng.below(len as u64 + 1) as usize;
+        let index = rng.below(len as u64 + 1) as usize;
         match rng.below(20) {
             0..4 => {
                 list.push(End::Front, &text);
@@ -394,24 +394,24 @@ mod tests {
                 model.push_back(text);
             }
             8..13 => {
-                list.insert(place, &text);
-                model.insert(place, text);
+                list.insert(index, &text);
+                model.insert(index, text);
             }
             13 => {
-                assert_eq!(list.set(place, &text), place < len);
-                if let Some(old) = model.get_mut(place) {
+                assert_eq!(list.set(index, &text), index < len);
+                if let Some(old) = model.get_mut(index) {
                     *old = text;
                 }
             }
             14..17 => {
-                let count = rng.below(3).min((len - place) as u64) as usize;
-                list.remove(place, count);
-                model.drain(place..place + count);
+                let count = rng.below(3).min((len - index) as u64) as usize;
+                list.remove(index, count);
+                model.drain(index..index + count);
             }
             17 if rng.chance(15) => {
-                let count = rng.below((len - place) as u64 + 1) as usize;
-                list.trim(place, count);
-                *model = model.iter().skip(place).take(count).cloned().collect();
+                let count = rng.below((len - index) as u64 + 1) as usize;
+                list.trim(index, count);
+                *model = model.iter().skip(index).take(count).cloned().collect();
             }
             18 => {
                 let (end, count) = if rng.chance(50) { (End::Front, 1) } else { (End::Back, 2) };

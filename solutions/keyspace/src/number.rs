@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_canonical_form_is_a_number() {
+    fn only_canonical_integers_are_accepted() {
         for (text, number) in [
             ("0", Some(0)),
             ("-1", Some(-1)),
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cursor_is_digits() {
+    fn a_cursor_accepts_only_digits() {
         for (text, cursor) in [
             ("0", Some(0)),
             ("", Some(0)),

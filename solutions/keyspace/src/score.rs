@@ -60,7 +60,7 @@ impl ScoreRange {
     }
 
     /// True if `score` comes before the range.
-    pub(crate) fn is_above(&self, score: f64) -> bool {
+    pub(crate) fn starts_after(&self, score: f64) -> bool {
         let (min, excluded) = self.min;
         score < min || excluded && score == min
     }
@@ -101,7 +101,7 @@ impl<'a> LexRange<'a> {
     }
 
     /// True if `member` comes before the range.
-    pub(crate) fn is_above(&self, member: &[u8]) -> bool {
+    pub(crate) fn starts_after(&self, member: &[u8]) -> bool {
         match self.min {
             LexBound::First => false,
             LexBound::Including(min) => member < min,
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scores_are_what_strtod_reads() {
+    fn scores_are_parsed_like_strtod() {
         for (text, score) in [
             ("1", Some(1.0)),
             ("-1.5e3", Some(-1500.0)),
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn bounds_are_read_more_loosely() {
+    fn range_bounds_are_parsed_less_strictly_than_scores() {
         let range = |min: &str, max: &str| ScoreRange::parse(min.as_bytes(), max.as_bytes());
         assert_eq!(range("(1", "2"), Some(ScoreRange { min: (1.0, true), max: (2.0, false) }));
         assert_eq!(range("", "("), Some(ScoreRange { min: (0.0, false), max: (0.0, true) }));
@@ -167,12 +167,19 @@ mod tests {
     }
 
     #[test]
-    fn ranges_contain_what_they_say() {
+    fn ranges_respect_inclusive_and_exclusive_bounds() {
         let range = ScoreRange::parse(b"(1", b"2").unwrap();
-        assert!(range.is_above(1.0) && !range.is_above(1.5) && range.reaches(2.0) && !range.reaches(2.5));
+        assert!(
+            range.starts_after(1.0) && !range.starts_after(1.5) && range.reaches(2.0) && !range.reaches(2.5)
+        );
         let range = LexRange::parse(b"[b", b"(d").unwrap();
-        assert!(range.is_above(b"a") && !range.is_above(b"b") && range.reaches(b"c") && !range.reaches(b"d"));
-        assert!(LexRange::parse(b"+", b"-").unwrap().is_above(b"x"));
+        assert!(
+            range.starts_after(b"a")
+                && !range.starts_after(b"b")
+                && range.reaches(b"c")
+                && !range.reaches(b"d")
+        );
+        assert!(LexRange::parse(b"+", b"-").unwrap().starts_after(b"x"));
         assert!(LexRange::parse(b"b", b"+").is_none());
         assert!(LexRange::parse(b"", b"+").is_none());
     }

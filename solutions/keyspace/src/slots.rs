@@ -31,8 +31,8 @@ const NONE: u32 = u32::MAX;
 
 /// A key's node in its slot's list.
 #[derive(Clone, Copy)]
-struct Bead {
-    before: u32,
+struct Link {
+    prev: u32,
     next: u32,
     slot: Slot,
 }
@@ -51,14 +51,14 @@ const EMPTY: Chain = Chain { first: NONE, len: 0 };
 pub(crate) struct SlotIndex {
     slot_of: SlotOf,
     /// One link per table position.
-    beads: Chunks<Bead>,
+    links: Chunks<Link>,
     chains: Box<[Chain]>,
 }
 
 impl SlotIndex {
     /// An index for an empty table.
     pub(crate) fn new(slot_of: SlotOf) -> SlotIndex {
-        SlotIndex { slot_of, beads: Chunks::new(), chains: vec![EMPTY; usize::from(Slot::COUNT)].into() }
+        SlotIndex { slot_of, links: Chunks::new(), chains: vec![EMPTY; usize::from(Slot::COUNT)].into() }
     }
 
     /// A new, empty index with the same slot function.
@@ -70,44 +70,44 @@ impl SlotIndex {
     pub(crate) fn push(&mut self, key: &[u8]) {
         let slot = (self.slot_of)(key);
         // The table limits its length to `u32::MAX`, so this cast is lossless.
-        let position = self.beads.len() as u32;
+        let position = self.links.len() as u32;
         let chain = &mut self.chains[slot.index()];
         let next = std::mem::replace(&mut chain.first, position);
         chain.len += 1;
-        self.beads.push(Bead { before: NONE, next, slot });
+        self.links.push(Link { prev: NONE, next, slot });
         if next != NONE {
-            self.beads[next as usize].before = position;
+            self.links[next as usize].prev = position;
         }
     }
 
     /// Records that the key at `position` was removed, and the last key moved into its place.
     pub(crate) fn swap_remove(&mut self, position: usize) {
-        let gone = self.beads[position];
-        self.chains[gone.slot.index()].len -= 1;
-        self.join(gone.before, gone.next, gone.slot);
-        let last = self.beads.len() - 1;
-        self.beads.swap_remove(position);
+        let removed = self.links[position];
+        self.chains[removed.slot.index()].len -= 1;
+        self.join(removed.prev, removed.next, removed.slot);
+        let last = self.links.len() - 1;
+        self.links.swap_remove(position);
         if position != last {
-            let moved = self.beads[position];
+            let moved = self.links[position];
             let position = position as u32;
-            match moved.before {
+            match moved.prev {
                 NONE => self.chains[moved.slot.index()].first = position,
-                before => self.beads[before as usize].next = position,
+                prev => self.links[prev as usize].next = position,
             }
             if moved.next != NONE {
-                self.beads[moved.next as usize].before = position;
+                self.links[moved.next as usize].prev = position;
             }
         }
     }
 
     /// Links two positions to each other.
-    fn join(&mut self, before: u32, next: u32, slot: Slot) {
-        match before {
+    fn join(&mut self, prev: u32, next: u32, slot: Slot) {
+        match prev {
             NONE => self.chains[slot.index()].first = next,
-            before => self.beads[before as usize].next = next,
+            prev => self.links[prev as usize].next = next,
         }
         if next != NONE {
-            self.beads[next as usize].before = before;
+            self.links[next as usize].prev = prev;
         }
     }
 
@@ -121,43 +121,43 @@ impl SlotIndex {
         let mut next = self.chains[slot.index()].first;
         std::iter::from_fn(move || {
             let position = (next != NONE).then_some(next as usize)?;
-            next = self.beads[position].next;
+            next = self.links[position].next;
             Some(position)
         })
     }
 
     /// The approximate size in bytes.
     pub(crate) fn memory(&self) -> usize {
-        self.beads.memory() + size_of_val(&*self.chains)
+        self.links.memory() + size_of_val(&*self.chains)
     }
 
     /// Checks that the index agrees with `keys`, which must be in the table's order.
     pub(crate) fn check<'a>(&self, keys: impl ExactSizeIterator<Item = &'a [u8]>) -> Result<(), Broken> {
         const RULE: &str = "each slot's chain holds exactly the keys of that slot";
         let broken = |what: String| Err(Broken::new(RULE, what));
-        if keys.len() != self.beads.len() {
-            return broken(format!("{} keys, {} beads", keys.len(), self.beads.len()));
+        if keys.len() != self.links.len() {
+            return broken(format!("{} keys, {} links", keys.len(), self.links.len()));
         }
         for (position, key) in keys.enumerate() {
-            if self.beads[position].slot != (self.slot_of)(key) {
-                return broken(format!("position {position} is listed in {:?}", self.beads[position].slot));
+            if self.links[position].slot != (self.slot_of)(key) {
+                return broken(format!("position {position} is listed in {:?}", self.links[position].slot));
             }
         }
         let mut listed = 0;
         // Check only non-empty slots, because this runs after every step of a simulation.
-        let used: BTreeSet<Slot> = self.beads.iter().map(|bead| bead.slot).collect();
+        let used: BTreeSet<Slot> = self.links.iter().map(|link| link.slot).collect();
         for slot in used {
-            let mut before = NONE;
+            let mut prev = NONE;
             // Stop after one extra element: a broken list may contain a cycle.
             for position in self.positions(slot).take(self.count(slot) + 1) {
-                let bead = self.beads[position];
-                if bead.slot != slot || bead.before != before {
+                let link = self.links[position];
+                if link.slot != slot || link.prev != prev {
                     return broken(format!("the chain of {slot:?} is torn at position {position}"));
                 }
-                before = position as u32;
+                prev = position as u32;
                 listed += 1;
             }
         }
-        if listed == self.beads.len() { Ok(()) } else { broken(format!("{listed} positions are listed")) }
+        if listed == self.links.len() { Ok(()) } else { broken(format!("{listed} positions are listed")) }
     }
 }

@@ -265,10 +265,10 @@ impl CommandSpec {
     /// The indexes of the keys in a call. This includes keys after `numkeys` and the `STORE` key of `SORT`,
     /// but not the keys that `SORT` reads through patterns.
     pub fn key_places(&self, args: Args<'_>) -> impl Iterator<Item = usize> + use<> {
-        let count = self.numkeys.and_then(|place| parse_i64(args.get(place)?)).unwrap_or(0).max(0) as usize;
+        let count = self.numkeys.and_then(|index| parse_i64(args.get(index)?)).unwrap_or(0).max(0) as usize;
         let first = self.numkeys.unwrap_or(0) + 1;
         let end = first.saturating_add(count);
-        let stored = if self.name == "sort" { sort::place_of_store(args) } else { None };
+        let stored = if self.name == "sort" { sort::store_key_index(args) } else { None };
         let (keys, first, end) = match self.name {
             "migrate" => migrated_keys(self.keys, args),
             // The command will be rejected. Redis then reports no keys, not even those at fixed positions.
@@ -281,7 +281,7 @@ impl CommandSpec {
     /// The [`key_flags`](CommandSpec::key_flags) of the `nth` key of a call, counting from 0.
     pub fn flags_of_key(&self, args: Args<'_>, nth: usize) -> &'static [&'static str] {
         // With `GET`, `SET` replies with the old value.
-        if self.name == "set" && (3..args.len()).any(|place| args.is(place, "get")) {
+        if self.name == "set" && (3..args.len()).any(|index| args.is(index, "get")) {
             return &["RW", "access", "update"];
         }
         self.key_flags.get(nth).or(self.key_flags.last()).expect("a command with keys has key flags")
@@ -290,24 +290,24 @@ impl CommandSpec {
 
 /// `MIGRATE` has either one key, or an empty key and a list after `KEYS` (`migrateGetKeys` in Redis's
 /// `db.c`).
-fn migrated_keys(usual: Keys, args: Args<'_>) -> (Keys, usize, usize) {
-    let mut place = 6;
-    while place < args.len() {
-        if args.is(place, "keys") {
-            return match (args[3].is_empty(), place + 1 < args.len()) {
-                (true, true) => (Keys::NONE, place + 1, args.len()),
-                (true, false) => (usual, 0, 0),
+fn migrated_keys(fixed: Keys, args: Args<'_>) -> (Keys, usize, usize) {
+    let mut index = 6;
+    while index < args.len() {
+        if args.is(index, "keys") {
+            return match (args[3].is_empty(), index + 1 < args.len()) {
+                (true, true) => (Keys::NONE, index + 1, args.len()),
+                (true, false) => (fixed, 0, 0),
                 // A call with both a key and `KEYS` will be rejected.
                 (false, _) => (Keys::NONE, 0, 0),
             };
         }
-        place += if args.is(place, "auth") {
+        index += if args.is(index, "auth") {
             2
-        } else if args.is(place, "auth2") {
+        } else if args.is(index, "auth2") {
             3
         } else {
             1
         };
     }
-    (usual, 0, 0)
+    (fixed, 0, 0)
 }

@@ -24,7 +24,7 @@ pub enum Usage {
 }
 
 /// A new key's counter, so that it is not evicted first (`LFU_INIT_VAL` in Redis's `server.h`).
-const FIRST: u8 = 5;
+const LFU_INIT: u8 = 5;
 
 /// A key's access statistics, as in an RDB file or `RESTORE`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -46,26 +46,26 @@ impl Usage {
     pub(crate) fn first(self, now: Millis) -> u32 {
         match self {
             Usage::Time { .. } => now.as_secs() as u32,
-            Usage::Frequency { .. } => pack(minutes(now), FIRST),
+            Usage::Frequency { .. } => pack(minutes(now), LFU_INIT),
         }
     }
 
     /// The value to store after an access. `before` is the previous value.
     #[inline]
-    pub(crate) fn used(self, before: u32, now: Millis, rng: &mut Rng) -> u32 {
+    pub(crate) fn touch(self, before: u32, now: Millis, rng: &mut Rng) -> u32 {
         match self {
             Usage::Time { .. } => now.as_secs() as u32,
             Usage::Frequency { log_factor, decay } => {
-                pack(minutes(now), grown(counted(before, now, decay), log_factor, rng))
+                pack(minutes(now), incremented(decayed(before, now, decay), log_factor, rng))
             }
         }
     }
 
     /// The current LFU counter for the `stored` value, after decay. `None` if frequencies are not tracked.
-    pub fn frequency(self, kept: u32, now: Millis) -> Option<u8> {
+    pub fn frequency(self, stored: u32, now: Millis) -> Option<u8> {
         match self {
             Usage::Time { .. } => None,
-            Usage::Frequency { decay, .. } => Some(counted(kept, now, decay)),
+            Usage::Frequency { decay, .. } => Some(decayed(stored, now, decay)),
         }
     }
 
@@ -83,10 +83,10 @@ impl Usage {
     }
 
     /// The statistics of a key, for a file that is written now.
-    pub(crate) fn export(self, kept: u32, now: Millis) -> AccessStats {
+    pub(crate) fn export(self, stored: u32, now: Millis) -> AccessStats {
         let idle = matches!(self, Usage::Time { in_files: true })
-            .then(|| now.as_secs().saturating_sub(u64::from(kept)));
-        AccessStats { idle, frequency: self.frequency(kept, now) }
+            .then(|| now.as_secs().saturating_sub(u64::from(stored)));
+        AccessStats { idle, frequency: self.frequency(stored, now) }
     }
 }
 
@@ -100,16 +100,16 @@ fn pack(minutes: u16, counter: u8) -> u32 {
 }
 
 /// The counter after decay (`LFUDecrAndReturn` in Redis's `evict.c`).
-fn counted(kept: u32, now: Millis, decay: u32) -> u8 {
-    let (then, counter) = ((kept >> 8) as u16, kept as u8);
+fn decayed(stored: u32, now: Millis, decay: u32) -> u8 {
+    let (then, counter) = ((stored >> 8) as u16, stored as u8);
     // A `decay` of 0 disables decay.
     let lost = u32::from(minutes(now).wrapping_sub(then)).checked_div(decay).unwrap_or(0);
     counter.saturating_sub(u8::try_from(lost).unwrap_or(u8::MAX))
 }
 
 /// Increments the counter with a probability of `1 / (1 + log_factor * (counter - LFU_INIT))` (`LFULogIncr`).
-fn grown(counter: u8, log_factor: u32, rng: &mut Rng) -> u8 {
-    let above = u64::from(counter.saturating_sub(FIRST));
+fn incremented(counter: u8, log_factor: u32, rng: &mut Rng) -> u8 {
+    let above = u64::from(counter.saturating_sub(LFU_INIT));
     match rng.below(1 + above * u64::from(log_factor)) {
         0 => counter.saturating_add(1),
         _ => counter,
@@ -120,18 +120,18 @@ fn grown(counter: u8, log_factor: u32, rng: &mut Rng) -> u8 {
 mod tests {
     use super::*;
 
-    const COUNTS: Usage = Usage::Frequency { log_factor: 10, decay: 1 };
+    const LFU: Usage = Usage::Frequency { log_factor: 10, decay: 1 };
 
     #[test]
-    fn a_counter_grows_with_the_logarithm_of_use() {
+    fn the_lfu_counter_grows_logarithmically() {
         let mut rng = Rng::new(1);
         let now = Millis::from_secs(600);
-        let mut kept = COUNTS.first(now);
+        let mut stored = LFU.first(now);
         let mut counters = Vec::new();
-        for use_ in 1..=1_000_000 {
-            kept = COUNTS.used(kept, now, &mut rng);
-            if [100, 1000, 100_000, 1_000_000].contains(&use_) {
-                counters.push(COUNTS.frequency(kept, now).unwrap());
+        for access in 1..=1_000_000 {
+            stored = LFU.touch(stored, now, &mut rng);
+            if [100, 1000, 100_000, 1_000_000].contains(&access) {
+                counters.push(LFU.frequency(stored, now).unwrap());
             }
         }
         // Redis's own figures for a factor of 10 (in its redis.conf): 10, 18, 142 and 255.
@@ -140,21 +140,21 @@ mod tests {
     }
 
     #[test]
-    fn a_counter_falls_with_the_minutes() {
-        let kept = pack(minutes(Millis::from_secs(600)), 20);
-        let after = |minutes: u64| COUNTS.frequency(kept, Millis::from_secs(600 + 60 * minutes));
+    fn the_lfu_counter_decays_over_time() {
+        let stored = pack(minutes(Millis::from_secs(600)), 20);
+        let after = |minutes: u64| LFU.frequency(stored, Millis::from_secs(600 + 60 * minutes));
         assert_eq!([after(0), after(1), after(19), after(500)], [Some(20), Some(19), Some(1), Some(0)]);
         let forever = Usage::Frequency { log_factor: 10, decay: 0 };
-        assert_eq!(forever.frequency(kept, Millis::from_secs(1 << 20)), Some(20));
+        assert_eq!(forever.frequency(stored, Millis::from_secs(1 << 20)), Some(20));
         // The 16-bit minute clock wraps around every 45 days.
         let late = Millis::from_secs(60 * 65_535);
-        assert_eq!(COUNTS.frequency(pack(minutes(late), 20), Millis::from_secs(60 * 65_537)), Some(18));
+        assert_eq!(LFU.frequency(pack(minutes(late), 20), Millis::from_secs(60 * 65_537)), Some(18));
     }
 
     #[test]
-    fn only_a_policy_that_counts_has_a_frequency() {
+    fn only_an_lfu_policy_reports_a_frequency() {
         assert_eq!(Usage::default().frequency(7, Millis(0)), None);
-        assert_eq!(COUNTS.frequency(7, Millis(0)), Some(7));
+        assert_eq!(LFU.frequency(7, Millis(0)), Some(7));
     }
 
     #[test]
@@ -164,8 +164,8 @@ mod tests {
         let times = Usage::Time { in_files: true };
         assert_eq!(times.export(times.import(stats(Some(90), None), now), now), stats(Some(90), None));
         assert_eq!(times.export(times.import(stats(None, Some(9)), now), now), stats(Some(0), None));
-        assert_eq!(COUNTS.export(COUNTS.import(stats(Some(90), Some(9)), now), now), stats(None, Some(9)));
-        assert_eq!(COUNTS.export(COUNTS.import(stats(Some(90), None), now), now), stats(None, Some(FIRST)));
+        assert_eq!(LFU.export(LFU.import(stats(Some(90), Some(9)), now), now), stats(None, Some(9)));
+        assert_eq!(LFU.export(LFU.import(stats(Some(90), None), now), now), stats(None, Some(LFU_INIT)));
         assert_eq!(Usage::default().export(1, now), stats(None, None));
     }
 }

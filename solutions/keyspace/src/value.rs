@@ -321,11 +321,11 @@ const NEVER: u64 = u64::MAX;
 impl Entry {
     /// A value that does not expire, last used now.
     pub fn new(value: Value, now: Millis) -> Entry {
-        Entry::with_use(value, Usage::default().first(now))
+        Entry::with_access(value, Usage::default().first(now))
     }
 
     /// Like [`new`](Entry::new), with the given access statistics.
-    pub(crate) fn with_use(value: Value, touched: u32) -> Entry {
+    pub(crate) fn with_access(value: Value, touched: u32) -> Entry {
         Entry { value, expire_at: NEVER, touched, edited: false, epoch: 0 }
     }
 
@@ -368,7 +368,7 @@ mod tests {
 
     /// Every key pays for this size. The other variants must fit into the string's layout.
     #[test]
-    fn a_value_takes_three_words() {
+    fn a_value_takes_24_bytes() {
         assert_eq!(size_of::<Value>(), 24);
     }
 }

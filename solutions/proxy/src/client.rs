@@ -12,10 +12,10 @@ use crate::frames::{read, write};
 use crate::server::Server;
 
 /// The proxy stops reading from a client that has this many commands in flight.
-const UNDER_WAY: usize = 4096;
+const MAX_IN_FLIGHT: usize = 4096;
 
 /// The proxy stops reading from a client that has this many bytes of unread replies.
-const UNREAD: usize = 1024 * 1024;
+const MAX_UNREAD: usize = 1024 * 1024;
 
 #[derive(Default)]
 pub(crate) struct Client {
@@ -41,28 +41,28 @@ pub(crate) struct Client {
     /// True if the client has sent the pool's password, or none is needed.
     pub(crate) authenticated: bool,
     /// No more commands are accepted. The connection closes after the last reply.
-    pub(crate) leaving: bool,
+    pub(crate) draining: bool,
     /// The driver has been asked to close the connection.
     pub(crate) closing: bool,
     /// The driver has been told to stop reading from this client.
     pub(crate) paused: bool,
     /// The commands whose replies are not in `out` yet, oldest first, and the sequence number of the first.
-    waiting: VecDeque<Answer>,
+    waiting: VecDeque<PendingReply>,
     first: u64,
 }
 
 /// The state of a pending reply.
-enum Answer {
+enum PendingReply {
     /// Waiting for a single server.
     Expected,
     /// Complete, but waiting for an earlier reply.
-    Here(Bytes),
+    Complete(Bytes),
     /// Waiting for several servers.
-    Parts(Box<Divided>),
+    Parts(Box<SplitCommand>),
 }
 
 /// A command that was split across several servers.
-struct Divided {
+struct SplitCommand {
     join: Join,
     protocol: Protocol,
     parts: Vec<Part>,
@@ -77,10 +77,10 @@ impl Client {
     }
 
     /// True if the proxy may read more commands from this client.
-    pub(crate) fn has_room(&self, servers: &[Server]) -> bool {
-        self.waiting.len() < UNDER_WAY
-            && self.unread() < UNREAD
-            && self.full_server.is_none_or(|index| servers[index].has_room())
+    pub(crate) fn has_capacity(&self, servers: &[Server]) -> bool {
+        self.waiting.len() < MAX_IN_FLIGHT
+            && self.unread() < MAX_UNREAD
+            && self.full_server.is_none_or(|index| servers[index].has_capacity())
     }
 
     /// Bytes of replies that the proxy stores for this client.
@@ -101,13 +101,13 @@ impl Client {
 
     /// Registers a command for one server. Returns its sequence number.
     pub(crate) fn expect(&mut self) -> u64 {
-        self.push(Answer::Expected)
+        self.push(PendingReply::Expected)
     }
 
     /// Registers a command that was split across several servers. Returns its sequence number.
     pub(crate) fn expect_parts(&mut self, join: Join, parts: Vec<Part>) -> u64 {
         let replies = vec![None; parts.len()];
-        self.push(Answer::Parts(Box::new(Divided {
+        self.push(PendingReply::Parts(Box::new(SplitCommand {
             join,
             protocol: self.protocol,
             parts,
@@ -117,19 +117,19 @@ impl Client {
     }
 
     /// Queues a reply that the proxy has produced itself.
-    pub(crate) fn answer(&mut self, reply: &[u8]) {
+    pub(crate) fn reply(&mut self, reply: &[u8]) {
         if self.waiting.is_empty() {
             self.first += 1;
             self.out.extend_from_slice(reply);
         } else {
             self.held += reply.len();
-            self.push(Answer::Here(Bytes::copy_from_slice(reply)));
+            self.push(PendingReply::Complete(Bytes::copy_from_slice(reply)));
         }
     }
 
     /// Drops all replies except those that are partly written, and ends the connection with `last_reply`.
     pub(crate) fn hang_up(&mut self, last_reply: &[u8]) {
-        self.leaving = true;
+        self.draining = true;
         self.first += self.waiting.len() as u64;
         self.waiting.clear();
         self.held = 0;
@@ -137,41 +137,41 @@ impl Client {
         self.out.extend_from_slice(last_reply);
     }
 
-    fn push(&mut self, answer: Answer) -> u64 {
-        self.waiting.push_back(answer);
+    fn push(&mut self, pending: PendingReply) -> u64 {
+        self.waiting.push_back(pending);
         self.first + (self.waiting.len() - 1) as u64
     }
 
     /// Stores a server's reply to `part` of command `number`. Moves complete replies to the output, in order.
-    pub(crate) fn answered(&mut self, number: u64, part: usize, reply: &[u8]) {
+    pub(crate) fn on_reply(&mut self, number: u64, part: usize, reply: &[u8]) {
         let Some(index) = number.checked_sub(self.first) else { return };
-        let Some(answer) = self.waiting.get_mut(index as usize) else { return };
-        match answer {
-            Answer::Expected if index == 0 => {
+        let Some(pending) = self.waiting.get_mut(index as usize) else { return };
+        match pending {
+            PendingReply::Expected if index == 0 => {
                 // The common case: copy the reply straight to the output.
                 self.out.extend_from_slice(reply);
                 self.waiting.pop_front();
                 self.first += 1;
             }
-            Answer::Expected => {
+            PendingReply::Expected => {
                 self.held += reply.len();
-                *answer = Answer::Here(Bytes::copy_from_slice(reply));
+                *pending = PendingReply::Complete(Bytes::copy_from_slice(reply));
             }
-            Answer::Here(_) => return,
-            Answer::Parts(divided) => {
-                divided.replies[part] = Some(read(reply));
-                divided.bytes += reply.len();
+            PendingReply::Complete(_) => return,
+            PendingReply::Parts(split) => {
+                split.replies[part] = Some(read(reply));
+                split.bytes += reply.len();
                 self.held += reply.len();
-                if divided.replies.iter().any(Option::is_none) {
+                if split.replies.iter().any(Option::is_none) {
                     return;
                 }
-                let replies = divided.replies.iter_mut().filter_map(Option::take).collect();
-                let joined = write(&join(divided.join, &divided.parts, replies), divided.protocol);
-                self.held = self.held - divided.bytes + joined.len();
-                *answer = Answer::Here(joined);
+                let replies = split.replies.iter_mut().filter_map(Option::take).collect();
+                let joined = write(&join(split.join, &split.parts, replies), split.protocol);
+                self.held = self.held - split.bytes + joined.len();
+                *pending = PendingReply::Complete(joined);
             }
         }
-        while let Some(Answer::Here(reply)) = self.waiting.front() {
+        while let Some(PendingReply::Complete(reply)) = self.waiting.front() {
             self.held -= reply.len();
             self.out.extend_from_slice(reply);
             self.waiting.pop_front();

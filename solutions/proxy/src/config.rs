@@ -146,7 +146,7 @@ mod tests {
         "[alpha]\nlisten = \"127.0.0.1:22121\"\nservers = [\"127.0.0.1:7000:1\", \"h:7001:2 two\"]\n";
 
     #[test]
-    fn a_small_file_gets_the_usual_defaults() {
+    fn omitted_settings_get_their_defaults() {
         let config = Config::parse(SMALL).unwrap();
         let pool = &config.pools[0];
         assert_eq!(pool.listen, Endpoint::new("127.0.0.1", 22121));
@@ -160,8 +160,8 @@ mod tests {
     }
 
     #[test]
-    fn the_error_names_what_is_wrong_in_a_file() {
-        for (from, to, says) in [
+    fn errors_name_the_invalid_setting() {
+        for (from, to, expected) in [
             ("22121", "x", "no host:port"),
             ("7000:1", "7000", "host:port:weight"),
             ("7000:1", "7000:0", "host:port:weight"),
@@ -181,7 +181,7 @@ mod tests {
             let text = SMALL.replace(from, to);
             assert_ne!(text, SMALL);
             let error = Config::parse(&text).unwrap_err().to_string();
-            assert!(error.contains(says), "{text}\n{error}");
+            assert!(error.contains(expected), "{text}\n{error}");
         }
         assert!(Config::parse("").unwrap_err().to_string().contains("no pool"));
         let twice = format!("{SMALL}{}", SMALL.replace("alpha", "beta"));
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_twemproxy_s_is_read() {
+    fn a_twemproxy_file_is_parsed() {
         let text = "# Our cache\nalpha:\n  listen: 127.0.0.1:22121\n  hash: md5\n  hash_tag: \"{}\"\n  \
                     distribution: modula # by name\n  timeout: 400\n  redis: true\n  redis_auth: 123456\n  \
                     redis_db: 2\n  auto_eject_hosts: true\n  backlog: 1024\n  servers:\n   - 127.0.0.1:7000:1\n   \
@@ -227,7 +227,7 @@ mod tests {
         let names: Vec<&str> = pool.servers.iter().map(|server| server.name.as_str()).collect();
         assert_eq!(names, ["127.0.0.1:7000", "127.0.0.1", "two"], "a server is called after its address");
 
-        for (from, to, says) in [
+        for (from, to, expected) in [
             ("  redis: true\n", "", "pool alpha: it is for Memcached"),
             ("listen", "lisen", "unknown field `lisen`"),
             ("alpha:\n", "", "belongs to no pool"),
@@ -239,7 +239,7 @@ mod tests {
         ] {
             let text = text.replace(from, to);
             let error = Config::parse(&text).unwrap_err().to_string();
-            assert!(error.contains(says), "{text}\n{error}");
+            assert!(error.contains(expected), "{text}\n{error}");
         }
         // Files generated from templates often quote every value.
         let quoted: String = text

@@ -12,7 +12,7 @@ use crate::server::Requester;
 use crate::{LinkId, Proxy, own};
 
 /// The minimum time between log messages about HTTP requests. A web page may send many.
-const HTTP_SILENCE: Millis = Millis(60_000);
+const HTTP_LOG_INTERVAL: Millis = Millis(60_000);
 
 impl Proxy {
     /// Handles the complete commands at the start of `bytes`. Returns the number of bytes consumed.
@@ -21,7 +21,7 @@ impl Proxy {
         let Some(client) = self.links.client_mut(link) else { return used };
         let mut decoder = std::mem::take(&mut client.decoder);
         while let Some(client) = self.links.client_mut(link) {
-            if client.leaving {
+            if client.draining {
                 used = bytes.len();
                 break;
             }
@@ -37,8 +37,8 @@ impl Proxy {
                 }
                 Ok(None) => break,
                 Err(error) => {
-                    client.answer(format!("-ERR Protocol error: {error}\r\n").as_bytes());
-                    client.leaving = true;
+                    client.reply(format!("-ERR Protocol error: {error}\r\n").as_bytes());
+                    client.draining = true;
                 }
             }
         }
@@ -56,7 +56,7 @@ impl Proxy {
         let name = args.name();
         if own::is_http(name) {
             client.hang_up(b"");
-            if self.http_logged.is_none_or(|before| self.now >= before + HTTP_SILENCE) {
+            if self.http_logged.is_none_or(|before| self.now >= before + HTTP_LOG_INTERVAL) {
                 self.http_logged = Some(self.now);
                 let text = format!("pool {}: a client that speaks HTTP is hung up on", pool.config.name);
                 self.log(LogLevel::Warning, text);
@@ -64,46 +64,47 @@ impl Proxy {
             return;
         }
         if !client.authenticated && !own::before_auth(name) {
-            return client.answer(b"-NOAUTH Authentication required.\r\n");
+            return client.reply(b"-NOAUTH Authentication required.\r\n");
         }
         if let Some(rate) = &mut pool.rate
-            && !own::is_greeting(name)
+            && !own::is_handshake(name)
             && !rate.take(self.now)
         {
             let text = format!("-ERR the rate limit of pool {} is reached\r\n", pool.config.name);
-            return client.answer(text.as_bytes());
+            return client.reply(text.as_bytes());
         }
         let keys = &pool.keys;
         // With random distribution, all keys of a command must go to the same server.
-        let any = if pool.config.spread == Spread::Random { Some(pool.any(&mut self.rng)) } else { None };
-        let mut nobody = false;
+        let random_server =
+            if pool.config.spread == Spread::Random { Some(pool.random_server(&mut self.rng)) } else { None };
+        let mut no_server = false;
         let route = route(args, |key| {
-            any.unwrap_or_else(|| keys.server_of(key)).unwrap_or_else(|| {
-                nobody = true;
+            random_server.unwrap_or_else(|| keys.server_of(key)).unwrap_or_else(|| {
+                no_server = true;
                 0
             })
         });
-        if nobody {
+        if no_server {
             let text = format!("-ERR no server of pool {} is in service\r\n", pool.config.name);
-            return client.answer(text.as_bytes());
+            return client.reply(text.as_bytes());
         }
         let protocol = client.protocol;
         match route {
-            Route::Forward(place) => {
-                let server = pool.server(place, protocol);
+            Route::Forward(index) => {
+                let server = pool.server(index, protocol);
                 let number = client.expect();
                 let requester = Requester::Client { client: link, number, part: 0 };
                 if raw.first() == Some(&b'*') {
-                    self.ask(server, requester, raw);
+                    self.forward(server, requester, raw);
                 } else {
                     // Forward an inline command as an array.
                     let mut bytes = BytesMut::new();
                     core_types::write_command(&mut bytes, args.iter());
-                    self.ask(server, requester, &bytes);
+                    self.forward(server, requester, &bytes);
                 }
             }
             Route::Split { join, parts } => {
-                let wanted: Vec<(usize, BytesMut)> = parts
+                let requests: Vec<(usize, BytesMut)> = parts
                     .iter()
                     .map(|part| {
                         let mut bytes = BytesMut::new();
@@ -112,24 +113,24 @@ impl Proxy {
                     })
                     .collect();
                 let number = client.expect_parts(join, parts);
-                for (part, (server, bytes)) in wanted.into_iter().enumerate() {
+                for (part, (server, bytes)) in requests.into_iter().enumerate() {
                     let requester = Requester::Client { client: link, number, part: part as u32 };
-                    self.ask(server, requester, &bytes);
+                    self.forward(server, requester, &bytes);
                 }
             }
             // The proxy answers handshake commands itself, including some that the router refuses.
             Route::Own | Route::Refuse(_) => {
                 let context = own::Context { pool, now: self.now, clients };
                 match (own::answer(args, client, &context), route) {
-                    (Some(reply), _) => client.answer(&reply),
+                    (Some(reply), _) => client.reply(&reply),
                     (None, Route::Refuse(refusal)) if refusal != Refusal::Unknown => {
-                        client.answer(format!("-{refusal}\r\n").as_bytes());
+                        client.reply(format!("-{refusal}\r\n").as_bytes());
                     }
                     // Client libraries recognize this error, and continue without the command.
                     (None, _) => {
                         let name = String::from_utf8_lossy(name);
                         client
-                            .answer(format!("-ERR unknown command '{}'\r\n", name.escape_debug()).as_bytes());
+                            .reply(format!("-ERR unknown command '{}'\r\n", name.escape_debug()).as_bytes());
                     }
                 }
             }
@@ -137,13 +138,13 @@ impl Proxy {
     }
 
     /// Delivers a reply, or one part of it, to a client.
-    pub(crate) fn give(&mut self, link: LinkId, number: u64, part: u32, reply: &[u8]) {
+    pub(crate) fn deliver(&mut self, link: LinkId, number: u64, part: u32, reply: &[u8]) {
         let Some(client) = self.links.client_mut(link) else { return };
         if client.unread() + reply.len() > self.pools[client.pool].config.client_output_buffer_limit {
             return self.close_over_output_limit(link);
         }
-        client.answered(number, part as usize, reply);
-        self.settle(link);
+        client.on_reply(number, part as usize, reply);
+        self.update_client(link);
     }
 
     /// Closes a client for which more replies have arrived than the proxy may store.
@@ -152,42 +153,42 @@ impl Proxy {
         let Some(client) = self.links.client_mut(link).filter(|client| !client.is_idle()) else { return };
         let pool = &self.pools[client.pool].config;
         let limit = pool.client_output_buffer_limit;
-        let why = format!("unread replies exceed client_output_buffer_limit ({limit} bytes)");
-        client.hang_up(format!("-ERR {why}\r\n").as_bytes());
-        let text = format!("pool {}: closing client {}: {why}", pool.name, client.id);
+        let reason = format!("unread replies exceed client_output_buffer_limit ({limit} bytes)");
+        client.hang_up(format!("-ERR {reason}\r\n").as_bytes());
+        let text = format!("pool {}: closing client {}: {reason}", pool.name, client.id);
         self.log(LogLevel::Warning, text);
-        self.settle(link);
+        self.update_client(link);
     }
 
     /// Stores the unfinished command of a client, or closes the client if the command is too long.
-    pub(crate) fn keep_input(&mut self, link: LinkId, input: BytesMut) {
+    pub(crate) fn store_input(&mut self, link: LinkId, input: BytesMut) {
         let Some(client) = self.links.client_mut(link) else { return };
         let pool = &self.pools[client.pool].config;
         let limit = pool.client_query_buffer_limit;
         if input.len() <= limit {
             client.input = input;
         } else {
-            let why = format!("the command exceeds client_query_buffer_limit ({limit} bytes)");
-            client.answer(format!("-ERR {why}\r\n").as_bytes());
-            client.leaving = true;
-            let text = format!("pool {}: closing client {}: {why}", pool.name, client.id);
+            let reason = format!("the command exceeds client_query_buffer_limit ({limit} bytes)");
+            client.reply(format!("-ERR {reason}\r\n").as_bytes());
+            client.draining = true;
+            let text = format!("pool {}: closing client {}: {reason}", pool.name, client.id);
             self.log(LogLevel::Warning, text);
         }
-        self.settle(link);
+        self.update_client(link);
     }
 
     /// Updates a client after a change: schedules a write, closes it, or resumes reading, as needed.
-    pub(crate) fn settle(&mut self, link: LinkId) {
+    pub(crate) fn update_client(&mut self, link: LinkId) {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return };
         if !client.out.is_empty() && !client.queued {
             client.queued = true;
             self.writers.push_back(link);
         }
-        if client.leaving && client.is_idle() && !client.closing {
+        if client.draining && client.is_idle() && !client.closing {
             client.closing = true;
             self.outbox.push_back(Effect::Close { link });
         }
-        if client.paused && client.has_room(&self.servers) {
+        if client.paused && client.has_capacity(&self.servers) {
             client.paused = false;
             client.full_server = None;
             self.paused.remove(&link);
@@ -195,9 +196,9 @@ impl Proxy {
         }
     }
 
-    pub(crate) fn settle_paused(&mut self, link: LinkId) {
+    pub(crate) fn update_if_paused(&mut self, link: LinkId) {
         if self.links.client_mut(link).is_some_and(|client| client.paused) {
-            self.settle(link);
+            self.update_client(link);
         }
     }
 }

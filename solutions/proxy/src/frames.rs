@@ -44,7 +44,7 @@ fn append(frame: &Frame, out: &mut Encoder<'_>) {
             }
         }
         Frame::Double(number) => out.double(*number),
-        Frame::Boolean(truth) => out.boolean(*truth),
+        Frame::Boolean(value) => out.boolean(*value),
         Frame::BigNumber(digits) => out.big_number(digits),
         Frame::Verbatim(format, text) => out.verbatim(format, text),
     }

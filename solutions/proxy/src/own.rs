@@ -14,7 +14,7 @@ pub(crate) fn before_auth(name: &[u8]) -> bool {
 }
 
 /// True for the commands that clients send when they connect. The rate limit does not apply to them.
-pub(crate) fn is_greeting(name: &[u8]) -> bool {
+pub(crate) fn is_handshake(name: &[u8]) -> bool {
     let others = ["CLIENT", "COMMAND", "INFO", "SELECT"];
     before_auth(name) || others.iter().any(|known| name.eq_ignore_ascii_case(known.as_bytes()))
 }
@@ -45,12 +45,12 @@ pub(crate) fn answer(args: Args<'_>, client: &mut Client, context: &Context<'_>)
         1 if is("PING") => reply.simple("PONG"),
         2 if is("PING") || is("ECHO") => reply.bulk(&args[1]),
         _ if is("QUIT") => {
-            client.leaving = true;
+            client.draining = true;
             reply.simple("OK");
         }
-        2 | 3 if is("AUTH") => match log_in(&args, client, context.pool) {
+        2 | 3 if is("AUTH") => match auth(&args, client, context.pool) {
             Ok(()) => reply.simple("OK"),
-            Err(why) => reply.error(why),
+            Err(error) => reply.error(error),
         },
         2 if is("SELECT") => match &args[1] {
             b"0" => reply.simple("OK"),
@@ -65,7 +65,7 @@ pub(crate) fn answer(args: Args<'_>, client: &mut Client, context: &Context<'_>)
             reply.bulk((now % 1000 * 1000).to_string().as_bytes());
         }
         _ if is("INFO") => reply.verbatim("txt", info(context).as_bytes()),
-        2.. if is("CLIENT") => about_client(&args, client, &mut reply),
+        2.. if is("CLIENT") => client_command(&args, client, &mut reply),
         _ if ["PING", "ECHO", "AUTH", "SELECT", "TIME", "CLIENT"].iter().any(|name| is(name)) => {
             let name = String::from_utf8_lossy(args.name()).to_ascii_lowercase();
             reply.error(&format!("ERR wrong number of arguments for '{name}' command"));
@@ -76,18 +76,18 @@ pub(crate) fn answer(args: Args<'_>, client: &mut Client, context: &Context<'_>)
 }
 
 /// `AUTH [user] password`. The only user is `default`. As in Redis, any password works if none is set.
-fn log_in(args: &Args<'_>, client: &mut Client, pool: &Pool) -> Result<(), &'static str> {
+fn auth(args: &Args<'_>, client: &mut Client, pool: &Pool) -> Result<(), &'static str> {
     if args.len() == 2 && pool.config.redis_auth.is_none() {
         return Err("ERR AUTH <password> called without any password configured for the default user. \
                     Are you sure your configuration is correct?");
     }
     let user = if args.len() == 3 { &args[1] } else { b"default" };
-    let_in(user, &args[args.len() - 1], client, pool)
+    authenticate(user, &args[args.len() - 1], client, pool)
 }
 
-fn let_in(user: &[u8], password: &[u8], client: &mut Client, pool: &Pool) -> Result<(), &'static str> {
-    let right = pool.config.redis_auth.as_ref().is_none_or(|right| right.as_bytes() == password);
-    if user != b"default" || !right {
+fn authenticate(user: &[u8], password: &[u8], client: &mut Client, pool: &Pool) -> Result<(), &'static str> {
+    let expected = pool.config.redis_auth.as_ref().is_none_or(|expected| expected.as_bytes() == password);
+    if user != b"default" || !expected {
         return Err("WRONGPASS invalid username-password pair or user is disabled.");
     }
     client.authenticated = true;
@@ -102,7 +102,7 @@ fn hello(args: Args<'_>, client: &mut Client, pool: &Pool, out: &mut BytesMut) {
         }
         Ok(hello) => match hello.auth {
             Some((user, password)) => {
-                let_in(user, password, client, pool).map(|()| hello).map_err(str::to_owned)
+                authenticate(user, password, client, pool).map(|()| hello).map_err(str::to_owned)
             }
             None if !client.authenticated => {
                 Err("NOAUTH HELLO must be called with the client already authenticated, or with AUTH"
@@ -114,7 +114,7 @@ fn hello(args: Args<'_>, client: &mut Client, pool: &Pool, out: &mut BytesMut) {
     };
     let hello = match asked {
         Ok(hello) => hello,
-        Err(why) => return Encoder::new(out, client.protocol).error(&why),
+        Err(error) => return Encoder::new(out, client.protocol).error(&error),
     };
     client.protocol = hello.protocol.unwrap_or(client.protocol);
     if let Some(name) = hello.name {
@@ -139,7 +139,7 @@ fn hello(args: Args<'_>, client: &mut Client, pool: &Pool, out: &mut BytesMut) {
 }
 
 /// The `CLIENT` subcommands that concern only the client's connection to the proxy.
-fn about_client(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>) {
+fn client_command(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>) {
     let is = |name: &str| args.is(1, name);
     match args.len() {
         2 if is("ID") => reply.integer(client.id),
@@ -165,12 +165,12 @@ fn about_client(args: &Args<'_>, client: &mut Client, reply: &mut Encoder<'_>) {
 fn info(context: &Context<'_>) -> String {
     let Context { pool, clients, .. } = context;
     let servers = pool.config.servers.len();
-    let well = (0..servers).filter(|&place| pool.keys.health(place).is_in()).count();
+    let in_service = (0..servers).filter(|&index| pool.keys.health(index).is_in()).count();
     format!(
         "# Server\r\nredis_version:{REDIS_VERSION}\r\nredis_mode:standalone\r\n\r\n\
          # Clients\r\nconnected_clients:{clients}\r\n\r\n\
          # Replication\r\nrole:master\r\n\r\n\
-         # Proxy\r\npool:{}\r\nservers:{servers}\r\nservers_in_service:{well}\r\n",
+         # Proxy\r\npool:{}\r\nservers:{servers}\r\nservers_in_service:{in_service}\r\n",
         pool.config.name
     )
 }

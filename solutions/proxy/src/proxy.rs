@@ -78,18 +78,19 @@ pub(crate) struct Pool {
 
 impl Pool {
     /// The index in `Proxy::servers` of the `protocol` link to the pool's server at `position`.
-    pub(crate) fn server(&self, place: usize, protocol: Protocol) -> usize {
+    pub(crate) fn server(&self, position: usize, protocol: Protocol) -> usize {
         match protocol {
-            Protocol::Resp2 => self.first + place,
-            Protocol::Resp3 => self.first + self.config.servers.len() + place,
+            Protocol::Resp2 => self.first + position,
+            Protocol::Resp3 => self.first + self.config.servers.len() + position,
         }
     }
 
     /// A random server that is in service.
-    pub(crate) fn any(&self, rng: &mut Rng) -> Option<usize> {
-        let well = || (0..self.config.servers.len()).filter(|&place| self.keys.health(place).is_in());
-        let count = well().count() as u64;
-        (count > 0).then(|| well().nth(rng.below(count) as usize)).flatten()
+    pub(crate) fn random_server(&self, rng: &mut Rng) -> Option<usize> {
+        let in_service =
+            || (0..self.config.servers.len()).filter(|&position| self.keys.health(position).is_in());
+        let count = in_service().count() as u64;
+        (count > 0).then(|| in_service().nth(rng.below(count) as usize)).flatten()
     }
 }
 
@@ -100,7 +101,8 @@ impl Proxy {
         let pools = config.pools.iter().enumerate().map(|(index, pool)| {
             let first = servers.len();
             for protocol in [Protocol::Resp2, Protocol::Resp3] {
-                servers.extend((0..pool.servers.len()).map(|place| Server::new(index, place, protocol)));
+                servers
+                    .extend((0..pool.servers.len()).map(|position| Server::new(index, position, protocol)));
             }
             let named = pool.servers.iter();
             let named =
@@ -130,8 +132,8 @@ impl Proxy {
         };
         for pool in 0..proxy.pools.len() {
             let config = &proxy.pools[pool].config;
-            for place in 0..if config.preconnect { config.servers.len() } else { 0 } {
-                proxy.connect(proxy.pools[pool].server(place, Protocol::Resp2));
+            for position in 0..if config.preconnect { config.servers.len() } else { 0 } {
+                proxy.connect(proxy.pools[pool].server(position, Protocol::Resp2));
             }
         }
         proxy
@@ -155,7 +157,7 @@ impl Proxy {
         }
         *clients += 1;
         let link = self.links.add(Link::Client(Box::new(client)));
-        self.settle(link);
+        self.update_client(link);
         link
     }
 
@@ -167,7 +169,7 @@ impl Proxy {
     /// True if the driver may read from this connection. If not, it must wait for [`Proxy::poll_resumed`].
     pub fn accepts_input(&mut self, link: LinkId) -> bool {
         let Some(Link::Client(client)) = self.links.get_mut(link) else { return true };
-        let accepts = client.has_room(&self.servers);
+        let accepts = client.has_capacity(&self.servers);
         if !accepts && !client.paused {
             client.paused = true;
             self.paused.insert(link);
@@ -200,7 +202,7 @@ impl Proxy {
                     let used = self.commands(link, &input);
                     consume(&mut input, used);
                 }
-                self.keep_input(link, input);
+                self.store_input(link, input);
             }
         }
     }
@@ -218,11 +220,11 @@ impl Proxy {
     }
 
     /// Reports that a requested connection failed. `reason` is the operating system's error message.
-    pub fn connect_failed(&mut self, now: Millis, link: LinkId, why: &str) {
+    pub fn connect_failed(&mut self, now: Millis, link: LinkId, reason: &str) {
         self.now = now;
         if let Some(Link::Server(index)) = self.links.get(link) {
             let index = *index;
-            self.server_failed(index, Failure::Connect(why));
+            self.server_failed(index, Failure::Connect(reason));
         }
     }
 
@@ -274,13 +276,13 @@ impl Proxy {
         match self.links.get_mut(link) {
             Some(Link::Client(client)) => {
                 client.sent(bytes);
-                self.settle_paused(link);
+                self.update_if_paused(link);
             }
             Some(Link::Server(index)) => {
                 let server = &mut self.servers[*index];
-                let was_full = !server.has_room();
+                let was_full = !server.has_capacity();
                 consume(&mut server.out, bytes);
-                if was_full && server.has_room() {
+                if was_full && server.has_capacity() {
                     self.resume_clients();
                 }
             }
@@ -295,12 +297,12 @@ impl Proxy {
 
     /// When [`Proxy::tick`] must be called next.
     pub fn next_deadline(&self) -> Option<Millis> {
-        let late = self.servers.iter().filter_map(|server| {
+        let timeouts = self.servers.iter().filter_map(|server| {
             let timeout = self.pools[server.pool].config.timeout?;
             Some(server.tickets.front()?.since + timeout)
         });
-        let back = self.pools.iter().filter_map(|pool| pool.keys.next_deadline());
-        late.chain(back).min()
+        let readmissions = self.pools.iter().filter_map(|pool| pool.keys.next_deadline());
+        timeouts.chain(readmissions).min()
     }
 
     /// Handles server timeouts, and readmits ejected servers.
@@ -315,10 +317,10 @@ impl Proxy {
             }
         }
         for index in 0..self.pools.len() {
-            for place in self.pools[index].keys.readmit(now) {
+            for position in self.pools[index].keys.readmit(now) {
                 let pool = &self.pools[index].config;
                 let text =
-                    format!("pool {}: server {} is in service again", pool.name, pool.servers[place].at);
+                    format!("pool {}: server {} is in service again", pool.name, pool.servers[position].at);
                 self.log(LogLevel::Notice, text);
             }
         }

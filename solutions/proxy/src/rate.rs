@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_gives_as_many_as_the_limit_says() {
+    fn permits_refill_at_the_configured_rate() {
         let mut rate = Rate::new(3, Millis(1000));
         let mut taken = |now| (0..10).filter(|_| rate.take(Millis(now))).count();
         assert_eq!(taken(1000), 3);

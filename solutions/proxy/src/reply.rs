@@ -8,13 +8,13 @@
 pub struct NoReply;
 
 /// The longest unterminated line that is buffered, in bytes.
-const LINE: usize = 64 * 1024;
+const MAX_LINE: usize = 64 * 1024;
 
 /// The longest bulk string that a server may send (`proto-max-bulk-len` of Redis, 512 MB).
-const BULK: usize = 512 * 1024 * 1024;
+const MAX_BULK: usize = 512 * 1024 * 1024;
 
 /// The maximum number of elements in a reply. More indicate a bug or an attack.
-const ELEMENTS: u64 = u32::MAX as u64;
+const MAX_ELEMENTS: u64 = u32::MAX as u64;
 
 /// Finds the end of one reply in input that arrives in pieces.
 #[derive(Clone, Debug, Default)]
@@ -46,7 +46,7 @@ impl Scanner {
                 b'+' | b'-' | b':' | b'_' | b',' | b'#' | b'(' => after,
                 b'$' | b'=' | b'!' => match length(text)? {
                     None => after,
-                    Some(bytes) if bytes > BULK as u64 => return Err(NoReply),
+                    Some(bytes) if bytes > MAX_BULK as u64 => return Err(NoReply),
                     Some(bytes) => {
                         let end = after + bytes as usize;
                         match buffer.get(end..end + 2) {
@@ -57,17 +57,17 @@ impl Scanner {
                     }
                 },
                 b'*' | b'~' | b'>' => {
-                    self.owe(length(text)?.unwrap_or(0))?;
+                    self.add_missing(length(text)?.unwrap_or(0))?;
                     after
                 }
                 b'%' => {
-                    self.owe(length(text)?.unwrap_or(0).saturating_mul(2))?;
+                    self.add_missing(length(text)?.unwrap_or(0).saturating_mul(2))?;
                     after
                 }
                 // An attribute precedes an element, and does not count as one.
                 b'|' => {
-                    self.owe(length(text)?.unwrap_or(0).saturating_mul(2))?;
-                    self.owe(1)?;
+                    self.add_missing(length(text)?.unwrap_or(0).saturating_mul(2))?;
+                    self.add_missing(1)?;
                     after
                 }
                 _ => return Err(NoReply),
@@ -86,9 +86,9 @@ impl Scanner {
         std::mem::take(&mut self.at)
     }
 
-    fn owe(&mut self, more: u64) -> Result<(), NoReply> {
+    fn add_missing(&mut self, more: u64) -> Result<(), NoReply> {
         self.missing = self.missing.saturating_add(more);
-        if self.missing > ELEMENTS { Err(NoReply) } else { Ok(()) }
+        if self.missing > MAX_ELEMENTS { Err(NoReply) } else { Ok(()) }
     }
 
     /// The length of the line that begins at `self.at`, without its CRLF.
@@ -104,7 +104,7 @@ impl Scanner {
                 }
             }
             Some(_) => Ok(None),
-            None if rest.len() > LINE => Err(NoReply),
+            None if rest.len() > MAX_LINE => Err(NoReply),
             None => Ok(None),
         }
     }
@@ -144,7 +144,7 @@ mod tests {
     ];
 
     #[test]
-    fn a_reply_ends_where_it_ends_however_it_is_cut() {
+    fn the_end_of_a_reply_is_found_in_split_input() {
         for reply in REPLIES {
             let mut bytes = reply.to_vec();
             bytes.extend_from_slice(b"+next\r\n");
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_reply_is_refused() {
+    fn invalid_resp_is_rejected() {
         for bytes in [
             &b"hello\r\n"[..],
             b"\r\n",
@@ -173,6 +173,6 @@ mod tests {
         ] {
             assert_eq!(Scanner::default().end(bytes), Err(NoReply), "{}", bytes.escape_ascii());
         }
-        assert_eq!(Scanner::default().end(&vec![b'+'; LINE + 2]), Err(NoReply));
+        assert_eq!(Scanner::default().end(&vec![b'+'; MAX_LINE + 2]), Err(NoReply));
     }
 }

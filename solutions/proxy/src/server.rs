@@ -10,13 +10,13 @@ use crate::failure::Failure;
 use crate::reply::Scanner;
 
 /// When a server has this many bytes of unsent commands, the clients that send to it are paused.
-const UNSENT: usize = 16 * 1024 * 1024;
+const MAX_UNSENT: usize = 16 * 1024 * 1024;
 
 #[derive(Default)]
 pub(crate) struct Server {
     pub(crate) pool: usize,
     /// The server's index in its pool.
-    pub(crate) place: usize,
+    pub(crate) position: usize,
     /// The link's protocol, which matches that of the clients who use it.
     pub(crate) protocol: Protocol,
     pub(crate) link: Option<LinkId>,
@@ -46,17 +46,17 @@ pub(crate) enum Requester {
     /// Part `part` of command `number` of a client.
     Client { client: LinkId, number: u64, part: u32 },
     /// A handshake command from the proxy, with the failure to report if the server refuses it.
-    Greeting(Failure<'static>),
+    Handshake(Failure<'static>),
 }
 
 impl Server {
-    pub(crate) fn new(pool: usize, place: usize, protocol: Protocol) -> Server {
-        Server { pool, place, protocol, ..Server::default() }
+    pub(crate) fn new(pool: usize, position: usize, protocol: Protocol) -> Server {
+        Server { pool, position, protocol, ..Server::default() }
     }
 
     /// True if the output buffer is below its limit.
-    pub(crate) fn has_room(&self) -> bool {
-        self.out.len() < UNSENT
+    pub(crate) fn has_capacity(&self) -> bool {
+        self.out.len() < MAX_UNSENT
     }
 
     /// Resets the link, and returns its in-flight requests.

@@ -16,31 +16,31 @@ impl Proxy {
         let pool = &self.pools[server.pool].config;
         let link = self.links.add(Link::Server(index));
         server.link = Some(link);
-        self.outbox.push_back(Effect::Connect { link, to: pool.servers[server.place].at.clone() });
-        let mut greet = |words: &[&str], refused| {
-            core_types::write_command(&mut server.out, words.iter().map(|word| word.as_bytes()));
-            server.tickets.push_back(Ticket { requester: Requester::Greeting(refused), since: self.now });
+        self.outbox.push_back(Effect::Connect { link, to: pool.servers[server.position].at.clone() });
+        let mut send_handshake = |args: &[&str], refused| {
+            core_types::write_command(&mut server.out, args.iter().map(|arg| arg.as_bytes()));
+            server.tickets.push_back(Ticket { requester: Requester::Handshake(refused), since: self.now });
         };
         if let Some(password) = &pool.redis_auth {
-            greet(&["AUTH", password], Failure::WrongPassword);
+            send_handshake(&["AUTH", password], Failure::WrongPassword);
         }
         if server.protocol == Protocol::Resp3 {
-            greet(&["HELLO", "3"], Failure::NoResp3);
+            send_handshake(&["HELLO", "3"], Failure::NoResp3);
         }
         if pool.redis_db != 0 {
-            greet(&["SELECT", &pool.redis_db.to_string()], Failure::NoDatabase);
+            send_handshake(&["SELECT", &pool.redis_db.to_string()], Failure::NoDatabase);
         }
     }
 
     /// Queues `bytes` for a server, and connects if there is no link.
-    pub(crate) fn ask(&mut self, index: usize, requester: Requester, bytes: &[u8]) {
+    pub(crate) fn forward(&mut self, index: usize, requester: Requester, bytes: &[u8]) {
         if self.servers[index].link.is_none() {
             self.connect(index);
         }
         let server = &mut self.servers[index];
         server.out.extend_from_slice(bytes);
         server.tickets.push_back(Ticket { requester, since: self.now });
-        if !server.has_room()
+        if !server.has_capacity()
             && let Requester::Client { client, .. } = requester
             && let Some(client) = self.links.client_mut(client)
         {
@@ -63,7 +63,7 @@ impl Proxy {
         };
         match outcome {
             Ok(()) => self.servers[index].input = input,
-            Err(why) => self.server_failed(index, why),
+            Err(failure) => self.server_failed(index, failure),
         }
     }
 
@@ -89,23 +89,23 @@ impl Proxy {
 
     fn take_reply(&mut self, index: usize, reply: &[u8]) -> Result<(), Failure<'static>> {
         let server = &mut self.servers[index];
-        let (pool, place) = (server.pool, server.place);
+        let (pool, position) = (server.pool, server.position);
         let requester = server.tickets.front().ok_or(Failure::UnexpectedReply)?.requester;
         match requester {
             Requester::Client { client, number, part } => {
                 server.tickets.pop_front();
                 match is_unavailable(reply) {
-                    true => self.count_failure(pool, place),
-                    false => self.pools[pool].keys.answered(place),
+                    true => self.count_failure(pool, position),
+                    false => self.pools[pool].keys.answered(position),
                 }
-                self.give(client, number, part, reply);
+                self.deliver(client, number, part, reply);
             }
-            Requester::Greeting(_) if is_unavailable(reply) => return Err(Failure::Unavailable),
-            Requester::Greeting(_) if reply.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
-            Requester::Greeting(failure) if reply.starts_with(b"-") => return Err(failure),
+            Requester::Handshake(_) if is_unavailable(reply) => return Err(Failure::Unavailable),
+            Requester::Handshake(_) if reply.starts_with(b"-NOAUTH") => return Err(Failure::PasswordNeeded),
+            Requester::Handshake(failure) if reply.starts_with(b"-") => return Err(failure),
             // A successful handshake does not reset the count of failures: a server that is loading accepts
             // it, too.
-            Requester::Greeting(_) => drop(server.tickets.pop_front()),
+            Requester::Handshake(_) => drop(server.tickets.pop_front()),
         }
         Ok(())
     }
@@ -129,30 +129,33 @@ impl Proxy {
     }
 
     /// Ends the link to a server. Every client that waits for a reply from it gets an error.
-    pub(crate) fn server_failed(&mut self, index: usize, why: Failure<'_>) {
+    pub(crate) fn server_failed(&mut self, index: usize, failure: Failure<'_>) {
         let server = &mut self.servers[index];
         let Some(link) = server.link else { return };
-        let (pool, place) = (server.pool, server.place);
+        let (pool, position) = (server.pool, server.position);
         server.queued = false;
-        let owed = server.unlink();
+        let in_flight = server.unlink();
         self.outbox.push_back(Effect::Close { link });
         let config = &self.pools[pool].config;
-        let (name, at) = (&config.name, &config.servers[place].at);
-        let error = format!("-ERR the proxy's server {at} failed: {why}\r\n");
+        let (name, at) = (&config.name, &config.servers[position].at);
+        let error = format!("-ERR the proxy's server {at} failed: {failure}\r\n");
         // A server may close an idle connection. That does not count as a failure.
-        if !owed.is_empty() {
-            let text = format!("pool {name}: server {at} failed: {why} ({} answers are missing)", owed.len());
+        if !in_flight.is_empty() {
+            let text = format!(
+                "pool {name}: server {at} failed: {failure} ({} answers are missing)",
+                in_flight.len()
+            );
             self.log(LogLevel::Warning, text);
-            match why {
+            match failure {
                 // The server is healthy. From now on `HELLO 3` is refused.
                 Failure::NoResp3 => self.pools[pool].speaks_resp3 = false,
-                _ => self.count_failure(pool, place),
+                _ => self.count_failure(pool, position),
             }
         }
         self.resume_clients();
-        for ticket in owed {
+        for ticket in in_flight {
             if let Requester::Client { client, number, part } = ticket.requester {
-                self.give(client, number, part, error.as_bytes());
+                self.deliver(client, number, part, error.as_bytes());
             }
         }
     }
@@ -171,7 +174,7 @@ impl Proxy {
     /// Resumes the paused clients whose server's queue is no longer full.
     pub(crate) fn resume_clients(&mut self) {
         for link in self.paused.clone() {
-            self.settle(link);
+            self.update_client(link);
         }
     }
 }

@@ -56,15 +56,15 @@ pub(crate) fn getbit(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 /// An inclusive range of bit offsets.
 #[derive(Clone, Copy)]
-struct Bits {
+struct BitRange {
     first: i64,
     last: i64,
 }
 
-impl Bits {
+impl BitRange {
     /// Parses the range that starts at argument `first`, for a string of `length` bytes. Negative indexes
     /// count from the end.
-    fn parse(args: Args<'_>, first: usize, length: usize) -> Result<Bits, Refusal> {
+    fn parse(args: Args<'_>, first: usize, length: usize) -> Result<BitRange, Refusal> {
         let start = if args.len() > first { integer(args, first)? } else { 0 };
         let in_bits = match args.len() > first + 2 {
             true if args.is(first + 2, "BIT") => true,
@@ -78,9 +78,9 @@ impl Bits {
         let from_front = |index: i64| if index < 0 { index.saturating_add(total).max(0) } else { index };
         let (start, end) = (from_front(start), from_front(end).min(total - 1));
         if start > end {
-            return Ok(Bits { first: 0, last: -1 });
+            return Ok(BitRange { first: 0, last: -1 });
         }
-        Ok(Bits { first: start * unit, last: end * unit + unit - 1 })
+        Ok(BitRange { first: start * unit, last: end * unit + unit - 1 })
     }
 
     /// The bytes that cover this range. Bits outside the range are set to `filled`.
@@ -116,7 +116,7 @@ pub(crate) fn bitcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
             return Ok(());
         }
     }
-    let bits = Bits::parse(args, 2, text.len())?;
+    let bits = BitRange::parse(args, 2, text.len())?;
     ctx.reply.integer(bits.bytes(text, false).map(|byte| i64::from(byte.count_ones())).sum());
     Ok(())
 }
@@ -137,7 +137,7 @@ pub(crate) fn bitpos(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if args.len() > 6 {
         return Err(errors::SYNTAX.into());
     }
-    let bits = Bits::parse(args, 3, text.len())?;
+    let bits = BitRange::parse(args, 3, text.len())?;
     // Bits outside the range never match.
     let found = bits
         .bytes(text, !wanted)

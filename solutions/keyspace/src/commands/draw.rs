@@ -11,15 +11,15 @@ pub(super) fn one(rng: &mut Rng, len: usize) -> usize {
 
 /// The number of draws for `count`. A negative count allows repeats and can be huge, so it is capped. Each
 /// member takes at least six bytes of the reply, and a client is closed once it exceeds `reply_limit`.
-pub(super) fn repeated(count: i64, most_reply: Option<u64>) -> usize {
+pub(super) fn repeated(count: i64, reply_limit: Option<u64>) -> usize {
     let wanted = count.unsigned_abs();
-    let enough = most_reply.filter(|_| count < 0).map_or(wanted, |most| most / 6 + 1);
+    let enough = reply_limit.filter(|_| count < 0).map_or(wanted, |limit| limit / 6 + 1);
     wanted.min(enough) as usize
 }
 
 /// Samples `count` distinct positions below `len` uniformly, or all of them if there are fewer. Uses Floyd's
 /// algorithm, which never has to redraw.
-pub(super) fn different(rng: &mut Rng, len: usize, count: usize) -> BTreeSet<usize> {
+pub(super) fn distinct(rng: &mut Rng, len: usize, count: usize) -> BTreeSet<usize> {
     let mut drawn = BTreeSet::new();
     for top in len.saturating_sub(count)..len {
         if !drawn.insert(one(rng, top + 1)) {
@@ -38,12 +38,12 @@ mod tests {
         let mut rng = Rng::new(1);
         let mut seen = [0; 7];
         for _ in 0..7000 {
-            let drawn = different(&mut rng, 7, 3);
+            let drawn = distinct(&mut rng, 7, 3);
             assert_eq!(drawn.len(), 3);
             drawn.iter().for_each(|&position| seen[position] += 1);
         }
         assert!(seen.iter().all(|count| (2800..3200).contains(count)), "{seen:?}");
-        assert_eq!(different(&mut rng, 2, 5).len(), 2);
-        assert!(different(&mut rng, 0, 5).is_empty());
+        assert_eq!(distinct(&mut rng, 2, 5).len(), 2);
+        assert!(distinct(&mut rng, 0, 5).is_empty());
     }
 }

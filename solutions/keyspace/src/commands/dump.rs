@@ -60,8 +60,8 @@ fn unsupported(key: &[u8], kind: &str) -> Refusal {
 pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let key = &args[1];
     let options = RestoreOptions::parse(args)?;
-    let there = ctx.write(key).is_some();
-    if there && !options.replace {
+    let exists = ctx.write(key).is_some();
+    if exists && !options.replace {
         return Err("BUSYKEY Target key name already exists.".into());
     }
     let ttl = integer(args, 2)?;
@@ -74,8 +74,8 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         Err(BadDump::Format(RdbErrorKind::UnknownOpcode(code))) if rdb::is_newer(&args[3]) => {
             return Err(unsupported(key, &format!("value of RDB type {code}")));
         }
-        Err(BadDump::Format(why)) => {
-            ctx.effects.damaged = Some(why);
+        Err(BadDump::Format(error)) => {
+            ctx.effects.damaged = Some(error);
             return Err("ERR Bad data format".into());
         }
         Err(BadDump::Unsupported(name)) => {
@@ -87,7 +87,7 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let unit = if options.absolute { Unit::PXAT } else { Unit::PX };
     let until = (ttl > 0).then(|| unit.instant(ttl, ctx.now).unwrap_or(i64::MAX));
     if until.is_some_and(|until| times::is_past(ctx.expired, ctx.now, until)) {
-        if there {
+        if exists {
             ctx.delete(key);
             ctx.changed();
             ctx.effects.propagate_as([b"DEL", key]);
@@ -97,7 +97,7 @@ pub(crate) fn restore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     }
     let newer = rdb::is_newer(&args[3]).then(|| rdb::dump(&value));
     let db = ctx.keyspace.db_mut(ctx.db);
-    let entry = db.entry_used(value, options.stats, ctx.now);
+    let entry = db.entry_with_stats(value, options.stats, ctx.now);
     let position = db.insert_entry(key, entry);
     db.set_expire_at(position, until.map(times::millis));
     ctx.event(Classes::NEW, "new", key);

@@ -34,7 +34,7 @@ struct Condition {
 impl Condition {
     fn parse(args: Args<'_>) -> Result<Condition, Refusal> {
         let mut condition = Condition::default();
-        for (index, word) in args.iter().enumerate().skip(3) {
+        for (index, option) in args.iter().enumerate().skip(3) {
             let flag = [
                 ("NX", &mut condition.nx),
                 ("XX", &mut condition.xx),
@@ -42,11 +42,11 @@ impl Condition {
                 ("LT", &mut condition.lt),
             ]
             .into_iter()
-            .find_map(|(word, flag)| args.is(index, word).then_some(flag));
+            .find_map(|(option, flag)| args.is(index, option).then_some(flag));
             match flag {
                 Some(flag) => *flag = true,
                 None => {
-                    return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(word)).into());
+                    return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(option)).into());
                 }
             }
         }
@@ -61,12 +61,12 @@ impl Condition {
     }
 
     /// A key without an expiry counts as having an infinite one: `GT` never holds, and `LT` always does.
-    fn holds(&self, present: Option<Millis>, instant: i64) -> bool {
-        let present = present.map(|at| at.0 as i64);
-        !(self.nx && present.is_some()
-            || self.xx && present.is_none()
-            || self.gt && present.is_none_or(|present| instant <= present)
-            || self.lt && present.is_some_and(|present| instant >= present))
+    fn holds(&self, current: Option<Millis>, instant: i64) -> bool {
+        let current = current.map(|at| at.0 as i64);
+        !(self.nx && current.is_some()
+            || self.xx && current.is_none()
+            || self.gt && current.is_none_or(|current| instant <= current)
+            || self.lt && current.is_some_and(|current| instant >= current))
     }
 }
 
@@ -124,14 +124,14 @@ fn to_seconds(time: Millis) -> u64 {
 }
 
 fn reply_time(ctx: &mut Ctx<'_>, key: &[u8], show: impl Fn(Millis) -> u64) -> Outcome {
-    let answer = match ctx.peek(key) {
+    let reply = match ctx.peek(key) {
         None => -2,
         Some(position) => match ctx.keyspace.db(ctx.db).at(position).1.expire_at() {
             None => -1,
             Some(at) => show(at) as i64,
         },
     };
-    ctx.reply.integer(answer);
+    ctx.reply.integer(reply);
     Ok(())
 }
 

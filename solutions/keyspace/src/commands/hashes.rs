@@ -39,7 +39,7 @@ fn put_all<'k>(
     pairs: impl Iterator<Item = (&'k [u8], &'k [u8])>,
     event: &'static str,
 ) -> usize {
-    let (bounds, seed) = (ctx.keyspace.compact, ctx.keyspace.hash_seed);
+    let (compact, seed) = (ctx.keyspace.compact, ctx.keyspace.hash_seed);
     let position = match position {
         Some(position) => position,
         None => ctx.create(key, Value::Hash(Hash::new())),
@@ -53,7 +53,7 @@ fn put_all<'k>(
         .expect("it was checked when it was found");
     let mut new = 0;
     for (field, value) in pairs {
-        new += usize::from(hash.set(field, value, &bounds, seed));
+        new += usize::from(hash.set(field, value, &compact, seed));
         ctx.effects.dirty += 1;
     }
     ctx.event(Classes::HASH, event, key);
@@ -77,8 +77,8 @@ fn set_fields(ctx: &mut Ctx<'_>, args: Args<'_>, command: &str) -> Result<usize,
         return Err(errors::arity(command).into());
     }
     let position = find(ctx, &args[1])?;
-    let mut words = args.from(2).iter();
-    let pairs = std::iter::from_fn(|| Some((words.next()?, words.next()?)));
+    let mut rest = args.from(2).iter();
+    let pairs = std::iter::from_fn(|| Some((rest.next()?, rest.next()?)));
     Ok(put_all(ctx, &args[1], position, pairs, "hset"))
 }
 

@@ -12,11 +12,11 @@ struct Query {
     /// `LEN`: return only the length.
     length: bool,
     /// `IDX`: return the positions of the matches.
-    places: bool,
+    indexes: bool,
     /// `WITHMATCHLEN`: also return the length of each match.
-    piece_lengths: bool,
+    with_match_len: bool,
     /// `MINMATCHLEN`: omit shorter matches.
-    least: i64,
+    min_match_len: i64,
 }
 
 impl Query {
@@ -25,18 +25,18 @@ impl Query {
         let mut index = 3;
         while index < args.len() {
             match () {
-                () if args.is(index, "IDX") => query.places = true,
+                () if args.is(index, "IDX") => query.indexes = true,
                 () if args.is(index, "LEN") => query.length = true,
-                () if args.is(index, "WITHMATCHLEN") => query.piece_lengths = true,
+                () if args.is(index, "WITHMATCHLEN") => query.with_match_len = true,
                 () if args.is(index, "MINMATCHLEN") && index + 1 < args.len() => {
                     index += 1;
-                    query.least = integer(args, index)?;
+                    query.min_match_len = integer(args, index)?;
                 }
                 () => return Err(errors::SYNTAX.into()),
             }
             index += 1;
         }
-        if query.length && query.places {
+        if query.length && query.indexes {
             return Err("ERR If you want both the length and indexes, please just use IDX.".into());
         }
         Ok(query)
@@ -44,15 +44,15 @@ impl Query {
 }
 
 /// A run of consecutive bytes that both strings contain.
-struct Piece {
+struct Match {
     /// The start index in the first string and in the second.
     begin: (usize, usize),
     length: usize,
 }
 
-impl Piece {
+impl Match {
     /// The first and last index of this match, if it starts at `begin`.
-    fn places(&self, begin: usize) -> [usize; 2] {
+    fn indexes(&self, begin: usize) -> [usize; 2] {
         [begin, begin + self.length - 1]
     }
 }
@@ -64,10 +64,11 @@ struct Lengths {
 }
 
 impl Lengths {
-    fn new(a: &[u8], b: &[u8], most: usize) -> Result<Lengths, Refusal> {
+    fn new(a: &[u8], b: &[u8], max_bytes: usize) -> Result<Lengths, Refusal> {
         let width = b.len() + 1;
         let cells = width.checked_mul(a.len() + 1);
-        let size = cells.and_then(|cells| cells.checked_mul(size_of::<u32>())).filter(|size| *size <= most);
+        let size =
+            cells.and_then(|cells| cells.checked_mul(size_of::<u32>())).filter(|size| *size <= max_bytes);
         if size.is_none() {
             return Err("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len".into());
         }
@@ -91,14 +92,14 @@ impl Lengths {
     }
 
     /// The matches that make up the LCS, last match first.
-    fn pieces(&self, a: &[u8], b: &[u8]) -> Vec<Piece> {
-        let mut pieces: Vec<Piece> = Vec::new();
+    fn matches(&self, a: &[u8], b: &[u8]) -> Vec<Match> {
+        let mut matches: Vec<Match> = Vec::new();
         let (mut i, mut j) = (a.len(), b.len());
         while i > 0 && j > 0 {
             if a[i - 1] == b[j - 1] {
-                match pieces.last_mut().filter(|piece| piece.begin == (i, j)) {
-                    Some(piece) => *piece = Piece { begin: (i - 1, j - 1), length: piece.length + 1 },
-                    None => pieces.push(Piece { begin: (i - 1, j - 1), length: 1 }),
+                match matches.last_mut().filter(|run| run.begin == (i, j)) {
+                    Some(run) => *run = Match { begin: (i - 1, j - 1), length: run.length + 1 },
+                    None => matches.push(Match { begin: (i - 1, j - 1), length: 1 }),
                 }
                 (i, j) = (i - 1, j - 1);
             } else if self.at(i - 1, j) > self.at(i, j - 1) {
@@ -107,7 +108,7 @@ impl Lengths {
                 j -= 1;
             }
         }
-        pieces
+        matches
     }
 }
 
@@ -128,25 +129,25 @@ pub(crate) fn lcs(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.reply.integer(length);
         return Ok(());
     }
-    let mut pieces = lengths.pieces(&a, &b);
-    if !query.places {
+    let mut matches = lengths.matches(&a, &b);
+    if !query.indexes {
         let text: Vec<&[u8]> =
-            pieces.iter().rev().map(|piece| &a[piece.begin.0..piece.begin.0 + piece.length]).collect();
+            matches.iter().rev().map(|run| &a[run.begin.0..run.begin.0 + run.length]).collect();
         ctx.reply.bulk(&text.concat());
         return Ok(());
     }
-    pieces.retain(|piece| piece.length as i64 >= query.least);
+    matches.retain(|run| run.length as i64 >= query.min_match_len);
     ctx.reply.map(2);
     ctx.reply.bulk(b"matches");
-    ctx.reply.array(pieces.len());
-    for piece in &pieces {
-        ctx.reply.array(2 + usize::from(query.piece_lengths));
-        for places in [piece.places(piece.begin.0), piece.places(piece.begin.1)] {
+    ctx.reply.array(matches.len());
+    for run in &matches {
+        ctx.reply.array(2 + usize::from(query.with_match_len));
+        for indexes in [run.indexes(run.begin.0), run.indexes(run.begin.1)] {
             ctx.reply.array(2);
-            places.iter().for_each(|place| ctx.reply.integer(*place as i64));
+            indexes.iter().for_each(|index| ctx.reply.integer(*index as i64));
         }
-        if query.piece_lengths {
-            ctx.reply.integer(piece.length as i64);
+        if query.with_match_len {
+            ctx.reply.integer(run.length as i64);
         }
     }
     ctx.reply.bulk(b"len");

@@ -12,7 +12,7 @@
 
 use core_types::{Args, Millis};
 
-use super::lists::{make, pop_event, push_event, take};
+use super::lists::{create_list, pop_event, push_event, take};
 use super::times::timeout;
 use super::{Ctx, NUMKEYS, at_least};
 use crate::context::{Outcome, Refusal, TimeoutReply};
@@ -104,13 +104,13 @@ pub(super) fn parse_many<E>(
     end: fn(Args<'_>, usize) -> Result<E, Refusal>,
 ) -> Result<(impl Iterator<Item = &[u8]> + Clone, E, usize), Refusal> {
     let keys = at_least(args, first, 1, NUMKEYS)?;
-    let place = keys.saturating_add(first + 1);
-    let end = end(args, place)?;
-    let (count, behind) = match args.is(place + 1, "COUNT") && args.len() > place + 2 {
-        true => (at_least(args, place + 2, 1, "ERR count should be greater than 0")?, place + 3),
-        false => (1, place + 1),
+    let index = keys.saturating_add(first + 1);
+    let end = end(args, index)?;
+    let (count, arg_count) = match args.is(index + 1, "COUNT") && args.len() > index + 2 {
+        true => (at_least(args, index + 2, 1, "ERR count should be greater than 0")?, index + 3),
+        false => (1, index + 1),
     };
-    if args.len() > behind {
+    if args.len() > arg_count {
         return Err(errors::SYNTAX.into());
     }
     Ok((args.iter().skip(first + 1).take(keys), end, count))
@@ -183,11 +183,11 @@ fn move_element(ctx: &mut Ctx<'_>, args: Args<'_>, from: End, to: End) -> Result
     let list = db.at_mut(position).value.as_list_mut()?;
     let element = list.peek(from).expect("a list is never empty").to_vec();
     list.drop(from, 1);
-    let place = match db.find(target) {
-        Some(place) => place,
-        None => make(ctx, target),
+    let target_position = match db.find(target) {
+        Some(position) => position,
+        None => create_list(ctx, target),
     };
-    ctx.keyspace.db_mut(ctx.db).at_mut(place).value.as_list_mut()?.push(to, &element);
+    ctx.keyspace.db_mut(ctx.db).at_mut(target_position).value.as_list_mut()?.push(to, &element);
     ctx.reply.bulk(&element);
     ctx.event(Classes::LIST, push_event(to), target);
     ctx.event(Classes::LIST, pop_event(from), source);

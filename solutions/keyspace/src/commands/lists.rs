@@ -26,7 +26,7 @@ pub(crate) fn rpushx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 fn push(ctx: &mut Ctx<'_>, args: Args<'_>, end: End, create: bool) -> Outcome {
     let position = match ctx.write(&args[1]) {
         Some(position) => position,
-        None if create => make(ctx, &args[1]),
+        None if create => create_list(ctx, &args[1]),
         None => {
             ctx.reply.integer(0);
             return Ok(());
@@ -57,7 +57,7 @@ pub(super) fn pop_event(end: End) -> &'static str {
 }
 
 /// Creates an empty list, which the caller must fill. Returns its position.
-pub(super) fn make(ctx: &mut Ctx<'_>, key: &[u8]) -> usize {
+pub(super) fn create_list(ctx: &mut Ctx<'_>, key: &[u8]) -> usize {
     let list = List::new(ctx.keyspace.compact.list_node);
     ctx.make_ready(ctx.db, key);
     ctx.create(key, Value::List(Box::new(list)))
@@ -123,7 +123,7 @@ pub(crate) fn llen(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 /// Converts a list index to an offset from the front. Negative indexes count from the end: -1 is the last.
-fn place(index: i64, len: usize) -> Option<usize> {
+fn resolve_index(index: i64, len: usize) -> Option<usize> {
     let index = if index < 0 { index + len as i64 } else { index };
     usize::try_from(index).ok().filter(|index| *index < len)
 }
@@ -147,7 +147,7 @@ pub(crate) fn lindex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         return Ok(());
     };
     let list = ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;
-    match place(integer(args, 2)?, list.len()).and_then(|index| list.get(index)) {
+    match resolve_index(integer(args, 2)?, list.len()).and_then(|index| list.get(index)) {
         Some(item) => reply_item(ctx.reply, item),
         None => ctx.reply.null(),
     }
@@ -157,7 +157,7 @@ pub(crate) fn lindex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 pub(crate) fn lset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = ctx.write(&args[1]).ok_or(errors::NO_SUCH_KEY)?;
     let list = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_list_mut()?;
-    let index = place(integer(args, 2)?, list.len()).ok_or("ERR index out of range")?;
+    let index = resolve_index(integer(args, 2)?, list.len()).ok_or("ERR index out of range")?;
     list.set(index, &args[3]);
     ctx.event(Classes::LIST, "lset", &args[1]);
     ctx.changed();
@@ -166,8 +166,8 @@ pub(crate) fn lset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn linsert(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let behind = usize::from(args.is(2, "AFTER"));
-    if behind == 0 && !args.is(2, "BEFORE") {
+    let after = usize::from(args.is(2, "AFTER"));
+    if after == 0 && !args.is(2, "BEFORE") {
         return Err(errors::SYNTAX.into());
     }
     let Some(position) = ctx.write(&args[1]) else {
@@ -180,7 +180,7 @@ pub(crate) fn linsert(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         ctx.reply.integer(-1);
         return Ok(());
     };
-    list.insert(index + behind, &args[4]);
+    list.insert(index + after, &args[4]);
     ctx.reply.integer(list.len() as i64);
     ctx.event(Classes::LIST, "linsert", &args[1]);
     ctx.changed();
@@ -217,12 +217,12 @@ struct Search {
     backward: bool,
     skip: usize,
     count: Option<usize>,
-    most: usize,
+    max_len: usize,
 }
 
 impl Search {
     fn parse(args: Args<'_>) -> Result<Search, Refusal> {
-        let mut search = Search { backward: false, skip: 0, count: None, most: usize::MAX };
+        let mut search = Search { backward: false, skip: 0, count: None, max_len: usize::MAX };
         // Zero means no limit.
         let limit = |index, error: &'static str| -> Result<usize, Refusal> {
             let number = at_least(args, index, 0, error)?;
@@ -240,7 +240,7 @@ impl Search {
             } else if args.is(index, "COUNT") {
                 search.count = Some(limit(index + 1, "ERR COUNT can't be negative")?);
             } else if args.is(index, "MAXLEN") {
-                search.most = limit(index + 1, "ERR MAXLEN can't be negative")?;
+                search.max_len = limit(index + 1, "ERR MAXLEN can't be negative")?;
             } else {
                 return Err(errors::SYNTAX.into());
             }
@@ -251,7 +251,7 @@ impl Search {
     fn run(&self, list: &List, text: &[u8]) -> Vec<usize> {
         let wanted = Item::new(text);
         let matches = |walk: &mut dyn Iterator<Item = Item<'_>>| -> Vec<usize> {
-            let equal = walk.take(self.most).enumerate().filter(|(_, item)| *item == wanted);
+            let equal = walk.take(self.max_len).enumerate().filter(|(_, item)| *item == wanted);
             equal.map(|(index, _)| index).skip(self.skip).take(self.count.unwrap_or(1)).collect()
         };
         if self.backward {

@@ -52,8 +52,8 @@ const NUMKEYS: &str = "ERR numkeys should be greater than 0";
 const NEGATIVE_LIMIT: &str = "ERR LIMIT can't be negative";
 
 /// Parses argument `index` as an integer of at least `min`. Fails with the error `text` otherwise.
-fn at_least(args: Args<'_>, index: usize, least: i64, text: &'static str) -> Result<usize, Refusal> {
-    let number = parse_i64(&args[index]).filter(|number| *number >= least);
+fn at_least(args: Args<'_>, index: usize, min: i64, text: &'static str) -> Result<usize, Refusal> {
+    let number = parse_i64(&args[index]).filter(|number| *number >= min);
     number.and_then(|number| usize::try_from(number).ok()).ok_or_else(|| text.into())
 }
 
@@ -105,14 +105,14 @@ fn remove(
 /// `None`. Returns true if anything changed.
 fn store(ctx: &mut Ctx<'_>, key: &[u8], value: Option<Value>, event: (Classes, &'static str)) -> bool {
     let Some(value) = value else { return ctx.delete(key) };
-    let awaited = matches!(value, Value::List(_) | Value::Zset(_));
+    let can_unblock = matches!(value, Value::List(_) | Value::Zset(_));
     // Look up the key first, so that a `DEL` is propagated if it has expired.
     match ctx.write(key) {
         Some(_) => ctx.keyspace.db_mut(ctx.db).insert(key, value, ctx.now),
         None => ctx.create(key, value),
     };
     ctx.event(event.0, event.1, key);
-    if awaited {
+    if can_unblock {
         ctx.make_ready(ctx.db, key);
     }
     true

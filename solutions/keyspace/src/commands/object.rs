@@ -26,7 +26,7 @@ const LFU: &str = "ERR An LFU maxmemory policy is selected, idle time not tracke
     Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
 /// The longest string that Redis encodes as `embstr` (`OBJ_ENCODING_EMBSTR_SIZE_LIMIT`).
-const EMBEDDED: usize = 44;
+const MAX_EMBSTR: usize = 44;
 
 /// The integers that Redis stores as shared objects (`OBJ_SHARED_INTEGERS`), and their reference count.
 const SHARED: std::ops::Range<i64> = 0..10_000;
@@ -77,7 +77,7 @@ impl Entry {
 fn encoding(entry: &Entry) -> &'static str {
     match &entry.value {
         Value::String(Str::Int(_)) => "int",
-        Value::String(Str::Bytes(bytes)) if bytes.len() <= EMBEDDED && !entry.edited => "embstr",
+        Value::String(Str::Bytes(bytes)) if bytes.len() <= MAX_EMBSTR && !entry.edited => "embstr",
         Value::String(Str::Bytes(_) | Str::Shared(_)) => "raw",
         Value::List(_) => "quicklist",
         Value::Hash(hash) => hash.encoding(),

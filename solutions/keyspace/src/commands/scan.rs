@@ -55,7 +55,7 @@ impl<'a> ScanOptions<'a> {
     }
 
     /// True if `text` matches the `MATCH` pattern, or there is no pattern.
-    pub(super) fn shows(&self, text: &[u8]) -> bool {
+    pub(super) fn matches_pattern(&self, text: &[u8]) -> bool {
         self.pattern.is_none_or(|pattern| matches(pattern, text))
     }
 
@@ -100,21 +100,21 @@ fn walk(ctx: &mut Ctx<'_>, cursor: u64, options: &ScanOptions<'_>) -> (usize, Ve
     let positions = options.positions(cursor, db.len());
     let bottom = positions.start;
     let mut shown = Vec::new();
-    let mut dead: Vec<Box<[u8]>> = Vec::new();
+    let mut expired_keys: Vec<Box<[u8]>> = Vec::new();
     for position in positions.rev() {
         let (key, entry) = db.at(position);
-        if !options.shows(key) {
+        if !options.matches_pattern(key) {
             continue;
         }
         let type_name = entry.value.type_name().as_bytes();
         if ctx.is_gone(ctx.db, position) {
-            dead.push(key.into());
+            expired_keys.push(key.into());
         } else if options.type_name.is_none_or(|name| name.eq_ignore_ascii_case(type_name)) {
             shown.push(key.into());
         }
     }
     if ctx.expired == ExpiredKey::Delete {
-        dead.iter().for_each(|key| ctx.expire(ctx.db, key));
+        expired_keys.iter().for_each(|key| ctx.expire(ctx.db, key));
     }
     (bottom, shown)
 }

@@ -89,7 +89,7 @@ fn reply(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-fn keep(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
+fn store_result(operation: Operation, ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let positions = look_up(ctx, args.from(2).iter())?;
     let sets = inputs(ctx.keyspace, ctx.db, &positions);
     let result = collect(members(operation, sets), ctx.keyspace);
@@ -111,7 +111,7 @@ pub(crate) fn sinter(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn sinterstore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    keep(Intersection, ctx, args)
+    store_result(Intersection, ctx, args)
 }
 
 pub(crate) fn sunion(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -119,7 +119,7 @@ pub(crate) fn sunion(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn sunionstore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    keep(Union, ctx, args)
+    store_result(Union, ctx, args)
 }
 
 pub(crate) fn sdiff(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -127,7 +127,7 @@ pub(crate) fn sdiff(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn sdiffstore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    keep(Difference, ctx, args)
+    store_result(Difference, ctx, args)
 }
 
 pub(crate) fn sintercard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

@@ -71,7 +71,7 @@ impl<'a> Query<'a> {
 }
 
 /// The argument index of the `STORE` key. If there are several, the last one counts.
-pub(crate) fn place_of_store(args: Args<'_>) -> Option<usize> {
+pub(crate) fn store_key_index(args: Args<'_>) -> Option<usize> {
     let (mut index, mut found) = (2, None);
     while index < args.len() {
         if args.is(index, "STORE") && index + 1 < args.len() {
@@ -79,7 +79,7 @@ pub(crate) fn place_of_store(args: Args<'_>) -> Option<usize> {
         }
         index += match () {
             () if args.is(index, "LIMIT") => 3,
-            () if ["GET", "BY", "STORE"].iter().any(|word| args.is(index, word)) => 2,
+            () if ["GET", "BY", "STORE"].iter().any(|option| args.is(index, option)) => 2,
             () => 1,
         };
     }
@@ -97,20 +97,20 @@ pub(crate) fn sort_ro(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
     let mut query = Query::parse(args, may_store)?;
     // A `BY` pattern without `*` gives all elements the same weight, so they are not sorted.
-    let mut as_is = query.by.is_some_and(|pattern| !pattern.contains(&b'*'));
+    let mut skip_sort = query.by.is_some_and(|pattern| !pattern.contains(&b'*'));
     let mut elements = Vec::new();
     if let Some(position) = ctx.read(&args[1]) {
         let value = &ctx.keyspace.db(ctx.db).at(position).1.value;
-        if as_is && query.store.is_some() && matches!(value, Value::Set(_)) {
+        if skip_sort && query.store.is_some() && matches!(value, Value::Set(_)) {
             // A set's order may differ on a replica, so sort the members before storing them.
-            (as_is, query.alpha, query.by) = (false, true, None);
+            (skip_sort, query.alpha, query.by) = (false, true, None);
         }
         elements = load(value)?;
-        if as_is && query.descending && !matches!(value, Value::Set(_)) {
+        if skip_sort && query.descending && !matches!(value, Value::Set(_)) {
             elements.reverse();
         }
     }
-    if !as_is {
+    if !skip_sort {
         order(ctx, &query, &mut elements)?;
     }
     let (first, count) = query.slice(elements.len());
@@ -123,7 +123,7 @@ fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
         pairs.map(|(element, pattern)| look_up(ctx, pattern, &element)).collect()
     };
     match query.store {
-        Some(key) => keep(ctx, key, &shown),
+        Some(key) => store_result(ctx, key, &shown),
         None => {
             ctx.reply.array(shown.len());
             for text in shown {
@@ -214,7 +214,7 @@ fn look_up(ctx: &mut Ctx<'_>, pattern: &[u8], element: &[u8]) -> Option<Text> {
 }
 
 /// Stores the result as a list. Missing values become empty strings.
-fn keep(ctx: &mut Ctx<'_>, key: &[u8], texts: &[Option<Text>]) {
+fn store_result(ctx: &mut Ctx<'_>, key: &[u8], texts: &[Option<Text>]) {
     let mut list = List::new(ctx.keyspace.compact.list_node);
     texts.iter().for_each(|text| list.push(End::Back, text.as_deref().unwrap_or_default()));
     let value = (!texts.is_empty()).then(|| Value::List(Box::new(list)));

@@ -340,19 +340,19 @@ pub(super) fn overwrite<R>(
 ) -> Result<R, Refusal> {
     let length = range.end;
     // The allocation can fail even if the length is within the limit.
-    let no_room = |_| errors::TOO_LONG;
+    let out_of_memory = |_| errors::TOO_LONG;
     let position = match found {
         Some(position) => position,
         None => {
             let mut bytes = Vec::new();
-            bytes.try_reserve_exact(length).map_err(no_room)?;
+            bytes.try_reserve_exact(length).map_err(out_of_memory)?;
             ctx.create(key, Value::String(Str::Bytes(bytes)))
         }
     };
     let entry = ctx.keyspace.db_mut(ctx.db).at_mut(position);
     entry.edited = true;
     entry.value.as_string_mut()?.edit(range.clone(), |bytes| {
-        bytes.try_reserve(length.saturating_sub(bytes.len())).map_err(no_room)?;
+        bytes.try_reserve(length.saturating_sub(bytes.len())).map_err(out_of_memory)?;
         if bytes.len() < length {
             bytes.resize(length, 0);
         }

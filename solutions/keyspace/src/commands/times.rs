@@ -23,7 +23,7 @@ impl Unit {
     pub(super) fn option(args: Args<'_>, index: usize) -> Option<Unit> {
         [("EX", Unit::EX), ("PX", Unit::PX), ("EXAT", Unit::EXAT), ("PXAT", Unit::PXAT)]
             .into_iter()
-            .find(|(word, _)| args.is(index, word))
+            .find(|(name, _)| args.is(index, name))
             .map(|(_, unit)| unit)
     }
 

@@ -237,15 +237,15 @@ fn difference<'k>(inputs: &[Input<'k>]) -> impl Iterator<Item = (Item<'k>, f64)>
 fn compute(query: &Query, inputs: &[Input<'_>], keyspace: &Keyspace) -> Zset {
     let (compact, seed) = (&keyspace.compact, keyspace.hash_seed);
     let (mut zset, mut digits) = (Zset::new_large(seed), Digits::default());
-    let mut keep = |(member, score): (Item<'_>, f64)| {
+    let mut add = |(member, score): (Item<'_>, f64)| {
         zset.set(member.as_bytes(&mut digits), score, compact, seed);
     };
     match query.operation {
-        Intersection => intersection(query, inputs).for_each(keep),
-        Difference => difference(inputs).for_each(keep),
+        Intersection => intersection(query, inputs).for_each(add),
+        Difference => difference(inputs).for_each(add),
         Union => {
             let sums = union(query, inputs, seed);
-            sums.iter().for_each(|(member, score)| keep((Item::new(member), *score)));
+            sums.iter().for_each(|(member, score)| add((Item::new(member), *score)));
         }
     }
     zset
@@ -258,7 +258,7 @@ fn reply(ctx: &mut Ctx<'_>, args: Args<'_>, operation: Operation) -> Outcome {
     Ok(())
 }
 
-fn keep(ctx: &mut Ctx<'_>, args: Args<'_>, operation: Operation) -> Outcome {
+fn store_result(ctx: &mut Ctx<'_>, args: Args<'_>, operation: Operation) -> Outcome {
     let (query, positions) = parse(ctx, args, 2, operation, Form::Store)?;
     let result = compute(&query, &inputs(ctx.keyspace, ctx.db, &positions), ctx.keyspace);
     let len = result.len();
@@ -280,7 +280,7 @@ pub(crate) fn zinter(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn zinterstore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    keep(ctx, args, Intersection)
+    store_result(ctx, args, Intersection)
 }
 
 pub(crate) fn zunion(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -288,7 +288,7 @@ pub(crate) fn zunion(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn zunionstore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    keep(ctx, args, Union)
+    store_result(ctx, args, Union)
 }
 
 pub(crate) fn zdiff(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -296,7 +296,7 @@ pub(crate) fn zdiff(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn zdiffstore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    keep(ctx, args, Difference)
+    store_result(ctx, args, Difference)
 }
 
 pub(crate) fn zintercard(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {

@@ -21,46 +21,46 @@ enum By {
 }
 
 /// The bounds of a range.
-enum Part<'a> {
+enum Bounds<'a> {
     /// The first and the last rank; negative ones count from the end.
     Ranks(i64, i64),
     Scores(ScoreRange),
     Members(LexRange<'a>),
 }
 
-impl<'a> Part<'a> {
-    fn parse(by: By, args: Args<'a>, first: usize, last: usize) -> Result<Part<'a>, Refusal> {
+impl<'a> Bounds<'a> {
+    fn parse(by: By, args: Args<'a>, first: usize, last: usize) -> Result<Bounds<'a>, Refusal> {
         let (Some(min), Some(max)) = (args.get(first), args.get(last)) else {
             return Err(errors::SYNTAX.into());
         };
         Ok(match by {
-            By::Rank => Part::Ranks(integer(args, first)?, integer(args, last)?),
-            By::Score => Part::Scores(ScoreRange::parse(min, max).ok_or(NOT_A_SCORE)?),
-            By::Lex => Part::Members(LexRange::parse(min, max).ok_or(NOT_A_LEX)?),
+            By::Rank => Bounds::Ranks(integer(args, first)?, integer(args, last)?),
+            By::Score => Bounds::Scores(ScoreRange::parse(min, max).ok_or(NOT_A_SCORE)?),
+            By::Lex => Bounds::Members(LexRange::parse(min, max).ok_or(NOT_A_LEX)?),
         })
     }
 
     /// The first rank, counted from the end if `backward`, and how many members there are.
     fn ranks(&self, zset: &Zset, backward: bool) -> (usize, usize) {
         let len = zset.len();
-        let (first, behind) = match self {
-            Part::Ranks(start, end) => return span(*start, *end, len),
-            Part::Scores(range) => (
-                zset.partition(|_, score| range.is_above(score)),
+        let (first, end) = match self {
+            Bounds::Ranks(start, end) => return span(*start, *end, len),
+            Bounds::Scores(range) => (
+                zset.partition(|_, score| range.starts_after(score)),
                 zset.partition(|_, score| range.reaches(score)),
             ),
-            Part::Members(range) => (
-                zset.partition(|member, _| range.is_above(member)),
+            Bounds::Members(range) => (
+                zset.partition(|member, _| range.starts_after(member)),
                 zset.partition(|member, _| range.reaches(member)),
             ),
         };
-        (if backward { len - behind } else { first }, behind.saturating_sub(first))
+        (if backward { len - end } else { first }, end.saturating_sub(first))
     }
 }
 
 /// The arguments of a command in the `ZRANGE` family.
 struct Query<'a> {
-    part: Part<'a>,
+    bounds: Bounds<'a>,
     backward: bool,
     with_scores: bool,
     /// The number of members to skip. A negative offset skips all.
@@ -71,7 +71,7 @@ struct Query<'a> {
 
 /// The options that a command's name implies.
 #[derive(Clone, Copy)]
-struct Fixed {
+struct Implied {
     by: Option<By>,
     backward: Option<bool>,
     store: bool,
@@ -79,8 +79,8 @@ struct Fixed {
 
 impl<'a> Query<'a> {
     /// Parses the range at argument `first`, and the options after it.
-    fn parse(args: Args<'a>, first: usize, fixed: Fixed) -> Result<Query<'a>, Refusal> {
-        let Fixed { mut by, mut backward, store } = fixed;
+    fn parse(args: Args<'a>, first: usize, implied: Implied) -> Result<Query<'a>, Refusal> {
+        let Implied { mut by, mut backward, store } = implied;
         let (mut with_scores, mut offset, mut limit) = (false, 0, -1);
         let mut index = first + 2;
         while index < args.len() {
@@ -110,17 +110,17 @@ impl<'a> Query<'a> {
             return Err("ERR syntax error, WITHSCORES not supported in combination with BYLEX".into());
         }
         // In a reverse range by score or member, the upper bound is the first argument.
-        let part = match backward && by != By::Rank {
-            true => Part::parse(by, args, first + 1, first)?,
-            false => Part::parse(by, args, first, first + 1)?,
+        let bounds = match backward && by != By::Rank {
+            true => Bounds::parse(by, args, first + 1, first)?,
+            false => Bounds::parse(by, args, first, first + 1)?,
         };
-        Ok(Query { part, backward, with_scores, offset, limit })
+        Ok(Query { bounds, backward, with_scores, offset, limit })
     }
 
     fn run<'z>(&self, zset: &'z Zset) -> Range<'z> {
-        let (first, count) = self.part.ranks(zset, self.backward);
+        let (first, count) = self.bounds.ranks(zset, self.backward);
         let (mut skip, mut take) = (0, count);
-        if !matches!(self.part, Part::Ranks(..)) {
+        if !matches!(self.bounds, Bounds::Ranks(..)) {
             skip = usize::try_from(self.offset).unwrap_or(usize::MAX).min(count);
             take = usize::try_from(self.limit).unwrap_or(usize::MAX).min(count - skip);
         }
@@ -133,7 +133,7 @@ impl<'a> Query<'a> {
 }
 
 fn reply_range(ctx: &mut Ctx<'_>, args: Args<'_>, by: Option<By>, backward: Option<bool>) -> Outcome {
-    let query = Query::parse(args, 2, Fixed { by, backward, store: false })?;
+    let query = Query::parse(args, 2, Implied { by, backward, store: false })?;
     let position = ctx.read(&args[1]);
     match found(ctx.keyspace, ctx.db, position)? {
         Some(zset) => reply_members(ctx.reply, ctx.protocol, query.run(zset), query.with_scores),
@@ -167,13 +167,13 @@ pub(crate) fn zrevrangebylex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 pub(crate) fn zrangestore(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
-    let query = Query::parse(args, 3, Fixed { by: None, backward: None, store: true })?;
+    let query = Query::parse(args, 3, Implied { by: None, backward: None, store: true })?;
     let position = ctx.read(&args[2]);
     let mut result = Zset::new();
     if let Some(zset) = found(ctx.keyspace, ctx.db, position)? {
         let mut digits = Digits::default();
         let members = query.run(zset);
-        if matches!(query.part, Part::Ranks(..)) && members.len() > ctx.keyspace.compact.zset_entries {
+        if matches!(query.bounds, Bounds::Ranks(..)) && members.len() > ctx.keyspace.compact.zset_entries {
             // Like Redis, start with the large encoding only for a rank range, whose size it knows in
             // advance.
             result = Zset::new_large(ctx.keyspace.hash_seed);
@@ -201,10 +201,10 @@ pub(crate) fn zlexcount(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 fn reply_count(ctx: &mut Ctx<'_>, args: Args<'_>, by: By) -> Outcome {
-    let part = Part::parse(by, args, 2, 3)?;
+    let bounds = Bounds::parse(by, args, 2, 3)?;
     let position = ctx.read(&args[1]);
     let zset = found(ctx.keyspace, ctx.db, position)?;
-    ctx.reply.integer(zset.map_or(0, |zset| part.ranks(zset, false).1) as i64);
+    ctx.reply.integer(zset.map_or(0, |zset| bounds.ranks(zset, false).1) as i64);
     Ok(())
 }
 
@@ -221,10 +221,10 @@ pub(crate) fn zremrangebylex(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 fn remove_range(ctx: &mut Ctx<'_>, args: Args<'_>, by: By, event: &'static str) -> Outcome {
-    let part = Part::parse(by, args, 2, 3)?;
+    let bounds = Bounds::parse(by, args, 2, 3)?;
     remove(ctx, &args[1], (Classes::ZSET, event), |value| {
         let zset = value.as_zset_mut()?;
-        let (first, count) = part.ranks(zset, false);
+        let (first, count) = bounds.ranks(zset, false);
         zset.remove_range(first, count);
         Ok(count)
     })

@@ -7,7 +7,7 @@ use super::shared::SharedChunks;
 pub(super) const CHUNK: usize = 1024;
 
 /// Below this number of chunks, saving memory matters more than avoiding reallocations.
-const FEW: usize = 8;
+const FEW_CHUNKS: usize = 8;
 
 /// The number of elements by which the last chunk grows while there are few chunks.
 const STEP: usize = CHUNK / 16;
@@ -79,8 +79,8 @@ impl<T: Clone> Chunks<T> {
     fn add_chunk(&mut self) {
         // Reserve as little as possible at first: most tables have only one chunk.
         self.chunks.reserve(if self.chunks.is_empty() { 1 } else { 2 });
-        let room = if self.chunks.len() < FEW { 0 } else { CHUNK };
-        self.chunks.push(Vec::with_capacity(room));
+        let spare = if self.chunks.len() < FEW_CHUNKS { 0 } else { CHUNK };
+        self.chunks.push(Vec::with_capacity(spare));
     }
 
     #[inline]
@@ -91,7 +91,7 @@ impl<T: Clone> Chunks<T> {
         if last.is_multiple_of(CHUNK) {
             self.chunks.truncate(last / CHUNK + 1);
         }
-        if self.chunks.len() < FEW {
+        if self.chunks.len() < FEW_CHUNKS {
             self.shrink(last / CHUNK);
         }
         Some(element)
@@ -109,8 +109,8 @@ impl<T: Clone> Chunks<T> {
 
     fn shrink(&mut self, chunk: usize) {
         let chunk = &mut self.chunks[chunk];
-        let (len, room) = (chunk.len(), chunk.capacity() - chunk.len());
-        if room > 2 * STEP || len < chunk.capacity() / 8 {
+        let (len, spare) = (chunk.len(), chunk.capacity() - chunk.len());
+        if spare > 2 * STEP || len < chunk.capacity() / 8 {
             chunk.shrink_to(len + len.min(STEP));
         }
     }
@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_holds_what_a_vector_holds_and_gives_its_memory_back() {
+    fn chunks_behave_like_a_vec_and_free_their_memory() {
         let mut rng = core_types::Rng::new(1);
         let (mut chunks, mut model) = (Chunks::new(), Vec::new());
         let mut largest = 0;

@@ -5,16 +5,16 @@ use hashbrown::HashTable;
 const PER_SEGMENT: usize = 416;
 
 /// A segment is removed when the average falls below this.
-const TOO_FEW: usize = PER_SEGMENT / 2;
+const MIN_PER_SEGMENT: usize = PER_SEGMENT / 2;
 
 /// Below this number of segments, saving memory matters more than avoiding reallocations.
-const FEW: usize = 8;
+const FEW_SEGMENTS: usize = 8;
 
 /// The number of hash bits that select a bucket within a segment.
-const PLACE_BITS: u32 = 10;
+const BUCKET_BITS: u32 = 10;
 
 /// The approximate bytes per position: four for the position, one control byte, and a share of empty buckets.
-pub(super) const MEMORY_OF_ONE: usize = 8;
+pub(super) const BYTES_PER_SLOT: usize = 8;
 
 /// Maps hashes to positions, using many small hash tables called segments.
 ///
@@ -35,7 +35,7 @@ pub(super) struct Index {
 fn segment_of(hash: u32, count: usize) -> usize {
     let mask = count.next_power_of_two() - 1;
     // The lowest bits select the bucket within a segment, so use them last here.
-    let segment = hash.rotate_right(PLACE_BITS) as usize & mask;
+    let segment = hash.rotate_right(BUCKET_BITS) as usize & mask;
     if segment < count { segment } else { segment & (mask >> 1) }
 }
 
@@ -46,7 +46,7 @@ fn spread(hash: u32) -> u64 {
 }
 
 /// The segment from which the last of `count` segments was split.
-fn other_half(count: usize) -> usize {
+fn sibling_of_last(count: usize) -> usize {
     let last = count - 1;
     last & !(1 << last.ilog2())
 }
@@ -62,9 +62,9 @@ impl Index {
 
     /// Finds the position with this hash for which `is_match` returns true.
     #[inline]
-    pub(super) fn find(&self, hash: u32, is_it: impl Fn(usize) -> bool) -> Option<usize> {
+    pub(super) fn find(&self, hash: u32, is_match: impl Fn(usize) -> bool) -> Option<usize> {
         let segment = self.segments.get(segment_of(hash, self.segments.len()))?;
-        segment.find(spread(hash), |position| is_it(*position as usize)).map(|position| *position as usize)
+        segment.find(spread(hash), |position| is_match(*position as usize)).map(|position| *position as usize)
     }
 
     /// Adds a position. `hash_of` returns the hash of an existing position.
@@ -87,7 +87,7 @@ impl Index {
         let found = self.segments[segment].find_entry(spread(hash), |found| *found == position);
         found.expect("the index knows every position").remove();
         self.len -= 1;
-        if self.len < self.segments.len() * TOO_FEW {
+        if self.len < self.segments.len() * MIN_PER_SEGMENT {
             self.merge(&hash_of);
         }
     }
@@ -109,17 +109,17 @@ impl Index {
         if count == 1 {
             return;
         }
-        let half = other_half(count);
+        let sibling = sibling_of_last(count);
         // The hashes are scattered across the table. Reading them all first lets the cache misses overlap.
         let all: Vec<(u32, u32)> =
-            self.segments[half].drain().map(|position| (position, hash_of(position as usize))).collect();
+            self.segments[sibling].drain().map(|position| (position, hash_of(position as usize))).collect();
         // In a large table, allocate the segment's final capacity right away.
-        let room = if count < FEW { all.len() / 2 } else { 2 * PER_SEGMENT };
+        let capacity = if count < FEW_SEGMENTS { all.len() / 2 } else { 2 * PER_SEGMENT };
         let hasher = |position: &u32| spread(hash_of(*position as usize));
-        self.segments[count - 1].reserve(room, hasher);
+        self.segments[count - 1].reserve(capacity, hasher);
         for (position, hash) in all {
             let segment = segment_of(hash, count);
-            debug_assert!(segment == half || segment == count - 1, "a split touches no other segment");
+            debug_assert!(segment == sibling || segment == count - 1, "a split touches no other segment");
             self.segments[segment].insert_unique(spread(hash), position, hasher);
         }
     }
@@ -130,9 +130,9 @@ impl Index {
         let hasher = |position: &u32| spread(hash_of(*position as usize));
         let count = self.segments.len();
         if count > 1 {
-            let half = other_half(count);
+            let sibling = sibling_of_last(count);
             for position in self.segments.pop().unwrap_or_default() {
-                self.segments[half].insert_unique(hasher(&position), position, hasher);
+                self.segments[sibling].insert_unique(hasher(&position), position, hasher);
             }
         } else if self.segments[0].len() < self.segments[0].capacity() / 8 {
             self.segments[0].shrink_to(2 * self.len, hasher);

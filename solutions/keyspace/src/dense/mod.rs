@@ -149,7 +149,7 @@ impl<S: Slot> Dense<S> {
     }
 
     /// The approximate bytes per slot, including the index.
-    pub(crate) const MEMORY_OF_ONE: usize = size_of::<S>() + index::MEMORY_OF_ONE;
+    pub(crate) const BYTES_PER_SLOT: usize = size_of::<S>() + index::BYTES_PER_SLOT;
 }
 
 #[cfg(test)]

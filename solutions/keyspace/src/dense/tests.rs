@@ -77,7 +77,7 @@ fn changes() -> impl Strategy<Value = Vec<Change>> {
 
 proptest! {
     #[test]
-    fn a_table_does_what_indexmap_does(changes in changes(), seed in any::<u64>()) {
+    fn a_table_behaves_like_indexmap(changes in changes(), seed in any::<u64>()) {
         let mut pair = Pair::new(seed);
         for change in changes {
             match change {
@@ -96,7 +96,7 @@ proptest! {
 }
 
 #[test]
-fn it_grows_to_many_segments_and_shrinks_to_one_and_is_right_all_the_time() {
+fn lookups_stay_correct_while_segments_split_and_merge() {
     let mut rng = Rng::new(3);
     let mut pair = Pair::new(3);
     // Grow and shrink several times, to mix splits and merges.

@@ -38,7 +38,7 @@ pub struct Packed {
 pub struct At(usize);
 
 /// The size of the header, which holds the element count.
-const COUNT: usize = 4;
+const HEADER: usize = 4;
 
 impl Packed {
     /// The empty sequence.
@@ -48,7 +48,7 @@ impl Packed {
 
     /// How many elements there are.
     pub fn len(&self) -> usize {
-        self.bytes.first_chunk::<COUNT>().map_or(0, |count| u32::from_le_bytes(*count) as usize)
+        self.bytes.first_chunk::<HEADER>().map_or(0, |count| u32::from_le_bytes(*count) as usize)
     }
 
     /// True if there are no elements.
@@ -63,7 +63,7 @@ impl Packed {
 
     /// Iterates over the elements, from either end.
     pub fn iter(&self) -> Iter<'_> {
-        Iter { bytes: &self.bytes, front: COUNT, back: self.bytes.len(), left: self.len() }
+        Iter { bytes: &self.bytes, front: HEADER, back: self.bytes.len(), left: self.len() }
     }
 
     /// Like [`iter`](Packed::iter), with the position of each element.
@@ -82,7 +82,7 @@ impl Packed {
 
     /// The position of the first element.
     pub fn first(&self) -> Option<At> {
-        (!self.is_empty()).then_some(At(COUNT))
+        (!self.is_empty()).then_some(At(HEADER))
     }
 
     /// The position of the last element.
@@ -92,7 +92,7 @@ impl Packed {
 
     /// The position just past the last element.
     pub fn end(&self) -> At {
-        At(self.bytes.len().max(COUNT))
+        At(self.bytes.len().max(HEADER))
     }
 
     /// The position of the element after `at`, or `None` if `at` is the last.
@@ -105,7 +105,7 @@ impl Packed {
     /// The position of the element before `at`, which may be [`end`](Packed::end).
     #[inline]
     pub fn prev(&self, at: At) -> Option<At> {
-        (at.0 > COUNT).then(|| At(at.0 - size_before(&self.bytes, at.0)))
+        (at.0 > HEADER).then(|| At(at.0 - size_before(&self.bytes, at.0)))
     }
 
     #[inline]
@@ -122,7 +122,7 @@ impl Packed {
         }
         let mut at;
         if index < len / 2 {
-            at = COUNT;
+            at = HEADER;
             for _ in 0..index {
                 at = self.after(At(at));
             }
@@ -161,7 +161,7 @@ impl Packed {
 
     /// Adds an element at the beginning.
     pub fn push_front(&mut self, item: Item<'_>) {
-        self.insert(At(COUNT), item);
+        self.insert(At(HEADER), item);
     }
 
     /// Inserts an element at `at`, which may be [`end`](Packed::end).
@@ -205,32 +205,32 @@ impl Packed {
     /// Drops the first `count` elements.
     pub fn drop_front(&mut self, count: usize) {
         match self.nth(count) {
-            Some(at) => self.cut(COUNT, at.0, count),
+            Some(at) => self.cut(HEADER, at.0, count),
             None => *self = Packed::new(),
         }
     }
 
     /// Removes up to `limit` elements equal to `item`, after skipping the first `skip` matches. Returns their
     /// number. It makes a single pass, so it takes linear time.
-    pub fn remove_equal(&mut self, item: Item<'_>, spared: usize, limit: usize) -> usize {
+    pub fn remove_equal(&mut self, item: Item<'_>, skip: usize, limit: usize) -> usize {
         let len = self.len();
         let mut bytes = std::mem::take(&mut self.bytes).into_vec();
-        let (mut at, mut kept, mut seen, mut removed) = (COUNT, COUNT, 0, 0);
+        let (mut at, mut write_at, mut seen, mut removed) = (HEADER, HEADER, 0, 0);
         while at < bytes.len() {
             let (found, size) = read(&bytes, at);
             let end = at + size + tail_width(size);
             let equal = found == item;
             seen += usize::from(equal);
-            if equal && seen > spared && removed < limit {
+            if equal && seen > skip && removed < limit {
                 removed += 1;
             } else {
-                bytes.copy_within(at..end, kept);
-                kept += end - at;
+                bytes.copy_within(at..end, write_at);
+                write_at += end - at;
             }
             at = end;
         }
         if removed < len {
-            bytes.truncate(kept);
+            bytes.truncate(write_at);
             self.bytes = bytes.into_boxed_slice();
             self.set_len(len - removed);
         }
@@ -252,9 +252,9 @@ impl Packed {
     pub fn split_off(&mut self, at: At) -> Packed {
         let mut tail = Packed::new();
         if at.0 < self.bytes.len() {
-            let front = Iter { bytes: &self.bytes, front: COUNT, back: at.0, left: usize::MAX }.raw_count();
+            let front = Iter { bytes: &self.bytes, front: HEADER, back: at.0, left: usize::MAX }.raw_count();
             let back = self.len() - front;
-            let mut bytes = Vec::with_capacity(COUNT + self.bytes.len() - at.0);
+            let mut bytes = Vec::with_capacity(HEADER + self.bytes.len() - at.0);
             bytes.extend_from_slice(&(back as u32).to_le_bytes());
             bytes.extend_from_slice(&self.bytes[at.0..]);
             tail.bytes = bytes.into_boxed_slice();
@@ -269,22 +269,22 @@ impl Packed {
             return;
         }
         let (len, at) = (self.len() + other.len(), self.end().0);
-        self.splice(at, 0, other.bytes.len() - COUNT);
-        self.bytes[at..].copy_from_slice(&other.bytes[COUNT..]);
+        self.splice(at, 0, other.bytes.len() - HEADER);
+        self.bytes[at..].copy_from_slice(&other.bytes[HEADER..]);
         self.set_len(len);
     }
 
     fn set_len(&mut self, len: usize) {
         let len = u32::try_from(len).expect("fewer elements than bytes, and those are bounded");
-        self.bytes[..COUNT].copy_from_slice(&len.to_le_bytes());
+        self.bytes[..HEADER].copy_from_slice(&len.to_le_bytes());
     }
 
     /// Resizes the `old` bytes at `at` to `new` bytes. The caller must fill them.
     fn splice(&mut self, at: usize, old: usize, new: usize) {
         let mut bytes = std::mem::take(&mut self.bytes).into_vec();
         if bytes.is_empty() {
-            bytes.reserve_exact(COUNT + new);
-            bytes.extend_from_slice(&[0; COUNT]);
+            bytes.reserve_exact(HEADER + new);
+            bytes.extend_from_slice(&[0; HEADER]);
         }
         let len = bytes.len();
         if new > old {
@@ -305,9 +305,9 @@ impl fmt::Debug for Packed {
 
 impl<'a> FromIterator<Item<'a>> for Packed {
     fn from_iter<I: IntoIterator<Item = Item<'a>>>(items: I) -> Packed {
-        let mut made = Packed::new();
-        items.into_iter().for_each(|item| made.push_back(item));
-        made
+        let mut packed = Packed::new();
+        items.into_iter().for_each(|item| packed.push_back(item));
+        packed
     }
 }
 
@@ -329,7 +329,7 @@ pub struct Iter<'a> {
 }
 
 impl<'a> Iter<'a> {
-    fn next_place(&mut self) -> Option<(At, Item<'a>)> {
+    fn next_entry(&mut self) -> Option<(At, Item<'a>)> {
         if self.left == 0 {
             return None;
         }
@@ -340,7 +340,7 @@ impl<'a> Iter<'a> {
         Some((at, item))
     }
 
-    fn last_place(&mut self) -> Option<(At, Item<'a>)> {
+    fn next_back_entry(&mut self) -> Option<(At, Item<'a>)> {
         if self.left == 0 {
             return None;
         }
@@ -353,7 +353,7 @@ impl<'a> Iter<'a> {
     fn raw_count(mut self) -> usize {
         let mut count = 0;
         while self.front < self.back {
-            self.next_place();
+            self.next_entry();
             count += 1;
         }
         count
@@ -363,7 +363,7 @@ impl<'a> Iter<'a> {
 impl<'a> Iterator for Iter<'a> {
     type Item = Item<'a>;
     fn next(&mut self) -> Option<Item<'a>> {
-        self.next_place().map(|(_, item)| item)
+        self.next_entry().map(|(_, item)| item)
     }
     fn size_hint(&self) -> (usize, Option<usize>) {
         (self.left, Some(self.left))
@@ -372,7 +372,7 @@ impl<'a> Iterator for Iter<'a> {
 
 impl DoubleEndedIterator for Iter<'_> {
     fn next_back(&mut self) -> Option<Self::Item> {
-        self.last_place().map(|(_, item)| item)
+        self.next_back_entry().map(|(_, item)| item)
     }
 }
 
@@ -385,7 +385,7 @@ pub struct Places<'a>(Iter<'a>);
 impl<'a> Iterator for Places<'a> {
     type Item = (At, Item<'a>);
     fn next(&mut self) -> Option<(At, Item<'a>)> {
-        self.0.next_place()
+        self.0.next_entry()
     }
     fn size_hint(&self) -> (usize, Option<usize>) {
         self.0.size_hint()
@@ -394,7 +394,7 @@ impl<'a> Iterator for Places<'a> {
 
 impl DoubleEndedIterator for Places<'_> {
     fn next_back(&mut self) -> Option<Self::Item> {
-        self.0.last_place()
+        self.0.next_back_entry()
     }
 }
 

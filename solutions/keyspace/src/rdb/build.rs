@@ -10,7 +10,7 @@ use crate::{Compact, Hash, Keyspace, List, Set, Str, Value, Zset};
 ///
 /// A plain encoding is a count followed by strings, and each string is added as soon as it is complete. In a
 /// compact encoding, one string holds a whole value or a list node.
-pub(super) struct Build {
+pub(super) struct Builder {
     kind: u8,
     /// The number of strings or nodes left to read. `None` until the count has been read.
     left: Option<u64>,
@@ -25,14 +25,14 @@ pub(super) struct Build {
 
 /// The settings for new values.
 #[derive(Clone, Copy)]
-pub(super) struct Means {
-    pub(super) bounds: Compact,
+pub(super) struct BuildOptions {
+    pub(super) compact: Compact,
     pub(super) seed: u64,
 }
 
-impl Means {
-    pub(super) fn of(keyspace: &Keyspace) -> Means {
-        Means { bounds: keyspace.compact, seed: keyspace.hash_seed }
+impl BuildOptions {
+    pub(super) fn of(keyspace: &Keyspace) -> BuildOptions {
+        BuildOptions { compact: keyspace.compact, seed: keyspace.hash_seed }
     }
 }
 
@@ -40,13 +40,13 @@ impl Means {
 const PLAIN: u64 = 1;
 const PACKED: u64 = 2;
 
-impl Build {
+impl Builder {
     /// Starts a value of the given type. Returns `None` for an unsupported type.
-    pub(super) fn new(kind: u8, means: &Means) -> Option<Build> {
+    pub(super) fn new(kind: u8, options: &BuildOptions) -> Option<Builder> {
         let value = match kind {
             kind::STRING => Value::String(Str::Int(0)),
             kind::LIST | kind::LIST_ZIPLIST | kind::QUICKLIST | kind::QUICKLIST2 => {
-                Value::List(Box::new(List::new(means.bounds.list_node)))
+                Value::List(Box::new(List::new(options.compact.list_node)))
             }
             kind::HASH
             | kind::HASH_ZIPMAP
@@ -54,11 +54,11 @@ impl Build {
             | kind::HASH_LISTPACK
             | kind::HASH_LISTPACK_EX => Value::Hash(Hash::new()),
             kind::SET | kind::SET_INTSET | kind::SET_LISTPACK => Value::Set(Set::new()),
-            kind::ZSET | kind::ZSET_2 => Value::Zset(Zset::new_large(means.seed)),
+            kind::ZSET | kind::ZSET_2 => Value::Zset(Zset::new_large(options.seed)),
             kind::ZSET_ZIPLIST | kind::ZSET_LISTPACK => Value::Zset(Zset::new()),
             _ => return None,
         };
-        Some(Build { kind, left: None, value, first: None, plain: None, expiring: false })
+        Some(Builder { kind, left: None, value, first: None, plain: None, expiring: false })
     }
 
     /// The unsupported feature that the completed value uses, if any.
@@ -68,7 +68,11 @@ impl Build {
 
     /// Consumes the available input, and returns the value once it is complete. The caller must check for an
     /// empty collection.
-    pub(super) fn step(&mut self, input: &mut Input, means: &Means) -> Result<Option<Value>, RdbErrorKind> {
+    pub(super) fn step(
+        &mut self,
+        input: &mut Input,
+        options: &BuildOptions,
+    ) -> Result<Option<Value>, RdbErrorKind> {
         match self.kind {
             kind::STRING => return Ok(input.string()?.map(Value::String)),
             kind::LIST
@@ -99,7 +103,7 @@ impl Build {
             if self.kind == kind::QUICKLIST2 && self.plain.is_none() {
                 match input.length()? {
                     Some(container @ (PLAIN | PACKED)) => self.plain = Some(container == PLAIN),
-                    Some(_) => return Err(self.bad("a node that is neither plain nor packed")),
+                    Some(_) => return Err(self.invalid("a node that is neither plain nor packed")),
                     None => return Ok(None),
                 }
             }
@@ -110,32 +114,33 @@ impl Build {
                     _ => input.bytes().map(f64::from_le_bytes),
                 };
                 let Some(score) = score else { return Ok(None) };
-                self.score(score, means)?;
+                self.score(score, options)?;
                 continue;
             }
             let Some(string) = input.string()? else { return Ok(None) };
-            self.take(string, means)?;
+            self.take(string, options)?;
         }
         let value = std::mem::replace(&mut self.value, Value::String(Str::Int(0)));
         Ok(Some(match value {
-            Value::Zset(zset) => Value::Zset(zset.shrink(&means.bounds)),
+            Value::Zset(zset) => Value::Zset(zset.shrink(&options.compact)),
             value => value,
         }))
     }
 
-    fn bad(&self, why: &'static str) -> RdbErrorKind {
-        RdbErrorKind::Value(kind::name(self.kind, VERSION).unwrap_or("value"), why)
+    fn invalid(&self, reason: &'static str) -> RdbErrorKind {
+        RdbErrorKind::Value(kind::name(self.kind, VERSION).unwrap_or("value"), reason)
     }
 
     /// Adds the pending member with this score.
-    fn score(&mut self, score: f64, means: &Means) -> Result<(), RdbErrorKind> {
+    fn score(&mut self, score: f64, options: &BuildOptions) -> Result<(), RdbErrorKind> {
         let member = self.first.take().unwrap_or(Str::Int(0));
         self.left = self.left.map(|left| left - 1);
         let Value::Zset(zset) = &mut self.value else { unreachable!("only sorted sets have scores") };
-        place(zset, member.as_bytes(&mut Digits::default()), score, means).map_err(|why| self.bad(why))
+        add_scored(zset, member.as_bytes(&mut Digits::default()), score, options)
+            .map_err(|reason| self.invalid(reason))
     }
 
-    fn take(&mut self, string: Str, means: &Means) -> Result<(), RdbErrorKind> {
+    fn take(&mut self, string: Str, options: &BuildOptions) -> Result<(), RdbErrorKind> {
         // Keep a hash field or sorted set member until its value or score arrives.
         if matches!(self.kind, kind::HASH | kind::ZSET | kind::ZSET_2) && self.first.is_none() {
             self.first = Some(string);
@@ -145,7 +150,7 @@ impl Build {
         let mut digits = Digits::default();
         let bytes = string.as_bytes(&mut digits);
         if bytes.is_empty() && matches!(self.kind, kind::QUICKLIST | kind::QUICKLIST2) {
-            return Err(self.bad("a node without content"));
+            return Err(self.invalid("a node without content"));
         }
         let taken = match &mut self.value {
             Value::List(list) => match (self.kind, self.plain.take()) {
@@ -159,33 +164,35 @@ impl Build {
             Value::Hash(hash) => match self.kind {
                 kind::HASH => {
                     let field = self.first.take().unwrap_or(Str::Int(0)).to_vec();
-                    put(hash, &field, bytes, means)
+                    put(hash, &field, bytes, options)
                 }
                 kind::HASH_ZIPMAP => ziplist::zipmap(bytes).and_then(|pairs| {
-                    pairs.iter().try_for_each(|(field, value)| put(hash, field, value, means))
+                    pairs.iter().try_for_each(|(field, value)| put(hash, field, value, options))
                 }),
-                kind::HASH_ZIPLIST => ziplist::elements(bytes).and_then(|items| put_all(hash, items, means)),
+                kind::HASH_ZIPLIST => {
+                    ziplist::elements(bytes).and_then(|items| put_all(hash, items, options))
+                }
                 kind::HASH_LISTPACK_EX => listpack::elements(bytes)
-                    .and_then(|items| put_all_that_stay(hash, items, means))
+                    .and_then(|items| put_all_persistent(hash, items, options))
                     .map(|all| self.expiring = !all),
-                _ => listpack::elements(bytes).and_then(|items| put_all(hash, items, means)),
+                _ => listpack::elements(bytes).and_then(|items| put_all(hash, items, options)),
             },
             Value::String(_) => unreachable!("a string is a single piece"),
             Value::Set(set) => match self.kind {
-                kind::SET => add(set, bytes, means),
-                kind::SET_INTSET => add_numbers(set, bytes, means),
+                kind::SET => add(set, bytes, options),
+                kind::SET_INTSET => add_numbers(set, bytes, options),
                 _ => listpack::elements(bytes).and_then(|mut items| {
-                    items.try_for_each(|item| add(set, item?.as_bytes(&mut Digits::default()), means))
+                    items.try_for_each(|item| add(set, item?.as_bytes(&mut Digits::default()), options))
                 }),
             },
             Value::Zset(zset) => match self.kind {
                 kind::ZSET_ZIPLIST => {
-                    ziplist::elements(bytes).and_then(|items| place_all(zset, items, means))
+                    ziplist::elements(bytes).and_then(|items| add_all_scored(zset, items, options))
                 }
-                _ => listpack::elements(bytes).and_then(|items| place_all(zset, items, means)),
+                _ => listpack::elements(bytes).and_then(|items| add_all_scored(zset, items, options)),
             },
         };
-        taken.map_err(|why| self.bad(why))
+        taken.map_err(|reason| self.invalid(reason))
     }
 }
 
@@ -199,8 +206,8 @@ fn extend<'a>(
     Ok(())
 }
 
-fn put(hash: &mut Hash, field: &[u8], value: &[u8], means: &Means) -> Result<(), &'static str> {
-    match hash.set(field, value, &means.bounds, means.seed) {
+fn put(hash: &mut Hash, field: &[u8], value: &[u8], options: &BuildOptions) -> Result<(), &'static str> {
+    match hash.set(field, value, &options.compact, options.seed) {
         true => Ok(()),
         false => Err("a field that is there twice"),
     }
@@ -209,22 +216,22 @@ fn put(hash: &mut Hash, field: &[u8], value: &[u8], means: &Means) -> Result<(),
 fn put_all<'a>(
     hash: &mut Hash,
     mut items: impl Iterator<Item = Result<Item<'a>, &'static str>>,
-    means: &Means,
+    options: &BuildOptions,
 ) -> Result<(), &'static str> {
     while let Some(field) = items.next() {
         let value = items.next().unwrap_or(Err("a field without a value"))?;
         let (mut one, mut two) = (Digits::default(), Digits::default());
-        put(hash, field?.as_bytes(&mut one), value.as_bytes(&mut two), means)?;
+        put(hash, field?.as_bytes(&mut one), value.as_bytes(&mut two), options)?;
     }
     Ok(())
 }
 
 /// Like [`put_all`], for triples of field, value and expiry (0 for none). Returns false if a field has an
 /// expiry.
-fn put_all_that_stay<'a>(
+fn put_all_persistent<'a>(
     hash: &mut Hash,
     mut items: impl Iterator<Item = Result<Item<'a>, &'static str>>,
-    means: &Means,
+    options: &BuildOptions,
 ) -> Result<bool, &'static str> {
     while let Some(field) = items.next() {
         let value = items.next().unwrap_or(Err("a field without a value"))?;
@@ -234,20 +241,20 @@ fn put_all_that_stay<'a>(
             Item::Bytes(_) => return Err("an expiry that is not a number"),
         }
         let (mut one, mut two) = (Digits::default(), Digits::default());
-        put(hash, field?.as_bytes(&mut one), value.as_bytes(&mut two), means)?;
+        put(hash, field?.as_bytes(&mut one), value.as_bytes(&mut two), options)?;
     }
     Ok(true)
 }
 
-fn add(set: &mut Set, member: &[u8], means: &Means) -> Result<(), &'static str> {
-    match set.add(member, &means.bounds, means.seed) {
+fn add(set: &mut Set, member: &[u8], options: &BuildOptions) -> Result<(), &'static str> {
+    match set.add(member, &options.compact, options.seed) {
         true => Ok(()),
         false => Err("a member that is there twice"),
     }
 }
 
 /// Reads an intset: the integer width and the count, four bytes each, then the integers.
-fn add_numbers(set: &mut Set, blob: &[u8], means: &Means) -> Result<(), &'static str> {
+fn add_numbers(set: &mut Set, blob: &[u8], options: &BuildOptions) -> Result<(), &'static str> {
     let (width, rest) = blob.split_first_chunk::<4>().ok_or("an intset that is too short")?;
     let (count, numbers) = rest.split_first_chunk::<4>().ok_or("an intset that is too short")?;
     let (width, count) = (u32::from_le_bytes(*width) as usize, u32::from_le_bytes(*count) as usize);
@@ -260,30 +267,35 @@ fn add_numbers(set: &mut Set, blob: &[u8], means: &Means) -> Result<(), &'static
     let mut digits = Digits::default();
     numbers
         .chunks_exact(width)
-        .try_for_each(|bytes| add(set, digits.write(listpack::little_endian(bytes)), means))
+        .try_for_each(|bytes| add(set, digits.write(listpack::little_endian(bytes)), options))
 }
 
-fn place(zset: &mut Zset, member: &[u8], score: f64, means: &Means) -> Result<(), &'static str> {
+fn add_scored(
+    zset: &mut Zset,
+    member: &[u8],
+    score: f64,
+    options: &BuildOptions,
+) -> Result<(), &'static str> {
     if score.is_nan() {
         return Err("a score that is not a number");
     }
-    match zset.set(member, score, &means.bounds, means.seed) {
+    match zset.set(member, score, &options.compact, options.seed) {
         None => Ok(()),
         Some(_) => Err("a member that is there twice"),
     }
 }
 
-fn place_all<'a>(
+fn add_all_scored<'a>(
     zset: &mut Zset,
     mut items: impl Iterator<Item = Result<Item<'a>, &'static str>>,
-    means: &Means,
+    options: &BuildOptions,
 ) -> Result<(), &'static str> {
     while let Some(member) = items.next() {
         let score = match items.next().unwrap_or(Err("a member without a score"))? {
             Item::Int(number) => number as f64,
             Item::Bytes(text) => parse_score(text).ok_or("a score that is not a number")?,
         };
-        place(zset, member?.as_bytes(&mut Digits::default()), score, means)?;
+        add_scored(zset, member?.as_bytes(&mut Digits::default()), score, options)?;
     }
     Ok(())
 }

@@ -70,12 +70,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn check_value_of_the_catalogue() {
+    fn the_checksum_matches_the_reference_value() {
         assert_eq!(crc64(b"123456789"), 0xe9c6_d914_c4b8_d9ca);
     }
 
     #[test]
-    fn pieces_give_the_sum_of_the_whole() {
+    fn incremental_updates_give_the_same_checksum() {
         let bytes: Vec<u8> = (0..=255).cycle().take(1000).collect();
         for cut in [0, 1, 7, 8, 9, 500, 999, 1000] {
             let mut sum = Crc64::default();

@@ -1,8 +1,8 @@
-use super::build::{Build, Means};
+use super::build::{BuildOptions, Builder};
 use super::crc64::crc64;
 use super::input::Input;
 use super::write::{kind_of, write_value};
-use super::{Options, RdbErrorKind, VALKEYS, VERSION, WITH_META, kind, opcode};
+use super::{Options, RdbErrorKind, VALKEY_VERSION, VERSION, WITH_META, kind, opcode};
 use crate::{Keyspace, Value};
 
 /// The size of the footer: the RDB version and the checksum.
@@ -37,10 +37,10 @@ pub fn seal(mut payload: Vec<u8>) -> Vec<u8> {
 /// Strips the footer that [`seal`] added. Returns `None` if the checksum is wrong.
 pub fn unseal(payload: &[u8]) -> Option<&[u8]> {
     let (body, _) = payload.split_at_checked(payload.len().checked_sub(FOOTER)?)?;
-    sum_is_right(payload).then_some(body)
+    has_valid_checksum(payload).then_some(body)
 }
 
-fn sum_is_right(payload: &[u8]) -> bool {
+fn has_valid_checksum(payload: &[u8]) -> bool {
     let (summed, sum) = payload.split_at(payload.len() - 8);
     sum == crc64(summed).to_le_bytes()
 }
@@ -62,13 +62,13 @@ pub fn is_newer(payload: &[u8]) -> bool {
 pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
     let body = payload.len().checked_sub(FOOTER).map(|at| &payload[..at]).ok_or(BadDump::Footer)?;
     // Redis 8 sends payloads to its replicas with a zero checksum.
-    let is_unsummed = is_newer(payload) && payload.ends_with(&[0; 8]);
-    if keyspace.checks_sums && !is_unsummed && !sum_is_right(payload) {
+    let has_no_checksum = is_newer(payload) && payload.ends_with(&[0; 8]);
+    if keyspace.checks_sums && !has_no_checksum && !has_valid_checksum(payload) {
         return Err(BadDump::Footer);
     }
     let (&code, rest) = body.split_first().ok_or(BadDump::Format(RdbErrorKind::Truncated))?;
     let version = version_of(payload);
-    if code == opcode::KEY_META && version < VALKEYS {
+    if code == opcode::KEY_META && version < VALKEY_VERSION {
         return Err(BadDump::Unsupported(WITH_META));
     }
     if !kind::is_known(code, version) {
@@ -77,11 +77,11 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
             None => BadDump::Format(RdbErrorKind::UnknownOpcode(code)),
         });
     }
-    let means = Means::of(keyspace);
-    let mut build = Build::new(code, &means).expect("the type is known");
+    let options = BuildOptions::of(keyspace);
+    let mut build = Builder::new(code, &options).expect("the type is known");
     let mut input = Input::new(Options::default().longest_string);
     input.push(rest);
-    let built = build.step(&mut input, &means);
+    let built = build.step(&mut input, &options);
     if let (Ok(Some(_)), Some(name)) = (&built, build.unsupported()) {
         return Err(BadDump::Unsupported(name));
     }
@@ -92,6 +92,6 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
         }
         Ok(Some(value)) => Ok(value),
         Ok(None) => Err(BadDump::Format(RdbErrorKind::Truncated)),
-        Err(why) => Err(BadDump::Format(why)),
+        Err(error) => Err(BadDump::Format(error)),
     }
 }

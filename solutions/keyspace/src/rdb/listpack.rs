@@ -49,8 +49,8 @@ impl<'a> Iterator for Elements<'a> {
             return Some(Err("an element that is cut off or has no valid encoding"));
         };
         self.seen += 1;
-        match self.rest[size..].get(..back_width(size)) {
-            Some(back) if back_size(back) == Some(size) => {
+        match self.rest[size..].get(..backlen_width(size)) {
+            Some(back) if decode_backlen(back) == Some(size) => {
                 self.rest = &self.rest[size + back.len()..];
                 Some(Ok(item))
             }
@@ -98,7 +98,7 @@ pub(super) fn little_endian(bytes: &[u8]) -> i64 {
 
 /// The size of the backlen field. As in Redis (`lpEncodeBacklen`), the multi-byte limits are one lower than
 /// needed.
-fn back_width(size: usize) -> usize {
+fn backlen_width(size: usize) -> usize {
     match size {
         0..=127 => 1,
         128..16_383 => 2,
@@ -110,7 +110,7 @@ fn back_width(size: usize) -> usize {
 
 /// Decodes a backlen: seven bits per byte, most significant first. All but the first byte have the top bit
 /// set.
-fn back_size(bytes: &[u8]) -> Option<usize> {
+fn decode_backlen(bytes: &[u8]) -> Option<usize> {
     let mut size = 0;
     for (index, byte) in bytes.iter().enumerate() {
         if (byte & 0x80 != 0) != (index > 0) {

@@ -1,9 +1,9 @@
 use core_types::{Millis, Offset, ReplId};
 
-use super::build::{Build, Means};
+use super::build::{BuildOptions, Builder};
 use super::input::Input;
 use super::parts::{self, Meta, Part};
-use super::{Aux, RdbError, RdbErrorKind, VALKEYS, WITH_CHECKSUM, WITH_META, kind, opcode};
+use super::{Aux, FIRST_CHECKSUM_VERSION, RdbError, RdbErrorKind, VALKEY_VERSION, WITH_META, kind, opcode};
 use crate::usage::AccessStats;
 use crate::value::Digits;
 use crate::{Compact, Keyspace, Str, Usage, Value, parse_i64};
@@ -44,11 +44,11 @@ pub struct Loader {
     input: Input,
     state: State,
     /// The file offset at which the current item starts.
-    begun: u64,
+    item_start: u64,
     keyspace: Keyspace,
     aux: Aux,
     options: Options,
-    means: Means,
+    build_options: BuildOptions,
     db: usize,
     /// The format's version.
     version: u32,
@@ -107,7 +107,7 @@ enum State {
     },
     Value {
         key: Str,
-        build: Build,
+        build: Builder,
     },
     Checksum,
     End,
@@ -125,8 +125,8 @@ impl Loader {
         Loader {
             input: Input::new(options.longest_string),
             state: State::Magic,
-            begun: 0,
-            means: Means::of(&keyspace),
+            item_start: 0,
+            build_options: BuildOptions::of(&keyspace),
             keyspace,
             aux: Aux::default(),
             options,
@@ -174,7 +174,7 @@ impl Loader {
                     return Ok(index * SLICE + slice.len() - self.input.take_rest());
                 }
                 match self.step() {
-                    Ok(true) => self.begun = self.input.position(),
+                    Ok(true) => self.item_start = self.input.position(),
                     Ok(false) => break,
                     Err(kind) => return Err(self.fail(kind)),
                 }
@@ -184,7 +184,7 @@ impl Loader {
     }
 
     fn fail(&mut self, kind: RdbErrorKind) -> RdbError {
-        let error = RdbError { position: self.begun, kind };
+        let error = RdbError { position: self.item_start, kind };
         self.failed = Some(error.clone());
         error
     }
@@ -254,7 +254,7 @@ impl Loader {
             },
             State::AuxName => self.input.string()?.map(|name| State::AuxValue { name }),
             State::AuxValue { name } => self.input.string()?.map(|value| {
-                keep_aux(&mut self.aux, name, &value);
+                store_aux(&mut self.aux, name, &value);
                 // Since Redis 8.4, this field names the slot import in progress, if any.
                 self.half_imported |= name.to_vec() == b"cluster-asm-task" && !value.to_vec().is_empty();
                 State::Opcode
@@ -304,7 +304,8 @@ impl Loader {
             State::ModuleValue(part) => parts::skip(&mut self.input, *part)?.map(|_| State::ModuleItem),
             State::Key { kind } => match self.input.string()? {
                 Some(key) => {
-                    let build = Build::new(*kind, &self.means).expect("it was checked when it was read");
+                    let build =
+                        Builder::new(*kind, &self.build_options).expect("it was checked when it was read");
                     Some(State::Value { key, build })
                 }
                 None => None,
@@ -315,20 +316,23 @@ impl Loader {
                 }
                 None => None,
             },
-            State::Value { key, build } => match build.step(&mut self.input, &self.means)? {
+            State::Value { key, build } => match build.step(&mut self.input, &self.build_options)? {
                 Some(value) => {
                     let key = std::mem::replace(key, Str::Int(0));
                     if let Some(name) = build.unsupported() {
                         return Err(RdbErrorKind::Unsupported { name, db: self.db, key: key.to_vec() });
                     }
-                    self.keep(&key, value)?;
+                    self.insert(&key, value)?;
                     Some(State::Opcode)
                 }
                 None => None,
             },
             State::Checksum => {
                 let computed = self.input.sum();
-                self.input.bytes().map(|bytes| check_sum(u64::from_le_bytes(bytes), computed)).transpose()?
+                self.input
+                    .bytes()
+                    .map(|bytes| verify_checksum(u64::from_le_bytes(bytes), computed))
+                    .transpose()?
             }
             State::End => return Ok(false),
         };
@@ -347,9 +351,9 @@ impl Loader {
         Ok(State::Opcode)
     }
 
-    fn keep(&mut self, key: &Str, value: Value) -> Result<(), RdbErrorKind> {
+    fn insert(&mut self, key: &Str, value: Value) -> Result<(), RdbErrorKind> {
         let stats = std::mem::take(&mut self.stats);
-        let mut entry = self.keyspace.db(self.db).entry_used(value, stats, self.options.now);
+        let mut entry = self.keyspace.db(self.db).entry_with_stats(value, stats, self.options.now);
         entry.set_expire_at(self.expire_at.take());
         // Old Redis versions could write empty collections. Such keys are dropped.
         if entry.value.is_empty_collection() {
@@ -376,14 +380,14 @@ impl Loader {
 
     fn after_opcode(&mut self, code: u8) -> Result<State, RdbErrorKind> {
         match code {
-            opcode::FUNCTION2 | opcode::FUNCTION_PRE_GA => self.pass_over("libraries of functions"),
-            opcode::SLOT_IMPORT if self.version >= VALKEYS => return Err(RdbErrorKind::HalfImported),
+            opcode::FUNCTION2 | opcode::FUNCTION_PRE_GA => self.note_skipped("libraries of functions"),
+            opcode::SLOT_IMPORT if self.version >= VALKEY_VERSION => return Err(RdbErrorKind::HalfImported),
             opcode::KEY_META => {
-                self.pass_over("data of modules");
+                self.note_skipped("data of modules");
                 return Ok(State::MetaCount);
             }
-            opcode::MODULE_AUX => self.pass_over("data of modules"),
-            opcode::END if self.version < WITH_CHECKSUM => return Ok(State::End),
+            opcode::MODULE_AUX => self.note_skipped("data of modules"),
+            opcode::END if self.version < FIRST_CHECKSUM_VERSION => return Ok(State::End),
             _ if std::mem::take(&mut self.meta.needed) => return Ok(State::Unsupported { name: WITH_META }),
             _ => {}
         }
@@ -395,7 +399,7 @@ impl Loader {
         if self.meta.left > 0 { State::MetaClass } else { State::Opcode }
     }
 
-    fn pass_over(&mut self, what: &'static str) {
+    fn note_skipped(&mut self, what: &'static str) {
         if !self.passed_over.contains(&what) {
             self.passed_over.push(what);
         }
@@ -438,7 +442,7 @@ fn after_opcode(code: u8, version: u32) -> Result<State, RdbErrorKind> {
 }
 
 /// A stored checksum of zero means that checksums were disabled.
-fn check_sum(stored: u64, computed: u64) -> Result<State, RdbErrorKind> {
+fn verify_checksum(stored: u64, computed: u64) -> Result<State, RdbErrorKind> {
     if stored != 0 && stored != computed {
         return Err(RdbErrorKind::Checksum(stored, computed));
     }
@@ -446,7 +450,7 @@ fn check_sum(stored: u64, computed: u64) -> Result<State, RdbErrorKind> {
 }
 
 /// Stores a known auxiliary field. Unknown fields are ignored, as the format requires.
-fn keep_aux(aux: &mut Aux, name: &Str, value: &Str) {
+fn store_aux(aux: &mut Aux, name: &Str, value: &Str) {
     let text = value.to_vec();
     let number = || parse_i64(&text);
     let unsigned = || number().and_then(|number| u64::try_from(number).ok());

@@ -2,7 +2,7 @@ use std::error::Error;
 use std::fmt;
 
 /// The highest compression ratio of LZF: three bytes can encode up to 264.
-const MOST: usize = 88;
+const MAX_RATIO: usize = 88;
 
 /// Decompresses LZF, which Redis uses for strings longer than 20 bytes.
 ///
@@ -14,7 +14,7 @@ const MOST: usize = 88;
 /// `length` is the uncompressed length that the file declares. A length that the input is too short to
 /// produce is rejected before any memory is allocated.
 pub fn decompress(compressed: &[u8], length: usize) -> Result<Vec<u8>, BadLzf> {
-    if length > compressed.len().saturating_mul(MOST) {
+    if length > compressed.len().saturating_mul(MAX_RATIO) {
         return Err(BadLzf::TooShort);
     }
     let mut out = Vec::with_capacity(length);
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn literals_copies_and_overlapping_copies() {
+    fn literals_and_back_references_are_decompressed() {
         assert_eq!(decompress(b"\x02abc", 3).unwrap(), b"abc");
         // Three literals, then a copy of three from distance three.
         assert_eq!(decompress(b"\x02abc\x20\x02", 6).unwrap(), b"abcabc");

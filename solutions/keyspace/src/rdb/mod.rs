@@ -19,7 +19,7 @@
 //! | 11 | Redis 7.2, Valkey 7.2 and 8 | sets as listpacks |
 //! | 12 | Redis 7.4 to 8.4 | hashes with fields that expire; the sizes of slots |
 //! | 13, 14 | Redis 8.6, 8.8 | metadata of modules for a key; sparse arrays; more in streams |
-//! | 80 | Valkey 9 | a signature of its own; its own hashes with fields that expire; slots in the middle of an import |
+//! | 80 | Valkey 9 | its own signature and hash field expiries; unfinished slot imports |
 //!
 //! A file of any version loads if all its values are supported. Type codes from 22 up have different meanings
 //! in Redis and Valkey.
@@ -50,7 +50,7 @@ pub use load::{Loader, Options, load};
 pub use lzf::{BadLzf, decompress};
 pub use write::save;
 pub(crate) use write::{
-    moment, write_element, write_end, write_entry, write_header, write_prefix, write_select,
+    creation_time, write_element, write_end, write_entry, write_header, write_prefix, write_select,
 };
 
 /// The RDB version that we write. Redis 5 to 7.0 write version 9 or 10. Later releases read all older
@@ -58,10 +58,10 @@ pub(crate) use write::{
 const VERSION: u32 = 10;
 
 /// The first version of Valkey's own format, which diverged from Redis's in Valkey 9.
-const VALKEYS: u32 = 80;
+const VALKEY_VERSION: u32 = 80;
 
 /// The first version that ends with a checksum (Redis 2.6).
-const WITH_CHECKSUM: u32 = 5;
+const FIRST_CHECKSUM_VERSION: u32 = 5;
 
 /// The auxiliary fields of an RDB file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -133,7 +133,7 @@ mod kind {
     /// True for a type that can be loaded from a file of this version.
     pub(super) fn is_known(code: u8, version: u32) -> bool {
         if code == HASH_LISTPACK_EX {
-            return version < super::VALKEYS;
+            return version < super::VALKEY_VERSION;
         }
         matches!(
             code,
@@ -158,7 +158,7 @@ mod kind {
 
     /// The name of a type in errors, which depends on the file's version. `None` for an unknown code.
     pub(super) fn name(code: u8, version: u32) -> Option<&'static str> {
-        if version >= super::VALKEYS && code > 21 {
+        if version >= super::VALKEY_VERSION && code > 21 {
             return (code == 22).then_some(EXPIRING_HASH);
         }
         Some(match code {
@@ -258,11 +258,11 @@ impl fmt::Display for RdbErrorKind {
             HalfImported => f.write_str("slots whose migration was not complete when this was written"),
             Length(byte) => write!(f, "invalid length or string encoding 0x{byte:02x}"),
             TooLong(claimed, limit) => write!(f, "a string claims {claimed} bytes, the limit is {limit}"),
-            Compression(why) => write!(f, "invalid compressed string: {why}"),
+            Compression(reason) => write!(f, "invalid compressed string: {reason}"),
             // Use the wording of Redis's log, which operators search for.
-            Value(name, why) => {
+            Value(name, reason) => {
                 let (first, rest) = name.split_at(1);
-                write!(f, "{}{rest} integrity check failed: {why}", first.to_ascii_uppercase())
+                write!(f, "{}{rest} integrity check failed: {reason}", first.to_ascii_uppercase())
             }
             Database(db, databases) => write!(f, "database {db} of a server with {databases} databases"),
             DuplicateKey => f.write_str("duplicate key"),

@@ -11,7 +11,7 @@ use crate::{Entry, Item, Keyspace, Str, Value, parse_i64};
 /// to drop them. [`Snapshot`](crate::Snapshot) does the same incrementally.
 pub fn save(keyspace: &Keyspace, aux: &Aux, out: &mut Vec<u8>) {
     let start = out.len();
-    let now = moment(aux);
+    let now = creation_time(aux);
     write_header(aux, out);
     for index in 0..keyspace.databases() {
         let db = keyspace.db(index);
@@ -29,7 +29,7 @@ pub fn save(keyspace: &Keyspace, aux: &Aux, out: &mut Vec<u8>) {
 }
 
 /// The time at which the file is written.
-pub(crate) fn moment(aux: &Aux) -> Millis {
+pub(crate) fn creation_time(aux: &Aux) -> Millis {
     Millis::from_secs(aux.ctime.unwrap_or(0))
 }
 

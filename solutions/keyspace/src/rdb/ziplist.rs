@@ -10,7 +10,7 @@ pub(super) struct Elements<'a> {
     blob: &'a [u8],
     at: usize,
     /// The size of the previous element.
-    before: usize,
+    previous_size: usize,
     seen: usize,
     failed: bool,
 }
@@ -21,16 +21,16 @@ const UNCOUNTED: usize = 0xffff;
 
 /// Checks the header and the end byte, and returns the elements.
 pub(super) fn elements(blob: &[u8]) -> Result<Elements<'_>, &'static str> {
-    if blob.len() <= HEADER || word(blob, 0) != blob.len() {
+    if blob.len() <= HEADER || read_u32(blob, 0) != blob.len() {
         return Err("wrong size in the header");
     }
     if blob.last() != Some(&END) {
         return Err("no end");
     }
-    Ok(Elements { blob, at: HEADER, before: 0, seen: 0, failed: false })
+    Ok(Elements { blob, at: HEADER, previous_size: 0, seen: 0, failed: false })
 }
 
-fn word(blob: &[u8], at: usize) -> usize {
+fn read_u32(blob: &[u8], at: usize) -> usize {
     u32::from_le_bytes([blob[at], blob[at + 1], blob[at + 2], blob[at + 3]]) as usize
 }
 
@@ -42,24 +42,24 @@ impl<'a> Elements<'a> {
             if claimed != self.seen && claimed != UNCOUNTED {
                 return Err("wrong number of elements in the header");
             }
-            if word(self.blob, 4) != self.at - self.before {
+            if read_u32(self.blob, 4) != self.at - self.previous_size {
                 return Err("wrong place of the last element in the header");
             }
             return Ok(None);
         }
         const CUT: &str = "an element that is cut off or has no valid encoding";
         let rest = &body[self.at..];
-        let (before, width) = match rest {
+        let (previous_size, width) = match rest {
             [0xfe, rest @ ..] => (u32::from_le_bytes(*rest.first_chunk().ok_or(CUT)?) as usize, 5),
             [size, ..] => (usize::from(*size), 1),
             [] => return Err(CUT),
         };
-        if before != self.before {
+        if previous_size != self.previous_size {
             return Err("an element whose size backward is wrong");
         }
         let (item, size) = element(&rest[width..]).ok_or(CUT)?;
-        self.before = width + size;
-        self.at += self.before;
+        self.previous_size = width + size;
+        self.at += self.previous_size;
         self.seen += 1;
         Ok(Some(item))
     }
@@ -137,12 +137,12 @@ fn zipmap_text<'a>(rest: &mut &'a [u8], value: bool) -> Option<&'a [u8]> {
         [255, ..] | [] => return None,
         [length, tail @ ..] => (usize::from(*length), tail),
     };
-    let mut idle = 0;
+    let mut padding = 0;
     if value {
-        let (&count, behind) = tail.split_first()?;
-        (idle, tail) = (usize::from(count), behind);
+        let (&count, after) = tail.split_first()?;
+        (padding, tail) = (usize::from(count), after);
     }
     let (text, tail) = tail.split_at_checked(length)?;
-    *rest = tail.get(idle..)?;
+    *rest = tail.get(padding..)?;
     Some(text)
 }

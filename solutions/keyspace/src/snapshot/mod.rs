@@ -36,7 +36,7 @@ mod queue;
 
 use core_types::Millis;
 
-use crate::db::Kept;
+use crate::db::KeyEntry;
 use crate::dense::{Chunks, Dense};
 use crate::rdb::{self, Aux, Crc64};
 use crate::{Db, Entry, Keyspace, Usage, aof};
@@ -54,7 +54,7 @@ pub(crate) struct Capture {
     old: Queue,
     old_keys: u64,
     /// The entries of a table that was flushed meanwhile. The unsettled ones must still be written.
-    flushed: Option<Chunks<Kept>>,
+    flushed: Option<Chunks<KeyEntry>>,
     form: Form,
 }
 
@@ -98,14 +98,14 @@ impl Db {
     #[inline]
     pub(crate) fn before_change(&mut self, position: usize) {
         if self.capture.is_some() {
-            self.keep_old(position);
+            self.save_old_value(position);
         }
     }
 
     #[cold]
-    fn keep_old(&mut self, position: usize) {
+    fn save_old_value(&mut self, position: usize) {
         let Some(capture) = &mut self.capture else { return };
-        let Kept { key, entry, .. } = self.entries.at_mut(position);
+        let KeyEntry { key, entry, .. } = self.entries.at_mut(position);
         if entry.epoch != self.epoch {
             capture.old.push(capture.form, key, entry);
             capture.old_keys += 1;
@@ -114,7 +114,7 @@ impl Db {
     }
 
     /// Takes the `entries` of a flushed table, for the running snapshot or to be freed.
-    pub(crate) fn keep_flushed(&mut self, entries: Dense<Kept>) {
+    pub(crate) fn keep_flushed(&mut self, entries: Dense<KeyEntry>) {
         let slots = entries.into_slots();
         match &mut self.capture {
             Some(capture) if capture.flushed.is_none() => {
@@ -160,7 +160,7 @@ impl Snapshot {
     pub fn begin(keyspace: &mut Keyspace, aux: &Aux) -> Snapshot {
         let mut header = Vec::new();
         rdb::write_header(aux, &mut header);
-        let form = Form::Rdb { usage: keyspace.db(0).usage(), now: rdb::moment(aux) };
+        let form = Form::Rdb { usage: keyspace.db(0).usage(), now: rdb::creation_time(aux) };
         Snapshot::begin_as(keyspace, form, header)
     }
 
@@ -179,7 +179,7 @@ impl Snapshot {
             // The epoch overflows once in 65,535 snapshots. Reset it in all entries.
             None => {
                 for index in 0..keyspace.databases() {
-                    keyspace.db_mut(index).entries.iter_mut().for_each(|kept| kept.entry.epoch = 0);
+                    keyspace.db_mut(index).entries.iter_mut().for_each(|row| row.entry.epoch = 0);
                 }
                 1
             }
@@ -318,9 +318,9 @@ impl Snapshot {
                 return false;
             }
             match flushed.pop() {
-                Some(mut kept) => {
-                    self.settle(&kept.key, &mut kept.entry, db.epoch, left, out);
-                    db.leftovers.add_value(kept.entry.value);
+                Some(mut row) => {
+                    self.settle(&row.key, &mut row.entry, db.epoch, left, out);
+                    db.leftovers.add_value(row.entry.value);
                 }
                 None => capture.flushed = None,
             }
@@ -331,7 +331,7 @@ impl Snapshot {
             if *left == 0 || !self.queue.is_empty() {
                 return false;
             }
-            let Kept { key, entry, .. } = db.entries.at_mut(position);
+            let KeyEntry { key, entry, .. } = db.entries.at_mut(position);
             self.settle(key, entry, db.epoch, left, out);
             capture.cursor = position;
         }

@@ -28,19 +28,19 @@ fn compare(a: (f64, &[u8]), b: (f64, &[u8])) -> Ordering {
 }
 
 /// Integer scores up to this magnitude are packed as integers (`double2ll` in Redis's `util.c`).
-const WHOLE: f64 = (i64::MAX / 2) as f64;
+const MAX_INT_SCORE: f64 = (i64::MAX / 2) as f64;
 
 /// The prefix of the eight bytes of a non-integer score, so that they are never mistaken for decimal digits.
-const MARK: u8 = b'f';
+const FLOAT_PREFIX: u8 = b'f';
 
 /// A score as an element of a [`Packed`]. -0 becomes 0, as in Redis's listpack.
-fn pack(score: f64, room: &mut [u8; 9]) -> Item<'_> {
-    if (-WHOLE..=WHOLE).contains(&score) && score == score.trunc() {
+fn pack(score: f64, buffer: &mut [u8; 9]) -> Item<'_> {
+    if (-MAX_INT_SCORE..=MAX_INT_SCORE).contains(&score) && score == score.trunc() {
         return Item::Int(score as i64);
     }
-    room[0] = MARK;
-    room[1..].copy_from_slice(&score.to_le_bytes());
-    Item::Bytes(room)
+    buffer[0] = FLOAT_PREFIX;
+    buffer[1..].copy_from_slice(&score.to_le_bytes());
+    Item::Bytes(buffer)
 }
 
 fn unpack(item: Item<'_>) -> f64 {
@@ -248,14 +248,14 @@ fn score_of(packed: &Packed, at: At) -> f64 {
 /// Inserts a new member in sorted order.
 fn insert(packed: &mut Packed, member: &[u8], score: f64) {
     let mut digits = Digits::default();
-    let mut place = packed.first();
-    while let Some(at) = place {
+    let mut cursor = packed.first();
+    while let Some(at) = cursor {
         if compare((score, member), (score_of(packed, at), packed.get(at).as_bytes(&mut digits))).is_lt() {
             break;
         }
-        place = packed.next(at).and_then(|at| packed.next(at));
+        cursor = packed.next(at).and_then(|at| packed.next(at));
     }
-    let at = place.unwrap_or_else(|| packed.end());
+    let at = cursor.unwrap_or_else(|| packed.end());
     packed.insert(at, pack(score, &mut [0; 9]));
     packed.insert(at, Item::new(member));
 }
@@ -296,11 +296,11 @@ impl<'a> Iterator for Range<'a> {
         self.left = self.left.checked_sub(1)?;
         match &mut self.walk {
             Walk::Nothing => None,
-            Walk::Small { packed, at: place, backward } => {
-                let at = (*place)?;
+            Walk::Small { packed, at: cursor, backward } => {
+                let at = (*cursor)?;
                 let packed = *packed;
                 let score = packed.next(at).expect("a score behind every member");
-                *place = if *backward {
+                *cursor = if *backward {
                     packed.prev(at).and_then(|at| packed.prev(at))
                 } else {
                     packed.next(score)

@@ -58,7 +58,7 @@ impl Slot for Node {
 
 /// The fields needed to search for a node, copied so that each step does not have to read them again.
 #[derive(Clone, Copy)]
-struct Sought {
+struct SearchKey {
     index: u32,
     score: f64,
     priority: u32,
@@ -107,10 +107,10 @@ impl Tree {
             let index = index as u32;
             let before = self.node(index).score;
             if before != score {
-                self.root = self.detach(self.root, self.seek(index));
+                self.root = self.detach(self.root, self.search_key(index));
                 let node = self.node_mut(index);
                 (node.score, node.left, node.right, node.size) = (score, NONE, NONE, 1);
-                self.root = self.attach(self.root, self.seek(index));
+                self.root = self.attach(self.root, self.search_key(index));
             }
             return Some(before);
         }
@@ -119,7 +119,7 @@ impl Tree {
         let index = self.nodes.push(Node { member, score, left: NONE, right: NONE, size: 1, priority, hash });
         let index = u32::try_from(index).ok().filter(|index| *index != NONE);
         let index = index.expect("fewer than four billion members");
-        self.root = self.attach(self.root, Sought { index, score, priority });
+        self.root = self.attach(self.root, SearchKey { index, score, priority });
         None
     }
 
@@ -131,7 +131,7 @@ impl Tree {
 
     /// Removes the node at a table position. Returns its score.
     fn remove_at(&mut self, index: u32) -> f64 {
-        self.root = self.detach(self.root, self.seek(index));
+        self.root = self.detach(self.root, self.search_key(index));
         let last = self.nodes.len() as u32 - 1;
         if index != last {
             self.relink(last, index);
@@ -145,10 +145,10 @@ impl Tree {
             self.root = to;
             return;
         }
-        let (mut top, sought) = (self.root, self.seek(from));
+        let (mut top, key) = (self.root, self.search_key(from));
         loop {
             let node = self.node(top);
-            let is_left = self.is_before(sought, node);
+            let is_left = self.is_before(key, node);
             let next = if is_left { node.left } else { node.right };
             if next == from {
                 let node = self.node_mut(top);
@@ -162,10 +162,10 @@ impl Tree {
     /// The rank of a member, counting from 0.
     pub(super) fn rank(&self, member: &[u8]) -> Option<usize> {
         let index = self.nodes.find(member)? as u32;
-        let (mut top, mut rank, sought) = (self.root, 0, self.seek(index));
+        let (mut top, mut rank, key) = (self.root, 0, self.search_key(index));
         while top != index {
             let node = self.node(top);
-            if self.is_before(sought, node) {
+            if self.is_before(key, node) {
                 top = node.left;
             } else {
                 rank += self.size(node.left) + 1;
@@ -256,16 +256,16 @@ impl Tree {
     }
 
     /// The search key of the node at `index`.
-    fn seek(&self, index: u32) -> Sought {
+    fn search_key(&self, index: u32) -> SearchKey {
         let node = self.node(index);
-        Sought { index, score: node.score, priority: node.priority }
+        SearchKey { index, score: node.score, priority: node.priority }
     }
 
     /// True if `key` sorts before `other`. Members are compared only if the scores are equal.
     #[inline]
-    fn is_before(&self, sought: Sought, other: &Node) -> bool {
-        match sought.score.partial_cmp(&other.score).expect("a score is a number") {
-            Ordering::Equal => self.node(sought.index).member < other.member,
+    fn is_before(&self, key: SearchKey, other: &Node) -> bool {
+        match key.score.partial_cmp(&other.score).expect("a score is a number") {
+            Ordering::Equal => self.node(key.index).member < other.member,
             order => order.is_lt(),
         }
     }
@@ -277,7 +277,7 @@ impl Tree {
     }
 
     /// Inserts a childless node into the subtree at `top`. Returns the subtree's new root.
-    fn attach(&mut self, top: u32, new: Sought) -> u32 {
+    fn attach(&mut self, top: u32, new: SearchKey) -> u32 {
         if top == NONE {
             return new.index;
         }
@@ -302,7 +302,7 @@ impl Tree {
     }
 
     /// Splits a subtree into the nodes before `pivot` and the nodes after it.
-    fn split(&mut self, top: u32, pivot: Sought) -> (u32, u32) {
+    fn split(&mut self, top: u32, pivot: SearchKey) -> (u32, u32) {
         if top == NONE {
             return (NONE, NONE);
         }
@@ -321,7 +321,7 @@ impl Tree {
     }
 
     /// Removes a node from the subtree at `top`. Returns the subtree's new root.
-    fn detach(&mut self, top: u32, target: Sought) -> u32 {
+    fn detach(&mut self, top: u32, target: SearchKey) -> u32 {
         let node = self.node(top);
         if top == target.index {
             return self.merge(node.left, node.right);
@@ -401,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn order_sizes_and_links_hold_after_any_change() {
+    fn tree_invariants_hold_after_random_changes() {
         for seed in 0..40 {
             let mut rng = Rng::new(seed);
             let mut tree = Tree::new(seed);
@@ -416,7 +416,7 @@ mod tests {
                 check(&tree, tree.root, &mut seen);
                 assert_eq!(seen.len(), tree.len());
                 assert!(
-                    seen.is_sorted_by(|a, b| tree.is_before(tree.seek(*a), tree.node(*b))),
+                    seen.is_sorted_by(|a, b| tree.is_before(tree.search_key(*a), tree.node(*b))),
                     "seed {seed}"
                 );
             }
@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_flat_when_members_come_in_order() {
+    fn the_tree_stays_balanced_after_sorted_inserts() {
         let mut tree = Tree::new(1);
         for number in 0..20_000u32 {
             tree.set(&number.to_be_bytes(), f64::from(number));

@@ -6,7 +6,7 @@ use keyspace::{TimeoutReply, Wait};
 use crate::support::Shell;
 
 #[test]
-fn a_blocking_command_waits_and_says_for_what() {
+fn a_blocking_command_reports_its_keys_and_deadline() {
     let mut shell = Shell::new();
     let keys = |names: &[&str]| names.iter().map(|name| name.as_bytes().into()).collect();
     for (command, names, deadline) in [

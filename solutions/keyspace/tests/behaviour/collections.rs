@@ -15,12 +15,12 @@ pub(crate) fn shell() -> Shell {
     shell
 }
 
-fn list(words: impl IntoIterator<Item = String>) -> String {
-    format!("[{}]", words.into_iter().collect::<Vec<_>>().join(" "))
+fn list(items: impl IntoIterator<Item = String>) -> String {
+    format!("[{}]", items.into_iter().collect::<Vec<_>>().join(" "))
 }
 
 #[test]
-fn sets_are_what_the_model_says() {
+fn sets_match_the_model() {
     for seed in 0..120 {
         let mut rng = Rng::new(seed);
         let (mut shell, mut model) = (shell(), BTreeMap::<String, BTreeSet<String>>::new());
@@ -95,7 +95,7 @@ impl Model {
 }
 
 #[test]
-fn sorted_sets_are_what_the_model_says() {
+fn sorted_sets_match_the_model() {
     for seed in 0..120 {
         let mut rng = Rng::new(seed);
         let (mut shell, mut model) = (shell(), Model::default());
@@ -159,7 +159,7 @@ fn sorted_sets_are_what_the_model_says() {
 }
 
 #[test]
-fn a_replica_stays_equal() {
+fn a_replica_matches_its_master_after_random_commands() {
     for seed in 0..150 {
         let mut rng = Rng::new(seed);
         let mut pair = Pair::new(seed, shell().keyspace.compact);

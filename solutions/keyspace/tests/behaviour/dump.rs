@@ -107,7 +107,7 @@ const SHOWN: &str =
     "[\"5\" \"two\" \"300\" \"-5\" \"8000\" \"-70000\" \"-2147483648\" \"9000000000\" \"later\" \"x\"]";
 
 #[test]
-fn every_form_of_a_list_or_hash_is_read() {
+fn every_list_and_hash_encoding_is_restored() {
     let (compact, old) = (string(&listpack(IN_LISTPACK)), string(&ziplist(IN_ZIPLIST)));
     for (kind, value) in [
         (10, old.clone()),
@@ -126,7 +126,7 @@ fn every_form_of_a_list_or_hash_is_read() {
 }
 
 #[test]
-fn what_real_redis_dumps_is_read() {
+fn a_payload_from_real_redis_is_restored() {
     let list = b"\x12\x01\x02\xc3)@\x87\x1a\x87\x00\x00\x00\x06\x00\x01\x01\x83two\x04\xc1,\x02\xf2\x90\xee\
         \xfe\x04\xf4\x00\x1aq\x18\x02 \x19\x03\t\xe0dy\xe0Z\x00\x01f\xff\n\x008\xd2\xe5k\xc4\xe6\xb0&";
     let shown = show(restore(list, &Keyspace::new(1, 1)).unwrap());
@@ -134,7 +134,7 @@ fn what_real_redis_dumps_is_read() {
 }
 
 #[test]
-fn what_does_not_hold_together_is_refused() {
+fn corrupt_payloads_are_rejected() {
     let compact = listpack(&[b"\x05", b"\x83two"]);
     let old = ziplist(&[b"\xf6", b"\x03two"]);
     let broken = |blob: &[u8], at: usize, byte: u8| {
@@ -183,20 +183,20 @@ fn what_does_not_hold_together_is_refused() {
 }
 
 #[test]
-fn the_footer_must_be_right() {
+fn a_payload_with_a_bad_footer_is_rejected() {
     let keyspace = Keyspace::new(1, 1);
     let good = payload(1, b"\x01\x01x");
     assert!(restore(&good, &keyspace).is_ok());
     for bad in [&good[1..], &good[..good.len() - 1], b"", b"123456789"] {
         assert_eq!(restore(bad, &keyspace), Err(BadDump::Footer));
     }
-    let mut unsummed = keyspace;
-    unsummed.checks_sums = false;
-    assert!(restore(&[&good[..good.len() - 8], &[0; 8]].concat(), &unsummed).is_ok());
+    let mut unchecked = keyspace;
+    unchecked.checks_sums = false;
+    assert!(restore(&[&good[..good.len() - 8], &[0; 8]].concat(), &unchecked).is_ok());
 }
 
 #[test]
-fn the_version_of_a_payload_is_no_reason_to_refuse_it() {
+fn newer_payloads_are_rejected_only_for_unsupported_types() {
     let keyspace = Keyspace::new(1, 1);
     let expiring = Err(BadDump::Unsupported("hash with fields that expire"));
     // The RDB versions of Redis 7.2, 7.4, 8.6, 8.8 and Valkey 9.
@@ -221,19 +221,19 @@ fn a_newer_payload_is_propagated_in_our_own_version() {
         let mut shell = Shell::new();
         assert_eq!(restore_as(&mut shell, line, &payload_in(80, 0, b"\x01x")), "OK");
         let ours = payload(0, b"\x01x");
-        let words = propagated.split(' ').map(|word| if word == "PAYLOAD" { &ours } else { word.as_bytes() });
-        assert_eq!(shell.propagated, [show_command(words)], "{line}");
+        let args = propagated.split(' ').map(|arg| if arg == "PAYLOAD" { &ours } else { arg.as_bytes() });
+        assert_eq!(shell.propagated, [show_command(args)], "{line}");
     }
 }
 
 /// Runs `RESTORE key ttl payload …`.
 fn restore_as(shell: &mut Shell, line: &str, payload: &[u8]) -> String {
-    let words = line.split(' ').map(|word| if word == "PAYLOAD" { payload } else { word.as_bytes() });
-    shell.run_args(ArgsBuf::from_parts(words).as_args())
+    let args = line.split(' ').map(|arg| if arg == "PAYLOAD" { payload } else { arg.as_bytes() });
+    shell.run_args(ArgsBuf::from_parts(args).as_args())
 }
 
 #[test]
-fn restore_keeps_to_its_options() {
+fn restore_validates_and_applies_its_options() {
     let value = payload(1, b"\x02\x01a\x01b");
     let mut shell = Shell::new();
     for (line, reply) in [
@@ -277,7 +277,7 @@ fn restore_is_propagated_with_an_absolute_time() {
 }
 
 #[test]
-fn what_is_dumped_is_restored() {
+fn values_survive_dump_and_restore() {
     let mut rng = Rng::new(5);
     for _ in 0..200 {
         let mut shell = Shell::new();
@@ -318,7 +318,7 @@ proptest! {
 
     /// Any input gives a valid value or an error, never a panic.
     #[test]
-    fn damaged_values_are_refused_or_sound(kind in 0u8..22, blob in blob(), wrapped in 0..4) {
+    fn a_damaged_payload_gives_an_error_or_a_valid_value(kind in 0u8..22, blob in blob(), wrapped in 0..4) {
         let value = match wrapped {
             0 => blob,
             1 => string(&blob),

@@ -24,7 +24,7 @@ fn check(shell: &mut Shell, session: &[(&str, &[&str])]) {
 }
 
 #[test]
-fn a_command_names_what_it_has_changed() {
+fn write_commands_record_keyspace_events() {
     let mut shell = shell("A");
     check(
         &mut shell,
@@ -59,7 +59,7 @@ fn a_command_names_what_it_has_changed() {
 }
 
 #[test]
-fn only_what_is_wanted_is_noted() {
+fn only_events_of_wanted_classes_are_recorded() {
     check(&mut shell(""), &[("SET k v", &[]), ("GET none", &[])]);
     check(&mut shell("gE"), &[("SET k v", &[]), ("DEL k", &["0 del k"])]);
     // `new` and `keymiss` are not change events, so `A` does not include them.
@@ -75,7 +75,7 @@ fn only_what_is_wanted_is_noted() {
 }
 
 #[test]
-fn a_key_whose_time_is_up_has_expired_when_it_is_met() {
+fn accessing_an_expired_key_records_an_expired_event() {
     let mut shell = shell("A");
     shell.run("SET k v PX 10");
     shell.pass(11);

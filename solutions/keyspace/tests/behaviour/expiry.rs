@@ -14,7 +14,7 @@ fn relative_times_count_from_now() {
 }
 
 #[test]
-fn asking_about_a_key_does_not_reset_its_idle_time() {
+fn ttl_and_object_do_not_reset_the_idle_time() {
     let mut shell = Shell::new();
     shell.run("SET k v");
     shell.pass(5000);
@@ -67,7 +67,7 @@ fn a_replica_hides_an_expired_key_and_keeps_it() {
 }
 
 #[test]
-fn the_master_s_stream_finds_expired_keys_as_they_were() {
+fn replicated_commands_still_see_expired_keys() {
     let mut shell = Shell::new();
     shell.run("SET a 1 PX 100");
     shell.pass(101);
@@ -82,7 +82,7 @@ fn the_master_s_stream_finds_expired_keys_as_they_were() {
 }
 
 #[test]
-fn the_del_of_an_expired_key_of_another_database_names_that_database() {
+fn move_propagates_an_expired_target_in_its_own_database() {
     let mut shell = Shell::new();
     shell.db = 1;
     shell.run("SET k old PX 1");
@@ -97,7 +97,7 @@ fn the_del_of_an_expired_key_of_another_database_names_that_database() {
 }
 
 #[test]
-fn active_expiry_finds_every_dead_key_in_small_steps() {
+fn active_expiry_finds_every_expired_key_in_small_steps() {
     let mut shell = Shell::new();
     for index in 0..1000 {
         shell.db = index % 3;
@@ -122,15 +122,15 @@ fn active_expiry_finds_every_dead_key_in_small_steps() {
 
 /// Keys that were written together expire together, and are adjacent in the table.
 #[test]
-fn a_round_of_active_expiry_leaves_few_dead_keys_wherever_they_lie() {
-    for dead in [0..300, 400..700, 700..1_000] {
+fn one_expiry_round_deletes_most_of_a_block_of_expired_keys() {
+    for expired in [0..300, 400..700, 700..1_000] {
         let mut shell = Shell::new();
         for index in 0..1_000 {
-            let time = if dead.contains(&index) { 10 } else { 1_000_000 };
+            let time = if expired.contains(&index) { 10 } else { 1_000_000 };
             shell.run(&format!("SET k{index} v PX {time}"));
         }
         shell.pass(20);
         let found = shell.expire(usize::MAX).len();
-        assert!(found > 200, "{found} of 300 found, {dead:?}");
+        assert!(found > 200, "{found} of 300 found, {expired:?}");
     }
 }

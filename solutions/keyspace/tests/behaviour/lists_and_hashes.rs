@@ -19,24 +19,24 @@ fn bulk(text: Option<&String>) -> String {
 }
 
 impl Model {
-    fn run(&mut self, words: &[&str]) -> String {
-        let reply = if words[0].starts_with('H') { self.hash(words) } else { self.list(words) };
+    fn run(&mut self, args: &[&str]) -> String {
+        let reply = if args[0].starts_with('H') { self.hash(args) } else { self.list(args) };
         // Empty collections are deleted.
         self.lists.retain(|_, list| !list.is_empty());
         self.hashes.retain(|_, hash| !hash.is_empty());
         reply
     }
 
-    fn list(&mut self, words: &[&str]) -> String {
-        let list = self.lists.entry(words[1].into()).or_default();
+    fn list(&mut self, args: &[&str]) -> String {
+        let list = self.lists.entry(args[1].into()).or_default();
         let len = list.len();
         // Converts an index argument to an offset from the front, which may be out of range.
-        let place = |index: usize| {
-            let number = words[index].parse::<i64>().unwrap();
+        let offset = |index: usize| {
+            let number = args[index].parse::<i64>().unwrap();
             if number < 0 { number + len as i64 } else { number }
         };
-        let inside = |index: usize| usize::try_from(place(index)).ok().filter(|place| *place < len);
-        match words {
+        let inside = |index: usize| usize::try_from(offset(index)).ok().filter(|offset| *offset < len);
+        match args {
             ["LPUSH", _, texts @ ..] => {
                 texts.iter().for_each(|text| list.push_front(text.to_string()));
                 list.len().to_string()
@@ -67,9 +67,9 @@ impl Model {
             },
             ["LREM", _, count, text] => remove_equal(list, count.parse().unwrap(), text).to_string(),
             ["LTRIM", ..] | ["LRANGE", ..] => {
-                let (start, end) = (place(2).max(0) as usize, (place(3) + 1).clamp(0, len as i64) as usize);
+                let (start, end) = (offset(2).max(0) as usize, (offset(3) + 1).clamp(0, len as i64) as usize);
                 let part: VecDeque<String> = list.iter().take(end).skip(start).cloned().collect();
-                if words[0] == "LRANGE" {
+                if args[0] == "LRANGE" {
                     let texts: Vec<String> = part.iter().map(|text| bulk(Some(text))).collect();
                     return format!("[{}]", texts.join(" "));
                 }
@@ -90,9 +90,9 @@ impl Model {
         }
     }
 
-    fn hash(&mut self, words: &[&str]) -> String {
-        let hash = self.hashes.entry(words[1].into()).or_default();
-        match words {
+    fn hash(&mut self, args: &[&str]) -> String {
+        let hash = self.hashes.entry(args[1].into()).or_default();
+        match args {
             ["HSET", _, pairs @ ..] => {
                 let before = hash.len();
                 hash.extend(pairs.chunks(2).map(|pair| (pair[0].to_string(), pair[1].to_string())));
@@ -142,19 +142,19 @@ fn draw(rng: &mut Rng) -> String {
     let text = if rng.chance(3) { long.as_str() } else { *rng.pick(TEXTS).unwrap() };
     let other = *rng.pick(TEXTS).unwrap();
     let end = |rng: &mut Rng| *rng.pick(&["LEFT", "RIGHT"]).unwrap();
-    let place = |rng: &mut Rng| rng.below(24) as i64 - 12;
+    let offset = |rng: &mut Rng| rng.below(24) as i64 - 12;
     match rng.below(22) {
         0..=2 => format!("LPUSH {a} {text} {other}"),
         3..=4 => format!("RPUSH {a} {text} {other} {text}"),
         5 => format!("LPOP {a}"),
         6 => format!("RPOP {a}"),
         7 => format!("LLEN {a}"),
-        8 => format!("LINDEX {a} {}", place(rng)),
-        9 => format!("LSET {a} {} {text}", place(rng)),
+        8 => format!("LINDEX {a} {}", offset(rng)),
+        9 => format!("LSET {a} {} {text}", offset(rng)),
         10 => format!("LINSERT {a} {} {other} {text}", *rng.pick(&["BEFORE", "AFTER"]).unwrap()),
         11 => format!("LREM {a} {} {other}", rng.below(5) as i64 - 2),
-        12 => format!("LRANGE {a} {} {}", place(rng), place(rng)),
-        13 if rng.chance(10) => format!("LTRIM {a} {} {}", place(rng), place(rng)),
+        12 => format!("LRANGE {a} {} {}", offset(rng), offset(rng)),
+        13 if rng.chance(10) => format!("LTRIM {a} {} {}", offset(rng), offset(rng)),
         13 => format!("LTRIM {a} 1 -1"),
         14..=15 => format!("LMOVE {a} {b} {} {}", end(rng), end(rng)),
         16..=17 => format!("HSET {hash} {field} {text} {other} {text}"),
@@ -162,12 +162,12 @@ fn draw(rng: &mut Rng) -> String {
         19 => format!("HDEL {hash} {field} {other}"),
         20 => format!("HEXISTS {hash} {field}"),
         _ if rng.chance(50) => format!("HLEN {hash}"),
-        _ => format!("HINCRBY {hash} {other} {}", place(rng)),
+        _ => format!("HINCRBY {hash} {other} {}", offset(rng)),
     }
 }
 
 #[test]
-fn replies_are_the_models_and_a_replica_stays_equal() {
+fn lists_and_hashes_match_the_model_and_a_replica() {
     for seed in 0..100 {
         let mut rng = Rng::new(seed);
         // Use low limits, to test both hash encodings and lists with many nodes.
@@ -176,8 +176,8 @@ fn replies_are_the_models_and_a_replica_stays_equal() {
         let (mut pair, mut model) = (Pair::new(seed, compact), Model::default());
         for step in 0..400 {
             let line = draw(&mut rng);
-            let words: Vec<&str> = line.split(' ').collect();
-            assert_eq!(pair.run(&line), model.run(&words), "seed {seed}, step {step}: {line}");
+            let args: Vec<&str> = line.split(' ').collect();
+            assert_eq!(pair.run(&line), model.run(&args), "seed {seed}, step {step}: {line}");
         }
         let master = pair.master;
         assert_eq!(master.keyspace.len(0), model.lists.len() + model.hashes.len(), "an empty key is left");

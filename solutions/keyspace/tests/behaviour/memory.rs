@@ -17,7 +17,7 @@ fn a_value_of_the_same_size_reuses_its_memory() {
 }
 
 #[test]
-fn what_a_client_may_build_has_a_limit_and_what_a_master_has_built_has_none() {
+fn the_string_limit_applies_to_clients_but_not_to_a_master() {
     const TOO_LONG: &str = "-ERR string exceeds maximum allowed size (proto-max-bulk-len)";
     let mut shell = Shell::new();
     shell.keyspace.longest_string = 10;
@@ -67,7 +67,7 @@ fn a_large_list_stays_in_order() {
 }
 
 #[test]
-fn large_values_and_tables_are_freed_part_by_part() {
+fn large_values_and_tables_are_freed_incrementally() {
     const PARTS: usize = 200;
     let members = |before: &str, after: &str| {
         (0..PARTS).map(|number| format!(" {before}{number}{after}")).collect::<String>()

@@ -14,10 +14,10 @@ struct Model {
 }
 
 impl Model {
-    fn run(&mut self, words: &[&str], now: u64) -> String {
+    fn run(&mut self, args: &[&str], now: u64) -> String {
         self.keys.retain(|_, (_, until)| until.is_none_or(|until| now <= until));
         let bulk = |text: Option<&String>| text.map_or("nil".to_string(), |text| format!("\"{text}\""));
-        match words {
+        match args {
             ["GET", key] => bulk(self.keys.get(*key).map(|(value, _)| value)),
             ["SET", key, value] => {
                 self.keys.insert(key.to_string(), (value.to_string(), None));
@@ -100,7 +100,7 @@ fn draw(rng: &mut Rng) -> String {
 }
 
 #[test]
-fn replies_are_the_model_s_and_a_replica_stays_equal() {
+fn strings_match_the_model_and_a_replica() {
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let (mut pair, mut model) = (Pair::new(seed, Compact::default()), Model::default());
@@ -110,8 +110,8 @@ fn replies_are_the_model_s_and_a_replica_stays_equal() {
             if line.ends_with(" 0") {
                 continue;
             }
-            let words: Vec<&str> = line.split(' ').collect();
-            let expected = model.run(&words, pair.master.now.0);
+            let args: Vec<&str> = line.split(' ').collect();
+            let expected = model.run(&args, pair.master.now.0);
             assert_eq!(pair.run(&line), expected, "seed {seed}, step {step}: {line}");
             pair.master.pass(rng.below(10));
             if rng.chance(5) {
@@ -122,7 +122,7 @@ fn replies_are_the_model_s_and_a_replica_stays_equal() {
 }
 
 #[test]
-fn keyspaces_are_equal_whatever_their_order() {
+fn keyspace_equality_ignores_key_order() {
     let mut one = Shell::new();
     let mut two = Shell::new();
     one.run("MSET a 1 b 2");

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::support::{Shell, strings};
 
 #[test]
-fn a_scan_finds_every_element_that_stays() {
+fn a_scan_returns_every_element_that_is_not_removed() {
     for (scan, add, remove) in [
         ("SCAN", "SET $ v", "DEL $"),
         ("HSCAN h", "HSET h $ v", "HDEL h $"),
@@ -49,7 +49,7 @@ fn a_cursor_counts_the_keys_that_are_left() {
 }
 
 #[test]
-fn a_positive_count_draws_different_elements_and_a_negative_one_may_repeat() {
+fn random_members_repeat_only_with_a_negative_count() {
     let mut shell = Shell::new();
     for n in 1..=9 {
         shell.run(&format!("SADD numbers {n}"));
@@ -71,7 +71,7 @@ fn a_positive_count_draws_different_elements_and_a_negative_one_may_repeat() {
 }
 
 #[test]
-fn the_same_seed_draws_the_same() {
+fn spop_is_deterministic_for_a_seed() {
     let run = || {
         let mut shell = Shell::new();
         shell.run("SADD s a b c d e f");
@@ -81,7 +81,7 @@ fn the_same_seed_draws_the_same() {
 }
 
 #[test]
-fn the_same_commands_give_the_same_order() {
+fn key_order_does_not_depend_on_the_seed() {
     let run = |seed| {
         let mut shell = Shell::new();
         shell.keyspace = keyspace::Keyspace::new(16, seed);

@@ -30,18 +30,18 @@ enum Change {
 }
 
 fn change() -> impl Strategy<Value = Change> {
-    let place = || 0usize..20;
+    let index = || 0usize..20;
     prop_oneof![
         4 => text().prop_map(Change::Back),
         4 => text().prop_map(Change::Front),
-        4 => (place(), text()).prop_map(|(place, text)| Change::Insert(place, text)),
-        3 => (place(), text()).prop_map(|(place, text)| Change::Replace(place, text)),
-        2 => (place(), 0usize..4).prop_map(|(place, count)| Change::Remove(place, count)),
+        4 => (index(), text()).prop_map(|(index, text)| Change::Insert(index, text)),
+        3 => (index(), text()).prop_map(|(index, text)| Change::Replace(index, text)),
+        2 => (index(), 0usize..4).prop_map(|(index, count)| Change::Remove(index, count)),
         1 => (0usize..30).prop_map(Change::Truncate),
         1 => (0usize..4).prop_map(Change::DropFront),
         1 => ((-2i64..3).prop_map(|number| number.to_string().into_bytes()), 0usize..2, 0usize..3)
-            .prop_map(|(text, spared, limit)| Change::RemoveEqual(text, spared, limit)),
-        1 => place().prop_map(Change::Split),
+            .prop_map(|(text, skip, limit)| Change::RemoveEqual(text, skip, limit)),
+        1 => index().prop_map(Change::Split),
     ]
 }
 
@@ -55,21 +55,21 @@ fn apply(packed: &mut Packed, model: &mut Vec<Vec<u8>>, change: &Change) {
             packed.push_front(Item::new(text));
             model.insert(0, text.clone());
         }
-        Change::Insert(place, text) => {
-            let place = (*place).min(model.len());
-            packed.insert(packed.nth(place).unwrap_or(packed.end()), Item::new(text));
-            model.insert(place, text.clone());
+        Change::Insert(index, text) => {
+            let index = (*index).min(model.len());
+            packed.insert(packed.nth(index).unwrap_or(packed.end()), Item::new(text));
+            model.insert(index, text.clone());
         }
-        Change::Replace(place, text) => {
-            if let Some(at) = packed.nth(*place) {
+        Change::Replace(index, text) => {
+            if let Some(at) = packed.nth(*index) {
                 packed.replace(at, Item::new(text));
-                model[*place] = text.clone();
+                model[*index] = text.clone();
             }
         }
-        Change::Remove(place, count) => {
-            if let Some(at) = packed.nth(*place) {
+        Change::Remove(index, count) => {
+            if let Some(at) = packed.nth(*index) {
                 packed.remove(at, *count);
-                model.drain(place..&(place + count).min(model.len()));
+                model.drain(index..&(index + count).min(model.len()));
             }
         }
         Change::Truncate(count) => {
@@ -80,20 +80,20 @@ fn apply(packed: &mut Packed, model: &mut Vec<Vec<u8>>, change: &Change) {
             packed.drop_front(*count);
             model.drain(..(*count).min(model.len()));
         }
-        Change::RemoveEqual(text, spared, limit) => {
-            let removed = packed.remove_equal(Item::new(text), *spared, *limit);
-            let (mut seen, mut gone) = (0, 0);
+        Change::RemoveEqual(text, skip, limit) => {
+            let removed = packed.remove_equal(Item::new(text), *skip, *limit);
+            let (mut seen, mut dropped) = (0, 0);
             model.retain(|other| {
                 seen += usize::from(other == text);
-                let goes = other == text && seen > *spared && gone < *limit;
-                gone += usize::from(goes);
-                !goes
+                let is_dropped = other == text && seen > *skip && dropped < *limit;
+                dropped += usize::from(is_dropped);
+                !is_dropped
             });
-            assert_eq!(removed, gone);
+            assert_eq!(removed, dropped);
         }
-        Change::Split(place) => {
-            let tail = packed.split_off(packed.nth(*place).unwrap_or(packed.end()));
-            let model_tail: Vec<Vec<u8>> = model.drain((*place).min(model.len())..).collect();
+        Change::Split(index) => {
+            let tail = packed.split_off(packed.nth(*index).unwrap_or(packed.end()));
+            let model_tail: Vec<Vec<u8>> = model.drain((*index).min(model.len())..).collect();
             assert_eq!(tail.len(), model_tail.len());
             packed.append(&tail);
             model.extend(model_tail);
@@ -103,7 +103,7 @@ fn apply(packed: &mut Packed, model: &mut Vec<Vec<u8>>, change: &Change) {
 
 proptest! {
     #[test]
-    fn a_packed_sequence_is_a_sequence(changes in prop::collection::vec(change(), 0..40)) {
+    fn a_packed_sequence_behaves_like_a_vec(changes in prop::collection::vec(change(), 0..40)) {
         let (mut packed, mut model) = (Packed::new(), Vec::new());
         for change in &changes {
             apply(&mut packed, &mut model, change);
@@ -121,7 +121,7 @@ proptest! {
     }
 
     #[test]
-    fn places_lead_to_every_element(texts in prop::collection::vec(text(), 0..30)) {
+    fn every_element_is_reachable_by_position(texts in prop::collection::vec(text(), 0..30)) {
         let packed: Packed = texts.iter().map(|text| Item::new(text)).collect();
         for (index, (at, item)) in packed.places().enumerate() {
             prop_assert_eq!(packed.nth(index), Some(at));
@@ -139,7 +139,7 @@ proptest! {
 }
 
 #[test]
-fn only_every_other_element_is_a_field() {
+fn find_with_step_two_matches_fields_but_not_values() {
     let packed: Packed = ["a", "b", "b", "c"].iter().map(|text| Item::new(text.as_bytes())).collect();
     let first = packed.first().unwrap();
     assert_eq!(packed.find(Item::new(b"b"), first, 2), packed.nth(2));

@@ -108,7 +108,7 @@ fn sorted_sets_are_propagated_only_if_they_change() {
 }
 
 #[test]
-fn popped_members_of_a_set_are_propagated_as_removed() {
+fn spop_is_propagated_as_srem_or_del() {
     let mut shell = Shell::new();
     shell.run("SADD s 1 2 3 4 5 6 7 8");
     for command in ["SPOP s", "SPOP s 3"] {

@@ -2,7 +2,7 @@
 
 use core_types::Rng;
 
-use crate::support::{lookup, words};
+use crate::support::{lookup, parse_args};
 
 /// `K` is a key, `V` a value, `M` a member, `N` a number and `C` a small count. Each occurrence is random.
 const TEMPLATES: &str = "
@@ -35,17 +35,17 @@ pub(crate) fn command(rng: &mut Rng, keys: u64) -> String {
 }
 
 pub(crate) fn fill(rng: &mut Rng, keys: u64, template: &str) -> String {
-    let group = lookup(words(template).as_args()).0.group;
-    let word = |word: &str| match word {
+    let group = lookup(parse_args(template).as_args()).0.group;
+    let arg = |arg: &str| match arg {
         "K" if GROUPS.contains(&group) && rng.chance(80) => format!("{group}:{}", rng.below(keys)),
         "K" => format!("{}:{}", rng.pick(&GROUPS).unwrap(), rng.below(keys)),
         "V" => rng.pick(&VALUES).unwrap().to_string(),
         "M" => member(rng),
         "N" => rng.between(1, 200).to_string(),
         "C" => rng.below(5).to_string(),
-        word => word.to_string(),
+        arg => arg.to_string(),
     };
-    template.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    template.split(' ').map(arg).collect::<Vec<_>>().join(" ")
 }
 
 pub(crate) fn member(rng: &mut Rng) -> String {

@@ -19,7 +19,7 @@ fn text(keyspace: &Keyspace, db: usize, key: &str) -> String {
 }
 
 #[test]
-fn reads_what_redis_writes() {
+fn strings_saved_by_redis_are_loaded() {
     let (keyspace, aux) = load(FROM_REDIS, 16, 1, keep()).unwrap();
     assert_eq!(aux.redis_ver, "7.0.15");
     for (key, value) in [
@@ -47,7 +47,7 @@ fn reads_what_redis_writes() {
 }
 
 #[test]
-fn a_master_leaves_expired_keys_out() {
+fn a_master_drops_expired_keys_while_loading() {
     let options = Options { drop_expired: Some(Millis(1001)), ..keep() };
     let mut loader = Loader::new(16, 1, options);
     loader.feed(FROM_REDIS).unwrap();
@@ -58,7 +58,7 @@ fn a_master_leaves_expired_keys_out() {
 }
 
 #[test]
-fn replication_fields_survive() {
+fn replication_fields_survive_save_and_load() {
     let aux = Aux {
         redis_ver: "7.0.15".into(),
         ctime: Some(1_700_000_000),
@@ -83,7 +83,7 @@ fn error(bytes: &[u8]) -> RdbErrorKind {
 }
 
 #[test]
-fn every_opcode_is_understood_or_passed_over() {
+fn every_opcode_is_parsed_or_skipped() {
     let body = [
         // An unknown auxiliary field, and a function library of Redis 7.0.
         &b"\xfa\x03foo\x03bar"[..],
@@ -117,7 +117,7 @@ fn every_opcode_is_understood_or_passed_over() {
 }
 
 #[test]
-fn collections_without_elements_are_left_out_and_reported() {
+fn empty_collections_are_dropped_and_reported() {
     let empty = |number: u8| [1, 2, b'e', b'0' + number, 0];
     let body =
         [&(0..10).flat_map(empty).collect::<Vec<_>>()[..], b"\x01\x04last\x00", b"\x00\x01a\x01x"].concat();
@@ -129,7 +129,7 @@ fn collections_without_elements_are_left_out_and_reported() {
 }
 
 #[test]
-fn what_is_wrong_is_named() {
+fn each_kind_of_corruption_has_its_own_error() {
     use RdbErrorKind::*;
     let expiring = || Unsupported { name: "hash with fields that expire", db: 0, key: b"h".into() };
     for (bytes, expected) in [
@@ -182,9 +182,9 @@ fn hash_with_expiry(at: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn a_hash_whose_fields_no_longer_expire_is_one_like_any_other() {
-    let stays = [b"REDIS0014", &hash_with_expiry(b"\x00\x01")[..], &[255], &[0; 8]].concat();
-    let (keyspace, _) = load(&stays, 1, 1, keep()).unwrap();
+fn a_hash_loads_if_its_field_expiries_were_removed() {
+    let persistent = [b"REDIS0014", &hash_with_expiry(b"\x00\x01")[..], &[255], &[0; 8]].concat();
+    let (keyspace, _) = load(&persistent, 1, 1, keep()).unwrap();
     let Value::Hash(hash) = &keyspace.db(0).get(b"h").unwrap().value else { panic!("it is a hash") };
     assert_eq!(hash.len(), 2);
     let expires = b"\xf4\x79\xe1\x74\xa2\xa2\x01\0\0\x09";
@@ -194,7 +194,7 @@ fn a_hash_whose_fields_no_longer_expire_is_one_like_any_other() {
 }
 
 #[test]
-fn an_error_says_where() {
+fn an_error_includes_the_file_offset() {
     let error = load(b"REDIS0010\xfe\x01\x0f\x01k", 2, 1, keep()).unwrap_err();
     let kind = RdbErrorKind::Unsupported { name: "stream", db: 1, key: b"k".into() };
     assert_eq!(error, RdbError { position: 12, kind });
@@ -203,7 +203,7 @@ fn an_error_says_where() {
 }
 
 #[test]
-fn a_limit_holds_if_one_is_set() {
+fn string_length_is_limited_only_if_configured() {
     let bytes = b"REDIS0010\x00\x80\xff\xff\xff\xff";
     assert_eq!(error(bytes), RdbErrorKind::Truncated, "as long as it likes");
     let options = Options { longest_string: 1000, ..keep() };
@@ -246,7 +246,7 @@ fn used_before(usage: Usage, now: Millis) -> Vec<u8> {
 }
 
 #[test]
-fn the_use_of_a_key_survives_where_a_policy_looks_at_it() {
+fn access_statistics_are_saved_under_lru_and_lfu_policies() {
     let (now, later) = (Millis::from_secs(1_700_000_000), Millis::from_secs(1_700_001_000));
     let lru = Usage::Time { in_files: true };
     for (wrote, reads, idle) in [
@@ -265,12 +265,12 @@ fn the_use_of_a_key_survives_where_a_policy_looks_at_it() {
     let lfu = Usage::Frequency { log_factor: 10, decay: 1 };
     let options = Options { usage: lfu, now: later, ..keep() };
     let (keyspace, _) = load(&used_before(lfu, now), 1, 1, options).unwrap();
-    let kept = keyspace.db(0).get(b"k").unwrap().touched_at();
-    assert_eq!(lfu.frequency(kept as u32, later), Some(3));
+    let stored = keyspace.db(0).get(b"k").unwrap().touched_at();
+    assert_eq!(lfu.frequency(stored as u32, later), Some(3));
 }
 
 #[test]
-fn after_an_error_nothing_more_is_taken() {
+fn the_loader_rejects_all_input_after_an_error() {
     let mut loader = Loader::new(1, 1, keep());
     let error = loader.feed(b"nonsense!").unwrap_err();
     assert_eq!(loader.feed(FROM_REDIS), Err(error.clone()));
@@ -321,14 +321,14 @@ fn load_in_pieces(mut bytes: &[u8], sizes: &[usize]) -> Result<(Keyspace, Aux), 
 
 proptest! {
     #[test]
-    fn what_is_written_is_read_back(keyspace in data()) {
+    fn a_keyspace_survives_save_and_load(keyspace in data()) {
         let (read, _) = load(&saved(&keyspace), 4, 2, keep()).unwrap();
         read.check_invariants().unwrap();
         prop_assert_eq!(read, keyspace);
     }
 
     #[test]
-    fn pieces_of_any_size_give_the_same(keyspace in data(), sizes in prop::collection::vec(1usize..50, 1..8)) {
+    fn loading_in_pieces_gives_the_same_result(keyspace in data(), sizes in prop::collection::vec(1usize..50, 1..8)) {
         let file = saved(&keyspace);
         prop_assert_eq!(load_in_pieces(&file, &sizes), load(&file, 4, 1, keep()));
     }
@@ -349,7 +349,7 @@ proptest! {
     }
 
     #[test]
-    fn nonsense_is_an_error_and_the_same_in_pieces(
+    fn random_bytes_fail_the_same_way_whole_or_in_pieces(
         body in prop::collection::vec(any::<u8>(), 0..200),
         sizes in prop::collection::vec(1usize..50, 1..8),
         version in prop::sample::select(vec![b"REDIS0010", b"REDIS0014", b"VALKEY080"]),
@@ -360,7 +360,7 @@ proptest! {
     }
 
     #[test]
-    fn decompression_never_gives_more_than_was_claimed(
+    fn decompressed_data_has_the_declared_length(
         bytes in prop::collection::vec(any::<u8>(), 0..200),
         length in 0usize..2000,
     ) {

@@ -11,7 +11,7 @@ use crate::{collections, random};
 const FROM_REDIS: &[u8] = include_bytes!("../fixtures/sets-redis-7.0.15.rdb");
 
 #[test]
-fn reads_what_redis_writes() {
+fn sets_saved_by_redis_are_loaded() {
     let (keyspace, _) = load(FROM_REDIS, 16, 1, Options::default()).unwrap();
     let until = keyspace.db(0).get(b"words").unwrap().expire_at();
     assert_eq!(until, Some(Millis(4_102_444_800_000)));
@@ -50,7 +50,7 @@ const LISTPACK: &[u8] = b"\x0c\0\0\0\x02\0\x81a\x02\x05\x01\xff";
 const ZIPLIST: &[u8] = b"\x18\0\0\0\x14\0\0\0\x04\0\0\x01a\x03\x031.5\x05\xf6\x02\xfe\xfe\xff";
 
 #[test]
-fn reads_every_form() {
+fn every_set_encoding_is_loaded() {
     for (kind, value, command, reply) in [
         (2, b"\x02\x01a\xc0\x05".to_vec(), "SORT k ALPHA", r#"["5" "a"]"#),
         (20, string(LISTPACK), "SORT k ALPHA", r#"["5" "a"]"#),
@@ -71,7 +71,7 @@ fn reads_every_form() {
 }
 
 #[test]
-fn what_is_wrong_is_refused() {
+fn corrupt_sets_are_rejected() {
     for (kind, value) in [
         (2, b"\x02\x01a\x01a".to_vec()),
         (11, string(b"\x02\0\0\0\x03\0\0\0\xff\xff\x07\0")),
@@ -93,7 +93,7 @@ fn what_is_wrong_is_refused() {
 }
 
 #[test]
-fn a_claimed_number_of_members_costs_nothing() {
+fn a_huge_member_count_is_not_preallocated() {
     for kind in [2, 3, 5] {
         let head = [b"REDIS0010", &[kind][..], b"\x01k\x81\x7f\xff\xff\xff\xff\xff\xff\xff\x01a"].concat();
         let error = load(&head, 1, 1, Options::default()).unwrap_err();
@@ -102,7 +102,7 @@ fn a_claimed_number_of_members_costs_nothing() {
 }
 
 #[test]
-fn what_is_written_is_read_back_in_pieces_of_any_size() {
+fn saved_collections_load_in_pieces_of_any_size() {
     for seed in 0..60 {
         let mut rng = Rng::new(seed);
         let mut shell = collections::shell();
@@ -115,9 +115,9 @@ fn what_is_written_is_read_back_in_pieces_of_any_size() {
         let mut loader = Loader::new(16, seed, Options::default());
         let mut rest = bytes.as_slice();
         while !rest.is_empty() {
-            let (piece, behind) = rest.split_at(rest.len().min(rng.between(1, 9) as usize));
+            let (piece, after) = rest.split_at(rest.len().min(rng.between(1, 9) as usize));
             loader.feed(piece).unwrap();
-            rest = behind;
+            rest = after;
         }
         assert_eq!(loader.finish().unwrap().0, shell.keyspace, "seed {seed}");
 

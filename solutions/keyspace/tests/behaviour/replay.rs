@@ -25,7 +25,7 @@ fn replay(path: &Path, compact: Compact) {
 }
 
 #[test]
-fn replies_are_those_of_redis() {
+fn replies_match_the_redis_transcripts() {
     for path in transcript::files(CRATE) {
         replay(&path, Compact::default());
     }

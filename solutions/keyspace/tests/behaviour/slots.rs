@@ -13,7 +13,7 @@ fn slot_of(key: &[u8]) -> Slot {
     Slot::new(sum % 7 * 2340).expect("below 16384")
 }
 
-fn agrees_with_a_scan(keyspace: &Keyspace) {
+fn assert_index_matches_scan(keyspace: &Keyspace) {
     keyspace.check_invariants().unwrap_or_else(|broken| panic!("{broken}"));
     let db = keyspace.db(0);
     let mut scanned: BTreeMap<Slot, BTreeSet<&[u8]>> = BTreeMap::new();
@@ -33,7 +33,7 @@ fn one_database() -> Shell {
 }
 
 #[test]
-fn agrees_with_a_scan_through_writes_expiry_and_flushes() {
+fn the_index_stays_correct_through_writes_expiry_and_flushes() {
     for seed in 0..5 {
         let mut rng = Rng::new(seed);
         let mut shell = one_database();
@@ -59,7 +59,7 @@ fn agrees_with_a_scan_through_writes_expiry_and_flushes() {
                 shell.expire(5);
             }
             if step % 50 == 0 {
-                agrees_with_a_scan(&shell.keyspace);
+                assert_index_matches_scan(&shell.keyspace);
             }
         }
     }
@@ -75,10 +75,10 @@ fn filled() -> Shell {
 }
 
 #[test]
-fn an_index_of_keys_that_are_there_already_holds_them_all() {
+fn a_new_index_includes_existing_keys() {
     let mut shell = filled();
     shell.keyspace.index_slots(slot_of);
-    agrees_with_a_scan(&shell.keyspace);
+    assert_index_matches_scan(&shell.keyspace);
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn a_loaded_file_is_indexed_as_it_is_read() {
     loader.feed(&file).expect("our own file");
     let (loaded, _) = loader.finish().expect("our own file");
     assert_eq!(loaded.len(0), 3_000);
-    agrees_with_a_scan(&loaded);
+    assert_index_matches_scan(&loaded);
 }
 
 #[test]

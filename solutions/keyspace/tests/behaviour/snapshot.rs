@@ -57,7 +57,7 @@ fn replayed(bytes: &[u8]) -> Keyspace {
 }
 
 #[test]
-fn a_snapshot_is_the_data_of_the_moment_at_which_it_began() {
+fn a_snapshot_ignores_writes_after_its_start() {
     let mut changed_meanwhile = 0;
     for seed in 0..400 {
         let mut rng = Rng::new(seed);
@@ -102,7 +102,7 @@ fn a_snapshot_is_the_data_of_the_moment_at_which_it_began() {
 }
 
 #[test]
-fn flushed_swapped_and_refilled_databases_keep_their_place_in_the_file() {
+fn flush_and_swapdb_do_not_affect_a_running_snapshot() {
     let mut shell = Shell::new();
     for number in 0..50 {
         shell.run(&format!("SET a:{number} {number}"));
@@ -125,7 +125,7 @@ fn flushed_swapped_and_refilled_databases_keep_their_place_in_the_file() {
 }
 
 #[test]
-fn reading_a_key_is_no_change() {
+fn reading_a_key_does_not_copy_it_for_the_snapshot() {
     let mut shell = Shell::new();
     for number in 0..100 {
         shell.run(&format!("SET k:{number} value"));
@@ -147,7 +147,7 @@ fn reading_a_key_is_no_change() {
 }
 
 #[test]
-fn an_empty_data_set_is_done_at_once() {
+fn an_empty_snapshot_takes_one_step() {
     let mut keyspace = Keyspace::new(16, 1);
     let mut file = Vec::new();
     assert!(Snapshot::begin(&mut keyspace, &Aux::default()).step(&mut keyspace, 1, &mut file));
@@ -219,7 +219,7 @@ fn write_to_large_value(shell: &mut Shell, rng: &mut Rng) {
 }
 
 #[test]
-fn large_values_are_written_in_bounded_steps_whatever_happens_to_them() {
+fn large_values_are_written_in_bounded_steps_while_they_change() {
     const BUDGET: usize = 8 * 1024;
     let full = with_large_values().keyspace;
     for seed in 0..40 {

@@ -8,8 +8,8 @@ use solution_0::{Encoder, FrameDecoder};
 use crate::transcript::show;
 
 /// Splits a command line at single spaces. `""` is an empty argument.
-pub(crate) fn words(line: &str) -> ArgsBuf {
-    ArgsBuf::from_parts(line.split(' ').map(|word| if word == "\"\"" { "" } else { word }))
+pub(crate) fn parse_args(line: &str) -> ArgsBuf {
+    ArgsBuf::from_parts(line.split(' ').map(|arg| if arg == "\"\"" { "" } else { arg }))
 }
 
 /// Finds the command table's row for `args`.
@@ -46,7 +46,7 @@ impl Shell {
 
     /// Runs a command, and shows its reply as a transcript does. A command that blocks shows nothing.
     pub(crate) fn run(&mut self, line: &str) -> String {
-        self.run_args(words(line).as_args())
+        self.run_args(parse_args(line).as_args())
     }
 
     pub(crate) fn run_args(&mut self, args: Args<'_>) -> String {
@@ -114,7 +114,7 @@ impl Shell {
 
 /// The strings in a reply from [`Shell::run`], at any depth. They must not contain spaces.
 pub(crate) fn strings(reply: &str) -> Vec<String> {
-    reply.split(['[', ']', '"', ' ']).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+    reply.split(['[', ']', '"', ' ']).filter(|arg| !arg.is_empty()).map(str::to_owned).collect()
 }
 
 /// A master, and a replica that gets only the propagated commands. Their data must match after each command.
@@ -137,7 +137,7 @@ impl Pair {
     }
 
     pub(crate) fn run(&mut self, line: &str) -> String {
-        show(&self.call(words(line).as_args()))
+        show(&self.call(parse_args(line).as_args()))
     }
 
     pub(crate) fn call(&mut self, args: Args<'_>) -> Frame {

@@ -1,11 +1,11 @@
 //! Arity and key positions in the command table. `tests/system/tests/conformance/main.rs` compares the table
 //! with Redis's.
 
-use crate::support::{lookup, words};
+use crate::support::{lookup, parse_args};
 
 #[test]
 fn arity_counts_the_name() {
-    let accepts = |name, count| lookup(words(name).as_args()).0.accepts(count);
+    let accepts = |name, count| lookup(parse_args(name).as_args()).0.accepts(count);
     assert!(accepts("get", 2) && !accepts("get", 1) && !accepts("get", 3));
     assert!(accepts("del", 2) && accepts("del", 9) && !accepts("del", 1));
 }
@@ -32,8 +32,8 @@ fn keys_are_found_in_a_call() {
         ("LMPOP x a LEFT", &[]),
         ("ZUNIONSTORE to 9 a b", &[]),
     ] {
-        let args = words(line);
-        let places: Vec<usize> = lookup(args.as_args()).0.key_places(args.as_args()).collect();
-        assert_eq!(places, expected, "{line}");
+        let args = parse_args(line);
+        let indexes: Vec<usize> = lookup(args.as_args()).0.key_places(args.as_args()).collect();
+        assert_eq!(indexes, expected, "{line}");
     }
 }

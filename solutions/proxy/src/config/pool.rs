@@ -47,7 +47,8 @@ impl RawPool {
                 "it is for Memcached, without \"redis: true\"; this proxy speaks Redis's protocol".into()
             );
         }
-        if let Some(path) = self.servers.iter().chain([&self.listen]).find(|place| place.starts_with('/')) {
+        if let Some(path) = self.servers.iter().chain([&self.listen]).find(|address| address.starts_with('/'))
+        {
             return Err(format!("{path:?} is a Unix socket; this proxy needs a host and a port"));
         }
         let listen = endpoint(&self.listen);
@@ -66,11 +67,11 @@ impl RawPool {
             Some(other) => return Err(format!("distribution: {other:?} is none of ketama, modula, random")),
         };
         // The defaults are those of Twemproxy.
-        let usual = HealthSettings::default();
+        let defaults = HealthSettings::default();
         let health = HealthSettings {
-            auto_eject: self.auto_eject_hosts.unwrap_or(usual.auto_eject),
-            failure_limit: self.server_failure_limit.unwrap_or(usual.failure_limit),
-            retry_timeout: self.server_retry_timeout.map_or(usual.retry_timeout, Millis),
+            auto_eject: self.auto_eject_hosts.unwrap_or(defaults.auto_eject),
+            failure_limit: self.server_failure_limit.unwrap_or(defaults.failure_limit),
+            retry_timeout: self.server_retry_timeout.map_or(defaults.retry_timeout, Millis),
         };
         if health.failure_limit == 0 {
             return Err("server_failure_limit: at least one failure must be allowed".into());
@@ -137,10 +138,10 @@ fn endpoint(text: &str) -> Option<Endpoint> {
 
 /// Parses `host:port:weight`, with an optional name.
 fn server(line: &str) -> Option<Server> {
-    let mut words = line.split_ascii_whitespace();
-    let (at, weight) = words.next()?.rsplit_once(':')?;
-    let name = words.next();
-    if words.next().is_some() {
+    let mut fields = line.split_ascii_whitespace();
+    let (at, weight) = fields.next()?.rsplit_once(':')?;
+    let name = fields.next();
+    if fields.next().is_some() {
         return None;
     }
     let at = endpoint(at)?;

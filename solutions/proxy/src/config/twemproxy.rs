@@ -7,7 +7,7 @@ use saphyr_parser::{Event, Parser, StrInput};
 use toml::{Table, Value};
 
 /// Settings that are text, even if they look like a number.
-const TEXTS: [&str; 5] = ["listen", "hash", "hash_tag", "distribution", "redis_auth"];
+const STRING_SETTINGS: [&str; 5] = ["listen", "hash", "hash_tag", "distribution", "redis_auth"];
 
 /// Prevents a stack overflow. A valid file has three levels: pools, settings and the list of servers.
 const MAX_DEPTH: usize = 16;
@@ -67,7 +67,7 @@ impl<'a> Reader<'a> {
                 return Err(self.wrong(&format!("{name} is there twice")));
             }
             let event = self.next()?;
-            let value = self.value(event, TEXTS.contains(&&*name), depth)?;
+            let value = self.value(event, STRING_SETTINGS.contains(&&*name), depth)?;
             table.insert(name, value);
         }
     }
@@ -80,7 +80,7 @@ impl<'a> Reader<'a> {
             Event::Scalar(text, ..) if text.is_empty() => return Err(self.wrong("a value is missing")),
             Event::Scalar(text, ..) if !is_text => match (text.parse(), text.parse()) {
                 (Ok(number), _) if text.bytes().all(|byte| byte.is_ascii_digit()) => Value::Integer(number),
-                (_, Ok(truth)) => Value::Boolean(truth),
+                (_, Ok(flag)) => Value::Boolean(flag),
                 _ => Value::String(text.into_owned()),
             },
             Event::Scalar(text, ..) => Value::String(text.into_owned()),
