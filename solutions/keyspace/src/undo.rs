@@ -44,13 +44,7 @@ impl<'a> Undo<'a> {
 }
 
 fn is_small(value: &Value) -> bool {
-    let elements = match value {
-        Value::String(_) => 1,
-        Value::List(list) => list.len(),
-        Value::Set(set) => set.len(),
-        Value::Hash(hash) => hash.len(),
-        Value::Zset(zset) => zset.len(),
-    };
+    let elements = if matches!(value, Value::String(_)) { 1 } else { value.len() };
     // Counting the memory visits every element, so it comes second.
     elements <= MAX_ELEMENTS && value.memory() <= MAX_BYTES
 }

@@ -71,13 +71,7 @@ impl Value {
 
     /// True for a collection without elements, whose key must be deleted.
     pub(crate) fn is_empty_collection(&self) -> bool {
-        match self {
-            Value::String(_) => false,
-            Value::List(list) => list.is_empty(),
-            Value::Hash(hash) => hash.is_empty(),
-            Value::Set(set) => set.is_empty(),
-            Value::Zset(zset) => zset.is_empty(),
-        }
+        !matches!(self, Value::String(_)) && self.len() == 0
     }
 
     /// The string, or an error for another type.

@@ -40,10 +40,7 @@ fn put_all<'k>(
     event: &'static str,
 ) -> usize {
     let (compact, seed) = (ctx.keyspace.compact, ctx.keyspace.hash_seed);
-    let position = match position {
-        Some(position) => position,
-        None => ctx.create(key, Value::Hash(Hash::new())),
-    };
+    let position = position.unwrap_or_else(|| ctx.create(key, Value::Hash(Hash::new())));
     let hash = ctx
         .keyspace
         .db_mut(ctx.db)

@@ -183,10 +183,7 @@ fn move_element(ctx: &mut Ctx<'_>, args: Args<'_>, from: End, to: End) -> Result
     let list = db.at_mut(position).value.as_list_mut()?;
     let element = list.peek(from).expect("a list is never empty").to_vec();
     list.drop(from, 1);
-    let target_position = match db.find(target) {
-        Some(position) => position,
-        None => create_list(ctx, target),
-    };
+    let target_position = db.find(target).unwrap_or_else(|| create_list(ctx, target));
     ctx.keyspace.db_mut(ctx.db).at_mut(target_position).value.as_list_mut()?.push(to, &element);
     ctx.reply.bulk(&element);
     ctx.event(Classes::LIST, push_event(to), target);

@@ -75,10 +75,7 @@ fn pop(ctx: &mut Ctx<'_>, args: Args<'_>, end: End, command: &str) -> Outcome {
     if args.len() > 3 {
         return Err(errors::arity(command).into());
     }
-    let count = match args.get(2) {
-        Some(_) => Some(at_least(args, 2, 0, NOT_POSITIVE)?),
-        None => None,
-    };
+    let count = args.get(2).map(|_| at_least(args, 2, 0, NOT_POSITIVE)).transpose()?;
     let Some(position) = ctx.write(&args[1]) else {
         match count {
             Some(_) => ctx.reply.null_array(),

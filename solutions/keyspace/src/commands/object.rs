@@ -55,7 +55,7 @@ pub(crate) fn object(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let db = ctx.keyspace.db(ctx.db);
     let (entry, frequency) = (db.at(position).1, db.frequency(position, ctx.now));
     match subcommand {
-        "encoding" => ctx.reply.bulk(encoding(entry).as_bytes()),
+        "encoding" => ctx.reply.bulk(entry.encoding().as_bytes()),
         "idletime" if frequency.is_some() => return Err(LFU.into()),
         "idletime" => ctx.reply.integer(ctx.now.as_secs().saturating_sub(u64::from(entry.touched)) as i64),
         "refcount" => ctx.reply.integer(match entry.value {
@@ -70,18 +70,14 @@ pub(crate) fn object(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 impl Entry {
     /// The value's encoding, as `OBJECT ENCODING` reports it.
     pub fn encoding(&self) -> &'static str {
-        encoding(self)
-    }
-}
-
-fn encoding(entry: &Entry) -> &'static str {
-    match &entry.value {
-        Value::String(Str::Int(_)) => "int",
-        Value::String(Str::Bytes(bytes)) if bytes.len() <= MAX_EMBSTR && !entry.edited => "embstr",
-        Value::String(Str::Bytes(_) | Str::Shared(_)) => "raw",
-        Value::List(_) => "quicklist",
-        Value::Hash(hash) => hash.encoding(),
-        Value::Set(set) => set.encoding(),
-        Value::Zset(zset) => zset.encoding(),
+        match &self.value {
+            Value::String(Str::Int(_)) => "int",
+            Value::String(Str::Bytes(bytes)) if bytes.len() <= MAX_EMBSTR && !self.edited => "embstr",
+            Value::String(Str::Bytes(_) | Str::Shared(_)) => "raw",
+            Value::List(_) => "quicklist",
+            Value::Hash(hash) => hash.encoding(),
+            Value::Set(set) => set.encoding(),
+            Value::Zset(zset) => zset.encoding(),
+        }
     }
 }

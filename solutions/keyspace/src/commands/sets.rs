@@ -12,10 +12,7 @@ fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Opti
 
 /// Adds members to a set, creating it if needed. Returns the number of new members.
 fn add<'m>(ctx: &mut Ctx<'_>, key: &[u8], members: impl Iterator<Item = &'m [u8]>) -> Result<usize, Refusal> {
-    let position = match ctx.write(key) {
-        Some(position) => position,
-        None => ctx.create(key, Value::Set(Set::new())),
-    };
+    let position = ctx.write(key).unwrap_or_else(|| ctx.create(key, Value::Set(Set::new())));
     let (compact, seed) = (ctx.keyspace.compact, ctx.keyspace.hash_seed);
     let set = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_set_mut()?;
     let added = members.filter(|member| set.add(member, &compact, seed)).count();

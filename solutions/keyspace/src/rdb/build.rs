@@ -82,14 +82,10 @@ impl Builder {
             | kind::ZSET_2
             | kind::QUICKLIST
             | kind::QUICKLIST2 => {
-                let left = match self.left {
-                    Some(left) => left,
-                    None => match input.length()? {
-                        Some(left) => left,
-                        None => return Ok(None),
-                    },
-                };
-                self.left = Some(left);
+                if self.left.is_none() {
+                    let Some(left) = input.length()? else { return Ok(None) };
+                    self.left = Some(left);
+                }
             }
             // Skip the earliest field expiry. It can be stale: that field may no longer have an expiry.
             kind::HASH_LISTPACK_EX if self.left.is_none() => match input.bytes::<8>() {

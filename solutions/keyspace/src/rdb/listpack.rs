@@ -15,9 +15,9 @@ pub(super) struct Elements<'a> {
 }
 
 const HEADER: usize = 6;
-const END: u8 = 0xff;
+pub(super) const END: u8 = 0xff;
 /// This count in the header means that the real count is unknown.
-const UNCOUNTED: usize = 0xffff;
+pub(super) const UNCOUNTED: usize = 0xffff;
 
 /// Checks the header and the end byte, and returns the elements.
 pub(super) fn elements(blob: &[u8]) -> Result<Elements<'_>, &'static str> {

@@ -248,10 +248,7 @@ impl Loader {
                 }
                 None => None,
             },
-            State::Opcode => match self.input.bytes() {
-                Some([code]) => Some(self.after_opcode(code)?),
-                None => None,
-            },
+            State::Opcode => self.input.bytes().map(|[code]| self.after_opcode(code)).transpose()?,
             State::AuxName => self.input.string()?.map(|name| State::AuxValue { name }),
             State::AuxValue { name } => self.input.string()?.map(|value| {
                 store_aux(&mut self.aux, name, &value);
@@ -259,10 +256,7 @@ impl Loader {
                 self.half_imported |= name.to_vec() == b"cluster-asm-task" && !value.to_vec().is_empty();
                 State::Opcode
             }),
-            State::SelectDb => match self.input.length()? {
-                Some(db) => Some(self.select(db)?),
-                None => None,
-            },
+            State::SelectDb => self.input.length()?.map(|db| self.select(db)).transpose()?,
             State::Idle => self.input.length()?.map(|seconds| {
                 self.stats.idle = Some(seconds);
                 State::Opcode

@@ -1,4 +1,4 @@
-use super::listpack::little_endian;
+use super::listpack::{END, UNCOUNTED, little_endian};
 use crate::packed::Item;
 
 /// A validating iterator over a ziplist, the encoding that listpacks replaced in Redis 7.0.
@@ -16,8 +16,6 @@ pub(super) struct Elements<'a> {
 }
 
 const HEADER: usize = 10;
-const END: u8 = 0xff;
-const UNCOUNTED: usize = 0xffff;
 
 /// Checks the header and the end byte, and returns the elements.
 pub(super) fn elements(blob: &[u8]) -> Result<Elements<'_>, &'static str> {

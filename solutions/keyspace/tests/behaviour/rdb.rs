@@ -9,10 +9,6 @@ use proptest::prelude::*;
 /// databases and a library of functions.
 const FROM_REDIS: &[u8] = include_bytes!("../fixtures/redis-7.0.15.rdb");
 
-fn keep() -> Options {
-    Options::default()
-}
-
 fn text(keyspace: &Keyspace, db: usize, key: &str) -> String {
     let entry = keyspace.db(db).get(key.as_bytes()).unwrap_or_else(|| panic!("{key} is missing"));
     String::from_utf8(entry.value.as_string().unwrap().to_vec()).unwrap()
@@ -20,7 +16,7 @@ fn text(keyspace: &Keyspace, db: usize, key: &str) -> String {
 
 #[test]
 fn strings_saved_by_redis_are_loaded() {
-    let (keyspace, aux) = load(FROM_REDIS, 16, 1, keep()).unwrap();
+    let (keyspace, aux) = load(FROM_REDIS, 16, 1, Options::default()).unwrap();
     assert_eq!(aux.redis_ver, "7.0.15");
     for (key, value) in [
         ("int8", "-5"),
@@ -48,7 +44,7 @@ fn strings_saved_by_redis_are_loaded() {
 
 #[test]
 fn a_master_drops_expired_keys_while_loading() {
-    let options = Options { drop_expired: Some(Millis(1001)), ..keep() };
+    let options = Options { drop_expired: Some(Millis(1001)), ..Options::default() };
     let mut loader = Loader::new(16, 1, options);
     loader.feed(FROM_REDIS).unwrap();
     assert_eq!((loader.keys_loaded(), loader.keys_expired()), (15, 1));
@@ -70,7 +66,7 @@ fn replication_fields_survive_save_and_load() {
     };
     let mut file = Vec::new();
     save(&Keyspace::new(1, 1), &aux, &mut file);
-    assert_eq!(load(&file, 1, 1, keep()).unwrap().1, aux);
+    assert_eq!(load(&file, 1, 1, Options::default()).unwrap().1, aux);
 }
 
 /// A file with `body` between the signature and the end, with no checksum.
@@ -79,7 +75,7 @@ fn file(body: &[u8]) -> Vec<u8> {
 }
 
 fn error(bytes: &[u8]) -> RdbErrorKind {
-    load(bytes, 2, 1, keep()).expect_err("a file that is wrong").kind
+    load(bytes, 2, 1, Options::default()).expect_err("a file that is wrong").kind
 }
 
 #[test]
@@ -106,7 +102,7 @@ fn every_opcode_is_parsed_or_skipped() {
         b"\xfd\x10\x00\x00\x00\xf9\x05\x00\x01b\xc0\x2a",
     ]
     .concat();
-    let mut loader = Loader::new(2, 1, keep());
+    let mut loader = Loader::new(2, 1, Options::default());
     loader.feed(&file(&body)).unwrap();
     assert_eq!(loader.passed_over(), ["libraries of functions", "data of modules"]);
     let (keyspace, _) = loader.finish().unwrap();
@@ -121,7 +117,7 @@ fn empty_collections_are_dropped_and_reported() {
     let empty = |number: u8| [1, 2, b'e', b'0' + number, 0];
     let body =
         [&(0..10).flat_map(empty).collect::<Vec<_>>()[..], b"\x01\x04last\x00", b"\x00\x01a\x01x"].concat();
-    let mut loader = Loader::new(1, 1, keep());
+    let mut loader = Loader::new(1, 1, Options::default());
     loader.feed(&file(&body)).unwrap();
     let (first, count) = loader.empty_keys();
     assert_eq!((first.len(), &first[9][..], count), (10, &b"e9"[..], 11));
@@ -184,7 +180,7 @@ fn hash_with_expiry(at: &[u8]) -> Vec<u8> {
 #[test]
 fn a_hash_loads_if_its_field_expiries_were_removed() {
     let persistent = [b"REDIS0014", &hash_with_expiry(b"\x00\x01")[..], &[255], &[0; 8]].concat();
-    let (keyspace, _) = load(&persistent, 1, 1, keep()).unwrap();
+    let (keyspace, _) = load(&persistent, 1, 1, Options::default()).unwrap();
     let Value::Hash(hash) = &keyspace.db(0).get(b"h").unwrap().value else { panic!("it is a hash") };
     assert_eq!(hash.len(), 2);
     let expires = b"\xf4\x79\xe1\x74\xa2\xa2\x01\0\0\x09";
@@ -195,7 +191,7 @@ fn a_hash_loads_if_its_field_expiries_were_removed() {
 
 #[test]
 fn an_error_includes_the_file_offset() {
-    let error = load(b"REDIS0010\xfe\x01\x0f\x01k", 2, 1, keep()).unwrap_err();
+    let error = load(b"REDIS0010\xfe\x01\x0f\x01k", 2, 1, Options::default()).unwrap_err();
     let kind = RdbErrorKind::Unsupported { name: "stream", db: 1, key: b"k".into() };
     assert_eq!(error, RdbError { position: 12, kind });
     let text = "key \"k\" in database 1 is a stream, a type that does not exist here, at byte 12";
@@ -206,7 +202,7 @@ fn an_error_includes_the_file_offset() {
 fn string_length_is_limited_only_if_configured() {
     let bytes = b"REDIS0010\x00\x80\xff\xff\xff\xff";
     assert_eq!(error(bytes), RdbErrorKind::Truncated, "as long as it likes");
-    let options = Options { longest_string: 1000, ..keep() };
+    let options = Options { longest_string: 1000, ..Options::default() };
     assert_eq!(load(bytes, 2, 1, options).unwrap_err().kind, RdbErrorKind::TooLong(0xffff_ffff, 1000));
 }
 
@@ -215,7 +211,7 @@ fn files_of_the_first_versions_end_without_a_checksum() {
     for version in 1..=4 {
         let file = format!("REDIS000{version}\u{0}\u{1}k\u{1}v").into_bytes();
         assert_eq!(error(&file), RdbErrorKind::Truncated);
-        let (keyspace, _) = load(&[&file[..], &[255]].concat(), 1, 1, keep()).unwrap();
+        let (keyspace, _) = load(&[&file[..], &[255]].concat(), 1, 1, Options::default()).unwrap();
         assert_eq!(text(&keyspace, 0, "k"), "v");
     }
 }
@@ -226,12 +222,12 @@ fn the_loader_reports_where_the_file_ends() {
     for file in [FROM_REDIS.to_vec(), b"REDIS0004\xff".to_vec()] {
         let bytes = [&file[..], &tail].concat();
         for size in [1, 7, 100, file.len(), bytes.len()] {
-            let mut loader = Loader::new(16, 1, keep());
+            let mut loader = Loader::new(16, 1, Options::default());
             let taken: usize = bytes.chunks(size).map(|piece| loader.feed_until_end(piece).unwrap()).sum();
             assert_eq!(taken, file.len(), "in pieces of {size}");
             assert!(loader.is_complete());
         }
-        assert_eq!(load(&bytes, 16, 1, keep()).unwrap_err().kind, RdbErrorKind::Trailing);
+        assert_eq!(load(&bytes, 16, 1, Options::default()).unwrap_err().kind, RdbErrorKind::Trailing);
     }
 }
 
@@ -256,14 +252,14 @@ fn access_statistics_are_saved_under_lru_and_lfu_policies() {
         (Usage::default(), lru, 0),
         (Usage::Frequency { log_factor: 10, decay: 1 }, lru, 0),
     ] {
-        let options = Options { usage: reads, now: later, ..keep() };
+        let options = Options { usage: reads, now: later, ..Options::default() };
         let (keyspace, _) = load(&used_before(wrote, now), 1, 1, options).unwrap();
         let touched = keyspace.db(0).get(b"k").unwrap().touched_at();
         assert_eq!(later.as_secs() - touched, idle, "{wrote:?}, {reads:?}");
     }
     // A new key's counter is 5, and it has decayed for two minutes.
     let lfu = Usage::Frequency { log_factor: 10, decay: 1 };
-    let options = Options { usage: lfu, now: later, ..keep() };
+    let options = Options { usage: lfu, now: later, ..Options::default() };
     let (keyspace, _) = load(&used_before(lfu, now), 1, 1, options).unwrap();
     let stored = keyspace.db(0).get(b"k").unwrap().touched_at();
     assert_eq!(lfu.frequency(stored as u32, later), Some(3));
@@ -271,7 +267,7 @@ fn access_statistics_are_saved_under_lru_and_lfu_policies() {
 
 #[test]
 fn the_loader_rejects_all_input_after_an_error() {
-    let mut loader = Loader::new(1, 1, keep());
+    let mut loader = Loader::new(1, 1, Options::default());
     let error = loader.feed(b"nonsense!").unwrap_err();
     assert_eq!(loader.feed(FROM_REDIS), Err(error.clone()));
     assert!(!loader.is_complete());
@@ -307,7 +303,7 @@ fn saved(keyspace: &Keyspace) -> Vec<u8> {
 
 /// Loads `bytes` in pieces, cycling through the given sizes.
 fn load_in_pieces(mut bytes: &[u8], sizes: &[usize]) -> Result<(Keyspace, Aux), RdbError> {
-    let mut loader = Loader::new(4, 1, keep());
+    let mut loader = Loader::new(4, 1, Options::default());
     for size in sizes.iter().cycle() {
         let (piece, rest) = bytes.split_at((*size).min(bytes.len()));
         loader.feed(piece)?;
@@ -322,7 +318,7 @@ fn load_in_pieces(mut bytes: &[u8], sizes: &[usize]) -> Result<(Keyspace, Aux), 
 proptest! {
     #[test]
     fn a_keyspace_survives_save_and_load(keyspace in data()) {
-        let (read, _) = load(&saved(&keyspace), 4, 2, keep()).unwrap();
+        let (read, _) = load(&saved(&keyspace), 4, 2, Options::default()).unwrap();
         read.check_invariants().unwrap();
         prop_assert_eq!(read, keyspace);
     }
@@ -330,14 +326,14 @@ proptest! {
     #[test]
     fn loading_in_pieces_gives_the_same_result(keyspace in data(), sizes in prop::collection::vec(1usize..50, 1..8)) {
         let file = saved(&keyspace);
-        prop_assert_eq!(load_in_pieces(&file, &sizes), load(&file, 4, 1, keep()));
+        prop_assert_eq!(load_in_pieces(&file, &sizes), load(&file, 4, 1, Options::default()));
     }
 
     #[test]
     fn a_truncated_file_is_never_accepted(keyspace in data(), cut in any::<prop::sample::Index>()) {
         let file = saved(&keyspace);
         let cut = cut.index(file.len());
-        let error = load(&file[..cut], 4, 1, keep()).unwrap_err();
+        let error = load(&file[..cut], 4, 1, Options::default()).unwrap_err();
         prop_assert_eq!(error.kind, RdbErrorKind::Truncated);
     }
 
@@ -345,7 +341,7 @@ proptest! {
     fn a_flipped_bit_is_never_accepted(bit in 0..FROM_REDIS.len() * 8) {
         let mut file = FROM_REDIS.to_vec();
         file[bit / 8] ^= 1 << (bit % 8);
-        prop_assert!(load(&file, 16, 1, keep()).is_err());
+        prop_assert!(load(&file, 16, 1, Options::default()).is_err());
     }
 
     #[test]
@@ -355,8 +351,8 @@ proptest! {
         version in prop::sample::select(vec![b"REDIS0010", b"REDIS0014", b"VALKEY080"]),
     ) {
         let bytes = [version, body.as_slice()].concat();
-        prop_assert_eq!(load_in_pieces(&bytes, &sizes), load(&bytes, 4, 1, keep()));
-        prop_assert!(load(&body, 4, 1, keep()).is_err());
+        prop_assert_eq!(load_in_pieces(&bytes, &sizes), load(&bytes, 4, 1, Options::default()));
+        prop_assert!(load(&body, 4, 1, Options::default()).is_err());
     }
 
     #[test]
