@@ -1,0 +1,120 @@
+//! Rate limits, buffer limits and backpressure.
+
+use crate::setup::{Setup, get};
+
+fn bulk(size: usize) -> String {
+    format!("${size}\r\n{}\r\n", "x".repeat(size))
+}
+
+#[test]
+fn commands_over_the_rate_limit_are_refused() {
+    let mut setup = Setup::new("rate_limit = 2", 1);
+    let client = setup.client();
+    // A client library's handshake does not count against the limit.
+    setup.send(client, "HELLO 2\r\nCLIENT SETINFO LIB-NAME x\r\nCLIENT SETINFO LIB-VER 1\r\nINFO\r\n");
+    assert!(!setup.take(client).contains("rate limit"));
+    setup.send(client, "PING\r\nPING\r\nPING\r\n");
+    assert_eq!(setup.take(client), "+PONG\r\n+PONG\r\n-ERR the rate limit of pool p is reached\r\n");
+    setup.wait(500);
+    setup.send(client, "PING\r\nPING\r\n");
+    assert_eq!(setup.take(client), "+PONG\r\n-ERR the rate limit of pool p is reached\r\n");
+}
+
+#[test]
+fn a_client_is_paused_while_its_output_or_its_server_is_full() {
+    let mut setup = Setup::new("", 1);
+    let client = setup.client();
+    assert!(setup.proxy.accepts_input(client));
+    setup.send(client, "GET a\r\n");
+    setup.reply(1, &bulk(2 << 20));
+    assert!(!setup.proxy.accepts_input(client));
+    assert_eq!(setup.proxy.poll_resumed(), None);
+    setup.take(client);
+    assert_eq!(setup.proxy.poll_resumed(), Some(client));
+    // A client is also paused if its server does not read.
+    setup.send(client, &format!("SET a {}\r\n", "x".repeat(60_000)));
+    for _ in 0..300 {
+        setup.send(client, &format!("SET a {}\r\n", "x".repeat(60_000)));
+    }
+    assert!(!setup.proxy.accepts_input(client));
+    let other = setup.client();
+    assert!(setup.proxy.accepts_input(other), "it may want another server");
+    setup.send(other, "GET a\r\n");
+    assert!(!setup.proxy.accepts_input(other));
+    setup.requests(1);
+    assert_eq!([setup.proxy.poll_resumed(), setup.proxy.poll_resumed()], [Some(client), Some(other)]);
+}
+
+#[test]
+fn an_oversized_command_closes_only_its_client() {
+    let mut setup = Setup::new("client_query_buffer_limit = 1048576", 1);
+    let (client, other) = (setup.client(), setup.client());
+    setup.send(client, "GET a\r\n*100000\r\n");
+    for _ in 0..20 {
+        setup.send(client, &bulk(60_000));
+    }
+    setup.send(other, "GET b\r\n");
+    setup.reply(1, ":1\r\n:2\r\n");
+    assert_eq!(
+        setup.take(client),
+        ":1\r\n-ERR the command exceeds client_query_buffer_limit (1048576 bytes)\r\n"
+    );
+    assert_eq!((setup.take(other), setup.closed), (":2\r\n".to_owned(), vec![client]));
+}
+
+const OUTPUT_LIMIT: &str = "client_output_buffer_limit = 1048576";
+const OVER_OUTPUT_LIMIT: &str = "-ERR unread replies exceed client_output_buffer_limit (1048576 bytes)\r\n";
+
+#[test]
+fn unread_replies_close_only_their_client_and_no_reply_is_cut() {
+    let mut setup = Setup::new(OUTPUT_LIMIT, 1);
+    let (client, other) = (setup.client(), setup.client());
+    setup.send(client, &get("a").repeat(10));
+    setup.send(other, "GET b\r\n");
+    setup.reply(1, &bulk(300_000));
+    setup.proxy.sent(setup.now, client, 100);
+    setup.reply(1, &(bulk(300_000).repeat(9) + ":2\r\n"));
+    assert!(setup.take(client) == format!("{}{OVER_OUTPUT_LIMIT}", &bulk(300_000)[100..]));
+    assert_eq!((setup.take(other), setup.closed), (":2\r\n".to_owned(), vec![client]));
+}
+
+#[test]
+fn replies_behind_a_slow_server_count_as_unread() {
+    let mut setup = Setup::new(OUTPUT_LIMIT, 2);
+    let (one, two) = (setup.key_at(1), setup.key_at(2));
+    for command in [get(&two), format!("MGET {one} {two}\r\n")] {
+        let client = setup.client();
+        setup.send(client, &(get(&one) + &command.repeat(4)));
+        setup.reply(2, &format!("*1\r\n{}", bulk(300_000)).repeat(4));
+        assert_eq!(setup.take(client), OVER_OUTPUT_LIMIT);
+    }
+}
+
+#[test]
+fn an_oversized_reply_is_skipped_on_the_shared_link() {
+    let mut setup = Setup::new(OUTPUT_LIMIT, 1);
+    let (client, other) = (setup.client(), setup.client());
+    setup.send(client, "LRANGE a 0 -1\r\n");
+    setup.send(other, "GET b\r\n");
+    let reply = format!("*10\r\n{}", bulk(300_000).repeat(10));
+    let (first, rest) = reply.split_at(2_000_000);
+    setup.reply(1, first);
+    assert_eq!(setup.take(client), OVER_OUTPUT_LIMIT);
+    setup.reply(1, &format!("{rest}:2\r\n"));
+    assert_eq!((setup.take(other), setup.closed), (":2\r\n".to_owned(), vec![client]));
+}
+
+#[test]
+fn clients_over_the_limit_are_refused_until_one_leaves() {
+    for (settings, max_clients) in [("client_connections = 2", 10), ("client_connections = 0", 2)] {
+        let mut setup = Setup::new(settings, 1);
+        setup.proxy.set_max_clients(max_clients);
+        let [first, _, third] = [(); 3].map(|()| setup.client());
+        setup.settle();
+        assert_eq!(setup.take(third), "-ERR max number of clients reached\r\n");
+        setup.send(first, "QUIT\r\n");
+        let fourth = setup.client();
+        setup.send(fourth, "PING\r\n");
+        assert_eq!((setup.take(fourth), setup.closed), ("+PONG\r\n".to_owned(), vec![third, first]));
+    }
+}
