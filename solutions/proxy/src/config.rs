@@ -12,7 +12,8 @@ use node::config::excerpt;
 use node::layers::sharding::{Distribution, Hash, HealthSettings};
 use toml::{Table, Value};
 
-use pool::RawPool;
+use pool::{PoolError, RawPool};
+use twemproxy::YamlError;
 
 /// A parsed configuration file.
 #[derive(Clone, Debug, PartialEq)]
@@ -81,12 +82,33 @@ pub struct Server {
 
 /// Why a configuration file is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfigError(String);
+pub struct ConfigError(ErrorKind);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum ErrorKind {
+    Toml(toml::de::Error),
+    /// An error at this line of a Twemproxy file.
+    Yaml(usize, YamlError),
+    /// A setting outside any pool, and an example of a pool's header in the file's format.
+    OutsidePool(String, &'static str),
+    NoPool,
+    /// An error in the pool with this name.
+    Pool(String, PoolError),
+}
 
 impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let message = match &self.0 {
+            ErrorKind::Toml(error) => error.to_string(),
+            ErrorKind::Yaml(line, error) => format!("line {line}: {error}"),
+            ErrorKind::OutsidePool(name, header) => {
+                format!("{name} belongs to no pool: begin one with its name, in a line like {header}")
+            }
+            ErrorKind::NoPool => "there is no pool: begin one with a line like [alpha]".to_owned(),
+            ErrorKind::Pool(name, error) => format!("pool {name}: {error}"),
+        };
         // An error quotes the file, whose lines may have any length and content.
-        f.write_str(&self.0.lines().map(excerpt).collect::<Vec<_>>().join("\n"))
+        f.write_str(&message.lines().map(excerpt).collect::<Vec<_>>().join("\n"))
     }
 }
 
@@ -105,32 +127,33 @@ impl Config {
         let table = if from_twemproxy {
             twemproxy::read(text).map_err(ConfigError)?
         } else {
-            text.parse::<Table>().map_err(|error| ConfigError(error.to_string()))?
+            text.parse::<Table>().map_err(|error| ConfigError(ErrorKind::Toml(error)))?
         };
         if let Some((name, _)) = table.iter().find(|(_, value)| !matches!(value, Value::Table(_))) {
-            let begin = if from_twemproxy { "alpha:" } else { "[alpha]" };
-            return Err(ConfigError(format!(
-                "{name} belongs to no pool: begin one with its name, in a line like {begin}"
-            )));
+            let header = if from_twemproxy { "alpha:" } else { "[alpha]" };
+            return Err(ConfigError(ErrorKind::OutsidePool(name.clone(), header)));
         }
         if table.is_empty() {
-            return Err(ConfigError("there is no pool: begin one with a line like [alpha]".to_owned()));
+            return Err(ConfigError(ErrorKind::NoPool));
         }
         // Parse TOML again from the text, so that errors include line numbers.
         let file = if from_twemproxy { table.try_into() } else { toml::from_str(text) };
-        let file: BTreeMap<String, RawPool> = file.map_err(|error| ConfigError(error.to_string()))?;
+        let file: BTreeMap<String, RawPool> = file.map_err(|error| ConfigError(ErrorKind::Toml(error)))?;
         let mut pools: Vec<Pool> = Vec::new();
         for (name, mut raw) in file {
-            let wrong = |what: String| ConfigError(format!("pool {name}: {what}"));
+            let in_pool = |error| ConfigError(ErrorKind::Pool(name.clone(), error));
             if from_twemproxy {
                 // Twemproxy defaults to Memcached.
                 raw.redis.get_or_insert(false);
                 // Twemproxy ejects after the first failure with a limit of either 0 or 1.
                 raw.server_failure_limit = raw.server_failure_limit.map(|limit| limit.max(1));
             }
-            let pool = raw.check(name.clone()).map_err(wrong)?;
+            let pool = raw.check(name.clone()).map_err(in_pool)?;
             if let Some(other) = pools.iter().find(|other| other.listen == pool.listen) {
-                return Err(wrong(format!("it listens on {}, like pool {}", pool.listen, other.name)));
+                return Err(in_pool(PoolError::ListenInUse {
+                    listen: pool.listen,
+                    other: other.name.clone(),
+                }));
             }
             pools.push(pool);
         }

@@ -96,26 +96,23 @@ fn authenticate(user: &[u8], password: &[u8], client: &mut Client, pool: &Pool) 
 
 /// `HELLO [protover [AUTH user password] [SETNAME name]]`
 fn hello(args: Args<'_>, client: &mut Client, pool: &Pool, out: &mut BytesMut) {
-    let asked = match parse_hello(args) {
-        Ok(hello) if hello.protocol == Some(Protocol::Resp3) && !pool.speaks_resp3 => {
-            Err("NOPROTO the servers of this pool speak RESP2 only".to_owned())
-        }
-        Ok(hello) => match hello.auth {
-            Some((user, password)) => {
-                authenticate(user, password, client, pool).map(|()| hello).map_err(str::to_owned)
-            }
-            None if !client.authenticated => {
-                Err("NOAUTH HELLO must be called with the client already authenticated, or with AUTH"
-                    .to_owned())
-            }
-            None => Ok(hello),
-        },
-        Err(error) => Err(error.to_string()),
-    };
-    let hello = match asked {
+    let mut reply = Encoder::new(out, client.protocol);
+    let hello = match parse_hello(args) {
         Ok(hello) => hello,
-        Err(error) => return Encoder::new(out, client.protocol).error(&error),
+        Err(error) => return reply.error(&error.to_string()),
     };
+    if hello.protocol == Some(Protocol::Resp3) && !pool.speaks_resp3 {
+        return reply.error("NOPROTO the servers of this pool speak RESP2 only");
+    }
+    if let Some((user, password)) = hello.auth
+        && let Err(error) = authenticate(user, password, client, pool)
+    {
+        return reply.error(error);
+    }
+    if !client.authenticated {
+        return reply
+            .error("NOAUTH HELLO must be called with the client already authenticated, or with AUTH");
+    }
     client.protocol = hello.protocol.unwrap_or(client.protocol);
     if let Some(name) = hello.name {
         client.name = name.to_vec();

@@ -1,5 +1,7 @@
 //! Validation of one pool's settings.
 
+use std::fmt;
+
 use core_types::{Endpoint, Millis};
 use node::layers::sharding::hash::UnknownHash;
 use node::layers::sharding::{self, Distribution, Hash, HealthSettings};
@@ -39,32 +41,76 @@ pub(super) struct RawPool {
     servers: Vec<String>,
 }
 
+/// An invalid setting of a pool.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum PoolError {
+    Memcached,
+    UnixSocket(String),
+    Listen(String),
+    ListenInUse { listen: Endpoint, other: String },
+    HashTag,
+    Hash(UnknownHash),
+    Distribution(String),
+    ZeroFailureLimit,
+    ZeroRateLimit,
+    SmallBufferLimit(&'static str),
+    NoServers,
+    Server(String),
+    DuplicateServer(String),
+}
+
+impl fmt::Display for PoolError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Memcached => f.write_str(
+                "it is for Memcached, without \"redis: true\"; this proxy speaks Redis's protocol",
+            ),
+            Self::UnixSocket(path) => {
+                write!(f, "{path:?} is a Unix socket; this proxy needs a host and a port")
+            }
+            Self::Listen(text) => write!(f, "listen: {text:?} is no host:port"),
+            Self::ListenInUse { listen, other } => write!(f, "it listens on {listen}, like pool {other}"),
+            Self::HashTag => f.write_str("hash_tag: two characters are needed, as in \"{}\""),
+            Self::Hash(error) => write!(f, "hash: {error}"),
+            Self::Distribution(name) => write!(f, "distribution: {name:?} is none of ketama, modula, random"),
+            Self::ZeroFailureLimit => {
+                f.write_str("server_failure_limit: at least one failure must be allowed")
+            }
+            Self::ZeroRateLimit => {
+                f.write_str("rate_limit: leave it out for no limit; 0 would let nothing pass")
+            }
+            Self::SmallBufferLimit(name) => write!(f, "{name}: it must be at least {MIN_BUFFER_LIMIT} bytes"),
+            Self::NoServers => f.write_str("servers: a pool needs at least one"),
+            Self::Server(line) => {
+                write!(f, "servers: {line:?} is no \"host:port:weight\" or \"host:port:weight name\"")
+            }
+            Self::DuplicateServer(name) => write!(f, "servers: two are called {name:?}"),
+        }
+    }
+}
+
 impl RawPool {
     /// Validates the settings and fills in the defaults.
-    pub(super) fn check(self, name: String) -> Result<Pool, String> {
+    pub(super) fn check(self, name: String) -> Result<Pool, PoolError> {
         if self.redis == Some(false) {
-            return Err(
-                "it is for Memcached, without \"redis: true\"; this proxy speaks Redis's protocol".into()
-            );
+            return Err(PoolError::Memcached);
         }
         if let Some(path) = self.servers.iter().chain([&self.listen]).find(|address| address.starts_with('/'))
         {
-            return Err(format!("{path:?} is a Unix socket; this proxy needs a host and a port"));
+            return Err(PoolError::UnixSocket(path.clone()));
         }
-        let listen = endpoint(&self.listen);
-        let listen = listen.ok_or_else(|| format!("listen: {:?} is no host:port", self.listen))?;
+        let listen = endpoint(&self.listen).ok_or(PoolError::Listen(self.listen))?;
         let hash_tag = match self.hash_tag.as_deref().map(str::as_bytes) {
             None => None,
             Some(&[open, close]) => Some([open, close]),
-            Some(_) => return Err("hash_tag: two characters are needed, as in \"{}\"".into()),
+            Some(_) => return Err(PoolError::HashTag),
         };
-        let hash = self.hash.as_deref().map_or(Ok(Hash::default()), str::parse);
-        let hash = hash.map_err(|error: UnknownHash| format!("hash: {error}"))?;
+        let hash = self.hash.as_deref().map_or(Ok(Hash::default()), str::parse).map_err(PoolError::Hash)?;
         let spread = match self.distribution.as_deref() {
             None | Some("ketama") => Spread::ByKey(Distribution::Ketama),
             Some("modula") => Spread::ByKey(Distribution::Modula),
             Some("random") => Spread::Random,
-            Some(other) => return Err(format!("distribution: {other:?} is none of ketama, modula, random")),
+            Some(other) => return Err(PoolError::Distribution(other.to_owned())),
         };
         // The defaults are those of Twemproxy.
         let defaults = HealthSettings::default();
@@ -74,29 +120,27 @@ impl RawPool {
             retry_timeout: self.server_retry_timeout.map_or(defaults.retry_timeout, Millis),
         };
         if health.failure_limit == 0 {
-            return Err("server_failure_limit: at least one failure must be allowed".into());
+            return Err(PoolError::ZeroFailureLimit);
         }
         if self.rate_limit == Some(0) {
-            return Err("rate_limit: leave it out for no limit; 0 would let nothing pass".into());
+            return Err(PoolError::ZeroRateLimit);
         }
         for (name, limit) in [
             ("client_query_buffer_limit", self.client_query_buffer_limit),
             ("client_output_buffer_limit", self.client_output_buffer_limit),
         ] {
             if limit.is_some_and(|limit| limit < MIN_BUFFER_LIMIT) {
-                return Err(format!("{name}: it must be at least {MIN_BUFFER_LIMIT} bytes"));
+                return Err(PoolError::SmallBufferLimit(name));
             }
         }
         if self.servers.is_empty() {
-            return Err("servers: a pool needs at least one".into());
+            return Err(PoolError::NoServers);
         }
         let mut servers: Vec<Server> = Vec::new();
         for line in &self.servers {
-            let server = server(line).ok_or_else(|| {
-                format!("servers: {line:?} is no \"host:port:weight\" or \"host:port:weight name\"")
-            })?;
+            let server = server(line).ok_or_else(|| PoolError::Server(line.clone()))?;
             if servers.iter().any(|other| other.name == server.name) {
-                return Err(format!("servers: two are called {:?}", server.name));
+                return Err(PoolError::DuplicateServer(server.name));
             }
             servers.push(server);
         }
