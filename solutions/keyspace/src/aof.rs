@@ -59,7 +59,8 @@ pub(crate) fn write_suffix(key: &[u8], entry: &Entry, out: &mut Vec<u8>) {
     }
 }
 
-/// Writes the first `unwritten` element of a collection. A new `command` starts every [`MAX_ELEMENTS`] elements.
+/// Writes the first `unwritten` element of a collection. A new `command` starts every [`MAX_ELEMENTS`]
+/// elements.
 pub(crate) fn write_element(
     command: &str,
     key: &[u8],

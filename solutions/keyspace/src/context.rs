@@ -163,8 +163,7 @@ impl Ctx<'_> {
         self.effects.expired += 1;
     }
 
-    /// Records a keyspace event, if its class is wanted. Every change to a key needs one: `WATCH` relies on
-    /// it.
+    /// Records a keyspace event, if its class is wanted. `WATCH` needs an event for every change.
     #[inline]
     pub(crate) fn event(&mut self, class: Classes, name: &'static str, key: &[u8]) {
         self.event_in(self.db, class, name, key);

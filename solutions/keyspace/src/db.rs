@@ -63,8 +63,7 @@ impl Slot for KeyEntry {
 }
 
 impl Db {
-    /// An empty database. The seed makes hash collisions hard to construct, and does not affect the key
-    /// order.
+    /// An empty database. The seed makes hash collisions hard to construct. It does not affect key order.
     pub fn new(seed: u64) -> Db {
         Db {
             entries: Dense::new(seed),

@@ -314,8 +314,7 @@ impl List {
         limit - left
     }
 
-    /// Merges node `number` with the next one if the result fits, so that repeated edits do not fragment the
-    /// list.
+    /// Merges node `number` with the next one if the result fits, to avoid fragmentation.
     fn merge(&mut self, number: usize) {
         let (Some(first), Some(second)) = (self.nodes.get(number), self.nodes.get(number + 1)) else {
             return;

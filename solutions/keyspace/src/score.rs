@@ -2,8 +2,7 @@
 
 use crate::extended::Extended;
 
-/// Parses the whole text like C's `strtod`. Also returns whether it is out of range. `None` if invalid or
-/// NaN.
+/// Parses like C's `strtod`. Also returns whether the value is out of range. `None` if invalid or NaN.
 fn read(text: &[u8]) -> Option<(f64, bool)> {
     let unsigned = match text {
         [b'-' | b'+', rest @ ..] => rest,
@@ -169,16 +168,11 @@ mod tests {
     #[test]
     fn ranges_respect_inclusive_and_exclusive_bounds() {
         let range = ScoreRange::parse(b"(1", b"2").unwrap();
-        assert!(
-            range.starts_after(1.0) && !range.starts_after(1.5) && range.reaches(2.0) && !range.reaches(2.5)
-        );
+        assert!(range.starts_after(1.0) && !range.starts_after(1.5));
+        assert!(range.reaches(2.0) && !range.reaches(2.5));
         let range = LexRange::parse(b"[b", b"(d").unwrap();
-        assert!(
-            range.starts_after(b"a")
-                && !range.starts_after(b"b")
-                && range.reaches(b"c")
-                && !range.reaches(b"d")
-        );
+        assert!(range.starts_after(b"a") && !range.starts_after(b"b"));
+        assert!(range.reaches(b"c") && !range.reaches(b"d"));
         assert!(LexRange::parse(b"+", b"-").unwrap().starts_after(b"x"));
         assert!(LexRange::parse(b"b", b"+").is_none());
         assert!(LexRange::parse(b"", b"+").is_none());

@@ -94,8 +94,7 @@ impl Original {
 }
 
 impl BytesView {
-    /// Appends the next pages to `out`, until `budget` bytes are reached. Returns true at the end of the
-    /// string.
+    /// Appends about `budget` bytes to `out`, in whole pages. Returns true at the end of the string.
     pub(crate) fn read(&self, budget: usize, out: &mut Vec<u8>) -> bool {
         let mut original = lock(&self.0);
         let end = original.unread.end.min(original.unread.start.saturating_add(budget));

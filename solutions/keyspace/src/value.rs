@@ -303,8 +303,7 @@ pub struct Entry {
     expire_at: u64,
     /// The last access time or the LFU counter: see [`Usage`](crate::Usage).
     pub(crate) touched: u32,
-    /// The string was changed in place. Redis then keeps it in its `raw` form, and `OBJECT ENCODING` shows
-    /// it.
+    /// True if the string was changed in place. `OBJECT ENCODING` then reports `raw`, as in Redis.
     pub(crate) edited: bool,
     /// The epoch of the last [`Snapshot`](crate::Snapshot) that handled this entry. It fits in padding.
     pub(crate) epoch: u16,

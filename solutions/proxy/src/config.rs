@@ -75,8 +75,7 @@ pub struct Server {
     pub at: Endpoint,
     /// The server's share of the keys, relative to the other weights.
     pub weight: u32,
-    /// The name from which its points on the ring are computed. It keeps its keys if only its address
-    /// changes.
+    /// The name that determines its ring points, so that a new address does not move its keys.
     pub name: String,
 }
 

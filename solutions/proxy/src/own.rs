@@ -86,8 +86,8 @@ fn auth(args: &Args<'_>, client: &mut Client, pool: &Pool) -> Result<(), &'stati
 }
 
 fn authenticate(user: &[u8], password: &[u8], client: &mut Client, pool: &Pool) -> Result<(), &'static str> {
-    let expected = pool.config.redis_auth.as_ref().is_none_or(|expected| expected.as_bytes() == password);
-    if user != b"default" || !expected {
+    let is_correct = pool.config.redis_auth.as_ref().is_none_or(|expected| expected.as_bytes() == password);
+    if user != b"default" || !is_correct {
         return Err("WRONGPASS invalid username-password pair or user is disabled.");
     }
     client.authenticated = true;

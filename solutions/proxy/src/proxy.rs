@@ -187,10 +187,7 @@ impl Proxy {
         self.now = now;
         match self.links.get_mut(link) {
             None => {}
-            Some(Link::Server(server)) => {
-                let server = *server;
-                self.replies(server, bytes);
-            }
+            Some(&mut Link::Server(index)) => self.replies(index, bytes),
             Some(Link::Client(client)) => {
                 // Usually whole commands arrive, and they can be parsed without copying.
                 let mut input = std::mem::take(&mut client.input);
@@ -222,8 +219,7 @@ impl Proxy {
     /// Reports that a requested connection failed. `reason` is the operating system's error message.
     pub fn connect_failed(&mut self, now: Millis, link: LinkId, reason: &str) {
         self.now = now;
-        if let Some(Link::Server(index)) = self.links.get(link) {
-            let index = *index;
+        if let Some(&Link::Server(index)) = self.links.get(link) {
             self.server_failed(index, Failure::Connect(reason));
         }
     }
@@ -231,11 +227,10 @@ impl Proxy {
     /// Reports that a connection was closed, by either side.
     pub fn closed(&mut self, now: Millis, link: LinkId) {
         self.now = now;
-        if let Some(Link::Server(index)) = self.links.get(link) {
-            let index = *index;
-            if self.servers[index].link == Some(link) {
-                self.server_failed(index, Failure::Closed);
-            }
+        if let Some(&Link::Server(index)) = self.links.get(link)
+            && self.servers[index].link == Some(link)
+        {
+            self.server_failed(index, Failure::Closed);
         }
         if let Some(Link::Client(client)) = self.links.remove(link) {
             self.pools[client.pool].clients -= 1;

@@ -96,14 +96,9 @@ impl Scanner {
         let rest = &buffer[self.at.min(buffer.len())..];
         match memchr::memchr(b'\r', rest) {
             Some(0) => Err(NoReply),
-            Some(end) if end + 1 < rest.len() => {
-                if rest[end + 1] == b'\n' {
-                    Ok(Some(end))
-                } else {
-                    Err(NoReply)
-                }
-            }
-            Some(_) => Ok(None),
+            Some(end) if end + 1 == rest.len() => Ok(None),
+            Some(end) if rest[end + 1] == b'\n' => Ok(Some(end)),
+            Some(_) => Err(NoReply),
             None if rest.len() > MAX_LINE => Err(NoReply),
             None => Ok(None),
         }

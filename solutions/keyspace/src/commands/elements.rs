@@ -114,24 +114,20 @@ fn random(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind, with_details: bool) -> 
     match (kind.found(ctx.keyspace, ctx.db, position)?, count) {
         (None, None) => ctx.reply.null(),
         (None, Some(_)) => ctx.reply.array(0),
-        (Some(collection), None) => {
-            reply_item(ctx.reply, collection.at(draw::one(&mut rng, collection.len())).0)
-        }
-        (Some(collection), Some(count)) => {
-            let (len, wanted) = (collection.len(), draw::repeated(count, ctx.effects.most_reply));
+        (Some(all), None) => reply_item(ctx.reply, all.at(draw::one(&mut rng, all.len())).0),
+        (Some(all), Some(count)) => {
+            let (len, wanted) = (all.len(), draw::repeated(count, ctx.effects.most_reply));
             let shown = if count < 0 { wanted } else { wanted.min(len) };
             // Values and scores come in a flat array in RESP2, and in pairs in RESP3.
             let in_pairs = with_details && ctx.protocol == Protocol::Resp3;
             ctx.reply.array(if with_details && !in_pairs { 2 * shown } else { shown });
             let mut show = |element| reply_element(ctx.reply, element, with_details, in_pairs);
             if count < 0 {
-                (0..wanted).for_each(|_| show(collection.at(draw::one(&mut rng, len))));
+                (0..wanted).for_each(|_| show(all.at(draw::one(&mut rng, len))));
             } else if wanted >= len {
-                collection.for_each(show);
+                all.for_each(show);
             } else {
-                draw::distinct(&mut rng, len, wanted)
-                    .into_iter()
-                    .for_each(|index| show(collection.at(index)));
+                draw::distinct(&mut rng, len, wanted).into_iter().for_each(|index| show(all.at(index)));
             }
         }
     }
@@ -171,31 +167,29 @@ pub(crate) fn zscan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 fn scan_step(ctx: &mut Ctx<'_>, args: Args<'_>, kind: Kind) -> Outcome {
     let cursor = scan::cursor(args, 2)?;
     let position = ctx.read(&args[1]);
-    let Some(collection) = kind.found(ctx.keyspace, ctx.db, position)? else {
+    let Some(all) = kind.found(ctx.keyspace, ctx.db, position)? else {
         scan::begin_reply(ctx.reply, 0, 0);
         return Ok(());
     };
     let options = ScanOptions::parse(args, 3, false)?;
     let (mut next, mut shown) = (0, Vec::new());
     // A compact collection is returned in one step, because its order can change between steps.
-    match collection {
+    match all {
         Collection::Hash(Hash::Packed(_)) | Collection::Zset(Zset::Small(_)) => {
-            collection.for_each(|element| shown.push(element));
+            all.for_each(|element| shown.push(element));
         }
-        Collection::Set(Set::Ints(_)) => {
-            shown.extend((0..collection.len()).rev().map(|index| collection.at(index)))
-        }
+        Collection::Set(Set::Ints(_)) => shown.extend((0..all.len()).rev().map(|index| all.at(index))),
         _ => {
-            let positions = options.positions(cursor, collection.len());
+            let positions = options.positions(cursor, all.len());
             next = positions.start;
-            shown.extend(positions.rev().map(|index| collection.at(index)));
+            shown.extend(positions.rev().map(|index| all.at(index)));
         }
     }
     shown.retain(|Element(name, _)| options.matches_pattern(name.as_bytes(&mut Digits::default())));
     scan::begin_reply(ctx.reply, next, if kind == Kind::Set { shown.len() } else { 2 * shown.len() });
     for Element(name, detail) in shown {
         reply_item(ctx.reply, name);
-        match (detail, collection) {
+        match (detail, all) {
             (Detail::Value(value), _) => reply_item(ctx.reply, value),
             (Detail::Score(score), Collection::Zset(zset)) => {
                 ctx.reply.bulk(zset.show_score(score).as_bytes());

@@ -35,17 +35,12 @@ impl Condition {
     fn parse(args: Args<'_>) -> Result<Condition, Refusal> {
         let mut condition = Condition::default();
         for (index, option) in args.iter().enumerate().skip(3) {
-            let flag = [
-                ("NX", &mut condition.nx),
-                ("XX", &mut condition.xx),
-                ("GT", &mut condition.gt),
-                ("LT", &mut condition.lt),
-            ]
-            .into_iter()
-            .find_map(|(option, flag)| args.is(index, option).then_some(flag));
-            match flag {
-                Some(flag) => *flag = true,
-                None => {
+            match () {
+                () if args.is(index, "NX") => condition.nx = true,
+                () if args.is(index, "XX") => condition.xx = true,
+                () if args.is(index, "GT") => condition.gt = true,
+                () if args.is(index, "LT") => condition.lt = true,
+                () => {
                     return Err(format!("ERR Unsupported option {}", String::from_utf8_lossy(option)).into());
                 }
             }

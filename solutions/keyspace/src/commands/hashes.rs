@@ -20,23 +20,12 @@ fn find(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, Refusal> {
     Ok(position)
 }
 
-/// Sets a field of the hash at `position`, or of a new hash, and records the keyspace `event`.
-fn put(
+/// Sets fields of the hash at `position`, or of a new hash. Returns the number of new fields.
+fn put<'k>(
     ctx: &mut Ctx<'_>,
     key: &[u8],
     position: Option<usize>,
-    (field, value): (&[u8], &[u8]),
-    event: &'static str,
-) {
-    put_all(ctx, key, position, std::iter::once((field, value)), event);
-}
-
-/// Like [`put`], for several fields. Returns the number of new fields.
-fn put_all<'k>(
-    ctx: &mut Ctx<'_>,
-    key: &[u8],
-    position: Option<usize>,
-    pairs: impl Iterator<Item = (&'k [u8], &'k [u8])>,
+    pairs: impl IntoIterator<Item = (&'k [u8], &'k [u8])>,
     event: &'static str,
 ) -> usize {
     let (compact, seed) = (ctx.keyspace.compact, ctx.keyspace.hash_seed);
@@ -76,14 +65,14 @@ fn set_fields(ctx: &mut Ctx<'_>, args: Args<'_>, command: &str) -> Result<usize,
     let position = find(ctx, &args[1])?;
     let mut rest = args.from(2).iter();
     let pairs = std::iter::from_fn(|| Some((rest.next()?, rest.next()?)));
-    Ok(put_all(ctx, &args[1], position, pairs, "hset"))
+    Ok(put(ctx, &args[1], position, pairs, "hset"))
 }
 
 pub(crate) fn hsetnx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     let position = find(ctx, &args[1])?;
     let taken = found(ctx.keyspace, ctx.db, position)?.is_some_and(|hash| hash.contains(&args[2]));
     if !taken {
-        put(ctx, &args[1], position, (&args[2], &args[3]), "hset");
+        put(ctx, &args[1], position, [(&args[2], &args[3])], "hset");
     }
     ctx.reply.integer(i64::from(!taken));
     Ok(())
@@ -176,7 +165,7 @@ pub(crate) fn hincrby(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         None => 0,
     };
     let sum = before.checked_add(by).ok_or("ERR increment or decrement would overflow")?;
-    put(ctx, &args[1], position, (&args[2], Digits::default().write(sum)), "hincrby");
+    put(ctx, &args[1], position, [(&args[2], Digits::default().write(sum))], "hincrby");
     ctx.reply.integer(sum);
     Ok(())
 }
@@ -195,7 +184,7 @@ pub(crate) fn hincrbyfloat(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
         None => Extended::ZERO,
     };
     let sum = before.add(by).ok_or("ERR increment would produce NaN or Infinity")?.to_text();
-    put(ctx, &args[1], position, (&args[2], sum.as_bytes()), "hincrbyfloat");
+    put(ctx, &args[1], position, [(&args[2], sum.as_bytes())], "hincrbyfloat");
     ctx.reply.bulk(sum.as_bytes());
     // Propagate the result, not the increment: a replica's processor may round differently.
     ctx.effects.propagate_as([b"HSET", &args[1], &args[2], sum.as_bytes()]);

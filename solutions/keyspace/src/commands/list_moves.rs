@@ -10,7 +10,7 @@
 //! - If one of a blocked client's keys now holds another type, the client gets a `WRONGTYPE` error. Redis
 //!   checks only the key that is ready.
 
-use core_types::{Args, Millis};
+use core_types::Args;
 
 use super::lists::{create_list, pop_event, push_event, take};
 use super::times::timeout;
@@ -147,7 +147,7 @@ pub(crate) fn blmove(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if move_element(ctx, args, from, to)? {
         ctx.effects.propagate_as([b"LMOVE", &args[1], &args[2], &args[3], &args[4]]);
     } else {
-        wait_for_source(ctx, args, deadline);
+        ctx.wait(std::iter::once(&args[1]), deadline, TimeoutReply::Null);
     }
     Ok(())
 }
@@ -157,13 +157,9 @@ pub(crate) fn brpoplpush(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     if move_element(ctx, args, End::Back, End::Front)? {
         ctx.effects.propagate_as([b"RPOPLPUSH", &args[1], &args[2]]);
     } else {
-        wait_for_source(ctx, args, deadline);
+        ctx.wait(std::iter::once(&args[1]), deadline, TimeoutReply::Null);
     }
     Ok(())
-}
-
-fn wait_for_source(ctx: &mut Ctx<'_>, args: Args<'_>, deadline: Option<Millis>) {
-    ctx.wait(std::iter::once(&args[1]), deadline, TimeoutReply::Null);
 }
 
 /// Moves an element from list `args[1]` to list `args[2]`, which may be the same, and replies with it.

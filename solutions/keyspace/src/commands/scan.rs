@@ -93,8 +93,7 @@ pub(crate) fn scan(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-/// One step of `SCAN`, walking downward (see [`Db`](crate::Db)). Returns the next cursor and the matching
-/// keys.
+/// One step of `SCAN`, walking downward (see [`Db`](crate::Db)). Returns the next cursor and the keys.
 fn walk(ctx: &mut Ctx<'_>, cursor: u64, options: &ScanOptions<'_>) -> (usize, Vec<Box<[u8]>>) {
     let db = ctx.keyspace.db(ctx.db);
     let positions = options.positions(cursor, db.len());

@@ -11,6 +11,7 @@ use crate::{Classes, Item, List, errors};
 
 type Text = Vec<u8>;
 
+#[derive(Default)]
 struct Query<'a> {
     descending: bool,
     alpha: bool,
@@ -23,15 +24,7 @@ struct Query<'a> {
 
 impl<'a> Query<'a> {
     fn parse(args: Args<'a>, may_store: bool) -> Result<Query<'a>, Refusal> {
-        let mut query = Query {
-            descending: false,
-            alpha: false,
-            offset: 0,
-            limit: -1,
-            by: None,
-            get: Vec::new(),
-            store: None,
-        };
+        let mut query = Query { limit: -1, ..Query::default() };
         let mut index = 2;
         while index < args.len() {
             let next = args.get(index + 1);

@@ -40,8 +40,8 @@ impl<T> Chunks<T> {
         self.len == 0
     }
 
-    pub(crate) fn iter(&self) -> Iter<'_, T> {
-        Iter { chunks: self, range: 0..self.len }
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = &T> + ExactSizeIterator + Clone {
+        (0..self.len).map(|position| &self[position])
     }
 
     /// The approximate size in bytes, excluding heap memory that the elements own.
@@ -148,44 +148,6 @@ impl<T: Clone> IndexMut<usize> for Chunks<T> {
         &mut self.chunks[position / CHUNK][position % CHUNK]
     }
 }
-
-/// The elements of [`Chunks`] in order.
-#[derive(Debug)]
-pub(crate) struct Iter<'a, T> {
-    chunks: &'a Chunks<T>,
-    range: std::ops::Range<usize>,
-}
-
-impl<T> Clone for Iter<'_, T> {
-    fn clone(&self) -> Self {
-        Iter { chunks: self.chunks, range: self.range.clone() }
-    }
-}
-
-impl<'a, T> Iterator for Iter<'a, T> {
-    type Item = &'a T;
-
-    #[inline]
-    fn next(&mut self) -> Option<&'a T> {
-        self.range.next().map(|position| &self.chunks[position])
-    }
-
-    fn size_hint(&self) -> (usize, Option<usize>) {
-        self.range.size_hint()
-    }
-
-    fn nth(&mut self, count: usize) -> Option<&'a T> {
-        self.range.nth(count).map(|position| &self.chunks[position])
-    }
-}
-
-impl<T> DoubleEndedIterator for Iter<'_, T> {
-    fn next_back(&mut self) -> Option<Self::Item> {
-        self.range.next_back().map(|position| &self.chunks[position])
-    }
-}
-
-impl<T> ExactSizeIterator for Iter<'_, T> {}
 
 #[cfg(test)]
 mod tests {

@@ -6,8 +6,7 @@ use crate::number::parse_i64;
 pub use item::Item;
 use item::{read, size_before, tail_width};
 
-/// A sequence of strings and integers in a single allocation. It holds a small hash or sorted set, or a list
-/// node.
+/// A sequence of strings and integers in one allocation: a small hash or sorted set, or a list node.
 ///
 /// Like Redis's listpack, it has no pointers, adds about two bytes per element, and is read sequentially.
 /// Most operations take linear time, so callers must limit the size.

@@ -12,6 +12,7 @@ use crate::{Compact, Hash, Keyspace, List, Set, Str, Value, Zset};
 /// compact encoding, one string holds a whole value or a list node.
 pub(super) struct Builder {
     kind: u8,
+    options: BuildOptions,
     /// The number of strings or nodes left to read. `None` until the count has been read.
     left: Option<u64>,
     value: Value,
@@ -25,15 +26,9 @@ pub(super) struct Builder {
 
 /// The settings for new values.
 #[derive(Clone, Copy)]
-pub(super) struct BuildOptions {
-    pub(super) compact: Compact,
-    pub(super) seed: u64,
-}
-
-impl BuildOptions {
-    pub(super) fn of(keyspace: &Keyspace) -> BuildOptions {
-        BuildOptions { compact: keyspace.compact, seed: keyspace.hash_seed }
-    }
+struct BuildOptions {
+    compact: Compact,
+    seed: u64,
 }
 
 /// The quicklist node types (`QUICKLIST_NODE_CONTAINER_PLAIN` and `_PACKED`).
@@ -42,7 +37,8 @@ const PACKED: u64 = 2;
 
 impl Builder {
     /// Starts a value of the given type. Returns `None` for an unsupported type.
-    pub(super) fn new(kind: u8, options: &BuildOptions) -> Option<Builder> {
+    pub(super) fn new(kind: u8, keyspace: &Keyspace) -> Option<Builder> {
+        let options = BuildOptions { compact: keyspace.compact, seed: keyspace.hash_seed };
         let value = match kind {
             kind::STRING => Value::String(Str::Int(0)),
             kind::LIST | kind::LIST_ZIPLIST | kind::QUICKLIST | kind::QUICKLIST2 => {
@@ -58,7 +54,7 @@ impl Builder {
             kind::ZSET_ZIPLIST | kind::ZSET_LISTPACK => Value::Zset(Zset::new()),
             _ => return None,
         };
-        Some(Builder { kind, left: None, value, first: None, plain: None, expiring: false })
+        Some(Builder { kind, options, left: None, value, first: None, plain: None, expiring: false })
     }
 
     /// The unsupported feature that the completed value uses, if any.
@@ -68,11 +64,7 @@ impl Builder {
 
     /// Consumes the available input, and returns the value once it is complete. The caller must check for an
     /// empty collection.
-    pub(super) fn step(
-        &mut self,
-        input: &mut Input,
-        options: &BuildOptions,
-    ) -> Result<Option<Value>, RdbErrorKind> {
+    pub(super) fn step(&mut self, input: &mut Input) -> Result<Option<Value>, RdbErrorKind> {
         match self.kind {
             kind::STRING => return Ok(input.string()?.map(Value::String)),
             kind::LIST
@@ -110,15 +102,15 @@ impl Builder {
                     _ => input.bytes().map(f64::from_le_bytes),
                 };
                 let Some(score) = score else { return Ok(None) };
-                self.score(score, options)?;
+                self.score(score)?;
                 continue;
             }
             let Some(string) = input.string()? else { return Ok(None) };
-            self.take(string, options)?;
+            self.take(string)?;
         }
         let value = std::mem::replace(&mut self.value, Value::String(Str::Int(0)));
         Ok(Some(match value {
-            Value::Zset(zset) => Value::Zset(zset.shrink(&options.compact)),
+            Value::Zset(zset) => Value::Zset(zset.shrink(&self.options.compact)),
             value => value,
         }))
     }
@@ -128,15 +120,15 @@ impl Builder {
     }
 
     /// Adds the pending member with this score.
-    fn score(&mut self, score: f64, options: &BuildOptions) -> Result<(), RdbErrorKind> {
+    fn score(&mut self, score: f64) -> Result<(), RdbErrorKind> {
         let member = self.first.take().unwrap_or(Str::Int(0));
         self.left = self.left.map(|left| left - 1);
         let Value::Zset(zset) = &mut self.value else { unreachable!("only sorted sets have scores") };
-        add_scored(zset, member.as_bytes(&mut Digits::default()), score, options)
+        add_scored(zset, member.as_bytes(&mut Digits::default()), score, &self.options)
             .map_err(|reason| self.invalid(reason))
     }
 
-    fn take(&mut self, string: Str, options: &BuildOptions) -> Result<(), RdbErrorKind> {
+    fn take(&mut self, string: Str) -> Result<(), RdbErrorKind> {
         // Keep a hash field or sorted set member until its value or score arrives.
         if matches!(self.kind, kind::HASH | kind::ZSET | kind::ZSET_2) && self.first.is_none() {
             self.first = Some(string);
@@ -148,6 +140,7 @@ impl Builder {
         if bytes.is_empty() && matches!(self.kind, kind::QUICKLIST | kind::QUICKLIST2) {
             return Err(self.invalid("a node without content"));
         }
+        let options = &self.options;
         let taken = match &mut self.value {
             Value::List(list) => match (self.kind, self.plain.take()) {
                 (kind::LIST, _) | (kind::QUICKLIST2, Some(true)) => {
@@ -203,10 +196,7 @@ fn extend<'a>(
 }
 
 fn put(hash: &mut Hash, field: &[u8], value: &[u8], options: &BuildOptions) -> Result<(), &'static str> {
-    match hash.set(field, value, &options.compact, options.seed) {
-        true => Ok(()),
-        false => Err("a field that is there twice"),
-    }
+    hash.set(field, value, &options.compact, options.seed).then_some(()).ok_or("a field that is there twice")
 }
 
 fn put_all<'a>(
@@ -243,10 +233,7 @@ fn put_all_persistent<'a>(
 }
 
 fn add(set: &mut Set, member: &[u8], options: &BuildOptions) -> Result<(), &'static str> {
-    match set.add(member, &options.compact, options.seed) {
-        true => Ok(()),
-        false => Err("a member that is there twice"),
-    }
+    set.add(member, &options.compact, options.seed).then_some(()).ok_or("a member that is there twice")
 }
 
 /// Reads an intset: the integer width and the count, four bytes each, then the integers.

@@ -1,4 +1,4 @@
-use super::build::{BuildOptions, Builder};
+use super::build::Builder;
 use super::crc64::crc64;
 use super::input::Input;
 use super::write::{kind_of, write_value};
@@ -77,11 +77,10 @@ pub fn restore(payload: &[u8], keyspace: &Keyspace) -> Result<Value, BadDump> {
             None => BadDump::Format(RdbErrorKind::UnknownOpcode(code)),
         });
     }
-    let options = BuildOptions::of(keyspace);
-    let mut build = Builder::new(code, &options).expect("the type is known");
+    let mut build = Builder::new(code, keyspace).expect("the type is known");
     let mut input = Input::new(Options::default().longest_string);
     input.push(rest);
-    let built = build.step(&mut input, &options);
+    let built = build.step(&mut input);
     if let (Ok(Some(_)), Some(name)) = (&built, build.unsupported()) {
         return Err(BadDump::Unsupported(name));
     }

@@ -108,8 +108,7 @@ fn backlen_width(size: usize) -> usize {
     }
 }
 
-/// Decodes a backlen: seven bits per byte, most significant first. All but the first byte have the top bit
-/// set.
+/// Decodes a backlen: big-endian, seven bits per byte. All but the first byte have the top bit set.
 fn decode_backlen(bytes: &[u8]) -> Option<usize> {
     let mut size = 0;
     for (index, byte) in bytes.iter().enumerate() {

@@ -1,6 +1,6 @@
 use core_types::{Millis, Offset, ReplId};
 
-use super::build::{BuildOptions, Builder};
+use super::build::Builder;
 use super::input::Input;
 use super::parts::{self, Meta, Part};
 use super::{Aux, FIRST_CHECKSUM_VERSION, RdbError, RdbErrorKind, VALKEY_VERSION, WITH_META, kind, opcode};
@@ -48,7 +48,6 @@ pub struct Loader {
     keyspace: Keyspace,
     aux: Aux,
     options: Options,
-    build_options: BuildOptions,
     db: usize,
     /// The format's version.
     version: u32,
@@ -126,7 +125,6 @@ impl Loader {
             input: Input::new(options.longest_string),
             state: State::Magic,
             item_start: 0,
-            build_options: BuildOptions::of(&keyspace),
             keyspace,
             aux: Aux::default(),
             options,
@@ -296,21 +294,17 @@ impl Loader {
                 None => None,
             },
             State::ModuleValue(part) => parts::skip(&mut self.input, *part)?.map(|_| State::ModuleItem),
-            State::Key { kind } => match self.input.string()? {
-                Some(key) => {
-                    let build =
-                        Builder::new(*kind, &self.build_options).expect("it was checked when it was read");
-                    Some(State::Value { key, build })
-                }
-                None => None,
-            },
+            State::Key { kind } => self.input.string()?.map(|key| {
+                let build = Builder::new(*kind, &self.keyspace).expect("the type was checked");
+                State::Value { key, build }
+            }),
             State::Unsupported { name } => match self.input.string()? {
                 Some(key) => {
                     return Err(RdbErrorKind::Unsupported { name, db: self.db, key: key.to_vec() });
                 }
                 None => None,
             },
-            State::Value { key, build } => match build.step(&mut self.input, &self.build_options)? {
+            State::Value { key, build } => match build.step(&mut self.input)? {
                 Some(value) => {
                     let key = std::mem::replace(key, Str::Int(0));
                     if let Some(name) = build.unsupported() {

@@ -95,8 +95,7 @@ impl RawPool {
         if self.redis == Some(false) {
             return Err(PoolError::Memcached);
         }
-        if let Some(path) = self.servers.iter().chain([&self.listen]).find(|address| address.starts_with('/'))
-        {
+        if let Some(path) = self.servers.iter().chain([&self.listen]).find(|text| text.starts_with('/')) {
             return Err(PoolError::UnixSocket(path.clone()));
         }
         let listen = endpoint(&self.listen).ok_or(PoolError::Listen(self.listen))?;

@@ -31,8 +31,8 @@ impl Setup {
         self.proxy.accept(self.now, 0)
     }
 
-    pub(crate) fn send(&mut self, client: LinkId, text: &str) {
-        self.proxy.receive(self.now, client, text.as_bytes());
+    pub(crate) fn send(&mut self, link: LinkId, text: &str) {
+        self.proxy.receive(self.now, link, text.as_bytes());
         self.settle();
     }
 
@@ -77,9 +77,7 @@ impl Setup {
     }
 
     pub(crate) fn reply(&mut self, port: u16, reply: &str) {
-        let link = self.links[&port];
-        self.proxy.receive(self.now, link, reply.as_bytes());
-        self.settle();
+        self.send(self.links[&port], reply);
     }
 
     pub(crate) fn wait(&mut self, time: u64) {
