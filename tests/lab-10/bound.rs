@@ -1,13 +1,13 @@
-// 10.2: the settings that bound the loss.
+// 10.2: settings that limit the loss of acknowledged writes.
 
 const BOUNDED: &str = "Only writes that were acknowledged within the bound after the break are lost. Then the old master refuses writes.";
 const OPEN: &str =
     "No write is refused while at most one replica is dead, or while the other data centre has a hiccup.";
 
 fn bounded(trace: &mut Trace) -> Result<(), Broken> {
-    // The hiccup takes most of the bound: a lag of half of it would not do.
+    // The stall takes most of the bound, so a lag of half the bound fails.
     let shop = lab::bound::Shop { replicas: 4, beside: 1, hiccup: Millis(8000), bound: Millis(13_000) };
-    // With this seed the cable breaks at a moment at which a lag as long as the bound is too long.
+    // With this seed, the link breaks at a time at which a lag equal to the bound is too long.
     bounded_in(&shop, 1, trace)?;
     judged(
         trace,
@@ -29,7 +29,7 @@ fn bounded_in(shop: &lab::bound::Shop, seed: u64, trace: &mut Trace) -> Result<(
     showing_settings(&settings, trace, |trace| judge_bound(shop, &settings, seed, trace))
 }
 
-/// The shop of a seed.
+/// Generates a shop from a seed.
 pub(crate) fn shop(seed: u64) -> lab::bound::Shop {
     let mut rng = Rng::new(seed ^ 0xb0);
     let replicas = rng.between(2, 5);
@@ -45,13 +45,14 @@ pub(crate) fn shop(seed: u64) -> lab::bound::Shop {
 /// When a replica dies.
 const DEATH: Millis = Millis::from_secs(2);
 
-/// When the replicas of the other data centre stand still for a moment.
+/// When the replicas in the other data centre stall.
 const HICCUP: Millis = Millis::from_secs(30);
 
-/// When the cable breaks, give or take the two seconds in which acknowledgements come and are counted.
+/// When the link breaks. Up to two seconds are added, to vary the timing of the acknowledgements.
 const BREAK: Millis = Millis::from_secs(42);
 
-/// A replica dies and comes back; the other data centre has a hiccup; the cable breaks. Somebody writes all the while.
+/// Runs three faults while a client writes: a replica restarts, the other data centre stalls, the link
+/// breaks.
 pub(crate) fn judge_bound(
     shop: &lab::bound::Shop,
     settings: &Settings,
@@ -141,7 +142,7 @@ fn first_refusal(said: &[Exchange], until: Millis) -> Option<Exchange> {
     said.iter().filter(|said| said.at < until).find(refused).cloned()
 }
 
-/// An answer, for the story.
+/// Formats a reply for the trace.
 fn answer(said: &Exchange) -> String {
     match &said.answer {
         None => "(nothing)".into(),
@@ -150,7 +151,7 @@ fn answer(said: &Exchange) -> String {
     }
 }
 
-/// Settings hold no other directives than these.
+/// Checks that the settings contain only the allowed directives.
 fn only_directives(settings: &Settings, allowed: &[&str]) -> Result<(), Broken> {
     for (_, line) in settings.lines() {
         let word = line.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();

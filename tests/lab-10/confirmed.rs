@@ -1,6 +1,6 @@
-// 10.3: a write that a replica has confirmed, and that is gone.
+// 10.3: losing a write that a replica has confirmed.
 
-const LOST_ALL_THE_SAME: &str = "The write was acknowledged, WAIT said that a replica has it, and the master in the end does not have it.";
+const LOST_DESPITE_WAIT: &str = "The write was acknowledged, WAIT said that a replica has it, and the master in the end does not have it.";
 
 fn lost_though_confirmed(trace: &mut Trace) -> Result<(), Broken> {
     judge_confirmed(&lab::confirmed::loses_a_confirmed_write(), 0, trace)?;
@@ -19,7 +19,7 @@ fn lost_though_confirmed_from_seed(seed: u64, trace: &mut Trace) -> Result<(), B
     judge_confirmed(&lab::confirmed::loses_a_confirmed_write(), seed + 1, trace)
 }
 
-/// Does this schedule lose a write that a replica has confirmed?
+/// Checks that the schedule loses a write that a replica has confirmed.
 pub(crate) fn judge_confirmed(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let exercise = LossDrill { kills: 2, waits: true, title: "A write that a replica has confirmed" };
     let seen = exercise.play(schedule, seed, trace)?;
@@ -31,10 +31,10 @@ pub(crate) fn judge_confirmed(schedule: &Schedule, seed: u64, trace: &mut Trace)
     let why = match (lost, confirmed) {
         (true, false) => "a write is lost, but no WAIT has said that a replica has it".into(),
         (true, true) => "a write is lost, but not the one that a replica has confirmed".into(),
-        (false, true) if seen.heard("+switch-master") => {
+        (false, true) if seen.logged("+switch-master") => {
             "another node took over, and it was the replica that had confirmed the write, or had the write as well".into()
         }
         _ => seen.why_kept(),
     };
-    Err(Broken::new(LOST_ALL_THE_SAME, why))
+    Err(Broken::new(LOST_DESPITE_WAIT, why))
 }

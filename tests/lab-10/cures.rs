@@ -1,4 +1,4 @@
-// 10.9: six clusters in which nobody is elected.
+// 10.9: six clusters that cannot fail over.
 
 const ONE_LINE: &str = "One line in the file of one node is enough.";
 const RECOVERS: &str = "A replica is allowed to stand, has its master's data, which is not too old, reaches the masters, and gets \
@@ -27,14 +27,14 @@ fn fixes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// One of them, with another network.
+/// Tests one of the clusters, with the network timing of this seed.
 fn fixes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let index = seed as usize % 6;
     let fix = &fixes_given()[index];
     showing_settings(fix, trace, |trace| judge_fix(&drill::ward()[index], fix, seed + 1, trace))
 }
 
-/// Does this line fix this cluster?
+/// Checks that the line fixes the cluster.
 pub(crate) fn judge_fix(
     stuck: &StuckCluster,
     fix: &Settings,
@@ -59,7 +59,7 @@ pub(crate) fn judge_fix(
     if outcome.has_recovered() {
         return Ok(());
     }
-    // The same once more, for the replicas' own words.
+    // Repeat the run with tracing, to collect the replicas' log lines.
     let mut whole = Trace::default();
     let recorded = fixes::play(stuck, fix, seed, Some(&mut whole))?;
     trace_fix(stuck, &recorded, trace);

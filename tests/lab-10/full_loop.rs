@@ -1,8 +1,8 @@
-// 10.4: one full synchronisation after the other.
+// 10.4: a full resynchronisation loop.
 
 const ENDLESS: &str = "A loop: within a minute at least three full synchronisations begin, and the replica is not in sync at any moment.";
 
-/// The master's data set in 10.4, and what it can send in a second.
+/// The size of the master's data set in bytes. `WIRE` is its bandwidth in bytes a second.
 const DATA: u64 = 4 << 20;
 const WIRE: u64 = 512 << 10;
 
@@ -19,7 +19,7 @@ fn looped_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_loop(&lab::full_loop::never_in_sync(), seed + 1, trace)
 }
 
-/// Does this schedule end in a loop?
+/// Checks that the schedule causes a resynchronisation loop.
 pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let deployment = Deployment::star(1, latency(seed)).filled(DATA).wire("master", WIRE).given(|lines| {
         lines
@@ -65,7 +65,7 @@ pub(crate) fn judge_loop(schedule: &Schedule, seed: u64, trace: &mut Trace) -> R
     Err(Broken::new(ENDLESS, why))
 }
 
-/// Full synchronisations that the master has begun.
+/// The number of full synchronisations that the master has started.
 fn full_syncs(drill: &Drill<'_>) -> u64 {
     drill.node("master").map_or(0, |node| node.sync_counts().0)
 }

@@ -1,4 +1,4 @@
-// 10.1: a write that was acknowledged, and is gone.
+// 10.1: losing an acknowledged write.
 
 const LOST: &str =
     "The write was acknowledged, and the master on which all agree in the end does not have it.";
@@ -13,7 +13,7 @@ fn lost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_loss(&lab::loss::loses_a_write(), seed + 1, trace)
 }
 
-/// Does this schedule lose a write that was acknowledged?
+/// Checks that the schedule loses an acknowledged write.
 pub(crate) fn judge_loss(schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let exercise = LossDrill { kills: 1, waits: false, title: "A write that was acknowledged" };
     let seen = exercise.play(schedule, seed, trace)?;
@@ -24,27 +24,27 @@ pub(crate) fn judge_loss(schedule: &Schedule, seed: u64, trace: &mut Trace) -> R
 /// A drill of 10.1 or 10.3.
 struct LossDrill {
     kills: usize,
-    /// The client may type `WAIT`.
+    /// The client may send `WAIT`.
     waits: bool,
     title: &'static str,
 }
 
-/// What came of it.
-struct LossSeen {
-    /// The client's writes, and whether the master in the end has them.
+/// The outcome of a [`LossDrill`].
+struct LossOutcome {
+    /// The client's writes, and whether the final master has each of them.
     writes: Vec<(Write, bool)>,
     lines: Vec<String>,
 }
 
 impl LossDrill {
-    fn play(&self, schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<LossSeen, Broken> {
+    fn play(&self, schedule: &Schedule, seed: u64, trace: &mut Trace) -> Result<LossOutcome, Broken> {
         let deployment = Deployment::watched(2, 3, latency(seed));
         let sorts =
             vec![Sort::Cut, Sort::Mend, Sort::Kill, Sort::Restart, Sort::Pause, Sort::Slow, Sort::Say];
         let length = Millis::from_secs(120);
         Limits { hosts: deployment.hosts(), sorts, events: 20, length, kills: self.kills }.check(schedule)?;
-        the_client_lives(schedule)?;
-        self.only_the_client_types(schedule)?;
+        check_client_survives(schedule)?;
+        self.check_commands(schedule)?;
         let mut whole = Trace::new(self.title);
         let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
         let end = drill.play(schedule).and_then(|()| drill.calm_down());
@@ -61,11 +61,11 @@ impl LossDrill {
         drop(drill);
         *trace = summary(&whole, begin, &["client"]);
         end?;
-        Ok(LossSeen { writes, lines: trace.lines() })
+        Ok(LossOutcome { writes, lines: trace.lines() })
     }
 
-    /// `SET key value`, each key once, and perhaps `WAIT`.
-    fn only_the_client_types(&self, schedule: &Schedule) -> Result<(), Broken> {
+    /// Checks that only the client sends commands: `SET key value` once per key, and `WAIT` if allowed.
+    fn check_commands(&self, schedule: &Schedule) -> Result<(), Broken> {
         let mut keys: Vec<&str> = Vec::new();
         for (_, event) in schedule.moments() {
             let drill::Event::Say(host, command) = event else { continue };
@@ -86,8 +86,8 @@ impl LossDrill {
     }
 }
 
-/// Who shall miss a write, if the ledger is gone? What a client was told dies with it.
-fn the_client_lives(schedule: &Schedule) -> Result<(), Broken> {
+/// Checks that the client is not killed, because it holds the list of acknowledged writes.
+fn check_client_survives(schedule: &Schedule) -> Result<(), Broken> {
     let dies = schedule.moments().iter().find(|(_, event)| *event == drill::kill("client"));
     match dies {
         None => Ok(()),
@@ -98,7 +98,7 @@ fn the_client_lives(schedule: &Schedule) -> Result<(), Broken> {
     }
 }
 
-/// What became of a write, for the story.
+/// Describes the outcome of a write, for the trace.
 fn fate_of(write: &Write, master: &str, kept: bool) -> String {
     let Write { key, acknowledged, confirmed, .. } = write;
     let answered = acknowledged.map_or("never acknowledged".into(), |at| format!("acknowledged at {at}"));
@@ -107,12 +107,12 @@ fn fate_of(write: &Write, master: &str, kept: bool) -> String {
     format!("{key} was {answered}{confirmed}; {master} is the master now, and {fate}")
 }
 
-impl LossSeen {
-    fn heard(&self, words: &str) -> bool {
+impl LossOutcome {
+    fn logged(&self, words: &str) -> bool {
         self.lines.iter().any(|line| line.contains(words))
     }
 
-    /// The first thing that was missing for a loss.
+    /// Explains why no write was lost: the first precondition that was not met.
     fn why_kept(&self) -> String {
         if self.writes.is_empty() {
             return "the client never writes: there is nothing to lose".into();
@@ -120,10 +120,10 @@ impl LossSeen {
         if self.writes.iter().all(|(write, _)| write.acknowledged.is_none()) {
             return "no write was acknowledged, so none of them counts as lost".into();
         }
-        if self.heard("+switch-master") {
+        if self.logged("+switch-master") {
             return "another node took over, and it had what was acknowledged".into();
         }
-        let noticed = match (self.heard("+sdown master"), self.heard("+odown")) {
+        let noticed = match (self.logged("+sdown master"), self.logged("+odown")) {
             (false, _) => "no sentinel considered the master down",
             (true, false) => "some sentinel considered the master down, but fewer than the quorum did",
             (true, true) => "the sentinels agreed that the master is down, but found no replica to promote",

@@ -1,4 +1,4 @@
-// 10.8: where the nodes stand.
+// 10.8: placing nodes in racks.
 
 const FITS: &str = "Each shard has its master and its replicas in racks that exist, and no rack has more nodes than it \
                     has room for.";
@@ -6,13 +6,13 @@ const SURVIVES: &str =
     "Whichever rack is lost, more than half of the masters are left, and at least one node of each shard.";
 const IMPOSSIBLE: &str = "If no placement survives the loss of any rack, the answer is that there is none.";
 
-/// The same site with its room: an equal part for each rack, and one place more.
+/// Creates a site in which each rack holds an equal share of the nodes, plus one.
 pub(crate) fn site(racks: usize, shards: usize, replicas: usize) -> Site {
     let room = (shards * (1 + replicas)).div_ceil(racks.max(1)) + 1;
     Site { racks, room, shards, replicas }
 }
 
-/// Sites that are played, those that are too large for it, and those for which there is no placement.
+/// Tests sites that are simulated, sites that are too large to simulate, and sites without a valid placement.
 fn placements(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("sites");
     for (racks, shards, replicas) in
@@ -36,10 +36,10 @@ fn placements_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_placement(&site, lab::racks::place, seed, trace)
 }
 
-/// Clusters of up to so many nodes are played; of those that are made from seeds, one in twenty.
-const PLAYED: usize = 10;
+/// Clusters of up to this many nodes are simulated. For seeded sites, only every twentieth seed is.
+const MAX_SIMULATED: usize = 10;
 
-/// Is this placement good, or is it right that there is none?
+/// Checks that the placement is valid, or that the answer is right that none exists.
 pub(crate) fn judge_placement(
     site: &Site,
     place: impl Fn(&Site) -> Option<Vec<Spot>>,
@@ -62,7 +62,7 @@ pub(crate) fn judge_placement(
         return Err(broken);
     }
     let weakness = racks::weakness(site, &spots);
-    let play = site.nodes() <= PLAYED && seed.is_multiple_of(20);
+    let play = site.nodes() <= MAX_SIMULATED && seed.is_multiple_of(20);
     let loss = if play { racks::lose_each(site, &spots, seed)? } else { None };
     let Some(weakness) = weakness else {
         return match loss {

@@ -1,12 +1,12 @@
-// 10.5: how large an output buffer and a backlog must be.
+// 10.5: sizing the output buffer and the backlog.
 
 const ONE: &str = "A replica without data needs one full synchronisation: what is written while the snapshot travels fits into the buffer.";
-const GOES_ON: &str =
+const RESUMES: &str =
     "A replica whose link was broken continues where it was: the backlog holds what was written since.";
 const FRUGAL: &str = "No size is more than four times what it has to be.";
 
 fn sized(trace: &mut Trace) -> Result<(), Broken> {
-    // TCP tries again after 1, 3 and 7 seconds. A break that outlasts one of these by a little costs most.
+    // TCP retries after 1, 3 and 7 seconds. An outage that just outlasts a retry is the worst case.
     for (data, outage) in [(1 << 20, 1300), (2 << 20, 3300)] {
         let load = lab::sizes::Load { data, wire: 512 << 10, rate: 48 << 10, outage: Millis(outage) };
         sized_for(&load, 0, trace)?;
@@ -22,7 +22,7 @@ fn sized(trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn sized_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
-    sized_for(&known(seed), seed + 1, trace)
+    sized_for(&workload(seed), seed + 1, trace)
 }
 
 fn sized_for(load: &lab::sizes::Load, seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -32,8 +32,8 @@ fn sized_for(load: &lab::sizes::Load, seed: u64, trace: &mut Trace) -> Result<()
     showing_settings(&settings, trace, |trace| judge_sizes(load, &settings, seed, trace))
 }
 
-/// What is known about the master of a seed.
-pub(crate) fn known(seed: u64) -> lab::sizes::Load {
+/// Generates a workload from a seed.
+pub(crate) fn workload(seed: u64) -> lab::sizes::Load {
     let mut rng = Rng::new(seed ^ 0x512e);
     let wire = rng.between(256, 1024) << 10;
     lab::sizes::Load {
@@ -44,10 +44,10 @@ pub(crate) fn known(seed: u64) -> lab::sizes::Load {
     }
 }
 
-/// The slowest message while a connection is lost.
+/// The link's latency while the connection is being reset.
 const SLOW: Millis = Millis(50);
 
-/// Do these lines keep a replica in sync under this load?
+/// Checks that the settings keep a replica in sync under this load.
 pub(crate) fn judge_sizes(
     load: &lab::sizes::Load,
     settings: &Settings,
@@ -64,10 +64,10 @@ pub(crate) fn judge_sizes(
     let mut drill = Drill::set(&deployment, seed, Some(&mut whole))?;
     frugal(load, &drill)?;
     drill.happen(&drill::load("client", load.rate))?;
-    // The snapshot travels at the wire's pace, then what has been written meanwhile at what is left of it.
-    let travels = Millis(1000 * load.data / load.wire);
-    let patience = Millis(travels.0 * 2 + 5000);
-    let first = in_sync_within(&mut drill, load.rate, patience)?;
+    // The snapshot is sent at full bandwidth. The buffered writes follow with the spare bandwidth.
+    let transfer_time = Millis(1000 * load.data / load.wire);
+    let timeout = Millis(transfer_time.0 * 2 + 5000);
+    let first = in_sync_within(&mut drill, load.rate, timeout)?;
     let full = full_syncs(&drill);
     drill.world.note(&format!(
         "{} KiB of data over {} KiB a second, {} KiB a second written; full synchronisations: {full}",
@@ -75,12 +75,12 @@ pub(crate) fn judge_sizes(
         load.wire >> 10,
         load.rate >> 10
     ));
-    let mut went_on = true;
+    let mut resumed = true;
     if first && full == 1 {
         let (master, replica) = (drill.id("master"), drill.id("replica-1"));
         drill.wait(Millis(1000))?;
-        // Both hear that the connection is gone, and the cable breaks before the replica's next attempt arrives: now TCP
-        // decides when that is made again.
+        // Both sides see the reset, and the link breaks before the replica's reconnect arrives. TCP's retry
+        // timing then decides when it reconnects.
         drill.world.inflict(Fault::Slow(master, replica, SLOW))?;
         drill.world.inflict(Fault::Reset(master, replica))?;
         drill.wait(SLOW)?;
@@ -89,16 +89,16 @@ pub(crate) fn judge_sizes(
         drill.wait(load.outage)?;
         drill.happen(&drill::mend_all())?;
         drill.wait(Millis(load.outage.0 + 2000))?;
-        went_on = in_sync_within(&mut drill, load.rate, Millis::from_secs(20))? && full_syncs(&drill) == 1;
+        resumed = in_sync_within(&mut drill, load.rate, Millis::from_secs(20))? && full_syncs(&drill) == 1;
         drill.world.note(&format!("full synchronisations after the break: {}", full_syncs(&drill) - 1));
     }
     let begin = drill.begin();
     drop(drill);
     *trace = summary(&whole, begin, &[]);
-    match (first && full == 1, went_on) {
+    match (first && full == 1, resumed) {
         (true, true) => Ok(()),
         (true, false) => {
-            Err(Broken::new(GOES_ON, "the replica came back, and needed a full synchronisation"))
+            Err(Broken::new(RESUMES, "the replica came back, and needed a full synchronisation"))
         }
         (false, _) if first => {
             Err(Broken::new(ONE, "the replica came into sync, but not at the first attempt"))
@@ -107,8 +107,7 @@ pub(crate) fn judge_sizes(
     }
 }
 
-/// Waits until the replica is in sync and no more than what is written in a second is still on its way to it, or the time is
-/// up.
+/// Waits until the replica is in sync and at most one second of writes behind. Returns `false` on timeout.
 fn in_sync_within(drill: &mut Drill<'_>, rate: u64, limit: Millis) -> Result<bool, Broken> {
     let end = drill.now() + limit;
     while drill.now() < end {
@@ -121,7 +120,7 @@ fn in_sync_within(drill: &mut Drill<'_>, rate: u64, limit: Millis) -> Result<boo
     Ok(false)
 }
 
-/// Neither size is out of proportion.
+/// Checks that neither size is excessive.
 fn frugal(load: &lab::sizes::Load, drill: &Drill<'_>) -> Result<(), Broken> {
     let Some(node) = drill.node("master") else { return Ok(()) };
     let set = [node.config().client_output_buffer_limit[1].hard, node.config().repl_backlog_size as u64];

@@ -1,4 +1,4 @@
-// 10.10: what is wrong with the data, from few questions.
+// 10.10: diagnosing data skew with few commands.
 
 const HARMLESS: &str = "Send only commands that block no other client, and no more of them than are allowed.";
 const FOUND: &str = "The slots with the most keys, the key with the most memory and the key that is used most are three \
@@ -19,14 +19,14 @@ fn surveys_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_survey(lab::skew::survey, seed + 1, false, trace)
 }
 
-/// Commands that a survey may use: about four for each key.
+/// How many commands a survey may use: about four per key.
 fn budget(keys: usize) -> usize {
     keys * 4 + 100
 }
 
-/// Does this survey find what is wrong, and even it out? `for_real`: the moves are made.
+/// Checks a survey's findings and its rebalancing plan. With `for_real`, the moves are also executed.
 pub(crate) fn judge_survey(
-    look: impl Fn(&mut dyn Probe) -> Survey,
+    run_survey: impl Fn(&mut dyn Probe) -> Survey,
     seed: u64,
     for_real: bool,
     trace: &mut Trace,
@@ -37,7 +37,7 @@ pub(crate) fn judge_survey(
     let masters = skewed.cluster.map().shards.len();
     trace.call(format!("{masters} masters, {} keys", skewed.keys), format!("{budget} commands"));
     let mut asker = Asker::new(&mut skewed.cluster, budget);
-    let found = look(&mut asker);
+    let found = run_survey(&mut asker);
     let (asked, refused, unfinished) = (asker.asked(), asker.refused().to_vec(), asker.unfinished());
     trace.call("asked", format!("{asked} commands"));
     let truth = skewed.cluster.truth();
@@ -100,14 +100,14 @@ fn judge_findings(truth: &Truth, found: &Survey, trace: &mut Trace) -> Result<()
 fn judge_moves(truth: &Truth, masters: usize, moves: &[Move], trace: &mut Trace) -> Result<(), Broken> {
     let total: u64 = truth.loads(masters, &[]).iter().sum();
     let mut moved = 0;
-    for (place, one) in moves.iter().enumerate() {
+    for (index, one) in moves.iter().enumerate() {
         let Move { slot, from, to } = one;
-        let complaint = match truth.slots.get(slot) {
+        let error = match truth.slots.get(slot) {
             None => Some("a slot without keys is moved"),
             Some((owner, ..)) if owner != from => Some("a slot is moved from a master that does not have it"),
             Some(_) if from == to => Some("a slot is moved to the master that already has it"),
             Some(_) if *to >= masters => Some("a slot is moved to a master that does not exist"),
-            Some(_) if moves[..place].iter().any(|other| other.slot == *slot) => {
+            Some(_) if moves[..index].iter().any(|other| other.slot == *slot) => {
                 Some("a slot is moved twice")
             }
             Some((.., bytes)) => {
@@ -115,9 +115,9 @@ fn judge_moves(truth: &Truth, masters: usize, moves: &[Move], trace: &mut Trace)
                 None
             }
         };
-        if let Some(complaint) = complaint {
-            trace.call(format!("slot {slot}, from {from} to {to}"), complaint);
-            return Err(Broken::new(MOVABLE, complaint));
+        if let Some(error) = error {
+            trace.call(format!("slot {slot}, from {from} to {to}"), error);
+            return Err(Broken::new(MOVABLE, error));
         }
     }
     let bound = truth.bound(masters);

@@ -1,11 +1,11 @@
-// 10.6: a read that is old news, and a replica that says that all is well.
+// 10.6: a stale read from a replica that reports its link as up.
 
 const STALE: &str = "The reader gets a price that the master replaced at least ten seconds ago, while the replica says \
                      master_link_status:up.";
 const THROUGHOUT: &str =
     "The replica says master_link_status:up all the time, and in the end it has caught up with its master.";
 
-/// So old is the news.
+/// The minimum age of a stale read.
 const OLD: Millis = Millis::from_secs(10);
 
 fn stale_reads(trace: &mut Trace) -> Result<(), Broken> {
@@ -24,7 +24,8 @@ fn stale_reads_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     judge_stale(&lab::stale::reads_stale_unnoticed(), true, seed + 1, trace)
 }
 
-/// Is a stale price read on this schedule? `unnoticed`: not even `master_last_io_seconds_ago` may show it.
+/// Checks that the schedule causes a stale read. With `unnoticed`, `master_last_io_seconds_ago` must not
+/// reveal it.
 pub(crate) fn judge_stale(
     schedule: &Schedule,
     unnoticed: bool,
@@ -60,11 +61,11 @@ pub(crate) fn judge_stale(
     Ok(())
 }
 
-/// The schedule, and the reads that matter.
+/// Builds a trace of the schedule and the relevant reads.
 fn trace_stale(schedule: &Schedule, outcome: &stale::Outcome, unnoticed: bool) -> Trace {
     let mut lines: Vec<(Millis, Option<&str>, String)> =
         schedule.moments().iter().map(|(at, event)| (*at, None, event.to_string())).collect();
-    let mut tell = |read: Option<&stale::Read>, what: &str| {
+    let mut record = |read: Option<&stale::Read>, what: &str| {
         let Some(read) = read else { return };
         let link = if read.up { "up" } else { "down" };
         let text = format!(
@@ -73,16 +74,16 @@ fn trace_stale(schedule: &Schedule, outcome: &stale::Outcome, unnoticed: bool) -
         );
         lines.push((read.at, Some("replica-1"), text));
     };
-    tell(outcome.stalest(|_| true), "the stalest read of all");
-    tell(outcome.stalest(|read| read.up), "the stalest read with the link up");
+    record(outcome.stalest(|_| true), "the stalest read of all");
+    record(outcome.stalest(|read| read.up), "the stalest read with the link up");
     if unnoticed {
-        tell(
+        record(
             outcome.stalest(|read| read.up && read.last_io <= 1),
             "the stalest read that no field of INFO shows",
         );
     }
-    tell(outcome.first_down(), "the first read with the link down");
-    tell(outcome.reads.last(), "the last read");
+    record(outcome.first_down(), "the first read with the link down");
+    record(outcome.reads.last(), "the last read");
     lines.sort_by_key(|(at, ..)| *at);
     let mut trace = Trace::new("Old news");
     for (at, host, text) in lines {

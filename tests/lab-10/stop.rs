@@ -20,13 +20,13 @@ fn stops(trace: &mut Trace) -> Result<(), Broken> {
 fn stops_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let shards = [3, 4, 5, 3, 4, 7][seed as usize % 6];
-    // Every node pings every other one: a large cluster takes long to play.
-    let most = if shards < 5 { 2 } else { 1 };
-    let replicas: Vec<usize> = (0..shards).map(|_| rng.between(1, most) as usize).collect();
+    // Every node pings every other one, so a large cluster is slow to simulate.
+    let max_replicas = if shards < 5 { 2 } else { 1 };
+    let replicas: Vec<usize> = (0..shards).map(|_| rng.between(1, max_replicas) as usize).collect();
     judge_stop(&Map::new(&replicas), lab::stop::stops_the_cluster, seed + 1, trace)
 }
 
-/// Does this partition stop this cluster?
+/// Checks that the partition stops the cluster.
 pub(crate) fn judge_stop(
     map: &Map,
     partition: impl Fn(&Map) -> Schedule,
@@ -42,7 +42,7 @@ pub(crate) fn judge_stop(
     trace_stop(map, &schedule, &outcome, trace);
     let judged = judge_pieces(map, &outcome);
     if judged.is_err() {
-        // The same run once more, recorded whole: `cargo workbook show` plays it in the page.
+        // Repeat the run with a full trace, which `cargo workbook show` plays in the page.
         let mut whole = Trace::default();
         stop::play(map, &schedule, seed, Some(&mut whole))?;
         trace.whole = Some(Box::new(whole));

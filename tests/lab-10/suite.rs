@@ -1,9 +1,9 @@
-// The scored suite of chapter 10. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers.
+// The scored suite of chapter 10. Each `tests/score.rs` includes it twice: with the answers under test as
+// `lab`, and with the reference answers.
 //
-// An answer is played with whole nodes, and judged by what happened: any schedule that does the job passes. So no run is compared
-// with the reference's (`by_outcome`); a judge returns the rule that broke, in words without numbers, and leaves the story of the run in
-// the trace. The fixed scenario writes down the judgement alone, which is the same for every answer that passes.
+// An answer runs on complete nodes and is judged only by its outcome (`by_outcome`), not compared with the
+// reference. A judge returns the broken rule, in a text without numbers, and leaves the run in the trace. The
+// fixed scenario records only the verdict, which is the same for every correct answer.
 
 use core_types::{Broken, Frame, Millis, Rng, Slot};
 use drill::{
@@ -43,12 +43,12 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// The slowest message of a seed's network, in milliseconds.
+/// The maximum message latency for a seed, in milliseconds.
 fn latency(seed: u64) -> Millis {
     Millis(Rng::new(seed).between(2, 25))
 }
 
-/// Judges settings. If they fail, the trace ends with their lines: a wrong unit is easy to see there.
+/// Judges settings. On failure, appends their lines to the trace, where a wrong unit is easy to see.
 fn showing_settings(
     settings: &Settings,
     trace: &mut Trace,
@@ -70,7 +70,7 @@ fn showing_settings(
     })
 }
 
-/// What the fixed scenario leaves: the judgement, without the times and names that an answer is free to choose.
+/// Replaces the trace with the verdict alone, without the times and names that an answer may choose.
 fn judged(trace: &mut Trace, rows: &[(&str, &str)]) {
     *trace = Trace::table(trace.title.clone());
     for (what, outcome) in rows {

@@ -4,13 +4,13 @@ fn set(slots: &[u16]) -> SlotSet {
     slots.iter().filter_map(|&number| Slot::new(number)).collect()
 }
 
-/// The bytes that are not 0, or how many there are.
+/// Formats the non-zero bytes, or only their number if there are many.
 fn bytes_shown(bytes: &[u8; lab::WIRE_LEN]) -> String {
     let set: Vec<String> = bytes
         .iter()
         .enumerate()
         .filter(|(_, byte)| **byte != 0)
-        .map(|(place, byte)| format!("{place}: {byte:08b}"))
+        .map(|(index, byte)| format!("{index}: {byte:08b}"))
         .collect();
     match set.len() {
         0 => "all 0".into(),
@@ -48,15 +48,15 @@ fn bitmaps(trace: &mut Trace) -> Result<(), Broken> {
         write(trace, &set(slots));
     }
     write(trace, &SlotSet::full());
-    let one = |place: usize, byte: u8| {
+    let one = |index: usize, byte: u8| {
         let mut bytes = [0; lab::WIRE_LEN];
-        bytes[place] = byte;
+        bytes[index] = byte;
         bytes
     };
-    for (place, byte) in
+    for (index, byte) in
         [(0, 0), (0, 1), (0, 2), (0, 0x80), (1, 1), (682, 0b0011_0000), (2047, 0x40), (2047, 0x80)]
     {
-        read(trace, &one(place, byte));
+        read(trace, &one(index, byte));
     }
     read(trace, &[0xff; lab::WIRE_LEN]);
     for slots in

@@ -1,4 +1,4 @@
-// 6.7: a pipeline, divided and put together again.
+// 6.7: splitting a pipeline by node, and restoring the order of the replies.
 
 fn batches_shown(batches: &[Batch]) -> String {
     let shown: Vec<String> =
@@ -8,14 +8,14 @@ fn batches_shown(batches: &[Batch]) -> String {
 
 fn divide(trace: &mut Trace, nodes: &[usize]) {
     let mut batches = lab::batches(nodes);
-    // Each goes out on a connection of its own, so their order does not matter.
+    // Each batch uses its own connection, so their order does not matter.
     batches.sort_by_key(|batch| batch.node);
     let answer = batches_shown(&batches);
     trace.call(format!("commands for nodes {nodes:?}"), answer);
 }
 
-/// Replies are called after the batch and their place in it.
-fn together(trace: &mut Trace, batches: &[(usize, &[usize])], sent: &[usize]) {
+/// Calls `restore`. Each reply is labelled with its node and its position in the batch.
+fn restore_replies(trace: &mut Trace, batches: &[(usize, &[usize])], sent: &[usize]) {
     let batches: Vec<Batch> =
         batches.iter().map(|(node, commands)| Batch { node: *node, commands: commands.to_vec() }).collect();
     let replies: Vec<Vec<String>> = batches
@@ -34,12 +34,12 @@ fn pipelines(trace: &mut Trace) -> Result<(), Broken> {
     for nodes in [&[][..], &[2], &[0, 0, 0], &[0, 1, 2], &[0, 0, 1, 1], &[2, 0, 2, 1, 0, 2], &[9, 9, 0]] {
         divide(trace, nodes);
     }
-    together(trace, &[(0, &[0, 1]), (1, &[2])], &[2, 1]);
-    together(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[3, 2, 1]);
-    together(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[1, 2, 0]);
-    together(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[4, 2, 1]);
-    together(trace, &[(0, &[0])], &[0]);
-    together(trace, &[], &[]);
+    restore_replies(trace, &[(0, &[0, 1]), (1, &[2])], &[2, 1]);
+    restore_replies(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[3, 2, 1]);
+    restore_replies(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[1, 2, 0]);
+    restore_replies(trace, &[(2, &[0, 2, 5]), (0, &[1, 4]), (1, &[3])], &[4, 2, 1]);
+    restore_replies(trace, &[(0, &[0])], &[0]);
+    restore_replies(trace, &[], &[]);
     Ok(())
 }
 
@@ -48,7 +48,7 @@ fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let nodes: Vec<usize> = (0..rng.below(12)).map(|_| rng.below(4) as usize).collect();
     divide(trace, &nodes);
-    // The batches for `restore` are made here and not by the answer, so that each half is judged alone.
+    // The test builds the batches for `restore` itself, so the two functions are checked independently.
     let mut batches: Vec<(usize, Vec<usize>)> = Vec::new();
     for node in 0..4 {
         let commands: Vec<usize> = (0..nodes.len()).filter(|&command| nodes[command] == node).collect();
@@ -62,6 +62,6 @@ fn pipelines_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         sent.push(if rng.chance(60) { whole } else { rng.below(whole + 2) } as usize);
     }
     let views: Vec<(usize, &[usize])> = batches.iter().map(|(node, list)| (*node, &list[..])).collect();
-    together(trace, &views, &sent);
+    restore_replies(trace, &views, &sent);
     Ok(())
 }

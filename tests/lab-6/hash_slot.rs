@@ -1,4 +1,4 @@
-// 6.4 and 6.5: from a key to its slot.
+// 6.4 and 6.5: CRC16, hash tags and the slot of a key.
 
 fn checksum(trace: &mut Trace, bytes: &[u8]) {
     trace.call(format!("crc16 of {}", shown(bytes)), format!("{:#06x}", lab::crc16_by_hand(bytes)));
@@ -19,7 +19,7 @@ fn checksums_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let bytes: Vec<u8> = (0..rng.below(40)).map(|_| rng.below(256) as u8).collect();
     checksum(trace, &bytes);
-    // The crate is asked too, so that whoever mends both sides at once is still told.
+    // Also compare with the crate, which catches an error that the answer and the reference share.
     let by_table = crc16::State::<crc16::XMODEM>::calculate(&bytes);
     if lab::crc16_by_hand(&bytes) != by_table {
         let detail = format!("for {}, the crate gets {by_table:#06x}", shown(&bytes));

@@ -1,4 +1,4 @@
-// 6.9: when a server is given up, and when it is tried again.
+// 6.9: ejecting a failing server, and retrying it.
 
 fn health_note(trace: &mut Trace, now: u64, what: &str, health: &Health) {
     let state = match health.out_until {
@@ -8,16 +8,16 @@ fn health_note(trace: &mut Trace, now: u64, what: &str, health: &Health) {
     trace.note(Millis(now), None, format!("{what}: {state}"));
 }
 
-enum Happens {
+enum HealthEvent {
     Fails,
     Answers,
     Time,
 }
-use Happens::{Answers, Fails, Time};
+use HealthEvent::{Answers, Fails, Time};
 
-fn live(trace: &mut Trace, settings: &HealthSettings, story: &[(u64, Happens)]) {
+fn run_events(trace: &mut Trace, settings: &HealthSettings, events: &[(u64, HealthEvent)]) {
     let mut health = Health::default();
-    for (now, event) in story {
+    for (now, event) in events {
         let text = match event {
             Fails if health.failed(Millis(*now), settings) => "fails, the distribution is rebuilt",
             Fails => "fails",
@@ -39,7 +39,7 @@ fn ejecting(failure_limit: u32, retry_timeout: u64) -> HealthSettings {
 fn failures(trace: &mut Trace) -> Result<(), Broken> {
     trace.title = "a server and its failures".into();
     trace.note(Millis(0), None, "limit 3, retry after 1000ms");
-    live(
+    run_events(
         trace,
         &ejecting(3, 1000),
         &[
@@ -65,10 +65,10 @@ fn failures(trace: &mut Trace) -> Result<(), Broken> {
         ],
     );
     trace.note(Millis(4000), None, "limit 1, retry after 0ms");
-    live(trace, &ejecting(1, 0), &[(4000, Fails), (4000, Time), (4001, Answers)]);
+    run_events(trace, &ejecting(1, 0), &[(4000, Fails), (4000, Time), (4001, Answers)]);
     trace.note(Millis(5000), None, "servers are not ejected");
     let never = HealthSettings { auto_eject: false, ..ejecting(1, 1000) };
-    live(trace, &never, &[(5000, Fails), (5001, Fails), (5002, Answers), (9000, Time)]);
+    run_events(trace, &never, &[(5000, Fails), (5001, Fails), (5002, Answers), (9000, Time)]);
     Ok(())
 }
 
@@ -78,11 +78,11 @@ fn failures_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let retry = rng.between(1, 300);
     let settings = HealthSettings { auto_eject: rng.chance(90), ..ejecting(rng.between(1, 4) as u32, retry) };
     trace.note(Millis(0), None, format!("{settings:?}"));
-    let mut story = Vec::new();
+    let mut events = Vec::new();
     let mut now = 0;
     for _ in 0..20 {
         now += if rng.chance(20) { retry } else { rng.below(20) };
-        story.push((
+        events.push((
             now,
             if rng.chance(50) {
                 Fails
@@ -93,6 +93,6 @@ fn failures_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             },
         ));
     }
-    live(trace, &settings, &story);
+    run_events(trace, &settings, &events);
     Ok(())
 }

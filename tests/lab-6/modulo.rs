@@ -1,4 +1,4 @@
-// 6.1: the remainder decides.
+// 6.1: modulo distribution.
 
 fn remainder(trace: &mut Trace, hash: u32, weights: &[u32]) {
     let owner = lab::modulo(hash, weights).map_or("nobody".to_string(), |owner| format!("server {owner}"));

@@ -1,6 +1,6 @@
-// 6.8: one command for several servers, and several replies for one client.
+// 6.8: splitting a multi-key command, and merging the replies.
 
-/// In these scenarios a key lives at the server that its last digit names; one without a digit at server 0.
+/// In these scenarios, a key's last digit is its server. A key that ends in no digit is on server 0.
 fn server_of(key: &[u8]) -> usize {
     key.last().filter(|byte| byte.is_ascii_digit()).map_or(0, |byte| usize::from(byte - b'0'))
 }
@@ -21,7 +21,7 @@ fn send(trace: &mut Trace, text: &str) {
     let answer = match lab::route(command(text).as_args(), server_of) {
         Route::Forward(server) => format!("forwarded unchanged to server {server}"),
         Route::Split { join, mut parts } => {
-            // Each goes out on a connection of its own, so their order does not matter.
+            // Each part uses its own connection, so their order does not matter.
             parts.sort_by_key(|part| part.server);
             format!("{join:?}: {}", parts_shown(&parts))
         }
@@ -51,7 +51,7 @@ fn list(text: &str) -> Frame {
     Frame::Array(text.split_whitespace().map(value).collect())
 }
 
-/// Parts by their elements; what they were sent does not matter any more.
+/// Calls `join`. The parts have only their elements, because their commands are not needed for merging.
 fn reply(trace: &mut Trace, how: Join, elements: &[&[usize]], replies: Vec<Frame>) {
     let parts: Vec<Part> = elements
         .iter()

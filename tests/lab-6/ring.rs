@@ -1,4 +1,4 @@
-// 6.2 and 6.3: points on a circle, and who owns a hash.
+// 6.2 and 6.3: building the ring, and finding the owner of a hash.
 
 fn points(trace: &mut Trace, name: &str, count: u32) {
     let points: Vec<String> =
@@ -59,7 +59,7 @@ fn circles_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-fn own(trace: &mut Trace, points: &[(u32, usize)], hash: u32) {
+fn show_owner(trace: &mut Trace, points: &[(u32, usize)], hash: u32) {
     let ring = Ring::of_points(points.iter().map(|&(at, server)| Point { at, server }).collect());
     let shown: Vec<String> = points.iter().map(|(at, server)| format!("{at} of {server}")).collect();
     let answer = ring.owner(hash).map_or("nobody".to_string(), |owner| format!("server {owner}"));
@@ -71,16 +71,16 @@ fn owners(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("owners");
     let circle = [(100, 0), (200, 1), (300, 2), (400, 1)];
     for hash in [182, 220, 200, 201, 350, 99, 100, 0] {
-        own(trace, &circle, hash);
+        show_owner(trace, &circle, hash);
     }
     for hash in [400, 401, u32::MAX] {
-        own(trace, &circle, hash);
+        show_owner(trace, &circle, hash);
     }
-    own(trace, &[(0, 0), (u32::MAX, 1)], u32::MAX);
-    own(trace, &[(0, 0), (u32::MAX, 1)], 0);
-    own(trace, &[(7, 3)], 8);
-    own(trace, &[(7, 1), (7, 2)], 7);
-    own(trace, &[], 8);
+    show_owner(trace, &[(0, 0), (u32::MAX, 1)], u32::MAX);
+    show_owner(trace, &[(0, 0), (u32::MAX, 1)], 0);
+    show_owner(trace, &[(7, 3)], 8);
+    show_owner(trace, &[(7, 1), (7, 2)], 7);
+    show_owner(trace, &[], 8);
     Ok(())
 }
 
@@ -92,7 +92,7 @@ fn owners_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         (0..rng.below(8)).map(|_| (rng.below(span + 1) as u32, rng.below(4) as usize)).collect();
     points.sort_unstable();
     for _ in 0..4 {
-        own(trace, &points, rng.below(span + 1) as u32);
+        show_owner(trace, &points, rng.below(span + 1) as u32);
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
-// The scored suite of chapter 6. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of chapter 6. Each `tests/score.rs` includes it twice: with the answers under test as
+// `lab`, and with the reference answers. A scenario calls only the functions of its own exercise, so one
+// wrong answer fails only one exercise.
 
 use core_types::{ArgsBuf, Broken, Frame, Millis, Rng, Slot, SlotSet, show_bytes};
 use lab::{Batch, Health, HealthSettings, Join, Part, Point, Ring, Route, Server};
@@ -29,7 +29,7 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A key as a person reads it; of a very long one only the length.
+/// Formats a key for display. For a very long key, shows only its length.
 fn shown(key: &[u8]) -> String {
     if key.len() > 60 { format!("{} bytes", key.len()) } else { format!("\"{}\"", show_bytes(key)) }
 }

@@ -1,4 +1,4 @@
-// 7.5: what a node takes over from a gossip entry.
+// 7.5: which updates a node accepts from a gossip entry.
 
 fn show_entry(entry: &GossipEntry) -> String {
     let mut text = if entry.failing { "failing".to_string() } else { "well".to_string() };
@@ -30,7 +30,7 @@ fn show_known(known: &Known) -> String {
     text
 }
 
-fn hear(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
+fn merge_entry(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
     let belief = lab::merge(NOW, entry, known, votes);
     let mut parts = Vec::new();
     match belief.report {
@@ -56,38 +56,38 @@ fn hear(trace: &mut Trace, entry: &GossipEntry, known: &Known, votes: bool) {
 
 fn beliefs(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what to take over from a gossip entry");
-    let well =
+    let healthy =
         GossipEntry { failing: false, no_address: false, same_address: true, pong_received: ago(1000) };
-    let ill = GossipEntry { failing: true, ..well };
+    let unhealthy = GossipEntry { failing: true, ..healthy };
     let fine =
         Known { myself: false, failing: false, waiting: false, reported: false, pong_received: ago(3000) };
-    let at = |pong_received| GossipEntry { pong_received, ..well };
-    let moved = GossipEntry { same_address: false, ..well };
+    let at = |pong_received| GossipEntry { pong_received, ..healthy };
+    let moved = GossipEntry { same_address: false, ..healthy };
     let lost = Known { failing: true, waiting: true, ..fine };
     for (entry, known, votes) in [
-        (well, fine, false),
-        (well, fine, true),
-        (ill, fine, true),
-        (ill, fine, false),
-        (ill, Known { myself: true, ..fine }, true),
-        (ill, Known { failing: true, waiting: true, ..fine }, true),
+        (healthy, fine, false),
+        (healthy, fine, true),
+        (unhealthy, fine, true),
+        (unhealthy, fine, false),
+        (unhealthy, Known { myself: true, ..fine }, true),
+        (unhealthy, Known { failing: true, waiting: true, ..fine }, true),
         (at(ago(3000)), fine, false),
         (at(ago(3001)), fine, false),
         (at(ago(2999)), fine, false),
         (at(NOW), fine, false),
         (at(NOW + Millis(500)), fine, false),
         (at(NOW + Millis(501)), fine, false),
-        (well, Known { waiting: true, ..fine }, true),
-        (well, Known { reported: true, ..fine }, true),
+        (healthy, Known { waiting: true, ..fine }, true),
+        (healthy, Known { reported: true, ..fine }, true),
         (moved, fine, false),
         (moved, lost, false),
         (moved, lost, true),
         (GossipEntry { failing: true, ..moved }, lost, true),
         (GossipEntry { no_address: true, ..moved }, lost, false),
-        (well, lost, false),
+        (healthy, lost, false),
         (moved, Known { waiting: false, ..lost }, false),
     ] {
-        hear(trace, &entry, &known, votes);
+        merge_entry(trace, &entry, &known, votes);
     }
     Ok(())
 }
@@ -109,6 +109,6 @@ fn belief_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         same_address: rng.chance(50),
         pong_received: Millis(around.0 + rng.below(5) - 2),
     };
-    hear(trace, &entry, &known, rng.chance(50));
+    merge_entry(trace, &entry, &known, rng.chance(50));
     Ok(())
 }

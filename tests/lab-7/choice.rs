@@ -1,6 +1,6 @@
 // 7.4: which members a heartbeat reports on.
 
-/// A member like most: there is a connection to it, and it owns slots.
+/// A typical member: it is connected, and owns slots.
 fn usual() -> Candidate {
     Candidate { linked: true, owns_slots: true, ..Candidate::default() }
 }
@@ -22,8 +22,8 @@ fn show_candidate(index: usize, member: &Candidate) -> String {
     text
 }
 
-/// What a heartbeat has entries for. Of the members that are drawn only the number is told: which they are is a matter of chance,
-/// and no order matters.
+/// Records the entries of a heartbeat. For the randomly drawn members only the count is recorded, and the
+/// order of the entries is ignored.
 fn fill(trace: &mut Trace, seed: u64, members: &[Candidate]) {
     let all = members.iter().enumerate();
     let chosen = lab::choose(&mut Rng::new(seed), all.clone().map(|(index, member)| (index, *member)));
@@ -85,15 +85,15 @@ fn choices(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A cluster in which one node knows something new about the last member. In each round every node that knows it sends one
-/// heartbeat, to a node drawn at random. Counts how many know it in the end: good news takes a hundred rounds, bad news a dozen.
+/// Simulates how news about the last member spreads from one node. In each round, every informed node sends a
+/// heartbeat to a random node. Good news needs about a hundred rounds, and bad news about a dozen.
 fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
     let (what, rounds) = if bad_news { ("bad news", 60) } else { ("good news", 600) };
     let mut rng = Rng::new(11);
     let about = nodes - 1;
-    let mut heard = BTreeSet::from([0]);
+    let mut informed = BTreeSet::from([0]);
     for _ in 0..rounds {
-        let before = heard.clone();
+        let before = informed.clone();
         for &sender in before.iter().filter(|_| before.len() < about) {
             let chosen = lab::choose(
                 &mut rng,
@@ -104,13 +104,13 @@ fn spread(trace: &mut Trace, nodes: usize, bad_news: bool) {
             );
             let to = rng.below(about as u64) as usize;
             if chosen.contains(&about) {
-                heard.insert(to);
+                informed.insert(to);
             }
         }
     }
     trace.call(
         format!("{what} about one member of {nodes}, after {rounds} rounds"),
-        format!("{} of {about} others know it", heard.len()),
+        format!("{} of {about} others know it", informed.len()),
     );
 }
 

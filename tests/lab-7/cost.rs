@@ -1,6 +1,6 @@
-// 7.9: what gossip costs.
+// 7.9: the bandwidth of gossip.
 
-fn bill(trace: &mut Trace, plan: &Plan) {
+fn show_cost(trace: &mut Trace, plan: &Plan) {
     let Plan { nodes, here, told: entries, timeout } = *plan;
     let what = format!("{nodes} nodes, {here} here, {entries} entries, {timeout}");
     trace.call(format!("{what}: a heartbeat"), format!("{} bytes", plan.heartbeat()));
@@ -25,7 +25,7 @@ fn costs(trace: &mut Trace) -> Result<(), Broken> {
         plan(1, 1, 0, 15_000),
         plan(7, 1, 3, 333),
     ] {
-        bill(trace, &plan);
+        show_cost(trace, &plan);
     }
     Ok(())
 }
@@ -36,6 +36,6 @@ fn cost_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let nodes = rng.between(2, 1000) as usize;
     let here = rng.between(1, (nodes as u64).min(50)) as usize;
     let entries = rng.below(110) as usize;
-    bill(trace, &Plan { nodes, here, told: entries, timeout: Millis(rng.between(100, 30_000)) });
+    show_cost(trace, &Plan { nodes, here, told: entries, timeout: Millis(rng.between(100, 30_000)) });
     Ok(())
 }

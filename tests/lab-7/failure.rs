@@ -58,7 +58,8 @@ fn verdicts(trace: &mut Trace) -> Result<(), Broken> {
     watch(trace, &Outage { masters: 5, replicas: 1, minority: 2, lost: 10, seed: 4 })
 }
 
-/// What goes wrong. The last master dies, or, if there is a minority, the first masters are cut off from all others.
+/// A fault scenario. If `minority` is 0, the last master dies. Otherwise that many masters are partitioned
+/// off.
 struct Outage {
     masters: usize,
     replicas: usize,
@@ -67,8 +68,8 @@ struct Outage {
     seed: u64,
 }
 
-/// Each node begins at its own moment to suspect the members that it does not reach, and sends a heartbeat to one other node
-/// ten times a second. A node that declares a failure tells all that it reaches.
+/// Each node starts to suspect unreachable members at a different time, and sends ten heartbeats a second to
+/// random nodes. A node that declares a failure notifies all nodes that it can reach.
 fn watch(trace: &mut Trace, outage: &Outage) -> Result<(), Broken> {
     let mut rng = Rng::new(outage.seed);
     let nodes = outage.masters + outage.replicas;

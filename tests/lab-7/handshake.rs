@@ -1,4 +1,4 @@
-// 7.1: how two nodes meet, and how all others learn of them.
+// 7.1: the handshake between two nodes, and how the others learn of a new member.
 
 fn greet(trace: &mut Trace, greeting: Greeting, known: bool) {
     let Welcome { answer, handshake, listen } = lab::welcome(greeting, known);
@@ -63,7 +63,7 @@ fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
         trace.call(format!("gossip of {sender_is}: {about}"), if meets { "a new member" } else { "ignored" });
     }
     let mut cluster = Cluster::new(5);
-    // E was removed from another cluster: it knows C, and nobody knows it.
+    // E was removed from another cluster: it knows C, but no node knows E.
     cluster.knows[4].insert(2);
     for (from, to) in [(0, 1), (0, 2), (3, 2)] {
         cluster.meet(trace, from, to);
@@ -75,13 +75,13 @@ fn handshakes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A few nodes, each at an address of its own, that talk in rounds. Which members each knows follows from the answers under
-/// test.
+/// A few nodes that exchange heartbeats in rounds. The answers under test decide which members each one
+/// knows.
 struct Cluster {
     /// For each node, the other members that it knows.
     knows: Vec<BTreeSet<usize>>,
-    /// For each node, the handshakes that it has begun: with which node, and whether by a `MEET`.
-    shaking: Vec<BTreeMap<usize, bool>>,
+    /// For each node, its pending handshakes: the peer, and whether the handshake uses `MEET`.
+    pending: Vec<BTreeMap<usize, bool>>,
     rng: Rng,
 }
 
@@ -89,37 +89,37 @@ impl Cluster {
     fn new(nodes: usize) -> Cluster {
         Cluster {
             knows: vec![BTreeSet::new(); nodes],
-            shaking: vec![BTreeMap::new(); nodes],
+            pending: vec![BTreeMap::new(); nodes],
             rng: Rng::new(7),
         }
     }
 
     fn meet(&mut self, trace: &mut Trace, from: usize, to: usize) {
         trace.note(Millis::ZERO, None, format!("{} is told to meet {}", name(from), name(to)));
-        self.shaking[from].insert(to, true);
+        self.pending[from].insert(to, true);
     }
 
-    /// Each node pings all members that it knows, and all nodes in a handshake. `lost` of a hundred packets get lost.
+    /// Each node pings all its members and handshake peers. `lost` percent of the packets are lost.
     fn round(&mut self, lost: u64) {
         for from in 0..self.knows.len() {
-            for (to, meet) in self.shaking[from].clone() {
+            for (to, meet) in self.pending[from].clone() {
                 let greeting = if meet { Greeting::Meet } else { Greeting::Ping };
-                self.speak(from, to, greeting, lost, Expected::Anybody);
+                self.exchange(from, to, greeting, lost, Expected::Anybody);
             }
             for to in self.knows[from].clone() {
-                self.speak(from, to, Greeting::Ping, lost, Expected::Member(to));
+                self.exchange(from, to, Greeting::Ping, lost, Expected::Member(to));
             }
         }
     }
 
-    fn speak(&mut self, from: usize, to: usize, greeting: Greeting, lost: u64, expected: Expected<usize>) {
+    fn exchange(&mut self, from: usize, to: usize, greeting: Greeting, lost: u64, expected: Expected<usize>) {
         let (gossip, gossip_back) = (self.knows[from].clone(), self.knows[to].clone());
         if self.rng.chance(lost) {
             return;
         }
         let welcome = lab::welcome(greeting, self.knows[to].contains(&from));
         if welcome.handshake {
-            self.shaking[to].entry(from).or_insert(false);
+            self.pending[to].entry(from).or_insert(false);
         }
         if welcome.listen {
             self.listen(to, from, &gossip);
@@ -130,11 +130,11 @@ impl Cluster {
         let known = self.knows[from].contains(&to);
         match lab::introduced(expected, to, known) {
             Introduction::Named => {
-                self.shaking[from].remove(&to);
+                self.pending[from].remove(&to);
                 self.knows[from].insert(to);
             }
             Introduction::AlreadyKnown => {
-                self.shaking[from].remove(&to);
+                self.pending[from].remove(&to);
             }
             Introduction::AsExpected if lab::welcome(Greeting::Pong, known).listen => {
                 self.listen(from, to, &gossip_back);
@@ -166,7 +166,7 @@ fn handshakes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let nodes = rng.between(3, 8) as usize;
     let mut cluster = Cluster::new(nodes);
     cluster.rng = rng.fork();
-    // Each new node meets one of those before it, or is met by it.
+    // Each new node meets an earlier node, or is met by it.
     for newcomer in 1..nodes {
         let old = rng.below(newcomer as u64) as usize;
         let (from, to) = if rng.chance(50) { (newcomer, old) } else { (old, newcomer) };

@@ -23,7 +23,7 @@ fn judge(trace: &mut Trace, contact: &Contact, timeout: u64) {
     );
 }
 
-/// Connected long ago, with the last answer and the unanswered ping, if there is one, of these ages.
+/// A long-established connection, with the given ages of the last pong and of the pending ping, if any.
 fn contact(answered: u64, asked: Option<u64>) -> Contact {
     Contact {
         linked: Some(ago(90_000)),
@@ -75,18 +75,18 @@ fn dues(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// The cron ticks of a node whose peer dies, or whose connection to it breaks without an error. Shows only ticks at which
-/// something is due.
-fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, swallows: Option<u64>) {
+/// Simulates the cron ticks of a node whose peer dies, or whose connection silently drops packets. Records
+/// only the ticks at which an action is due.
+fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, drops_from: Option<u64>) {
     let start = NOW;
     let mut contact =
         Contact { linked: Some(start), ping_sent: Millis::ZERO, pong_received: start, data_received: start };
-    // When the last ping was written to the connection that stands now.
+    // When the last ping was written to the current connection.
     let mut written = start;
     for step in 1..=90 {
         let now = start + Millis(step * 100);
         let alive = dies.is_none_or(|at| written.since(start).0 < at);
-        let passes = contact.linked != Some(start) || swallows.is_none_or(|at| written.since(start).0 < at);
+        let passes = contact.linked != Some(start) || drops_from.is_none_or(|at| written.since(start).0 < at);
         if contact.ping_sent != Millis::ZERO && alive && passes {
             let answered = written + Millis(20);
             (contact.pong_received, contact.data_received) = (answered, answered);
@@ -100,7 +100,7 @@ fn lifetime(trace: &mut Trace, timeout: u64, dies: Option<u64>, swallows: Option
             return;
         }
         if due.reconnect {
-            // The ping is sent again on the new connection, and keeps its time.
+            // The ping is resent on the new connection, and keeps its original time.
             (contact.linked, written) = (Some(now), now);
         }
         if due.ping {
@@ -130,26 +130,26 @@ fn due_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 const FIVE: &str = "Exactly five places are drawn from all members.";
 const OLDEST: &str = "Of the members drawn that can be pinged, ping the one whose last answer is the oldest.";
 
-/// One extra ping. `heard`: for each place, how long ago it answered; `None`: it cannot be pinged now. Returns the places that were
-/// looked at. Which they are, and in which order, is a matter of chance.
-fn draw_one(trace: &mut Trace, rng: &mut Rng, heard: &[Option<u64>]) -> Result<BTreeSet<usize>, Broken> {
+/// Checks one extra ping, and returns the randomly drawn indexes. `pong_ages` holds the age of each member's
+/// last pong, or `None` if the member cannot be pinged now.
+fn draw_one(trace: &mut Trace, rng: &mut Rng, pong_ages: &[Option<u64>]) -> Result<BTreeSet<usize>, Broken> {
     let mut drawn = BTreeSet::new();
-    let chosen = lab::extra_ping(rng, heard.len(), |place| {
-        drawn.insert(place);
-        heard.get(place).copied().flatten().map(ago)
+    let chosen = lab::extra_ping(rng, pong_ages.len(), |index| {
+        drawn.insert(index);
+        pong_ages.get(index).copied().flatten().map(ago)
     });
     let shown: Vec<String> =
-        heard.iter().map(|ago| ago.map_or("-".to_string(), |ago| ago.to_string())).collect();
+        pong_ages.iter().map(|ago| ago.map_or("-".to_string(), |ago| ago.to_string())).collect();
     trace.call(
-        format!("last answers [{}] ago, drawn {}", shown.join(" "), places(&drawn)),
-        chosen.map_or("none".to_string(), |place| format!("place {place}")),
+        format!("last answers [{}] ago, drawn {}", shown.join(" "), show_indexes(&drawn)),
+        chosen.map_or("none".to_string(), |index| format!("place {index}")),
     );
     if drawn.len() > 5 {
         return Err(Broken::new(FIVE, "more than five places were looked at"));
     }
-    let answer = |place: usize| heard.get(place).copied().flatten();
-    let answers: BTreeSet<u64> = drawn.iter().filter_map(|place| answer(*place)).collect();
-    let pinged = chosen.filter(|place| drawn.contains(place)).and_then(answer);
+    let answer = |index: usize| pong_ages.get(index).copied().flatten();
+    let answers: BTreeSet<u64> = drawn.iter().filter_map(|index| answer(*index)).collect();
+    let pinged = chosen.filter(|index| drawn.contains(index)).and_then(answer);
     match (pinged, answers.last()) {
         (None, None) if chosen.is_none() => Ok(drawn),
         (Some(pinged), Some(oldest)) if pinged == *oldest => Ok(drawn),
@@ -164,19 +164,20 @@ fn draw_one(trace: &mut Trace, rng: &mut Rng, heard: &[Option<u64>]) -> Result<B
     }
 }
 
-fn places(drawn: &BTreeSet<usize>) -> String {
+fn show_indexes(drawn: &BTreeSet<usize>) -> String {
     let shown: Vec<String> = drawn.iter().map(usize::to_string).collect();
     if shown.is_empty() { "none".into() } else { shown.join(" ") }
 }
 
-/// Of twenty members, five draws reach four or five different ones, and in the long run each as often as the others.
-fn is_by_chance(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
+/// Checks that five draws among twenty members hit four or five distinct ones, and that the draws are
+/// uniform.
+fn check_randomness(trace: &mut Trace, rng: &mut Rng) -> Result<(), Broken> {
     const ROUNDS: usize = 1000;
     let mut times = [0; 20];
     for _ in 0..ROUNDS {
-        // What the single draws were would fill many pages.
-        for place in draw_one(&mut Trace::default(), rng, &[Some(100); 20])? {
-            times[place] += 1;
+        // Discard the trace of each draw, which would fill many pages.
+        for index in draw_one(&mut Trace::default(), rng, &[Some(100); 20])? {
+            times[index] += 1;
         }
     }
     let all: usize = times.iter().sum();
@@ -200,12 +201,12 @@ fn extra_pings(trace: &mut Trace) -> Result<(), Broken> {
     draw_one(trace, &mut Rng::new(1), &[None])?;
     draw_one(trace, &mut Rng::new(1), &[None, Some(40)])?;
     draw_one(trace, &mut Rng::new(2), &[Some(70); 4])?;
-    let many: Vec<Option<u64>> = (0..20).map(|place| (place % 7 != 0).then_some(1000 - place * 10)).collect();
+    let many: Vec<Option<u64>> = (0..20).map(|index| (index % 7 != 0).then_some(1000 - index * 10)).collect();
     for seed in 1..=4 {
         draw_one(trace, &mut Rng::new(seed), &many)?;
     }
     draw_one(trace, &mut Rng::new(1), &[None; 40])?;
-    is_by_chance(trace, &mut Rng::new(5))
+    check_randomness(trace, &mut Rng::new(5))
 }
 
 fn extra_ping_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
@@ -213,7 +214,7 @@ fn extra_ping_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let members = rng.between(1, 24);
     let reachable = rng.between(5, 100);
-    let heard: Vec<Option<u64>> =
+    let pong_ages: Vec<Option<u64>> =
         (0..members).map(|_| rng.chance(reachable).then(|| rng.below(12) * 100)).collect();
-    draw_one(trace, &mut rng, &heard).map(drop)
+    draw_one(trace, &mut rng, &pong_ages).map(drop)
 }

@@ -1,4 +1,4 @@
-// 7.6: which masters report a member, and since when.
+// 7.6: failure reports, and when they expire.
 
 fn add(trace: &mut Trace, reports: &mut Reports<char>, at: u64, master: char) {
     let news = reports.add(master, Millis(at));
@@ -37,7 +37,7 @@ fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     tally(trace, all, 14_201, 1000);
     tally(trace, all, 14_301, 1000);
     withdraw(trace, all, 14_400, 'C');
-    // Of the same moment, and from a clock that was set back.
+    // The clock is set back, so a report appears to come from the future.
     tally(trace, all, 14_000, 1000);
     tally(trace, all, 16_100, 1000);
     tally(trace, all, 16_101, 1000);
@@ -53,8 +53,8 @@ fn reporting(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Four masters suspect a fifth. They begin `apart` milliseconds after each other, and each reports it every half second for
-/// `last` milliseconds.
+/// Four masters suspect a fifth. They start `apart` milliseconds after each other, and each reports it every
+/// half second for `last` milliseconds.
 fn suspicions(trace: &mut Trace, apart: u64, last: u64) {
     let mut reports = Reports::new();
     for step in 0..=90 {
@@ -80,14 +80,14 @@ fn reports_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut at = 10_000;
     for _ in 0..rng.between(5, 30) {
         at += rng.below(timeout);
-        // Now and then exactly at the moment at which a report grows too old.
-        if let Some(said) = last.values().copied().min().filter(|_| rng.chance(30)) {
-            at = at.max(said + 2 * timeout + rng.below(2));
+        // Sometimes jump to exactly the time at which a report expires.
+        if let Some(reported_at) = last.values().copied().min().filter(|_| rng.chance(30)) {
+            at = at.max(reported_at + 2 * timeout + rng.below(2));
         }
         let master = name(rng.below(5) as usize);
         match rng.below(10) {
             0..5 => {
-                // Expired reports are dropped by a count, and only then, so whether a report is new would depend on it.
+                // Only `count` drops expired reports, so call it first: it affects whether a report is new.
                 tally(trace, &mut reports, at, timeout);
                 last.insert(master, at);
                 add(trace, &mut reports, at, master);

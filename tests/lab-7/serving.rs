@@ -1,7 +1,7 @@
 // 7.8: when a node stops serving, and when it resumes.
 
-/// What a master of five sees while nothing is broken.
-fn quiet() -> Seen {
+/// The view of one of five masters in a healthy cluster.
+fn healthy() -> Seen {
     Seen { i_am_master: true, voters: 5, reachable: 5, covered: true, full_coverage: true }
 }
 
@@ -25,9 +25,9 @@ fn look(trace: &mut Trace, node: &mut Serving, at: u64, timeout: u64, seen: Seen
         (true, None) => "serves".to_string(),
         (true, Some(why)) => format!("serves, in spite of {why:?}"),
         (false, None) => "does not serve".to_string(),
-        (false, Some(Why::Coverage)) => "does not serve: coverage".to_string(),
-        (false, Some(Why::Minority)) => "does not serve: minority".to_string(),
-        (false, Some(Why::Rejoining)) => "does not serve: rejoining".to_string(),
+        (false, Some(DownReason::Coverage)) => "does not serve: coverage".to_string(),
+        (false, Some(DownReason::Minority)) => "does not serve: minority".to_string(),
+        (false, Some(DownReason::Rejoining)) => "does not serve: rejoining".to_string(),
     };
     let change = if changed { " (a change)" } else { "" };
     trace.call(format!("{at}: {}", show_seen(&seen)), state + change);
@@ -35,7 +35,7 @@ fn look(trace: &mut Trace, node: &mut Serving, at: u64, timeout: u64, seen: Seen
 
 fn serving(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("does it serve? (milliseconds; the node timeout is 1000)");
-    let seen = quiet();
+    let seen = healthy();
     let replica = Seen { i_am_master: false, ..seen };
     let cut_off = Seen { reachable: 2, ..seen };
     let hole = Seen { covered: false, ..seen };
@@ -95,8 +95,8 @@ fn serving(trace: &mut Trace) -> Result<(), Broken> {
     split(trace, &Split { masters: 5, minority: 2, cut: 5000, dies: 9000, heals: 12_000, timeout: 1000 })
 }
 
-/// A cluster of masters. At one moment the first of them are cut off from all others, at another the last one dies, and at
-/// another everything is as it was.
+/// A fault scenario: the first `minority` masters are partitioned off at `cut`, the last master dies at
+/// `dies`, and all faults end at `heals`.
 struct Split {
     masters: usize,
     minority: usize,
@@ -106,14 +106,14 @@ struct Split {
     timeout: u64,
 }
 
-/// Every master checks ten times a second, and each change is shown. Once the masters that are cut off have had time to notice
-/// it, the two sides never serve at the same time.
+/// Every master checks its state ten times a second, and each change is recorded. Once the partition has been
+/// detected, the two sides must never serve at the same time.
 fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
     let mut nodes: Vec<Serving> = vec![Serving::starting(Millis(1000)); split.masters];
     let mut both: Option<(u64, u64)> = None;
     for step in 10..200 {
         let at = step * 100;
-        // A failure is noticed one node timeout later, and a return at once.
+        // A failure is detected after one node timeout, and a recovery at once.
         let apart = at >= split.cut + split.timeout && at < split.heals;
         let dead = at >= split.dies + split.timeout && at < split.heals;
         let mut serving = Vec::new();
@@ -127,9 +127,9 @@ fn split(trace: &mut Trace, split: &Split) -> Result<(), Broken> {
                 other == index || (!apart || (other < split.minority) == here) && (other != last || !dead)
             };
             let reachable = (0..split.masters).filter(|&other| reached(other)).count();
-            // The majority declares the dead one failed, and so one slot has no master.
+            // The majority flags the dead master `FAIL`, which leaves its slots uncovered.
             let covered = !(dead && reachable > split.masters / 2);
-            let seen = Seen { voters: split.masters, reachable, covered, ..quiet() };
+            let seen = Seen { voters: split.masters, reachable, covered, ..healthy() };
             if node.look(Millis(at), Millis(split.timeout), &seen) {
                 let why = node.why.map_or(String::new(), |why| format!(": {why:?}"));
                 let state = if node.ok { "serves" } else { "stops" };

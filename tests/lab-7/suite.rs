@@ -1,13 +1,13 @@
-// The scored suite of chapter 7. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of chapter 7. Each `tests/score.rs` includes it twice: with the answers under test as
+// `lab`, and with the reference answers. A scenario calls only the functions of its own exercise, so one
+// wrong answer fails only one exercise.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use core_types::{Broken, Millis, Rng};
 use lab::{
-    Candidate, Contact, Due, Expected, GossipEntry, Greeting, Introduction, Known, Opinion, Plan, Reports,
-    Seen, Serving, Welcome, Why,
+    Candidate, Contact, DownReason, Due, Expected, GossipEntry, Greeting, Introduction, Known, Opinion, Plan,
+    Reports, Seen, Serving, Welcome,
 };
 use score::Check;
 use sim::trace::Trace;
@@ -25,7 +25,7 @@ pub(crate) fn suite() -> Vec<Check> {
     vec![
         Check::seeded("7.1", handshakes, handshakes_from_seed, 100),
         Check::seeded("7.2", dues, due_from_seed, 400),
-        // Which members are drawn is a matter of chance, so that no two answers need agree.
+        // The draws are random, so correct answers may differ from the reference.
         Check::seeded("7.3", extra_pings, extra_ping_from_seed, 400).by_outcome(),
         Check::seeded("7.4", choices, choice_from_seed, 300),
         Check::seeded("7.5", beliefs, belief_from_seed, 500),
@@ -36,7 +36,7 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// Long ago enough that everything else can have happened before.
+/// The current time in the scenarios. It is large, so that subtracting an age never underflows.
 const NOW: Millis = Millis(1_000_000);
 
 fn ago(millis: u64) -> Millis {
@@ -53,7 +53,7 @@ fn names(of: impl IntoIterator<Item = char>) -> String {
     if all.is_empty() { "none".into() } else { all }
 }
 
-/// Now and then on a bound, and on both sides of it; mostly anywhere up to twice as far.
+/// Returns a value within 2 of `bound` half of the time, and otherwise any value up to twice `bound`.
 fn near(rng: &mut Rng, bound: u64) -> u64 {
     if rng.chance(50) { (bound + rng.below(5)).saturating_sub(2) } else { rng.below(2 * bound + 1) }
 }

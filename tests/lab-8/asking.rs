@@ -1,8 +1,8 @@
-// 8.4: ASKING is for one command.
+// 8.4: the `ASKING` and `READONLY` flags.
 
-fn say(trace: &mut Trace, says: &mut Says, name: &str, dealt: Dealt, in_transaction: bool) {
-    says.after(dealt, in_transaction);
-    let shown = match (says.asking, says.read_only) {
+fn process(trace: &mut Trace, flags: &mut RoutingFlags, name: &str, command: LastCommand, multi: bool) {
+    flags.after(command, multi);
+    let shown = match (flags.asking, flags.read_only) {
         (false, false) => "nothing",
         (true, false) => "asking",
         (false, true) => "read only",
@@ -13,35 +13,35 @@ fn say(trace: &mut Trace, says: &mut Says, name: &str, dealt: Dealt, in_transact
 
 fn asking(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a connection has said");
-    let mut says = Says::default();
-    for (name, dealt, multi) in [
-        ("GET", Dealt::Other, false),
-        ("ASKING", Dealt::Asking, false),
-        ("GET", Dealt::Other, false),
-        ("GET", Dealt::Other, false),
-        ("ASKING", Dealt::Asking, false),
-        ("ASKING", Dealt::Asking, false),
-        ("a command that is unknown", Dealt::Other, false),
-        ("READONLY", Dealt::ReadOnly, false),
-        ("GET", Dealt::Other, false),
-        ("ASKING", Dealt::Asking, false),
-        ("GET", Dealt::Other, false),
-        ("ASKING", Dealt::Asking, false),
-        ("READWRITE", Dealt::ReadWrite, false),
-        ("ASKING", Dealt::Asking, false),
-        ("READONLY", Dealt::ReadOnly, false),
-        ("ASKING", Dealt::Asking, false),
-        ("RESET", Dealt::Reset, false),
-        ("ASKING", Dealt::Asking, false),
-        ("MULTI", Dealt::Other, true),
-        ("GET, queued", Dealt::Other, true),
-        ("SET, queued", Dealt::Other, true),
-        ("EXEC", Dealt::Other, false),
-        ("MULTI", Dealt::Other, true),
-        ("ASKING, queued", Dealt::Other, true),
-        ("EXEC", Dealt::Other, false),
+    let mut flags = RoutingFlags::default();
+    for (name, command, multi) in [
+        ("GET", LastCommand::Other, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("GET", LastCommand::Other, false),
+        ("GET", LastCommand::Other, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("a command that is unknown", LastCommand::Other, false),
+        ("READONLY", LastCommand::ReadOnly, false),
+        ("GET", LastCommand::Other, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("GET", LastCommand::Other, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("READWRITE", LastCommand::ReadWrite, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("READONLY", LastCommand::ReadOnly, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("RESET", LastCommand::Reset, false),
+        ("ASKING", LastCommand::Asking, false),
+        ("MULTI", LastCommand::Other, true),
+        ("GET, queued", LastCommand::Other, true),
+        ("SET, queued", LastCommand::Other, true),
+        ("EXEC", LastCommand::Other, false),
+        ("MULTI", LastCommand::Other, true),
+        ("ASKING, queued", LastCommand::Other, true),
+        ("EXEC", LastCommand::Other, false),
     ] {
-        say(trace, &mut says, name, dealt, multi);
+        process(trace, &mut flags, name, command, multi);
     }
     Ok(())
 }
@@ -49,28 +49,28 @@ fn asking(trace: &mut Trace) -> Result<(), Broken> {
 fn asking_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("what a connection has said");
     let mut rng = Rng::new(seed);
-    let (mut says, mut multi) = (Says::default(), false);
+    let (mut flags, mut multi) = (RoutingFlags::default(), false);
     for _ in 0..20 {
-        let (name, dealt) = match rng.below(8) {
-            0 | 1 if multi => ("ASKING, queued", Dealt::Other),
-            0 | 1 => ("ASKING", Dealt::Asking),
-            2 if !multi => ("READONLY", Dealt::ReadOnly),
-            3 if !multi => ("READWRITE", Dealt::ReadWrite),
+        let (name, command) = match rng.below(8) {
+            0 | 1 if multi => ("ASKING, queued", LastCommand::Other),
+            0 | 1 => ("ASKING", LastCommand::Asking),
+            2 if !multi => ("READONLY", LastCommand::ReadOnly),
+            3 if !multi => ("READWRITE", LastCommand::ReadWrite),
             4 if !multi => {
                 multi = true;
-                ("MULTI", Dealt::Other)
+                ("MULTI", LastCommand::Other)
             }
             4 | 5 if multi => {
                 multi = false;
-                ("EXEC", Dealt::Other)
+                ("EXEC", LastCommand::Other)
             }
             6 if rng.chance(30) => {
                 multi = false;
-                ("RESET", Dealt::Reset)
+                ("RESET", LastCommand::Reset)
             }
-            _ => ("GET", Dealt::Other),
+            _ => ("GET", LastCommand::Other),
         };
-        say(trace, &mut says, name, dealt, multi);
+        process(trace, &mut flags, name, command, multi);
     }
     Ok(())
 }

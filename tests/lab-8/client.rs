@@ -3,7 +3,7 @@
 /// Three masters with a third of the slots each.
 fn three() -> Topology {
     let shard = |port, first, last| Shard {
-        master: place(port),
+        master: endpoint(port),
         ranges: vec![SlotRange { first: slot(first), last: slot(last) }],
         replicas: Vec::new(),
     };
@@ -26,7 +26,7 @@ fn show_request(request: &InFlightRequest) -> String {
 }
 
 fn show_master(cache: &Cache, slot: Slot) -> String {
-    let master = cache.master(slot).map_or("unknown".to_string(), |place| format!(":{}", place.port));
+    let master = cache.master(slot).map_or("unknown".to_string(), |endpoint| format!(":{}", endpoint.port));
     format!("slot {slot} at {master}{}", if cache.stale { ", table stale" } else { "" })
 }
 
@@ -44,7 +44,7 @@ fn answer(trace: &mut Trace, cache: &mut Cache, request: &mut InFlightRequest, a
     next
 }
 
-fn set_out(trace: &mut Trace, cache: &Cache, number: u16) -> Result<InFlightRequest, Broken> {
+fn start_request(trace: &mut Trace, cache: &Cache, number: u16) -> Result<InFlightRequest, Broken> {
     let request = cache.send(Some(slot(number)));
     trace.note(Millis::ZERO, None, format!("a command for {}", show_master(cache, slot(number))));
     request.ok_or_else(|| Broken::new("A client that knows a node can send a command.", "send found no node"))
@@ -52,7 +52,7 @@ fn set_out(trace: &mut Trace, cache: &Cache, number: u16) -> Result<InFlightRequ
 
 fn requests(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a smart client");
-    let at = place;
+    let at = endpoint;
     let s = slot(9252);
     let runs: Vec<(u16, Vec<Answer>)> = vec![
         (9252, vec![Answer::Reply]),
@@ -67,7 +67,7 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
     let mut cache = Cache::new([at(7000)]);
     cache.learn(&three());
     for (number, answers) in runs {
-        let mut request = set_out(trace, &cache, number)?;
+        let mut request = start_request(trace, &cache, number)?;
         for one in &answers {
             answer(trace, &mut cache, &mut request, one);
         }
@@ -81,14 +81,14 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
     ] {
         let mut cache = Cache::new([at(7000)]);
         cache.learn(&three());
-        let mut request = set_out(trace, &cache, number)?;
+        let mut request = start_request(trace, &cache, number)?;
         for one in &answers {
             answer(trace, &mut cache, &mut request, one);
         }
     }
     trace.note(Millis::ZERO, None, "two nodes that each consider the other one the owner");
     let mut cache = Cache::new([at(7000)]);
-    let mut request = set_out(trace, &cache, 9252)?;
+    let mut request = start_request(trace, &cache, 9252)?;
     for turn in 0..MAX_ATTEMPTS + 2 {
         let to = at(if turn % 2 == 0 { 7001 } else { 7000 });
         if answer(trace, &mut cache, &mut request, &Answer::Moved(s, to)) == Next::GiveUp {
@@ -104,15 +104,15 @@ fn requests(trace: &mut Trace) -> Result<(), Broken> {
 fn request_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a smart client");
     let mut rng = Rng::new(seed);
-    let mut cache = Cache::new([place(7000), place(7001)]);
+    let mut cache = Cache::new([endpoint(7000), endpoint(7001)]);
     if rng.chance(70) {
         cache.learn(&three());
     }
     for _ in 0..6 {
         let number = *rng.pick(&[0, 5461, 9252, 16383]).unwrap_or(&0);
-        let mut request = set_out(trace, &cache, number)?;
+        let mut request = start_request(trace, &cache, number)?;
         for _ in 0..MAX_ATTEMPTS + 2 {
-            let to = place(7000 + rng.below(5) as u16);
+            let to = endpoint(7000 + rng.below(5) as u16);
             let one = match rng.below(10) {
                 0..=2 => Answer::Moved(slot(number), to),
                 3..=5 => Answer::Ask(slot(number), to),

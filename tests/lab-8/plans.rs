@@ -1,6 +1,6 @@
 // 8.8 and 8.9: which slots move.
 
-/// Slots as ranges.
+/// Formats slots as ranges.
 fn show_slots(slots: &[Slot]) -> String {
     let mut ranges: Vec<(u16, u16)> = Vec::new();
     for slot in slots.iter().map(|slot| slot.number()) {
@@ -16,7 +16,7 @@ fn show_slots(slots: &[Slot]) -> String {
     shown.join(" ")
 }
 
-/// Nodes A, B, … with so many slots each, from 0 on without a gap.
+/// Creates nodes A, B, … with the given numbers of consecutive slots, starting at slot 0.
 fn shares(counts: &[u16]) -> Vec<Share<char>> {
     let mut next = 0;
     let mut shares = Vec::new();
@@ -38,7 +38,7 @@ fn show_shares(shares: &[Share<char>]) -> String {
 
 fn plan_reshard(trace: &mut Trace, shares: &[Share<char>], count: usize) -> Result<(), Broken> {
     let picks = lab::reshard(shares, count);
-    // What each gives; in which order it goes does not matter.
+    // Group the slots by source, because their order does not matter.
     let mut parts: BTreeMap<char, Vec<Slot>> = BTreeMap::new();
     for Pick { slot, from } in &picks {
         parts.entry(*from).or_default().push(*slot);
@@ -106,7 +106,7 @@ fn reshard_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 
 fn plan_rebalance(trace: &mut Trace, shares: &[Share<char>], threshold: f32) -> Result<(), Broken> {
     let portions = lab::rebalance(shares, threshold);
-    // What each gives or takes; who gives to whom does not matter.
+    // Compare only each node's net change, because the pairing of sources and targets does not matter.
     let mut changes: BTreeMap<char, i64> = BTreeMap::new();
     for Portion { from, to, count } in &portions {
         *changes.entry(*from).or_default() -= *count as i64;
@@ -142,16 +142,16 @@ fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
         (&[5600, 5400, 5384], &even, 5.0),
         (&[16384, 0], &even, 0.0),
         (&[8192, 8192], &[1.0, 3.0], 2.0),
-        // Both are 50 % away from their parts, and no further.
+        // Both nodes are exactly at the threshold of 50 %.
         (&[8192, 8192], &[1.0, 3.0], 50.0),
         (&[5462, 5461, 5461], &[0.0, 1.0, 1.0], 2.0),
-        // Only the empty node is too far from its part: 162 slots, and then 1.
+        // Only the empty node can be unbalanced: its share is 162 slots here, and 1 in the next case.
         (&[16384, 0], &[100.0, 1.0], 2.0),
         (&[16384, 0], &[10_000.0, 1.0], 2.0),
         (&[4096, 4096, 4096, 4096], &[1.0, 1.0, 2.0, 4.0], 2.0),
         (&[6000, 5000, 3000, 2384], &even, 2.0),
         (&[4000, 4000, 4000, 4000, 384], &even, 2.0),
-        // This one, and the same nodes with equal weights above, come out as redis-cli 7.0.15 plans them.
+        // For this case, and for the same nodes with equal weights above, redis-cli 7.0.15 plans the same.
         (&[6000, 5000, 3000, 2384], &[0.0, 1.0, 1.0, 4.0], 2.0),
         (&[16384], &even, 2.0),
         (&[], &even, 2.0),
@@ -162,8 +162,8 @@ fn rebalances(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Whether the parts come out the same in whatever order one multiplies and divides.
-fn clear_parts(weights: &[f32]) -> bool {
+/// Whether the shares round to the same values for any order of multiplication and division.
+fn has_stable_rounding(weights: &[f32]) -> bool {
     let total: f32 = weights.iter().sum();
     weights.iter().all(|&weight| {
         let part = 16384.0 * f64::from(weight) / f64::from(total);
@@ -184,7 +184,7 @@ fn rebalance_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     counts[0] = left;
     let weights: Vec<f32> =
         (0..nodes).map(|_| *rng.pick(&[1.0, 1.0, 1.0, 2.0, 3.0, 0.0]).unwrap_or(&1.0)).collect();
-    if clear_parts(&weights) {
+    if has_stable_rounding(&weights) {
         let threshold = *rng.pick(&[2.0, 2.0, 10.0, 0.5]).unwrap_or(&2.0);
         plan_rebalance(trace, &weighted(&counts, &weights), threshold)?;
     }

@@ -1,4 +1,4 @@
-// 8.10: what a slot needs that was left open, or that nobody has.
+// 8.10: repairing a slot that was left open or has no owner.
 
 fn finding(node: char) -> Finding<char> {
     Finding { node, owns: false, migrating: None, importing: None, keys: 0 }
@@ -42,24 +42,24 @@ fn show_repairs(repairs: &[Repair<char>]) -> String {
     if shown.is_empty() { "nothing".into() } else { shown }
 }
 
-/// Carries a repair out on the findings; `None` if a step must fail: a node that does not own the slot cannot let it go, and one
-/// without any mark on it sends nobody's keys.
+/// Applies a repair to the findings. Returns `None` if a step would fail: only an owner can transfer the
+/// slot, and only a node that owns or has flagged the slot can migrate its keys.
 fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<Finding<char>>> {
     let mut nodes = findings.to_vec();
-    let place = |name| findings.iter().position(|finding| finding.node == name);
+    let index_of = |name| findings.iter().position(|finding| finding.node == name);
     for repair in repairs {
         match *repair {
             Repair::Stable { at } => {
-                let node = &mut nodes[place(at)?];
+                let node = &mut nodes[index_of(at)?];
                 (node.migrating, node.importing) = (None, None);
             }
-            Repair::Own { at } => nodes[place(at)?].owns = true,
+            Repair::Own { at } => nodes[index_of(at)?].owns = true,
             Repair::Yield { at, to } => {
-                let node = &mut nodes[place(at)?];
+                let node = &mut nodes[index_of(at)?];
                 (node.owns, node.importing) = (false, Some(to));
             }
             Repair::Transfer { from, to } => {
-                let (from, to) = (place(from)?, place(to)?);
+                let (from, to) = (index_of(from)?, index_of(to)?);
                 if !nodes[from].owns {
                     return None;
                 }
@@ -68,7 +68,7 @@ fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<
                 (nodes[to].owns, nodes[to].importing) = (true, None);
             }
             Repair::MoveKeys { from, to } => {
-                let (from, to) = (place(from)?, place(to)?);
+                let (from, to) = (index_of(from)?, index_of(to)?);
                 let sender = &mut nodes[from];
                 if !sender.owns && sender.migrating.is_none() && sender.importing.is_none() {
                     return None;
@@ -81,7 +81,8 @@ fn repaired(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Option<Vec<
     Some(nodes)
 }
 
-/// Who owns the slot after the repair, and has all the keys. In which order that is reached, and by how many steps, is not judged.
+/// Returns the node that owns the slot and all its keys after the repair. The order and number of steps are
+/// free.
 fn owner_of_all(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Result<char, Broken> {
     let Some(after) = repaired(findings, repairs) else {
         return Err(Broken::new("Every step of a repair can be carried out.", show_repairs(repairs)));
@@ -97,19 +98,19 @@ fn owner_of_all(findings: &[Finding<char>], repairs: &[Repair<char>]) -> Result<
     }
 }
 
-const NO_MARKS: &str =
+const NO_FLAGS: &str =
     "After a repair, no node keeps a mark MIGRATING or IMPORTING that could still take effect.";
 
-/// What an open slot must not be left with.
+/// Checks that the repair leaves no active flag, and that all nodes are notified if keys were moved.
 fn is_closed(findings: &[Finding<char>], repairs: &[Repair<char>], owner: char) -> Result<(), Broken> {
     let after = repaired(findings, repairs).unwrap_or_default();
-    // An owner's mark IMPORTING means nothing, and no command sets it.
+    // An `IMPORTING` flag on an owner has no effect, and no command sets it.
     let owned = |name: char| findings.iter().any(|before| before.node == name && before.owns);
     let arrives = |node: &Finding<char>| node.importing.is_some() && node.node != owner && !owned(node.node);
     let is_open = |node: &&Finding<char>| node.migrating.is_some() || arrives(node);
     if let Some(open) = after.iter().find(is_open) {
         let detail = format!("after {}: {}", show_repairs(repairs), show_finding(open));
-        return Err(Broken::new(NO_MARKS, detail));
+        return Err(Broken::new(NO_FLAGS, detail));
     }
     let moved = repairs.iter().any(|repair| matches!(repair, Repair::MoveKeys { .. }));
     let is_informed = |name: char| repairs.contains(&Repair::Tell { at: name, owner });
@@ -145,7 +146,7 @@ fn cover(trace: &mut Trace, findings: &[Finding<char>]) -> Result<(), Broken> {
     let shown = owner.as_ref().map_or("(broken)".into(), |owner| format!("{owner} owns it"));
     trace.call(format!("{}; spare: C", show_findings(findings)), shown);
     owner?;
-    // Where several hold keys, none of them keeps a mark.
+    // If several nodes held keys, none of them may keep a flag.
     let after = repaired(findings, &repairs).unwrap_or_default();
     let holders: Vec<_> = findings.iter().zip(&after).filter(|(before, _)| before.keys > 0).collect();
     let is_marked = |node: &Finding<char>| node.migrating.is_some() || node.importing.is_some();
@@ -153,7 +154,7 @@ fn cover(trace: &mut Trace, findings: &[Finding<char>]) -> Result<(), Broken> {
         None => Ok(()),
         Some((_, open)) => {
             let detail = format!("after {}: {}", show_repairs(&repairs), show_finding(open));
-            Err(Broken::new(NO_MARKS, detail))
+            Err(Broken::new(NO_FLAGS, detail))
         }
     }
 }

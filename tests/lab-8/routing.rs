@@ -1,4 +1,4 @@
-// 8.1 to 8.3: what a node does with a command.
+// 8.1 to 8.3: serving, redirecting or refusing a command.
 
 /// A read of one key.
 fn read() -> Asked {
@@ -9,7 +9,7 @@ fn write() -> Asked {
     Asked { write: true, ..read() }
 }
 
-/// Node A, which has the slot.
+/// The view of node A, which owns the slot.
 fn view() -> View<char> {
     View { me: 'A', my_master: None, owner: Some('A'), moving: Moving::STABLE, serving: Serving::All }
 }
@@ -166,15 +166,15 @@ fn at_rest_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// One decision. Whether keys are looked up is only looked at where the slot is at rest.
-fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: Held) -> Result<(), Broken> {
+/// Records one routing decision. Key lookups are checked only for a slot that is not being migrated.
+fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: KeyCounts) -> Result<(), Broken> {
     let looked = Cell::new(false);
     let route = lab::on_the_move(asked, view, || {
         looked.set(true);
         held
     });
-    let Held { present, missing } = held;
-    // An owner that goes on as at rest serves. Whoever answers so at once has decided the same.
+    let KeyCounts { present, missing } = held;
+    // For the owner, `None` leads to `Serve` in `at_rest`, so both results are accepted.
     let mine = view.owner == Some(view.me);
     let serves = route == Some(lab::Route::Serve) || (route.is_none() && mine);
     let shown = match route {
@@ -194,11 +194,11 @@ fn ask_moving(trace: &mut Trace, asked: &Asked, view: &View<char>, held: Held) -
 
 fn moving_slots(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a slot on the move");
-    let here = Held { present: 1, missing: 0 };
-    let gone = Held { present: 0, missing: 1 };
-    let both = Held { present: 2, missing: 0 };
-    let half = Held { present: 1, missing: 1 };
-    let none = Held { present: 0, missing: 2 };
+    let here = KeyCounts { present: 1, missing: 0 };
+    let gone = KeyCounts { present: 0, missing: 1 };
+    let both = KeyCounts { present: 2, missing: 0 };
+    let half = KeyCounts { present: 1, missing: 1 };
+    let none = KeyCounts { present: 0, missing: 2 };
     let leaving = View { moving: Moving { to: Some('B'), from: None }, ..view() };
     let arriving = View { moving: Moving { to: None, from: Some('B') }, owner: Some('B'), ..view() };
     let asking = |asked: Asked| Asked { asking: true, ..asked };
@@ -238,7 +238,7 @@ fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let mut rng = Rng::new(seed);
     let asked = Asked { crosses: false, ..any_asked(&mut rng) };
     let mut view = View { serving: Serving::All, ..any_view(&mut rng) };
-    // A node that is not the owner may still have the mark of a move that is over; an owner has at most the other one.
+    // A former owner may have a stale `MIGRATING` flag, but an owner is never `IMPORTING`.
     if view.owner == Some('A') {
         view.moving.from = None;
     }
@@ -247,5 +247,5 @@ fn moving_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     }
     let keys = if asked.several { rng.between(2, 4) } else { 1 } as usize;
     let missing = rng.below(keys as u64 + 1) as usize;
-    ask_moving(trace, &asked, &view, Held { present: keys - missing, missing })
+    ask_moving(trace, &asked, &view, KeyCounts { present: keys - missing, missing })
 }

@@ -1,6 +1,6 @@
-// The scored suite of chapter 8. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written, so that one wrong answer turns one exercise red.
+// The scored suite of chapter 8. Each `tests/score.rs` includes it twice: with the answers under test as
+// `lab`, and with the reference answers. A scenario calls only the functions of its own exercise, so one
+// wrong answer fails only one exercise.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use core_types::{Broken, Endpoint, Millis, Rng, Slot, SlotRange, SlotSet};
 use lab::{
-    Answer, Asked, Cache, Dealt, Finding, Held, InFlightRequest, MAX_ATTEMPTS, Moving, Next, Order, Pick,
-    Portion, Progress, Repair, Says, Serving, SetSlot, Shard, Share, SlotState, Told, Topology, Transfer,
-    View,
+    Answer, Asked, Cache, Finding, InFlightRequest, KeyCounts, LastCommand, MAX_ATTEMPTS, Moving, Next,
+    Order, Pick, Portion, Progress, Repair, RoutingFlags, Serving, SetSlot, Shard, Share, SlotState, Told,
+    Topology, Transfer, View,
 };
 use score::Check;
 use sim::trace::Trace;
@@ -43,11 +43,11 @@ fn slot(number: u16) -> Slot {
     Slot::new(number).expect("a scenario's slot is in range")
 }
 
-fn place(port: u16) -> Endpoint {
+fn endpoint(port: u16) -> Endpoint {
     Endpoint::new("10.0.0.1", port)
 }
 
-/// `None` in a quarter of the cases.
+/// Picks a random element, or returns `None` in a quarter of the cases.
 fn perhaps<T: Copy>(rng: &mut Rng, of: &[T]) -> Option<T> {
     if rng.chance(25) { None } else { rng.pick(of).copied() }
 }

@@ -1,4 +1,4 @@
-// 8.7: moving one slot.
+// 8.7: migrating one slot.
 
 fn names(keys: &[Bytes]) -> String {
     let names: Vec<_> = keys.iter().map(|key| String::from_utf8_lossy(key)).collect();
@@ -31,8 +31,8 @@ fn show_reply(reply: &Told) -> String {
     }
 }
 
-/// One order and its answer; the line shows both, and what comes of it.
-fn go_on(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Progress {
+/// Feeds one reply to the transfer, and records the command, the reply and the result.
+fn advance(trace: &mut Trace, transfer: &mut Transfer<char>, reply: Told) -> Progress {
     let order = show_order(transfer.order().as_ref());
     let shown = show_reply(&reply);
     let progress = transfer.answered(reply);
@@ -121,7 +121,7 @@ fn transfers(trace: &mut Trace) -> Result<(), Broken> {
         trace.note(Millis::ZERO, None, title);
         let mut transfer = Transfer::new(slot(9252), 'S', 'T', others.to_vec());
         for reply in script {
-            if matches!(go_on(trace, &mut transfer, reply), Progress::Done | Progress::Stuck) {
+            if matches!(advance(trace, &mut transfer, reply), Progress::Done | Progress::Stuck) {
                 break;
             }
         }
@@ -147,11 +147,11 @@ fn transfer_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             transfer = begin();
         }
         let Some(order) = transfer.order() else { break };
-        // An order may be lost before it is carried out, its answer after that.
+        // A command may be lost before it is executed, and its reply may be lost afterwards.
         let (arrives, returns) = (world.rng.chance(92), world.rng.chance(92));
         let times_out = world.rng.chance(10);
-        let reply = if arrives { world.carry_out(&order, times_out) } else { Told::Lost };
-        let progress = go_on(trace, &mut transfer, if returns { reply } else { Told::Lost });
+        let reply = if arrives { world.execute(&order, times_out) } else { Told::Lost };
+        let progress = advance(trace, &mut transfer, if returns { reply } else { Told::Lost });
         world.one_owner()?;
         match progress {
             Progress::Done => {

@@ -1,24 +1,24 @@
-// The ground on which 8.7 is tried: three nodes, one slot, a client that reads and writes all the time, and everything
-// that can go wrong between a director and its nodes. Nothing in here is to be written by anybody.
+// The simulation for 8.7: three nodes, one slot, a client that keeps reading and writing, and an unreliable
+// network between the migration tool and the nodes.
 
-/// A node, as far as one slot is concerned.
+/// A node's state for the one slot.
 struct Peer {
     name: char,
     owner: char,
-    /// The epoch of its own configuration, and that of the claim it believes.
+    /// The node's configuration epoch. `owner_epoch` is the epoch of the claim that it has accepted.
     epoch: u64,
-    believes: u64,
+    owner_epoch: u64,
     to: Option<char>,
     from: Option<char>,
     keys: BTreeMap<String, u64>,
-    /// The slot is its only one: it becomes a replica when it loses it.
+    /// This is the node's only slot, so it becomes a replica when it loses the slot.
     last_slot: bool,
     replica: bool,
 }
 
 struct World {
     peers: Vec<Peer>,
-    /// What a client has written last, for each key.
+    /// The last value that the client has written to each key.
     truth: BTreeMap<String, u64>,
     writes: u64,
     rng: Rng,
@@ -36,7 +36,7 @@ impl World {
             name,
             owner: 'S',
             epoch,
-            believes: 1,
+            owner_epoch: 1,
             to: None,
             from: None,
             keys: BTreeMap::new(),
@@ -61,8 +61,8 @@ impl World {
         self.peers.iter_mut().find(|peer| peer.name == name).expect("only these three are spoken to")
     }
 
-    /// A node does as it is told, as Redis would.
-    fn carry_out(&mut self, order: &Order<char>, times_out: bool) -> Told {
+    /// Executes a command as a Redis node would.
+    fn execute(&mut self, order: &Order<char>, times_out: bool) -> Told {
         match order {
             Order::Importing { at, from } => {
                 let peer = self.peer(*at);
@@ -102,7 +102,7 @@ impl World {
                 continue;
             }
             self.peer(to).keys.insert(key.clone(), value);
-            // The target has it, and its answer does not arrive: the source keeps what it has.
+            // The target has the key, but its reply is lost, so the source keeps its copy.
             if times_out && index + 1 == keys.len() {
                 return Told::Lost;
             }
@@ -127,20 +127,20 @@ impl World {
         peer.owner = owner;
         if owner == at && peer.from.take().is_some() {
             peer.epoch = newest + 1;
-            peer.believes = peer.epoch;
+            peer.owner_epoch = peer.epoch;
         }
         Told::Ok
     }
 
-    /// A node hears of the target's claim. What it still holds of a slot that it loses it throws away.
+    /// Delivers the target's claim to a node. A node that loses the slot deletes its remaining keys.
     fn gossip(&mut self, to: char) {
         let target = self.peer('T');
         let (claims, epoch) = (target.owner == 'T', target.epoch);
         let peer = self.peer(to);
-        if !claims || epoch <= peer.believes || to == 'T' {
+        if !claims || epoch <= peer.owner_epoch || to == 'T' {
             return;
         }
-        peer.believes = epoch;
+        peer.owner_epoch = epoch;
         if peer.owner == to {
             peer.keys.clear();
             peer.replica = peer.last_slot;
@@ -148,14 +148,14 @@ impl World {
         peer.owner = 'T';
     }
 
-    /// A client begins somewhere and follows what it is told.
+    /// Runs one client request, which starts at a random node and follows redirections.
     fn client(&mut self) -> Result<(), Broken> {
         let key = NAMES[self.rng.below(NAMES.len() as u64) as usize];
         let write = self.rng.chance(50);
         let (mut at, mut asking) = (*self.rng.pick(&['S', 'T', 'O']).unwrap_or(&'S'), false);
-        let mut way = String::new();
+        let mut path = String::new();
         for _ in 0..5 {
-            way.push(at);
+            path.push(at);
             let (fresh, truth) = (self.writes + 1, self.truth.get(key).copied());
             let peer = self.peer(at);
             let owner = peer.owner == at && !peer.replica;
@@ -180,11 +180,11 @@ impl World {
         }
         Err(Broken::new(
             "A client that follows the redirections reaches a node that answers.",
-            format!("the client looked for {key} at these nodes, one after the other: {way}"),
+            format!("the client looked for {key} at these nodes, one after the other: {path}"),
         ))
     }
 
-    /// Nobody but one serves a key to a client that was not sent there.
+    /// Checks that at most one node serves each key to a client without `ASKING`.
     fn one_owner(&self) -> Result<(), Broken> {
         for key in NAMES {
             let serves = |peer: &&Peer| {
@@ -201,7 +201,7 @@ impl World {
         Ok(())
     }
 
-    /// After the transfer everything is at the target, once.
+    /// Checks that after the transfer every key is on the target, and on no other node.
     fn all_arrived(&self) -> Result<(), Broken> {
         for peer in &self.peers {
             let (there, empty) = (peer.name == 'T', BTreeMap::new());

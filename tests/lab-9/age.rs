@@ -1,4 +1,4 @@
-// 9.2: is the data fresh enough.
+// 9.2: whether a replica's data is fresh enough.
 
 fn show_age(trace: &mut Trace, link: MasterLink, validity: &Validity) {
     show_age_at(trace, NOW, link, validity);
@@ -26,7 +26,7 @@ fn ages(trace: &mut Trace) -> Result<(), Broken> {
     let validity = |factor| Validity { node_timeout: Millis(15_000), ping_period: Millis(10_000), factor };
     let down = |millis| MasterLink::Down { since: ago(millis) };
     let up = |millis| MasterLink::Up { heard: ago(millis) };
-    // With the defaults 160 s, and 15 s that are forgiven.
+    // With the defaults the limit is 160 s, plus one node timeout of 15 s.
     for silent in [0, 15_000, 16_000, 160_001, 175_000, 175_001, 900_000] {
         show_age(trace, down(silent), &validity(10));
     }
@@ -37,7 +37,7 @@ fn ages(trace: &mut Trace) -> Result<(), Broken> {
     for link in [down(900_000), MasterLink::Never] {
         show_age(trace, link, &validity(0));
     }
-    // What never was is not as old as the clock.
+    // A replica that never had a link is too old, even if the clock has only just started.
     show_age_at(trace, Millis(3000), MasterLink::Never, &validity(10));
     // The strictest settings.
     let strict = Validity { node_timeout: Millis(500), ping_period: Millis(0), factor: 1 };

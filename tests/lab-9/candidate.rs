@@ -1,4 +1,4 @@
-// 9.5: waiting, asking, counting.
+// 9.5: scheduling an election, requesting votes and counting them.
 
 fn show_reason(reason: lab::candidate::Reason) -> &'static str {
     use lab::candidate::Reason;
@@ -23,28 +23,28 @@ fn show_act(now: Millis, act: Option<Act>) -> String {
     }
 }
 
-/// What is in front of it: rank and epoch, and whatever else is not as usual.
+/// Formats a view: the rank, the epoch, and any unusual flags.
 fn show_view(view: &View) -> String {
-    let mut words = vec![format!("rank {}, epoch {}", view.rank, view.current_epoch)];
-    words.extend((!view.has_cause).then(|| "no master with slots".into()));
-    words.extend((!view.master_failed).then(|| "master alive".into()));
-    words.extend(view.abstains.then(|| "abstains".into()));
-    words.extend(view.too_old.then(|| "data too old".into()));
+    let mut parts = vec![format!("rank {}, epoch {}", view.rank, view.current_epoch)];
+    parts.extend((!view.has_cause).then(|| "no master with slots".into()));
+    parts.extend((!view.master_failed).then(|| "master alive".into()));
+    parts.extend(view.abstains.then(|| "abstains".into()));
+    parts.extend(view.too_old.then(|| "data too old".into()));
     match view.by_hand {
         ByHand::No => {}
-        ByHand::Begun => words.push("by hand".into()),
-        ByHand::Ready => words.push("by hand, ready".into()),
+        ByHand::Begun => parts.push("by hand".into()),
+        ByHand::Ready => parts.push("by hand, ready".into()),
     }
-    words.join(", ")
+    parts.join(", ")
 }
 
-fn look(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View) -> Option<Act> {
+fn run_step(trace: &mut Trace, candidate: &mut Candidate, now: u64, view: &View) -> Option<Act> {
     let act = candidate.step(Millis(now), view);
     trace.note(Millis(now), None, format!("{}: {}", show_view(view), show_act(Millis(now), act)));
     act
 }
 
-fn hear(trace: &mut Trace, candidate: &mut Candidate, now: u64, voter: char, has_voice: bool, epoch: u64) {
+fn vote(trace: &mut Trace, candidate: &mut Candidate, now: u64, voter: char, has_voice: bool, epoch: u64) {
     let counts = candidate.hear_vote(id(voter), has_voice, Epoch(epoch));
     let without = if has_voice { "" } else { ", which owns no slots" };
     let text = format!(
@@ -75,50 +75,50 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
     trace.note(Millis(10_000), None, "2. a majority of four voters, one of them the dead master");
     let mut c = Candidate::default();
     let four = View { voters: 4, ..view };
-    look(trace, &mut c, 10_000, &four);
-    look(trace, &mut c, 10_700, &four);
-    hear(trace, &mut c, 10_710, 'a', true, 8);
-    hear(trace, &mut c, 10_720, 'b', true, 8);
-    look(trace, &mut c, 10_720, &View { current_epoch: Epoch(8), ..four });
-    hear(trace, &mut c, 10_730, 'c', true, 8);
-    look(trace, &mut c, 10_730, &View { current_epoch: Epoch(8), ..four });
+    run_step(trace, &mut c, 10_000, &four);
+    run_step(trace, &mut c, 10_700, &four);
+    vote(trace, &mut c, 10_710, 'a', true, 8);
+    vote(trace, &mut c, 10_720, 'b', true, 8);
+    run_step(trace, &mut c, 10_720, &View { current_epoch: Epoch(8), ..four });
+    vote(trace, &mut c, 10_730, 'c', true, 8);
+    run_step(trace, &mut c, 10_730, &View { current_epoch: Epoch(8), ..four });
 
     trace.note(Millis(20_000), None, "3. siblings with more data appear");
     let mut c = Candidate::default();
-    look(trace, &mut c, 20_000, &view);
-    look(trace, &mut c, 20_100, &View { rank: 2, ..view });
-    look(trace, &mut c, 20_200, &View { rank: 1, ..view });
-    look(trace, &mut c, 22_699, &View { rank: 2, ..view });
-    look(trace, &mut c, 22_700, &View { rank: 2, ..view });
-    look(trace, &mut c, 22_800, &View { rank: 3, ..epoch(8) });
+    run_step(trace, &mut c, 20_000, &view);
+    run_step(trace, &mut c, 20_100, &View { rank: 2, ..view });
+    run_step(trace, &mut c, 20_200, &View { rank: 1, ..view });
+    run_step(trace, &mut c, 22_699, &View { rank: 2, ..view });
+    run_step(trace, &mut c, 22_700, &View { rank: 2, ..view });
+    run_step(trace, &mut c, 22_800, &View { rank: 3, ..epoch(8) });
     trace.note(Millis(25_000), None, "two are ahead from the start: its delay has reckoned with them");
     let mut c = Candidate::default();
     let behind = |rank| View { rank, delay: Millis(2700), ..view };
     for (at, rank) in [(25_000, 2), (25_100, 2), (25_200, 3), (28_699, 3), (28_700, 3)] {
-        look(trace, &mut c, at, &behind(rank));
+        run_step(trace, &mut c, at, &behind(rank));
     }
 
     trace.note(Millis(30_000), None, "4. no voter answers, and it tries again");
     let mut c = Candidate::default();
-    look(trace, &mut c, 30_000, &view);
-    look(trace, &mut c, 30_700, &view);
+    run_step(trace, &mut c, 30_000, &view);
+    run_step(trace, &mut c, 30_700, &view);
     for at in [32_700, 32_701] {
-        look(trace, &mut c, at, &epoch(8));
+        run_step(trace, &mut c, at, &epoch(8));
     }
-    hear(trace, &mut c, 32_710, 'a', true, 8);
-    hear(trace, &mut c, 32_710, 'b', true, 8);
+    vote(trace, &mut c, 32_710, 'a', true, 8);
+    vote(trace, &mut c, 32_710, 'b', true, 8);
     for at in [32_720, 34_700, 34_701, 35_401] {
-        look(trace, &mut c, at, &epoch(9));
+        run_step(trace, &mut c, at, &epoch(9));
     }
-    hear(trace, &mut c, 35_410, 'a', true, 8);
-    hear(trace, &mut c, 35_420, 'b', true, 10);
-    look(trace, &mut c, 35_430, &epoch(10));
+    vote(trace, &mut c, 35_410, 'a', true, 8);
+    vote(trace, &mut c, 35_420, 'b', true, 10);
+    run_step(trace, &mut c, 35_430, &epoch(10));
 
     trace.note(Millis(40_000), None, "5. it wakes up too late");
     let mut c = Candidate::default();
-    look(trace, &mut c, 40_000, &view);
+    run_step(trace, &mut c, 40_000, &view);
     for at in [42_701, 44_701] {
-        look(trace, &mut c, at, &view);
+        run_step(trace, &mut c, at, &view);
     }
     reasons_to_do_nothing(trace, &view);
     with_an_operator(trace, &view);
@@ -127,7 +127,7 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
     let mut c = Candidate::default();
     let short = View { node_timeout: Millis(300), ..view };
     for at in [80_000, 80_700, 82_700, 82_701, 84_700, 84_701] {
-        look(trace, &mut c, at, &short);
+        run_step(trace, &mut c, at, &short);
     }
     Ok(())
 }
@@ -135,22 +135,22 @@ fn elections(trace: &mut Trace) -> Result<(), Broken> {
 fn all_goes_well(trace: &mut Trace, view: &View) {
     trace.note(Millis(0), None, "1. all goes well");
     let mut c = Candidate::default();
-    hear(trace, &mut c, 0, 'a', true, 7);
+    vote(trace, &mut c, 0, 'a', true, 7);
     for at in [0, 100, 699, 700] {
-        look(trace, &mut c, at, view);
+        run_step(trace, &mut c, at, view);
     }
     let view = View { current_epoch: Epoch(8), ..*view };
-    look(trace, &mut c, 710, &view);
-    hear(trace, &mut c, 720, 'a', true, 8);
-    hear(trace, &mut c, 725, 'a', true, 8);
-    hear(trace, &mut c, 730, 'x', false, 8);
-    hear(trace, &mut c, 740, 'b', true, 7);
-    look(trace, &mut c, 745, &view);
-    hear(trace, &mut c, 750, 'c', true, 8);
-    look(trace, &mut c, 750, &view);
-    // It is a master now, and perhaps one day a replica again: nothing of this election is left then.
-    look(trace, &mut c, 760, &View { has_cause: false, ..view });
-    look(trace, &mut c, 900, &view);
+    run_step(trace, &mut c, 710, &view);
+    vote(trace, &mut c, 720, 'a', true, 8);
+    vote(trace, &mut c, 725, 'a', true, 8);
+    vote(trace, &mut c, 730, 'x', false, 8);
+    vote(trace, &mut c, 740, 'b', true, 7);
+    run_step(trace, &mut c, 745, &view);
+    vote(trace, &mut c, 750, 'c', true, 8);
+    run_step(trace, &mut c, 750, &view);
+    // The winner may become a replica again later, and must keep no state from this election.
+    run_step(trace, &mut c, 760, &View { has_cause: false, ..view });
+    run_step(trace, &mut c, 900, &view);
 }
 
 fn reasons_to_do_nothing(trace: &mut Trace, view: &View) {
@@ -164,45 +164,45 @@ fn reasons_to_do_nothing(trace: &mut Trace, view: &View) {
         View { has_cause: false, too_old: true, ..*view },
     ];
     for view in &nothing {
-        look(trace, &mut c, 50_000, view);
+        run_step(trace, &mut c, 50_000, view);
     }
     trace.note(
         Millis(51_000),
         None,
         "the master fails, comes back before the delay is over, and fails again",
     );
-    look(trace, &mut c, 51_000, view);
-    look(trace, &mut c, 51_200, &View { master_failed: false, ..*view });
-    look(trace, &mut c, 51_600, view);
-    look(trace, &mut c, 51_700, view);
+    run_step(trace, &mut c, 51_000, view);
+    run_step(trace, &mut c, 51_200, &View { master_failed: false, ..*view });
+    run_step(trace, &mut c, 51_600, view);
+    run_step(trace, &mut c, 51_700, view);
 }
 
 fn with_an_operator(trace: &mut Trace, view: &View) {
     trace.note(Millis(60_000), None, "7. an operator asks for a failover");
     let mut c = Candidate::default();
     let alive = View { master_failed: false, abstains: true, too_old: true, rank: 2, ..*view };
-    look(trace, &mut c, 60_000, &View { by_hand: ByHand::Begun, ..alive });
-    look(trace, &mut c, 60_100, &View { by_hand: ByHand::Ready, has_cause: false, ..alive });
+    run_step(trace, &mut c, 60_000, &View { by_hand: ByHand::Begun, ..alive });
+    run_step(trace, &mut c, 60_100, &View { by_hand: ByHand::Ready, has_cause: false, ..alive });
     let ready = View { by_hand: ByHand::Ready, ..alive };
     for at in [60_200, 60_200] {
-        look(trace, &mut c, at, &ready);
+        run_step(trace, &mut c, at, &ready);
     }
     for voter in ['a', 'b'] {
-        hear(trace, &mut c, 60_210, voter, true, 8);
+        vote(trace, &mut c, 60_210, voter, true, 8);
     }
-    look(trace, &mut c, 60_210, &View { current_epoch: Epoch(8), ..ready });
+    run_step(trace, &mut c, 60_210, &View { current_epoch: Epoch(8), ..ready });
     trace.note(Millis(70_000), None, "the master fails during a failover by hand");
     let mut c = Candidate::default();
     let begun = View { by_hand: ByHand::Begun, rank: 2, ..*view };
     for at in [70_000, 70_000] {
-        look(trace, &mut c, at, &begun);
+        run_step(trace, &mut c, at, &begun);
     }
 }
 
-/// Either one candidate in all possible circumstances, or a whole election in which these are the candidates.
+/// Tests one candidate with random inputs or, for every fourth seed, simulates a whole election.
 fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     if seed % 4 == 3 {
-        return run_world(seed, trace, Under::Candidates);
+        return run_world(seed, trace, UnderTest::Candidates);
     }
     trace.title = "a replica stands for election".into();
     let mut rng = Rng::new(seed);
@@ -236,7 +236,7 @@ fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             voters,
             node_timeout,
         };
-        match look(trace, &mut candidate, now, &view) {
+        match run_step(trace, &mut candidate, now, &view) {
             Some(Act::Schedule { at, .. }) => asks_at = Some(at),
             Some(Act::Postpone { by, .. }) => asks_at = asks_at.map(|at| at + by),
             Some(Act::Ask { epoch: asked, .. }) => epoch = asked.0,
@@ -245,7 +245,7 @@ fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         }
         if rng.chance(40) {
             let voter = ['a', 'b', 'c', 'd', 'e', 'f'][rng.below(6) as usize];
-            hear(trace, &mut candidate, now, voter, rng.chance(85), epoch - rng.below(2));
+            vote(trace, &mut candidate, now, voter, rng.chance(85), epoch - rng.below(2));
         }
         if rng.chance(5) {
             epoch += 1;
@@ -254,7 +254,7 @@ fn election_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// How long until the next bound of a scheduled election, give or take a millisecond.
+/// The time until the next deadline of a scheduled election, or one millisecond more.
 fn auth_bound(asks_at: Option<Millis>, now: u64, node_timeout: Millis) -> u64 {
     let Some(at) = asks_at else { return 100 };
     let bounds = [at, at + auth_timeout(node_timeout), at + retry_time(node_timeout)];

@@ -1,6 +1,6 @@
-// 9.7: whose slot it is.
+// 9.7: conflicting slot claims.
 
-/// Slots 1 to 9: for each its owner and the epoch of that owner's configuration.
+/// Slot owners, as (slot, owner, the owner's configuration epoch).
 type Owners<'a> = &'a [(u16, char, u64)];
 
 fn owner_of(owners: Owners<'_>, slot: Slot) -> Option<(NodeId, Epoch)> {
@@ -26,10 +26,10 @@ fn show_claim(trace: &mut Trace, owners: Owners<'_>, by: char, epoch: u64, claim
         .iter()
         .filter(|(number, owner, held)| claimed.contains(number) && *owner != by && *held > epoch);
     let newer: BTreeSet<char> = newer.map(|&(_, owner, _)| owner).collect();
-    let update = match behind(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot)).as_ref().map(letter)
+    let update = match behind(&set, id(by), Epoch(epoch), |slot| owner_of(owners, slot)).as_ref().map(initial)
     {
         None => "no update".into(),
-        // All correct answers get the same line.
+        // All correct answers produce the same trace line.
         Some(owner) if newer.contains(&owner) => format!("UPDATE about {}", list(newer).replace(' ', " or ")),
         Some(owner) => format!("UPDATE about {owner}"),
     };
@@ -78,7 +78,7 @@ fn claims(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Claims with any epochs; and then the news of one configuration in any order, which must end the same everywhere.
+/// Tests random claims, and then checks that the order of claims does not affect the final owners.
 fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("claims");
     let mut rng = Rng::new(seed);
@@ -97,11 +97,11 @@ fn claim_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     let loss =
         Loss { lost: rng.below(3) as usize, left: rng.below(2) as usize, claimed: rng.below(4) as usize };
     show_loss(trace, loss, rng.chance(50));
-    any_order_ends_the_same(&mut rng)
+    check_order_independence(&mut rng)
 }
 
-fn any_order_ends_the_same(rng: &mut Rng) -> Result<(), Broken> {
-    // Each epoch was given to one node, and says which slots it has.
+fn check_order_independence(rng: &mut Rng) -> Result<(), Broken> {
+    // Each epoch belongs to one node, and has one set of slots.
     let news: Vec<(char, u64, Vec<u16>)> = (1..=4)
         .map(|epoch| {
             let name = ['a', 'b', 'c', 'd'][epoch as usize - 1];

@@ -1,4 +1,4 @@
-// 9.8: two with one epoch.
+// 9.8: epoch collisions.
 
 fn show_yields(trace: &mut Trace, me: char, mine: u64, other: char, its: u64) {
     let result = yields(id(me), Epoch(mine), id(other), Epoch(its));
@@ -42,7 +42,7 @@ fn collisions(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Single decisions; and masters that begin with any epochs, and hear each other in any order until nothing changes.
+/// Tests single decisions, and then checks that masters exchanging random heartbeats end with unique epochs.
 fn collision_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("epochs");
     let mut rng = Rng::new(seed);
@@ -55,7 +55,7 @@ fn collision_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
 }
 
 fn settle(rng: &mut Rng) -> Result<(), Broken> {
-    // (id, its epoch, the current epoch as it knows it)
+    // Each master is (ID, configuration epoch, current epoch).
     let mut masters: Vec<(NodeId, Epoch, Epoch)> =
         (0..rng.between(2, 6)).map(|_| (NodeId::random(rng), Epoch(rng.below(2)), Epoch(1))).collect();
     for _ in 0..400 {

@@ -1,6 +1,6 @@
-// 9.9: an operator wants it.
+// 9.9: manual failover.
 
-fn way_word(way: Way) -> &'static str {
+fn command_text(way: Way) -> &'static str {
     match way {
         Way::Plain => "CLUSTER FAILOVER",
         Way::Force => "CLUSTER FAILOVER FORCE",
@@ -10,7 +10,7 @@ fn way_word(way: Way) -> &'static str {
 
 fn show_begin(trace: &mut Trace, at: u64, way: Way, master: Master) {
     use lab::manual::Start;
-    let place = match master {
+    let node = match master {
         Master::Myself => "a master",
         Master::Unknown => "a replica that does not know its master",
         Master::Known { reachable: true } => "a replica, its master is up",
@@ -22,7 +22,7 @@ fn show_begin(trace: &mut Trace, at: u64, way: Way, master: Master) {
         Ok(Start::TakeOver) => "takes over without a vote".into(),
         Err(why) => format!("ERR {why}"),
     };
-    trace.note(Millis(at), None, format!("{} at {place}: {begins}", way_word(way)));
+    trace.note(Millis(at), None, format!("{} at {node}: {begins}", command_text(way)));
 }
 
 fn show_pause(trace: &mut Trace, at: u64, sender: char, is_my_replica: bool) {
@@ -30,7 +30,7 @@ fn show_pause(trace: &mut Trace, at: u64, sender: char, is_my_replica: bool) {
         None => "is ignored".to_string(),
         Some(pause) => format!(
             "pauses for {}: gives up after {}, refuses writes for {} at most",
-            letter(&pause.replica),
+            initial(&pause.replica),
             pause.until.since(Millis(at)),
             pause.writes_until.since(Millis(at))
         ),

@@ -1,6 +1,7 @@
-// 9.4: raise, note, save, send.
+// 9.4: saving a vote before it is sent.
 
-/// What comes of a voter's steps. Only that the promise is on the disk before the vote leaves depends on their order.
+/// Describes the effect of a voter's steps. Their order matters only for whether the vote is saved before it
+/// is sent.
 fn outcome(steps: &[Step], mut current: Epoch) -> String {
     let (mut noted, mut saves, mut on_disk, mut sent) = (None, 0, None, Vec::new());
     for step in steps {
@@ -25,12 +26,12 @@ fn outcome(steps: &[Step], mut current: Epoch) -> String {
 
 fn show_steps(trace: &mut Trace, current: u64, heard: u64, verdict: Answer) -> Vec<Step> {
     let result = steps(Epoch(current), Epoch(heard), verdict);
-    let word = match verdict {
+    let decision = match verdict {
         Answer::Grant(epoch) => format!("yes, for {epoch}"),
         Answer::Refuse(_) => "no".into(),
     };
     trace.call(
-        format!("current epoch {current}, a request of epoch {heard}, the answer is {word}"),
+        format!("current epoch {current}, a request of epoch {heard}, the answer is {decision}"),
         outcome(&result, Epoch(current)),
     );
     result
@@ -46,18 +47,18 @@ fn orders(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// What a voter knows; and, as a copy, what its disk knows.
+/// A voter's epochs, in memory or on disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Notes {
+struct VoterEpochs {
     current: Epoch,
     voted: Epoch,
 }
 
-/// Candidates ask one voter, which crashes between two steps now and then. The votes themselves are given by the rule of 9.3.
+/// Candidates request votes from one voter, which sometimes crashes. The test decides the votes, as in 9.3.
 fn order_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("a voter that crashes");
     let mut rng = Rng::new(seed);
-    let mut memory = Notes { current: Epoch(5), voted: Epoch(rng.between(3, 5)) };
+    let mut memory = VoterEpochs { current: Epoch(5), voted: Epoch(rng.between(3, 5)) };
     let mut disk = memory;
     let mut given: BTreeMap<Epoch, char> = BTreeMap::new();
     for _ in 0..rng.between(2, 8) {
@@ -71,7 +72,7 @@ fn order_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
         };
         trace.note(Millis::ZERO, None, format!("{candidate} asks"));
         let todo = show_steps(trace, memory.current.0, heard.0, verdict);
-        // Just before the vote leaves, or just after that: what comes in between is up to the voter.
+        // Crash only just before or just after the vote is sent, because the other steps may be in any order.
         let crash = rng.chance(50).then(|| rng.chance(50));
         for step in todo {
             let sends = matches!(step, Step::Send(_));
@@ -95,8 +96,8 @@ fn order_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
             }
         }
         if crash.is_some() {
-            // The next packet of anybody tells it the current epoch again.
-            memory = Notes { current, ..disk };
+            // The next packet from any node restores the current epoch.
+            memory = VoterEpochs { current, ..disk };
             trace.note(
                 Millis::ZERO,
                 None,

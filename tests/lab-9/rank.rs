@@ -1,11 +1,11 @@
-// 9.1: who stands first.
+// 9.1: replica rank and election delay.
 
 fn show_rank(trace: &mut Trace, mine: u64, siblings: &[(u64, bool)]) {
-    let place = rank(Offset(mine), siblings.iter().map(|&(offset, abstains)| (Offset(offset), abstains)));
+    let result = rank(Offset(mine), siblings.iter().map(|&(offset, abstains)| (Offset(offset), abstains)));
     let shown = siblings
         .iter()
         .map(|(offset, abstains)| format!("{offset}{}", if *abstains { " (abstains)" } else { "" }));
-    trace.call(format!("my offset {mine}, siblings {}", list(shown)), format!("rank {place}"));
+    trace.call(format!("my offset {mine}, siblings {}", list(shown)), format!("rank {result}"));
 }
 
 fn show_delay(trace: &mut Trace, rank: usize, random: u64) {

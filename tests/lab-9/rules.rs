@@ -1,24 +1,24 @@
-// The rules of the world in which 9.3 and 9.5 are tried once more (world.rs): of all of them one is under test, and the others
-// are the reference's.
+// Adapters for the election simulation in world.rs. Either the voters (9.3) or the candidates (9.5) use the
+// answer under test, and the other side uses the reference.
 
-/// Which rule is the learner's in this world.
+/// Which side uses the answer under test.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Under {
+enum UnderTest {
     Votes,
     Candidates,
 }
 
-/// What a voter looks at.
+/// The inputs of a voter's decision.
 struct Ballot {
-    notes: Notes,
+    epochs: VoterEpochs,
     master_failed: bool,
     voted_at: Option<Millis>,
     /// The epoch of the slots' owner, as the voter knows it.
     held: Epoch,
 }
 
-/// What a replica looks at.
-struct Outlook {
+/// The inputs of a candidate's step.
+struct CandidateView {
     master_failed: bool,
     gone: bool,
     rank: usize,
@@ -27,7 +27,7 @@ struct Outlook {
     voters: usize,
 }
 
-/// What a replica does.
+/// An action of a candidate.
 enum Move {
     Schedule(Millis, usize),
     Postpone(Millis, usize),
@@ -35,33 +35,33 @@ enum Move {
     Win(Epoch),
 }
 
-/// A replica's election.
-trait Standing {
-    fn step(&mut self, now: Millis, outlook: &Outlook) -> Option<Move>;
+/// A candidate, from either crate.
+trait AnyCandidate {
+    fn step(&mut self, now: Millis, inputs: &CandidateView) -> Option<Move>;
     fn hear_vote(&mut self, voter: NodeId, epoch: Epoch) -> bool;
 }
 
 const NODE_TIMEOUT: Millis = Millis(1000);
 
 /// The epoch of the dead master's configuration.
-const BEFORE: Epoch = Epoch(3);
+const OLD_EPOCH: Epoch = Epoch(3);
 
-/// The same adapter for two crates that are alike: the one under test and the reference.
+/// Generates the same adapter for the crate under test and for the reference.
 macro_rules! rules {
     ($name:ident, $lab:ident) => {
         mod $name {
             use super::$lab::candidate::{Act, ByHand, Candidate, View};
             use super::$lab::votes::{Answer, Asker, Request, Voter, answer};
-            use super::{BEFORE, Ballot, Move, NODE_TIMEOUT, Outlook, Standing, slot_set};
+            use super::{AnyCandidate, Ballot, CandidateView, Move, NODE_TIMEOUT, OLD_EPOCH, slot_set};
             use core_types::{Epoch, Millis, NodeId};
 
             pub(super) fn vote(now: Millis, asked: Epoch, ballot: &Ballot) -> Option<Epoch> {
                 let slots = slot_set([1, 2]);
-                let request = Request { epoch: asked, config_epoch: BEFORE, slots: &slots, forced: false };
+                let request = Request { epoch: asked, config_epoch: OLD_EPOCH, slots: &slots, forced: false };
                 let voter = Voter {
                     has_voice: true,
-                    current_epoch: ballot.notes.current,
-                    last_vote_epoch: ballot.notes.voted,
+                    current_epoch: ballot.epochs.current,
+                    last_vote_epoch: ballot.epochs.voted,
                     node_timeout: NODE_TIMEOUT,
                 };
                 let asker = Asker::Replica { master_failed: ballot.master_failed, voted_at: ballot.voted_at };
@@ -71,20 +71,20 @@ macro_rules! rules {
                 }
             }
 
-            pub(super) struct Stands(pub(super) Candidate);
+            pub(super) struct Adapter(pub(super) Candidate);
 
-            impl Standing for Stands {
-                fn step(&mut self, now: Millis, outlook: &Outlook) -> Option<Move> {
+            impl AnyCandidate for Adapter {
+                fn step(&mut self, now: Millis, inputs: &CandidateView) -> Option<Move> {
                     let view = View {
-                        has_cause: !outlook.gone,
-                        master_failed: outlook.master_failed,
+                        has_cause: !inputs.gone,
+                        master_failed: inputs.master_failed,
                         abstains: false,
                         too_old: false,
                         by_hand: ByHand::No,
-                        rank: outlook.rank,
-                        delay: outlook.delay,
-                        current_epoch: outlook.current,
-                        voters: outlook.voters,
+                        rank: inputs.rank,
+                        delay: inputs.delay,
+                        current_epoch: inputs.current,
+                        voters: inputs.voters,
                         node_timeout: NODE_TIMEOUT,
                     };
                     match self.0.step(now, &view)? {
@@ -104,5 +104,5 @@ macro_rules! rules {
     };
 }
 
-rules!(tried, lab);
-rules!(given, reference_rules);
+rules!(subject_adapter, lab);
+rules!(reference_adapter, reference_rules);

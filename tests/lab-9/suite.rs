@@ -1,7 +1,6 @@
-// The scored suite of chapter 9. Included twice by each `tests/score.rs`, once with the answers under
-// test as `lab` and once with the reference answers. A scenario calls the functions of its own exercise
-// and nothing else that is to be written; where it needs other rules of the chapter (the worlds of 9.3, 9.4 and 9.5), it
-// takes them from the reference, so that one wrong answer turns one exercise red.
+// The scored suite of chapter 9. Each `tests/score.rs` includes it twice: with the answers under test as
+// `lab`, and with the reference answers. A scenario calls only the functions of its own exercise, and takes
+// any others from the reference (9.3 to 9.5), so one wrong answer fails only one exercise.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,12 +46,12 @@ pub(crate) fn suite() -> Vec<Check> {
     ]
 }
 
-/// A node's id of one letter, as far as a reader is concerned.
-fn id(letter: char) -> NodeId {
-    NodeId::parse(letter.to_string().repeat(NodeId::LEN).as_bytes()).expect("forty characters")
+/// A node ID that repeats one character, so that traces can show the node as that character.
+fn id(ch: char) -> NodeId {
+    NodeId::parse(ch.to_string().repeat(NodeId::LEN).as_bytes()).expect("forty characters")
 }
 
-fn letter(id: &NodeId) -> char {
+fn initial(id: &NodeId) -> char {
     id.as_str().chars().next().unwrap_or('?')
 }
 
@@ -69,14 +68,14 @@ fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     if items.is_empty() { "none".into() } else { items.join(" ") }
 }
 
-/// The time at which the scenarios happen: late enough that everything has been long ago.
+/// The current time in the scenarios. It is large, so that subtracting an age never underflows.
 const NOW: Millis = Millis(1_000_000);
 
 fn ago(millis: u64) -> Millis {
     Millis(NOW.0 - millis)
 }
 
-/// Mostly around a bound, where mistakes live.
+/// Returns a random value that is usually within 2 of `bound`, to catch off-by-one errors.
 fn near(rng: &mut Rng, bound: u64) -> u64 {
     if rng.chance(60) { (bound + rng.between(0, 4)).saturating_sub(2) } else { rng.below(2 * bound + 10) }
 }

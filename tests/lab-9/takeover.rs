@@ -1,6 +1,6 @@
-// 9.6: what the winner does.
+// 9.6: promoting the winner.
 
-/// A replica that takes over, as far as the others can tell.
+/// The state of a promoted replica that other nodes can observe.
 #[derive(Clone, PartialEq, Eq)]
 struct Winner {
     epoch: Epoch,

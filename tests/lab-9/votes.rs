@@ -1,6 +1,6 @@
-// 9.3: the vote rule.
+// 9.3: granting or refusing a vote.
 
-/// A request and all that the voter looks at.
+/// A vote request, and all the voter's state that affects the decision.
 #[derive(Clone, Copy)]
 struct Case {
     has_voice: bool,
@@ -9,9 +9,9 @@ struct Case {
     voted: u64,
     asker: Asker,
     forced: bool,
-    /// The asker's idea of its master's configuration epoch; it wants the slots 1 and 2.
+    /// The configuration epoch in the request, which claims slots 1 and 2.
     config: u64,
-    /// Who owns slot 1 and slot 2, by epoch, as the voter knows it. Slot 3 is somebody's, in epoch 99.
+    /// The epochs of the owners of slots 1 and 2 in the voter's table. All other slots have epoch 99.
     owners: [Option<u64>; 2],
     timeout: u64,
 }
@@ -45,7 +45,7 @@ fn show_refusal(refusal: Refusal) -> String {
     }
 }
 
-/// Every refusal that is true of this case. An answer may give any of them.
+/// Returns every refusal that applies to this case. An answer may give any of them.
 fn true_refusals(case: &Case) -> Vec<Refusal> {
     let [asked, current, voted, config] = [case.asked, case.current, case.voted, case.config].map(Epoch);
     let (is_up, wait) = match case.asker {
@@ -94,7 +94,7 @@ fn ask_for_vote(trace: &mut Trace, case: &Case) {
     let refusals = true_refusals(case);
     let verdict = match answer(NOW, &voter, case.asker, &request, owner) {
         Answer::Grant(epoch) => format!("the vote of epoch {epoch}"),
-        // All correct answers get the same line.
+        // All correct answers produce the same trace line.
         Answer::Refuse(refusal) if refusals.contains(&refusal) => {
             format!("no: {}", refusals.into_iter().map(show_refusal).collect::<Vec<_>>().join(", or "))
         }
@@ -154,7 +154,7 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
         Case { owners: [None, None], config: 0, ..GOOD },
         Case { voted: 3, ..GOOD },
         Case { owners: [Some(5), Some(5)], forced: true, ..GOOD },
-        // Several reasons: any of them will do.
+        // Several reasons apply, and any of them is accepted.
         Case { has_voice: false, asked: 7, voted: 8, ..GOOD },
         Case { asked: 7, voted: 8, asker: up, ..GOOD },
         Case { voted: 8, asker: up, ..GOOD },
@@ -167,10 +167,10 @@ fn votes(trace: &mut Trace) -> Result<(), Broken> {
     Ok(())
 }
 
-/// Either one request in all possible circumstances, or a whole election in which these are the voters.
+/// Tests one random request or, for every fourth seed, simulates a whole election.
 fn votes_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     if seed % 4 == 3 {
-        return run_world(seed, trace, Under::Votes);
+        return run_world(seed, trace, UnderTest::Votes);
     }
     *trace = Trace::table("the vote rule");
     let mut rng = Rng::new(seed);

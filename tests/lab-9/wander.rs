@@ -1,9 +1,10 @@
-// 9.10: a replica moves over.
+// 9.10: replica migration.
 
-/// A shard in a few signs: the master's letter; `!` it has failed, `-` it has no slots, `1` it never had replicas, a number
-/// behind `~` tells for how many milliseconds it has been an orphan. Behind `:` its replicas; `!` failed, `?` suspected.
-fn shard(signs: &str) -> Shard {
-    let (head, tail) = signs.split_once(':').expect("a master and its replicas");
+/// Parses a shard from `master:replicas`, with one letter per node. Suffixes of the master: `!` failed, `-`
+/// no slots, `1` never had replicas, `~N` an orphan for N ms. Suffixes of a replica: `!` failed, `?`
+/// suspected.
+fn shard(spec: &str) -> Shard {
+    let (head, tail) = spec.split_once(':').expect("a master and its replicas");
     let mut replicas: Vec<Replica> = Vec::new();
     for sign in tail.chars() {
         match (sign, replicas.last_mut()) {
@@ -24,14 +25,14 @@ fn shard(signs: &str) -> Shard {
 }
 
 fn show_shard(shard: &Shard) -> String {
-    let mut text = letter(&shard.master).to_string();
-    let mut words = Vec::new();
-    words.extend(shard.failed.then_some("failed".to_string()));
-    words.extend((!shard.has_slots).then_some("no slots".to_string()));
-    words.extend((!shard.had_replicas).then_some("never had a replica".to_string()));
-    words.extend(shard.orphan_since.map(|since| format!("orphan for {}", NOW.since(since))));
-    if !words.is_empty() {
-        text += &format!(" ({})", words.join(", "));
+    let mut text = initial(&shard.master).to_string();
+    let mut parts = Vec::new();
+    parts.extend(shard.failed.then_some("failed".to_string()));
+    parts.extend((!shard.has_slots).then_some("no slots".to_string()));
+    parts.extend((!shard.had_replicas).then_some("never had a replica".to_string()));
+    parts.extend(shard.orphan_since.map(|since| format!("orphan for {}", NOW.since(since))));
+    if !parts.is_empty() {
+        text += &format!(" ({})", parts.join(", "));
     }
     let replicas = shard.replicas.iter().map(|replica| {
         let sign = if replica.failed {
@@ -41,19 +42,19 @@ fn show_shard(shard: &Shard) -> String {
         } else {
             ""
         };
-        format!("{}{sign}", letter(&replica.id))
+        format!("{}{sign}", initial(&replica.id))
     });
     format!("{text}: {}", list(replicas))
 }
 
-fn show_orphan(trace: &mut Trace, signs: &str) {
-    let shard = shard(signs);
+fn show_orphan(trace: &mut Trace, spec: &str) {
+    let shard = shard(spec);
     trace.call(show_shard(&shard), if is_orphan(&shard) { "an orphan" } else { "not an orphan" });
 }
 
 fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Shard]) {
     let place = destination(NOW, migrant, shards);
-    let mut text = format!("{} of {}", letter(&migrant.me), letter(&migrant.master));
+    let mut text = format!("{} of {}", initial(&migrant.me), initial(&migrant.master));
     if migrant.barrier != 1 {
         text += &format!(", barrier {}", migrant.barrier);
     }
@@ -66,14 +67,14 @@ fn show_migration(trace: &mut Trace, migrant: &MigrationCandidate, shards: &[Sha
     let shown: Vec<String> = shards.iter().map(show_shard).collect();
     trace.call(
         format!("{text}; {}", shown.join("; ")),
-        place.map_or("stays".into(), |master| format!("moves to {}", letter(&master))),
+        place.map_or("stays".into(), |master| format!("moves to {}", initial(&master))),
     );
 }
 
 fn migrations(trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
-    for signs in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:"] {
-        show_orphan(trace, signs);
+    for spec in ["P:", "P:a", "P:a!", "P:a!b!", "P:a!b", "P:a?", "P1:", "P!:", "P-:"] {
+        show_orphan(trace, spec);
     }
     let migrant = |me, master| MigrationCandidate {
         me: id(me),
@@ -83,42 +84,42 @@ fn migrations(trace: &mut Trace) -> Result<(), Broken> {
         serving: true,
     };
     let a = migrant('a', 'A');
-    let poor = "P~5001:";
+    let orphaned = "P~5001:";
     let cases: Vec<(MigrationCandidate, Vec<&str>)> = vec![
-        (a, vec!["A:ab", poor, "Q:c"]),
-        (migrant('b', 'A'), vec!["A:ab", poor, "Q:c"]),
+        (a, vec!["A:ab", orphaned, "Q:c"]),
+        (migrant('b', 'A'), vec!["A:ab", orphaned, "Q:c"]),
         (a, vec!["A:ab", "P~5000:", "Q:c"]),
         (a, vec!["A:ab", "P:", "Q:c"]),
-        (a, vec!["A:a", poor, "Q:c"]),
-        (MigrationCandidate { barrier: 2, ..a }, vec!["A:ab", poor]),
-        (MigrationCandidate { barrier: 2, ..a }, vec!["A:abc", poor]),
-        (MigrationCandidate { barrier: 0, ..a }, vec!["A:a", poor]),
-        (a, vec!["A:ab?", poor]),
-        (a, vec!["A:ab?c", poor]),
-        (a, vec!["A:ab!", poor, "Q:c"]),
-        (a, vec!["A:ab", poor, "Q:cde"]),
-        (a, vec!["A:ab", poor, "Q:cd"]),
-        (migrant('c', 'Q'), vec!["A:ab", poor, "Q:cd"]),
-        (migrant('b', 'A'), vec!["A:a!bc", poor]),
-        (migrant('b', 'A'), vec!["A:bc", poor, "Q!:ad"]),
-        (MigrationCandidate { allowed: false, ..a }, vec!["A:ab", poor]),
-        (MigrationCandidate { serving: false, ..a }, vec!["A:ab", poor]),
-        (a, vec!["A!:ab", poor]),
-        (a, vec!["A:ab", "R~9000:", poor]),
+        (a, vec!["A:a", orphaned, "Q:c"]),
+        (MigrationCandidate { barrier: 2, ..a }, vec!["A:ab", orphaned]),
+        (MigrationCandidate { barrier: 2, ..a }, vec!["A:abc", orphaned]),
+        (MigrationCandidate { barrier: 0, ..a }, vec!["A:a", orphaned]),
+        (a, vec!["A:ab?", orphaned]),
+        (a, vec!["A:ab?c", orphaned]),
+        (a, vec!["A:ab!", orphaned, "Q:c"]),
+        (a, vec!["A:ab", orphaned, "Q:cde"]),
+        (a, vec!["A:ab", orphaned, "Q:cd"]),
+        (migrant('c', 'Q'), vec!["A:ab", orphaned, "Q:cd"]),
+        (migrant('b', 'A'), vec!["A:a!bc", orphaned]),
+        (migrant('b', 'A'), vec!["A:bc", orphaned, "Q!:ad"]),
+        (MigrationCandidate { allowed: false, ..a }, vec!["A:ab", orphaned]),
+        (MigrationCandidate { serving: false, ..a }, vec!["A:ab", orphaned]),
+        (a, vec!["A!:ab", orphaned]),
+        (a, vec!["A:ab", "R~9000:", orphaned]),
         (a, vec!["A:ab", "P~100:", "R~9000:"]),
         (a, vec!["A:ab", "P-~9000:", "R~6000:"]),
         (a, vec!["A:ab", "P1~9000:"]),
         (a, vec!["A:ab", "P!~9000:"]),
-        (migrant('x', 'X'), vec!["A:ab", poor]),
+        (migrant('x', 'X'), vec!["A:ab", orphaned]),
     ];
-    for (migrant, signs) in cases {
-        let shards: Vec<Shard> = signs.into_iter().map(shard).collect();
+    for (migrant, spec) in cases {
+        let shards: Vec<Shard> = spec.into_iter().map(shard).collect();
         show_migration(trace, &migrant, &shards);
     }
     Ok(())
 }
 
-/// Random clusters, each seen by all its replicas alike: at most one of them may move.
+/// Tests random clusters in which all replicas have the same view. At most one replica may migrate.
 fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
     *trace = Trace::table("orphans, and who moves (! failed, ? suspected)");
     let mut rng = Rng::new(seed);
@@ -153,7 +154,7 @@ fn migration_from_seed(seed: u64, trace: &mut Trace) -> Result<(), Broken> {
                 serving,
             };
             show_migration(trace, &migrant, &shards);
-            moved.extend(destination(NOW, &migrant, &shards).map(|_| letter(&replica.id)));
+            moved.extend(destination(NOW, &migrant, &shards).map(|_| initial(&replica.id)));
         }
     }
     if moved.len() > 1 {

@@ -1,14 +1,14 @@
-// The ground on which 9.3 and 9.5 are tried once more: a dead master's replicas, and the masters that vote. Packets take
-// their time and get lost, voters crash and come back with what was on their disks. Nothing in here is to be written by anybody.
+// An election simulation for 9.3 and 9.5, with the replicas of a dead master and the masters that vote.
+// Packets are delayed or lost, and voters crash and restart from their saved state.
 
 /// A voter.
 struct Elector {
     name: char,
-    memory: Notes,
-    disk: Notes,
+    memory: VoterEpochs,
+    disk: VoterEpochs,
     voted_at: Option<Millis>,
     held: Epoch,
-    /// When it hears that the master has failed.
+    /// When the voter learns that the master has failed.
     knows_at: Millis,
     up: bool,
 }
@@ -17,70 +17,70 @@ struct Elector {
 struct Contender {
     name: char,
     offset: u64,
-    /// What it has heard of its siblings' offsets.
+    /// The last known offsets of its siblings.
     siblings: BTreeMap<usize, u64>,
-    standing: Box<dyn Standing>,
+    candidate: Box<dyn AnyCandidate>,
     current: Epoch,
     knows_at: Millis,
-    /// It is the new master, or has heard of one.
+    /// The replica has been promoted, or has learned that another one was.
     gone: bool,
 }
 
-/// What is on its way, or will happen.
+/// A scheduled event: a packet's arrival, a tick or a restart.
 #[derive(Clone, Copy)]
-enum Coming {
-    Look { contender: usize },
+enum Event {
+    Tick { contender: usize },
     Offset { from: usize, to: usize, offset: u64 },
     Request { contender: usize, elector: usize, epoch: Epoch },
     Vote { elector: usize, contender: usize, epoch: Epoch },
     Claim { elector: usize, epoch: Epoch },
     News { contender: usize, epoch: Epoch },
-    Back { elector: usize },
+    Restart { elector: usize },
 }
 
 struct Election {
-    under: Under,
+    under_test: UnderTest,
     rng: Rng,
-    /// Packets get lost and voters crash.
-    rough: bool,
-    queue: BTreeMap<(Millis, u64), Coming>,
-    numbered: u64,
+    /// Packets are lost and voters crash.
+    has_faults: bool,
+    queue: BTreeMap<(Millis, u64), Event>,
+    sequence: u64,
     electors: Vec<Elector>,
     contenders: Vec<Contender>,
-    /// Who got whose vote in which epoch.
+    /// The candidate that each voter voted for in each epoch.
     votes: BTreeMap<(char, Epoch), char>,
     winners: BTreeMap<Epoch, char>,
 }
 
 impl Election {
-    fn new(seed: u64, under: Under) -> Election {
+    fn new(seed: u64, under_test: UnderTest) -> Election {
         let mut rng = Rng::new(seed);
-        let rough = rng.chance(70);
-        let notes = Notes { current: Epoch(5), voted: Epoch(4) };
+        let has_faults = rng.chance(70);
+        let epochs = VoterEpochs { current: Epoch(5), voted: Epoch(4) };
         let electors = "pqrstu".chars().take(rng.between(2, 6) as usize);
         let electors = electors.map(|name| Elector {
             name,
-            memory: notes,
-            disk: notes,
+            memory: epochs,
+            disk: epochs,
             voted_at: None,
-            held: BEFORE,
+            held: OLD_EPOCH,
             knows_at: Millis(rng.below(400)),
             up: true,
         });
         let electors: Vec<Elector> = electors.collect();
         let offsets: Vec<u64> = (0..rng.between(1, 4)).map(|_| 1000 + rng.below(5) * 100).collect();
-        let contenders = offsets.iter().enumerate().map(|(place, &offset)| {
-            let others = offsets.iter().copied().enumerate().filter(|(other, _)| *other != place);
+        let contenders = offsets.iter().enumerate().map(|(index, &offset)| {
+            let others = offsets.iter().copied().enumerate().filter(|(other, _)| *other != index);
             Contender {
-                name: ['a', 'b', 'c', 'd'][place],
+                name: ['a', 'b', 'c', 'd'][index],
                 offset,
-                // The last heartbeat of a sibling may be a moment old.
+                // A sibling's last heartbeat may be slightly out of date.
                 siblings: others
-                    .map(|(other, offset)| (other, offset - if rough { 200 } else { 0 }))
+                    .map(|(other, offset)| (other, offset - if has_faults { 200 } else { 0 }))
                     .collect(),
-                standing: match under {
-                    Under::Candidates => Box::new(tried::Stands(Default::default())),
-                    Under::Votes => Box::new(given::Stands(Default::default())),
+                candidate: match under_test {
+                    UnderTest::Candidates => Box::new(subject_adapter::Adapter(Default::default())),
+                    UnderTest::Votes => Box::new(reference_adapter::Adapter(Default::default())),
                 },
                 current: Epoch(5),
                 knows_at: Millis(rng.below(300)),
@@ -89,11 +89,11 @@ impl Election {
         });
         let contenders: Vec<Contender> = contenders.collect();
         let mut election = Election {
-            under,
+            under_test,
             rng,
-            rough,
+            has_faults,
             queue: BTreeMap::new(),
-            numbered: 0,
+            sequence: 0,
             electors,
             contenders,
             votes: BTreeMap::new(),
@@ -101,47 +101,47 @@ impl Election {
         };
         for contender in 0..election.contenders.len() {
             let first = Millis(election.rng.below(100));
-            election.push(first, Coming::Look { contender });
+            election.push(first, Event::Tick { contender });
         }
         election
     }
 
-    fn push(&mut self, at: Millis, coming: Coming) {
-        self.numbered += 1;
-        self.queue.insert((at, self.numbered), coming);
+    fn push(&mut self, at: Millis, event: Event) {
+        self.sequence += 1;
+        self.queue.insert((at, self.sequence), event);
     }
 
-    /// A packet leaves. It arrives in its time, or not at all.
-    fn send(&mut self, now: Millis, coming: Coming) {
+    /// Sends a packet, which arrives after a random delay or is lost.
+    fn send(&mut self, now: Millis, event: Event) {
         let (lost, takes) = (self.rng.chance(12), Millis(self.rng.between(1, 60)));
-        if !(self.rough && lost) {
-            self.push(now + takes, coming);
+        if !(self.has_faults && lost) {
+            self.push(now + takes, event);
         }
     }
 
-    fn look(&mut self, trace: &mut Trace, now: Millis, place: usize) -> Result<(), Broken> {
+    fn tick(&mut self, trace: &mut Trace, now: Millis, index: usize) -> Result<(), Broken> {
         let random = Millis(self.rng.below(500));
-        let contender = &mut self.contenders[place];
+        let contender = &mut self.contenders[index];
         let siblings = contender.siblings.values().map(|&offset| (Offset(offset), false));
         let rank = reference_rules::rank::rank(Offset(contender.offset), siblings);
-        let outlook = Outlook {
+        let inputs = CandidateView {
             master_failed: now >= contender.knows_at,
             gone: contender.gone,
             rank,
             delay: reference_rules::rank::delay(rank, random),
             current: contender.current,
-            // The dead master is still one of those that a majority is counted of.
+            // The dead master still counts when the majority is computed.
             voters: self.electors.len() + 1,
         };
         let name = contender.name.to_string();
         let note = |text: String, trace: &mut Trace| trace.note(now, Some(&name), text);
-        match contender.standing.step(now, &outlook) {
+        match contender.candidate.step(now, &inputs) {
             None => {}
             Some(Move::Schedule(at, rank)) => {
                 note(format!("rank {rank}, will ask at {at}"), trace);
                 let offset = contender.offset;
-                for to in (0..self.contenders.len()).filter(|to| *to != place) {
-                    self.send(now, Coming::Offset { from: place, to, offset });
+                for to in (0..self.contenders.len()).filter(|to| *to != index) {
+                    self.send(now, Event::Offset { from: index, to, offset });
                 }
             }
             Some(Move::Postpone(by, rank)) => note(format!("rank {rank}, {by} later"), trace),
@@ -149,7 +149,7 @@ impl Election {
                 note(format!("asks in epoch {epoch}"), trace);
                 contender.current = contender.current.max(epoch);
                 for elector in 0..self.electors.len() {
-                    self.send(now, Coming::Request { contender: place, elector, epoch });
+                    self.send(now, Event::Request { contender: index, elector, epoch });
                 }
             }
             Some(Move::Win(epoch)) => {
@@ -161,10 +161,10 @@ impl Election {
                     return Err(Broken::new("An epoch has one winner.", detail));
                 }
                 for elector in 0..self.electors.len() {
-                    self.send(now, Coming::Claim { elector, epoch });
+                    self.send(now, Event::Claim { elector, epoch });
                 }
-                for other in (0..self.contenders.len()).filter(|other| *other != place) {
-                    self.send(now, Coming::News { contender: other, epoch });
+                for other in (0..self.contenders.len()).filter(|other| *other != index) {
+                    self.send(now, Event::News { contender: other, epoch });
                 }
             }
         }
@@ -175,23 +175,23 @@ impl Election {
         &mut self,
         trace: &mut Trace,
         now: Millis,
-        (contender, place, asked): (usize, usize, Epoch),
+        (contender, index, asked): (usize, usize, Epoch),
     ) -> Result<(), Broken> {
         let (crashes, point) = (self.rng.chance(15), self.rng.below(4) as usize);
         let away = Millis(self.rng.between(20, 900));
-        let elector = &mut self.electors[place];
+        let elector = &mut self.electors[index];
         if !elector.up {
             return Ok(());
         }
         let ballot = Ballot {
-            notes: Notes { current: elector.memory.current.max(asked), voted: elector.memory.voted },
+            epochs: VoterEpochs { current: elector.memory.current.max(asked), voted: elector.memory.voted },
             master_failed: now >= elector.knows_at,
             voted_at: elector.voted_at,
             held: elector.held,
         };
-        let vote = match self.under {
-            Under::Votes => tried::vote(now, asked, &ballot),
-            Under::Candidates => given::vote(now, asked, &ballot),
+        let vote = match self.under_test {
+            UnderTest::Votes => subject_adapter::vote(now, asked, &ballot),
+            UnderTest::Candidates => reference_adapter::vote(now, asked, &ballot),
         };
         let (name, candidate) = (elector.name, self.contenders[contender].name);
         let mut steps = vec![];
@@ -199,10 +199,10 @@ impl Election {
             trace.note(now, Some(&name.to_string()), format!("votes for {candidate} in epoch {epoch}"));
             steps = vec![Step::Note(epoch), Step::Save, Step::Send(epoch)];
         }
-        elector.memory.current = ballot.notes.current;
+        elector.memory.current = ballot.epochs.current;
         for (done, step) in steps.into_iter().enumerate() {
-            let elector = &mut self.electors[place];
-            if self.rough && crashes && done == point {
+            let elector = &mut self.electors[index];
+            if self.has_faults && crashes && done == point {
                 break;
             }
             match step {
@@ -218,55 +218,55 @@ impl Election {
                             format!("{name} in epoch {epoch}: for {other}, and then for {candidate}");
                         return Err(Broken::new("A voter votes once per epoch.", detail));
                     }
-                    self.send(now, Coming::Vote { elector: place, contender, epoch });
+                    self.send(now, Event::Vote { elector: index, contender, epoch });
                 }
             }
         }
-        if self.rough && crashes {
+        if self.has_faults && crashes {
             trace.note(now, Some(&name.to_string()), "crashes");
-            self.electors[place].up = false;
-            self.push(now + away, Coming::Back { elector: place });
+            self.electors[index].up = false;
+            self.push(now + away, Event::Restart { elector: index });
         }
         Ok(())
     }
 
-    fn happens(&mut self, trace: &mut Trace, now: Millis, coming: Coming) -> Result<(), Broken> {
-        match coming {
-            Coming::Look { contender } => {
-                self.push(now + Millis(100), Coming::Look { contender });
-                return self.look(trace, now, contender);
+    fn handle(&mut self, trace: &mut Trace, now: Millis, event: Event) -> Result<(), Broken> {
+        match event {
+            Event::Tick { contender } => {
+                self.push(now + Millis(100), Event::Tick { contender });
+                return self.tick(trace, now, contender);
             }
-            Coming::Offset { from, to, offset } => {
+            Event::Offset { from, to, offset } => {
                 self.contenders[to].siblings.insert(from, offset);
             }
-            Coming::Request { contender, elector, epoch } => {
+            Event::Request { contender, elector, epoch } => {
                 return self.request(trace, now, (contender, elector, epoch));
             }
-            Coming::Vote { elector, contender, epoch } => {
+            Event::Vote { elector, contender, epoch } => {
                 let voter = id(self.electors[elector].name);
                 let contender = &mut self.contenders[contender];
-                if contender.standing.hear_vote(voter, epoch) {
-                    let text = format!("has the vote of {}", letter(&voter));
+                if contender.candidate.hear_vote(voter, epoch) {
+                    let text = format!("has the vote of {}", initial(&voter));
                     trace.note(now, Some(&contender.name.to_string()), text);
                 }
             }
-            Coming::Claim { elector, epoch } => {
+            Event::Claim { elector, epoch } => {
                 let elector = &mut self.electors[elector];
                 if elector.up {
                     elector.held = elector.held.max(epoch);
                     elector.memory.current = elector.memory.current.max(epoch);
                 }
             }
-            Coming::News { contender, epoch } => {
+            Event::News { contender, epoch } => {
                 let contender = &mut self.contenders[contender];
                 contender.gone = true;
                 contender.current = contender.current.max(epoch);
             }
-            Coming::Back { elector } => {
+            Event::Restart { elector } => {
                 let elector = &mut self.electors[elector];
                 elector.up = true;
                 elector.memory = elector.disk;
-                // When it has voted is only in its memory, as in Redis; in which epoch is what counts.
+                // As in Redis, only the epoch of a vote is saved, not its time.
                 elector.voted_at = None;
                 trace.note(now, Some(&elector.name.to_string()), "is back");
             }
@@ -275,44 +275,37 @@ impl Election {
     }
 }
 
-/// One election, until a while after somebody has won, or for twenty seconds.
-fn run_world(seed: u64, trace: &mut Trace, under: Under) -> Result<(), Broken> {
-    let mut election = Election::new(seed, under);
+/// Runs one election, until three seconds after the first win or for at most twenty seconds.
+fn run_world(seed: u64, trace: &mut Trace, under_test: UnderTest) -> Result<(), Broken> {
+    let mut election = Election::new(seed, under_test);
     trace.title = "an election".into();
-    for name in election
-        .contenders
-        .iter()
-        .map(|contender| contender.name)
-        .chain(election.electors.iter().map(|e| e.name))
-    {
+    let contenders = election.contenders.iter().map(|contender| contender.name);
+    for name in contenders.chain(election.electors.iter().map(|elector| elector.name)) {
         trace.host(&name.to_string());
     }
     let offsets =
         election.contenders.iter().map(|contender| format!("{} at {}", contender.name, contender.offset));
     trace.note(Millis::ZERO, None, format!("the replicas: {}", list(offsets)));
     let mut until = Millis(20_000);
-    while let Some(((at, _), coming)) = election.queue.pop_first() {
+    while let Some(((at, _), event)) = election.queue.pop_first() {
         if at > until {
             break;
         }
-        election.happens(trace, at, coming)?;
+        election.handle(trace, at, event)?;
         if !election.winners.is_empty() {
             until = until.min(at + Millis(3000));
         }
     }
-    if election.rough {
+    if election.has_faults {
         return Ok(());
     }
-    // Nothing was lost, and nobody crashed.
-    let most = election.contenders.iter().map(|contender| contender.offset).max().unwrap_or_default();
+    // Without faults, the replica with the most data must win.
+    let max_offset = election.contenders.iter().map(|contender| contender.offset).max().unwrap_or_default();
     let detail = match election.winners.values().next() {
         None => "no replica has won".to_string(),
         Some(winner) => {
-            let behind = election
-                .contenders
-                .iter()
-                .any(|contender| contender.name == *winner && contender.offset < most);
-            if !behind {
+            let mut best = election.contenders.iter().filter(|contender| contender.offset == max_offset);
+            if best.any(|contender| contender.name == *winner) {
                 return Ok(());
             }
             format!("{winner} has won, and another replica has more data")

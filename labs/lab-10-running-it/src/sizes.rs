@@ -1,33 +1,32 @@
-//! How large an output buffer and a backlog must be.
+//! Size the replica output buffer and the replication backlog.
 //!
-//! The hosts: `master` with its data, `replica-1`, which has just been started, and `client`, which writes all the
-//! time.
+//! The hosts are `master` with its data, the newly started `replica-1`, and `client`, which keeps writing.
 
 use core_types::Millis;
 use drill::Settings;
 
-/// What is known about a master and its replica.
+/// The workload of a master and its replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
     /// The master's data set, in bytes.
     pub data: u64,
-    /// How much the master can send, in bytes a second.
+    /// The master's bandwidth, in bytes a second.
     pub wire: u64,
     /// How fast the replication stream grows, in bytes a second. Less than half of `wire`.
     pub rate: u64,
-    /// The longest break of the link that should not cost a full synchronisation.
+    /// The longest link outage that must not cause a full synchronisation.
     pub outage: Millis,
 }
 
-/// Lines for the configuration file of `master`. Only `client-output-buffer-limit` and `repl-backlog-size` are
-/// allowed. With them,
+/// Returns lines for the configuration file of `master`. Only `client-output-buffer-limit` and
+/// `repl-backlog-size` are allowed. With these settings,
 ///
 /// - a replica without data needs exactly one full synchronisation;
-/// - a replica whose link was broken for up to `outage` continues where it was. It is back after twice the outage and
-///   a second at the latest.
+/// - a replica whose link was down for up to `outage` resumes with a partial resynchronisation. It reconnects
+///   within twice the outage plus one second.
 ///
-/// Leave some room, because no load is perfectly steady. But neither size may be more than four times what is needed,
-/// or more than [`SLACK`] if that is greater: memory is not free.
+/// Leave a margin, because no load is perfectly steady. But neither size may exceed four times what is
+/// needed, or [`SLACK`] if that is greater.
 pub fn sizes(load: &Load) -> Settings {
     // <exercise 10.5>
     todo!("lab 10.5: Buffers that end it")

@@ -1,25 +1,25 @@
-//! A set of slots, as nodes send it to each other and as people read it.
+//! Encodes a set of slots as a bitmap for the cluster bus, and as ranges for display.
 
 use core_types::{Slot, SlotRange, SlotSet};
 
-/// How many bytes a set of slots takes on the cluster bus: one bit for each (`CLUSTER_SLOTS/8` in Redis's `cluster.h`).
+/// The size of a slot bitmap in bytes, with one bit per slot (`CLUSTER_SLOTS/8` in Redis's `cluster.h`).
 pub const WIRE_LEN: usize = Slot::COUNT as usize / 8;
 
-/// The set as it is sent in each heartbeat. Slot `n` is bit `n % 8` of byte `n / 8`; bit 0 is the least significant.
+/// Encodes the set for a heartbeat. Slot `n` is bit `n % 8` of byte `n / 8`; bit 0 is the least significant.
 pub fn to_wire(slots: &SlotSet) -> [u8; WIRE_LEN] {
     // <exercise 6.6 to_wire>
     todo!("lab 6.6: A set of slots in 2048 bytes")
     // </exercise>
 }
 
-/// The set that [`to_wire`] has written. Any 2048 bytes are a valid set.
+/// Decodes a bitmap written by [`to_wire`]. Any 2048 bytes are a valid set.
 pub fn from_wire(bytes: &[u8; WIRE_LEN]) -> SlotSet {
     // <exercise 6.6 from_wire>
     todo!("lab 6.6: A set of slots in 2048 bytes")
     // </exercise>
 }
 
-/// The set as ranges, in ascending order and as few as possible. A slot without neighbours is a range of its own.
+/// Returns the set as the fewest possible ranges, in ascending order. A range may have a single slot.
 pub fn ranges(slots: &SlotSet) -> Vec<SlotRange> {
     // <exercise 6.6 ranges>
     todo!("lab 6.6: A set of slots in 2048 bytes")

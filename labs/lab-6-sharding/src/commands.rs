@@ -1,4 +1,4 @@
-//! What a command needs from a distributed data set: where its keys are, and whether they must be together.
+//! Classifies commands for a proxy: which arguments are keys, and whether the keys must share a server.
 //!
 //! The positions of keys are those of Redis 7.0 (`COMMAND GETKEYS`).
 
@@ -6,28 +6,28 @@ use std::fmt;
 
 use core_types::Args;
 
-/// What a command needs when keys are distributed over several servers.
+/// How a command must be routed when keys are distributed over several servers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Asks {
-    /// Nothing: it concerns the connection, and a proxy answers it itself.
+    /// The command needs no server. It concerns the connection, and the proxy answers it.
     Own,
-    /// One server: the argument at this position is its only key.
+    /// The command has one key, the argument at this index.
     One(usize),
-    /// One server for all of its keys, which are the arguments at these positions.
+    /// The command's keys, the arguments at these indexes, must all be on one server.
     Together(Vec<usize>),
-    /// The server of each key, because it treats each key by itself. After the command's name, each `step` arguments
-    /// are an element, which begins with its key.
+    /// The command treats its keys independently, so it can be split by server. After the command name, every
+    /// `step` arguments form one element, which begins with a key.
     Each {
-        /// How the replies are put together.
+        /// How the replies are merged.
         join: Join,
         /// How many arguments belong to one key: 1, or 2 if a value follows it.
         step: usize,
     },
-    /// Something that a proxy cannot do.
+    /// A proxy cannot run the command.
     Not(Refusal),
 }
 
-/// How the replies to the parts of a command become one.
+/// How the replies to the parts of a split command are merged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Join {
     /// A list with one value for each key (`MGET`).
@@ -41,21 +41,21 @@ pub enum Join {
 /// Why a command is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// It needs several keys together, and they live on different servers.
+    /// The command's keys must be on one server, but are not.
     Apart,
-    /// It has no key, so nothing says which server should get it (`KEYS`, `SCAN`, `FLUSHALL`).
+    /// The command has no key to route it by (`KEYS`, `SCAN`, `FLUSHALL`).
     NoKey,
-    /// It changes the state of its connection, and a proxy's connections serve many clients (`MULTI`, `SUBSCRIBE`).
+    /// The command changes the state of its connection, which many clients share (`MULTI`, `SUBSCRIBE`).
     Connection,
-    /// It may block, and all later commands on the same connection would have to wait (`BLPOP`).
+    /// The command may block, and would delay all later commands on the connection (`BLPOP`).
     Waits,
     /// A key or a value is missing.
     Arity,
-    /// It is not known.
+    /// The command is unknown.
     Unknown,
 }
 
-/// The error as a client reads it.
+/// The error reply that the client receives.
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -69,7 +69,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// What the command `args` needs.
+/// Returns how the command `args` must be routed.
 pub fn asks(args: &Args<'_>) -> Asks {
     let mut lower = [0; 24];
     let name = args.name();
@@ -103,12 +103,12 @@ enum Keys {
         last: Option<usize>,
         step: usize,
     },
-    /// As many arguments as the one at `count` says, right after it; and the argument at `also`.
+    /// The argument at `count` is the number of keys that follow it. `also` is the index of one more key.
     Counted {
         count: usize,
         also: Option<usize>,
     },
-    /// The first half of what follows `STREAMS`.
+    /// The first half of the arguments after `STREAMS`.
     Streams,
     /// The first argument, and the one after `STORE` or `STOREDIST`.
     Store,
@@ -272,7 +272,7 @@ fn keys_of(name: &[u8]) -> Keys {
     }
 }
 
-/// The keys must be together. A single key needs only its own server.
+/// Classifies a command whose keys, at these indexes, must share a server.
 fn together(keys: Vec<usize>) -> Asks {
     match keys[..] {
         [] => Asks::Not(Refusal::NoKey),
@@ -301,33 +301,34 @@ fn counted(args: &Args<'_>, count: usize, also: Option<usize>) -> Asks {
 }
 
 fn streams(args: &Args<'_>) -> Asks {
-    let Some(word) = (1..args.len()).find(|&place| args.is(place, "streams")) else {
+    let Some(keyword) = (1..args.len()).find(|&index| args.is(index, "streams")) else {
         return Asks::Not(Refusal::Arity);
     };
-    if (1..word).any(|place| args.is(place, "block")) {
+    if (1..keyword).any(|index| args.is(index, "block")) {
         return Asks::Not(Refusal::Waits);
     }
-    let rest = args.len() - word - 1;
+    let rest = args.len() - keyword - 1;
     if rest == 0 || !rest.is_multiple_of(2) {
         return Asks::Not(Refusal::Arity);
     }
-    together((word + 1..=word + rest / 2).collect())
+    together((keyword + 1..=keyword + rest / 2).collect())
 }
 
-/// `SORT` may also read keys by a pattern (`BY`, `GET`). These can be on any server, so it is refused, as in a cluster.
+/// Finds the source key and any `STORE` key. As in a cluster, `SORT` with `BY` or `GET` is refused, because
+/// keys that match a pattern can be on any server.
 fn store(args: &Args<'_>) -> Asks {
     if args.len() < 2 {
         return Asks::Not(Refusal::Arity);
     }
     let sorts = args.is(0, "sort") || args.is(0, "sort_ro");
     let mut keys = vec![1];
-    for place in 2..args.len() {
-        if sorts && (args.is(place, "by") || args.is(place, "get")) {
+    for index in 2..args.len() {
+        if sorts && (args.is(index, "by") || args.is(index, "get")) {
             return Asks::Not(Refusal::Apart);
         }
-        let stores = args.is(place, "store") || args.is(place, "storedist");
-        if stores && place + 1 < args.len() {
-            keys.push(place + 1);
+        let stores = args.is(index, "store") || args.is(index, "storedist");
+        if stores && index + 1 < args.len() {
+            keys.push(index + 1);
         }
     }
     together(keys)

@@ -1,6 +1,6 @@
-//! The same keys, distributed in each way: what moves when a server joins or leaves, and how even it is.
+//! Compares distribution schemes: how many keys move when a server joins or leaves, and how even the load is.
 //!
-//! Given code around your functions; `cargo run -p lab-6 --bin compare` prints its table.
+//! This code is given, and calls your functions. `cargo run -p lab-6 --bin compare` prints its table.
 
 use core_types::{Slot, SlotRange};
 
@@ -15,12 +15,11 @@ pub const KEYS: usize = 100_000;
 /// A way to distribute keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scheme {
-    /// The remainder of the key's hash.
+    /// The key's hash modulo the number of servers.
     Modulo,
     /// A ring with this many points for each server.
     Ring(u32),
-    /// Slots, of which every server has an equal part. When a server joins or leaves, as few of them as possible change
-    /// servers.
+    /// Hash slots, divided equally. When a server joins or leaves, as few slots as possible move.
     Slots,
 }
 
@@ -66,19 +65,19 @@ pub struct Row {
     pub keys: Vec<usize>,
     /// How many keys change servers when one more server joins.
     pub join: usize,
-    /// How many of those move from one old server to another, for nothing.
+    /// How many of those keys move needlessly, from one old server to another.
     pub astray: usize,
     /// How many keys change servers when the last server leaves.
     pub leave: usize,
 }
 
 impl Row {
-    /// The fullest server's keys, divided by the average.
+    /// The number of keys on the fullest server, divided by the average.
     pub fn fullest(&self) -> f64 {
         self.relative(self.keys.iter().max())
     }
 
-    /// The emptiest server's keys, divided by the average.
+    /// The number of keys on the emptiest server, divided by the average.
     pub fn emptiest(&self) -> f64 {
         self.relative(self.keys.iter().min())
     }
@@ -94,7 +93,7 @@ pub fn servers(count: usize) -> Vec<Server> {
     (1..=count).map(|number| Server::new(format!("10.0.0.{number}:6379"), 1)).collect()
 }
 
-/// Which of `count` servers has each of `keys`.
+/// Returns the server of each key, when there are `count` servers.
 pub fn owners(scheme: Scheme, keys: &Keys, count: usize) -> Vec<usize> {
     let weights = vec![1; count];
     let ring = match scheme {
@@ -109,7 +108,7 @@ pub fn owners(scheme: Scheme, keys: &Keys, count: usize) -> Vec<usize> {
     keys.hashes.iter().map(|hash| owner(hash).expect("there is a server")).collect()
 }
 
-/// Which server has each of `keys` once one more has joined `count` others.
+/// Returns the server of each key after one more server has joined `count` others.
 pub fn joined_by_one(scheme: Scheme, keys: &Keys, count: usize) -> Vec<usize> {
     match scheme {
         Scheme::Slots => slots_of(keys, &joined(&even_table(count), count)),
@@ -117,7 +116,7 @@ pub fn joined_by_one(scheme: Scheme, keys: &Keys, count: usize) -> Vec<usize> {
     }
 }
 
-/// The comparison for one scheme: `count` servers, one more, one less.
+/// Measures one scheme with `count` servers, then with one server more and one fewer.
 pub fn compare(scheme: Scheme, keys: &Keys, count: usize) -> Row {
     let before = owners(scheme, keys, count);
     let after_join = joined_by_one(scheme, keys, count);
@@ -137,7 +136,7 @@ pub fn compare(scheme: Scheme, keys: &Keys, count: usize) -> Row {
     Row { scheme, keys: shares, join: join.len(), astray, leave: leave.len() }
 }
 
-/// The slots of each of `count` masters when they share them evenly, as `redis-cli --cluster create` divides them.
+/// Divides the slots evenly among `count` masters, as `redis-cli --cluster create` does.
 pub fn even(count: usize) -> Vec<SlotRange> {
     let each = f64::from(Slot::COUNT) / count as f64;
     let slot = |number: f64| Slot::new(number as u16).expect("below the number of slots");
@@ -161,7 +160,7 @@ fn slots_of(keys: &Keys, table: &[usize]) -> Vec<usize> {
     keys.slots.iter().map(|slot| table[slot.index()]).collect()
 }
 
-/// The server `count` joins: each old server gives it one of every `count + 1` slots.
+/// Adds the server with index `count`. Each old server gives it one of every `count + 1` slots.
 fn joined(table: &[usize], count: usize) -> Vec<usize> {
     let mut seen = vec![0_usize; count];
     let give = |&owner: &usize| {
@@ -171,7 +170,7 @@ fn joined(table: &[usize], count: usize) -> Vec<usize> {
     table.iter().map(give).collect()
 }
 
-/// The last of `count` servers leaves: its slots go to the others in turn.
+/// Removes the last of `count` servers, and assigns its slots to the others in turn.
 fn left(table: &[usize], count: usize) -> Vec<usize> {
     let mut turn = 0;
     let take = |&owner: &usize| {

@@ -1,4 +1,4 @@
-//! The hash functions that proxies and client libraries place keys with.
+//! The hash functions that proxies and client libraries use to distribute keys.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,25 +6,25 @@ use std::str::FromStr;
 use crc16::{State, XMODEM};
 use md5::{Digest, Md5};
 
-/// A hash function of 32 bits, by the name that Twemproxy's configuration gives it.
+/// A 32-bit hash function, named as in Twemproxy's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Hash {
     /// `fnv1a_64`, Twemproxy's default. Only the lower 32 bits of the 64 are computed.
     #[default]
     Fnv1a64,
-    /// `fnv1_64`, its lower 32 bits.
+    /// `fnv1_64`, truncated to its lower 32 bits.
     Fnv164,
     /// `fnv1a_32`.
     Fnv1a32,
     /// `fnv1_32`.
     Fnv132,
-    /// `md5`: the first four bytes of the digest, the least significant first. What ketama began with.
+    /// `md5`: the first four bytes of the digest, little-endian. The original ketama uses this hash.
     Md5,
-    /// `crc16`: the checksum of chapter 6's slots in the lower 16 bits. The upper ones are what was shifted out.
+    /// `crc16`: the lower 16 bits are the checksum that hash slots use. The upper 16 are shifted-out bits.
     Crc16,
-    /// `crc32a`: the checksum that zip files and Ethernet have.
+    /// `crc32a`: the CRC-32 of zip files and Ethernet.
     Crc32a,
-    /// `crc32`: 15 bits of that, as libmemcached takes them.
+    /// `crc32`: 15 bits of CRC-32, as in libmemcached.
     Crc32,
     /// `one_at_a_time`, by Bob Jenkins.
     OneAtATime,
@@ -50,7 +50,7 @@ impl Hash {
             Hash::Fnv132 => fnv1(key, FNV_32_START, FNV_32_PRIME),
             Hash::Md5 => md5_words(key)[0],
             Hash::Crc16 => key.iter().fold(0, |hash: u32, &byte| {
-                // The table of CRC16 is the checksum of each single byte.
+                // Entry `n` of the CRC16 table is the checksum of the single byte `n`.
                 let entry = State::<XMODEM>::calculate(&[(hash >> 8) as u8 ^ byte]);
                 (hash << 8) ^ u32::from(entry)
             }),
@@ -63,7 +63,7 @@ impl Hash {
         }
     }
 
-    /// All of them, with their names.
+    /// All hash functions, with their names.
     pub const ALL: [(&'static str, Hash); 12] = [
         ("fnv1a_64", Hash::Fnv1a64),
         ("fnv1_64", Hash::Fnv164),
@@ -102,15 +102,15 @@ impl fmt::Display for UnknownHash {
 
 impl std::error::Error for UnknownHash {}
 
-/// The MD5 digest of `text` as four numbers of 32 bits, the least significant byte of each first.
+/// The MD5 digest of `text`, as four little-endian 32-bit words.
 pub fn md5_words(text: &[u8]) -> [u32; 4] {
     let digest: [u8; 16] = Md5::digest(text).into();
     let (words, _) = digest.as_chunks::<4>();
     std::array::from_fn(|index| u32::from_le_bytes(words[index]))
 }
 
-/// Twemproxy reads a key as `char`, which has a sign on the machines it runs on: a byte from 0x80 up counts as a
-/// negative number, and all the bits above it are ones.
+/// Sign-extends a byte. Twemproxy reads keys as `char`, which is signed on its usual platforms, so bytes from
+/// 0x80 up are negative.
 fn with_sign(byte: u8) -> u32 {
     byte as i8 as u32
 }
@@ -123,7 +123,7 @@ fn fnv1(key: &[u8], start: u32, prime: u32) -> u32 {
     key.iter().fold(start, |hash, &byte| hash.wrapping_mul(prime) ^ with_sign(byte))
 }
 
-/// What CRC-32 makes of each single byte.
+/// The CRC-32 lookup table, with one entry per byte value.
 const CRC32: [u32; 256] = {
     let mut table = [0; 256];
     let mut byte = 0;
@@ -208,7 +208,7 @@ fn murmur(key: &[u8]) -> u32 {
     hash ^ (hash >> 15)
 }
 
-/// Adds twelve bytes at a time to three numbers, and mixes these: each step changes a number by its neighbours.
+/// Bob Jenkins's lookup3: adds each 12-byte block to three state words, and then mixes the words.
 fn jenkins(key: &[u8]) -> u32 {
     let mut state = [0xdead_beef_u32.wrapping_add(key.len() as u32).wrapping_add(13); 3];
     let mut blocks = key.chunks(12).peekable();
@@ -232,7 +232,7 @@ fn jenkins(key: &[u8]) -> u32 {
     state[2]
 }
 
-/// Up to four bytes as a number, the least significant first.
+/// Reads up to four bytes as a little-endian number.
 fn padded_word(bytes: &[u8]) -> u32 {
     bytes.iter().rev().fold(0, |word, &byte| (word << 8) | u32::from(byte))
 }

@@ -1,10 +1,10 @@
-//! The remainder of a key's hash decides which server has the key.
+//! Modulo distribution: the remainder of a key's hash selects the server.
 
-/// The server that owns `hash`, as an index into `weights`. `None` if all weights are 0, or there are none.
+/// Returns the index in `weights` of the server that owns `hash`, or `None` if the total weight is 0.
 ///
-/// Imagine a list that names each server as often as its weight says, in the order given. The hash modulo the length of
-/// the list is a position in it, counted from 0, and the server at that position is the owner. The list can be longer
-/// than a `u32` can count. A server of weight 0 (one that is ejected, say) owns nothing.
+/// Imagine a list that repeats each server as often as its weight, in the given order. The owner is the entry
+/// at index `hash` modulo the length of that list. The length can exceed `u32::MAX`. A server of weight 0,
+/// such as an ejected one, owns nothing.
 pub fn modulo(hash: u32, weights: &[u32]) -> Option<usize> {
     // <exercise 6.1>
     todo!("lab 6.1: The remainder decides")

@@ -1,8 +1,8 @@
-//! A circle of hashes, and servers at points of it: consistent hashing as ketama does it.
+//! Consistent hashing as in ketama: each server has many points on a ring of hash values.
 
 use crate::hash::md5_words;
 
-/// How many points a server of average weight has (`KETAMA_POINTS_PER_SERVER` in Twemproxy's `nc_ketama.c`).
+/// The number of points of a server of average weight (`KETAMA_POINTS_PER_SERVER` in Twemproxy).
 pub const POINTS_PER_SERVER: u32 = 160;
 
 // ANCHOR: server
@@ -12,20 +12,20 @@ pub struct Server {
     /// Its points are computed from this name. A server that keeps its name
     /// keeps its keys, even at another address.
     pub name: String,
-    /// How many keys it gets, in proportion to the other weights.
+    /// Its share of the keys, relative to the other weights.
     pub weight: u32,
 }
 
-/// A point on the circle.
+/// A point on the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Point {
     /// Its position.
     pub at: u32,
-    /// The server that it belongs to, as an index into the list of servers.
+    /// Its server, as an index into the list of servers.
     pub server: usize,
 }
 
-/// The circle: all points, in order.
+/// The ring: all points, sorted by position.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Ring {
     points: Vec<Point>,
@@ -38,27 +38,26 @@ impl Server {
         Server { name: name.into(), weight }
     }
 
-    /// A server that is named after its address, as in libketama: without the port if that is 11211, Memcached's.
+    /// A server named after its address. As in libketama, Memcached's default port 11211 is omitted.
     pub fn at(host: &str, port: u16, weight: u32) -> Server {
         Server::new(if port == 11_211 { host.to_string() } else { format!("{host}:{port}") }, weight)
     }
 }
 
-/// The first `count` points (a multiple of 4) of the server called `name`, in the order in which they are made.
+/// Returns the first `count` points (a multiple of 4) of the server `name`, in the order of their generation.
 ///
-/// The points come from the MD5 digests of `name-0`, `name-1`, `name-2` and so on. Each digest gives four points: the
-/// four numbers that [`md5_words`] returns for such a text (`md5_words(b"name-0")`, a `[u32; 4]`), in their order.
+/// The points come from the MD5 digests of `name-0`, `name-1`, `name-2` and so on. Each digest gives four
+/// points: the four numbers that [`md5_words`] returns for that text, in order.
 pub fn points_of(name: &str, count: u32) -> Vec<u32> {
     // <exercise 6.2 points_of>
     todo!("lab 6.2: Points on a circle")
     // </exercise>
 }
 
-/// How many points a server of this `weight` has, if `all` are the weights of all servers, its own included, and a
-/// server of average weight has `average` points. The result is a multiple of 4.
+/// Returns the number of points, a multiple of 4, for a server of this `weight`. `all` holds the weights of
+/// all servers, including this one. A server of average weight has `average` points.
 ///
-/// This is given, because it must round as Twemproxy does, which computes in single precision. Servers of weight 0 do
-/// not count.
+/// This is given, because it must round in single precision like Twemproxy. Weights of 0 do not count.
 pub fn point_count(weight: u32, all: &[u32], average: u32) -> u32 {
     let total: u32 = all.iter().fold(0, |sum, &weight| sum.saturating_add(weight));
     let servers = all.iter().filter(|&&weight| weight > 0).count();
@@ -71,22 +70,22 @@ pub fn point_count(weight: u32, all: &[u32], average: u32) -> u32 {
 }
 
 impl Ring {
-    /// The circle of these servers, with [`POINTS_PER_SERVER`] points for one of average weight.
+    /// Builds the ring, with [`POINTS_PER_SERVER`] points for a server of average weight.
     pub fn new(servers: &[Server]) -> Ring {
         Ring::with_points(servers, POINTS_PER_SERVER)
     }
 
-    /// The circle of these servers, with `average` points (a multiple of 4) for one of average weight.
+    /// Builds the ring, with `average` points (a multiple of 4) for a server of average weight.
     ///
-    /// [`point_count`] says how many points each server has, and [`points_of`] makes them. All points are in ascending
-    /// order. If two have the same position, the point of the server that is earlier in `servers` comes first.
+    /// [`point_count`] gives each server's number of points, and [`points_of`] generates them. The points are
+    /// sorted by position. At equal positions, the server that is earlier in `servers` comes first.
     pub fn with_points(servers: &[Server], average: u32) -> Ring {
         // <exercise 6.2 with_points>
         todo!("lab 6.2: Points on a circle")
         // </exercise>
     }
 
-    /// A circle of these points, which may be in any order.
+    /// Builds a ring from these points, which may be in any order.
     pub fn of_points(mut points: Vec<Point>) -> Ring {
         points.sort_unstable();
         Ring { points }
@@ -97,11 +96,10 @@ impl Ring {
         &self.points
     }
 
-    /// The server that owns `hash`, or `None` if there are no points. The chapter has the rule, under "Points
-    /// on a circle".
+    /// Returns the server that owns `hash`, or `None` if the ring is empty. The chapter gives the rule,
+    /// before exercise 6.3.
     ///
-    /// A hash that is exactly on a point belongs to that point. Of several points at one position, the first
-    /// counts.
+    /// A hash exactly on a point belongs to that point. Of several points at one position, the first wins.
     pub fn owner(&self, hash: u32) -> Option<usize> {
         // <exercise 6.3>
         todo!("lab 6.3: Who owns a hash")

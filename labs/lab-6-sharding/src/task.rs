@@ -1,21 +1,21 @@
-//! Your design: move little.
+//! Design task: minimal key movement.
 //!
-//! A thousand keys are spread over servers of different sizes, and servers come and go. Two clients send requests for
-//! the keys. Now and then a client gets the list of servers, and reports where it sends each key from now on:
-//! `io.report(places)`.
+//! A thousand keys are spread over servers of different sizes, and servers join and leave. Two clients send
+//! requests for the keys. From time to time a client receives the list of servers, and reports the server
+//! that it will use for each key: `io.report(places)`.
 //!
-//! **The promise.** Once it is quiet, all clients send a key to the same server, each server has the share of the
-//! keys that its size gives it, and each change has moved few keys.
+//! **The promise.** Once the faults have stopped, all clients send a key to the same server, each server's
+//! share of the keys matches its size, and each change has moved few keys.
 //!
-//! The list of servers is complete, but its order means nothing. One client hears of a change later than another, or
-//! never, if the next change comes soon. A client that crashes starts again without a list, and gets the next one.
-//! Clients can send each other messages, but need not.
+//! The list of servers is complete, but in no particular order. Clients learn of a change at different times,
+//! and may miss it if the next change comes soon. A client that crashes restarts without a list, and receives
+//! the next one. Clients may send each other messages, but do not have to.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `move_little.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `move_little.rs` defines this task's types.
 
 use design::move_little::{KEYS, MoveLittle, Server, hash};
 use design::{Id, Io, Member};

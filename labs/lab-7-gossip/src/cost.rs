@@ -1,27 +1,27 @@
-//! How much bandwidth gossip takes.
+//! The bandwidth that gossip uses.
 //!
-//! A node pings each of the other members once in every half of the node timeout, and each ping is answered. So the
-//! traffic of one node grows faster than the number of nodes: there are more members to ping, and longer heartbeats.
+//! A node pings every other member once per half node timeout, and each ping is answered. A node's traffic
+//! grows faster than the cluster: there are more members to ping, and the heartbeats are longer.
 
 use core_types::Millis;
 
 use crate::rumour::wanted;
 
-/// The length of a heartbeat without entries, in bytes: 2,048 of them are the sender's slots, one bit each.
+/// The size in bytes of a heartbeat without entries. The sender's slot bitmap takes 2,048 of them.
 pub const HEADER: usize = 2256;
 
 /// The length of one gossip entry, in bytes.
 pub const ENTRY: usize = 104;
 
 // ANCHOR: plan
-/// A cluster whose traffic is worked out.
+/// The parameters of a cluster whose traffic is estimated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// How many nodes there are.
     pub nodes: usize,
-    /// How many of them run on the machine in question.
+    /// How many of them run on the machine whose traffic is estimated.
     pub here: usize,
-    /// How many entries a heartbeat has.
+    /// How many gossip entries a heartbeat has.
     pub told: usize,
     /// The node timeout.
     pub timeout: Millis,
@@ -41,18 +41,18 @@ impl Plan {
         // </exercise>
     }
 
-    /// How many pings one node sends in a second, at most: the extra ping, and one to each other node in every half of
-    /// the node timeout. A node that is alone sends none.
+    /// The maximum number of pings that one node sends per second: the extra ping, plus one to every other
+    /// node per half node timeout. A node that is alone sends none.
     pub fn pings(&self) -> f64 {
         // <exercise 7.9 pings>
         todo!("lab 7.9: What it costs")
         // </exercise>
     }
 
-    /// How many bits leave the machine in a second, at most. As many arrive.
+    /// The maximum number of bits that leave the machine per second. The same number arrives.
     ///
-    /// Every ping is answered by a heartbeat of the same length. Traffic between two nodes of this machine does not
-    /// leave it.
+    /// Every ping is answered by a heartbeat of the same length. Traffic between two nodes of this machine
+    /// does not leave it.
     pub fn bits_out(&self) -> f64 {
         // <exercise 7.9 bits_out>
         todo!("lab 7.9: What it costs")

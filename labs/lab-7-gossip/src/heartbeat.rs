@@ -1,17 +1,16 @@
 //! Which members a node pings, and when it suspects one of them.
 //!
-//! Ten times a second, at each *cron tick*, a node checks each of the other members ([`due`]). Once a second it also
-//! pings one member that need not be pinged yet ([`extra_ping`]), so that gossip travels faster.
+//! Ten times a second, at each *cron tick*, a node checks every other member ([`due`]). Once a second it also
+//! pings one member early ([`extra_ping`]), so that gossip spreads faster.
 //!
-//! All times here are [`Millis`]: `now.since(earlier)` is how long ago `earlier` was, and `.0` is the number of
-//! milliseconds.
+//! Times are [`Millis`]: `now.since(earlier)` is the elapsed time, and `.0` is the number of milliseconds.
 
 use core_types::{Millis, Rng};
 
 /// The time from one cron tick to the next (`clusterCron` in Redis's `cluster.c`).
 pub const LOOK_AROUND: Millis = Millis(100);
 
-/// At every tenth cron tick, once a second, one more member is pinged.
+/// The number of cron ticks between two extra pings: one second.
 pub const LOOKS_PER_EXTRA_PING: u64 = 10;
 
 /// How many members are drawn at random for the extra ping.
@@ -21,9 +20,9 @@ pub const DRAWN: usize = 5;
 /// What a node knows about its contact with one other member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// When this node opened its connection to the member. `None`: there is none.
+    /// When this node opened its connection to the member, if it has one.
     pub linked: Option<Millis>,
-    /// When the unanswered ping was sent. [`Millis::ZERO`]: no ping is unanswered.
+    /// When the pending ping was sent; [`Millis::ZERO`] if none is pending.
     pub ping_sent: Millis,
     /// When the member last answered a ping.
     pub pong_received: Millis,
@@ -34,7 +33,7 @@ pub struct Contact {
 /// What to do about one other member now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Due {
-    /// Replace the connection, and send the unanswered ping again on the new one.
+    /// Replace the connection, and resend the pending ping on the new one.
     pub reconnect: bool,
     /// Send a ping.
     pub ping: bool,
@@ -43,11 +42,11 @@ pub struct Due {
 }
 // ANCHOR_END: contact
 
-/// What to do about a member at this cron tick. `timeout` is the node timeout. The chapter has the rules,
-/// under "Silence".
+/// Decides what to do about a member at this cron tick. `timeout` is the node timeout. The chapter gives the
+/// rules, before exercise 7.2.
 ///
-/// More than one thing can be due at once. A limit is passed only when *more* than that time has gone by, and
-/// half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
+/// Several actions can be due at once. A time limit is exceeded only when *more* than that time has passed.
+/// Half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
 /// first ping.
 pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
@@ -55,12 +54,12 @@ pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // </exercise>
 }
 
-/// Which member gets the extra ping: its place in the table, which has `known` members.
+/// Chooses the member that gets the extra ping, as an index into a table of `known` members.
 ///
-/// Draws [`DRAWN`] places, each with one `rng.below(known)`; the same place may be drawn twice. `candidate(place)` is
-/// the time of that member's last answer, or `None` if it cannot be pinged now. The member with the oldest answer is
-/// chosen; if two are equally old, the one that was drawn first. The result is `None` if none of the five can be
-/// pinged, or if `known` is 0.
+/// Draws [`DRAWN`] indexes, each with one `rng.below(known)`; an index may be drawn twice. `candidate(index)`
+/// returns the time of that member's last pong, or `None` if it cannot be pinged now. The member with the
+/// oldest pong is chosen; on a tie, the one drawn first. Returns `None` if none of them can be pinged, or if
+/// `known` is 0.
 pub fn extra_ping(
     rng: &mut Rng,
     known: usize,

@@ -1,19 +1,20 @@
-//! Your design: everybody knows.
+//! Design task: spreading failure news by gossip.
 //!
-//! A hundred nodes, and none is in charge. Now and then one of them dies, and one other notices: [`Member::request`]
-//! is called there with `Dead(node)`. Every node that learns of the death calls `io.report(Dead(node))`.
+//! There are a hundred nodes and no coordinator. When a node dies, one other node notices: its
+//! [`Member::request`] is called with `Dead(node)`. Every node that learns of the death calls
+//! `io.report(Dead(node))`.
 //!
-//! A third of all messages is lost, always. Each run begins with a storm: the network falls in two, and nodes stand
-//! still or crash, even the one that has just noticed. A crashed node starts again, and knows only what it has saved.
-//! A dead one stays dead.
+//! A third of all messages are always lost. Each run begins with a storm: the network is partitioned, and
+//! nodes pause or crash, even the one that has just noticed a death. A crashed node restarts with only the
+//! state that it has saved. A dead node stays dead.
 //!
-//! **The promise.** Five seconds after the storm, every node that is alive knows who has died.
+//! **The promise.** Five seconds after the storm, every live node knows which nodes have died.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `everybody_knows.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `everybody_knows.rs` defines this task's types.
 
 use core_types::Millis;
 use design::everybody_knows::{Dead, EverybodyKnows};

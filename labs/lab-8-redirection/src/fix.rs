@@ -1,42 +1,43 @@
 //! How to repair a slot that was left open, or that has no owner.
 //!
-//! A transfer that was interrupted leaves marks, and keys at two nodes. The repair cannot know what was planned. It
-//! only knows what each master says now: whether it owns the slot, how it has marked it, and how many of its keys it
-//! has. `redis-cli --cluster fix` works in much the same way.
+//! An interrupted migration leaves `MIGRATING` and `IMPORTING` flags, and keys on two nodes. The repair does
+//! not know the original plan. It only knows each master's current state: whether it owns the slot, its
+//! flags, and its number of keys in the slot. `redis-cli --cluster fix` works in much the same way.
 
 // ANCHOR: fix
-/// What one master says about a slot.
+/// One master's state for a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Finding<N> {
     /// The node.
     pub node: N,
-    /// It says that it owns the slot.
+    /// The node considers itself the owner of the slot.
     pub owns: bool,
-    /// It has marked the slot as `MIGRATING` to that node.
+    /// The target, if the node has flagged the slot `MIGRATING`.
     pub migrating: Option<N>,
-    /// It has marked the slot as `IMPORTING` from that node.
+    /// The source, if the node has flagged the slot `IMPORTING`.
     pub importing: Option<N>,
-    /// How many keys of the slot it has.
+    /// How many keys of the slot the node has.
     pub keys: usize,
 }
 
 /// One step of a repair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repair<N> {
-    /// `CLUSTER SETSLOT slot STABLE`: removes both marks.
+    /// `CLUSTER SETSLOT slot STABLE`: clears both flags.
     Stable {
-        /// At this node.
+        /// The node that gets the command.
         at: N,
     },
-    /// The node takes the slot, with a new epoch: `CLUSTER DELSLOTS` (which may fail), `ADDSLOTS`, `BUMPEPOCH`.
+    /// The node takes the slot, with a new epoch: `CLUSTER DELSLOTS` (which may fail), `ADDSLOTS`,
+    /// `BUMPEPOCH`.
     Own {
-        /// This node.
+        /// The new owner.
         at: N,
     },
-    /// The node gives the slot up: `CLUSTER DELSLOTS` (which may fail), `SETSLOT slot NODE owner`, `SETSLOT slot
-    /// IMPORTING owner`. It needs that last mark so that its keys can be moved away.
+    /// The node gives up the slot: `CLUSTER DELSLOTS` (which may fail), `SETSLOT slot NODE owner`,
+    /// `SETSLOT slot IMPORTING owner`. Without that last flag, its keys could not be migrated.
     Yield {
-        /// This node.
+        /// The node that gives up the slot.
         at: N,
         /// The new owner.
         to: N,
@@ -48,17 +49,17 @@ pub enum Repair<N> {
         /// The target.
         to: N,
     },
-    /// Only the keys: `GETKEYSINSLOT` and `MIGRATE`, until there are none. A key that both nodes have (`BUSYKEY`) is
-    /// overwritten if its values are equal. If they differ, a person has to choose.
+    /// Moves only the keys: `GETKEYSINSLOT` and `MIGRATE`, until none are left. A key that both nodes have
+    /// (`BUSYKEY`) is overwritten if the values are equal. If they differ, an operator must choose.
     MoveKeys {
-        /// The node that has them.
+        /// The node that has the keys.
         from: N,
         /// The owner.
         to: N,
     },
     /// `CLUSTER SETSLOT slot NODE owner`
     Tell {
-        /// At this node.
+        /// The node that gets the command.
         at: N,
         /// The owner.
         owner: N,
@@ -70,36 +71,35 @@ pub enum Repair<N> {
 pub struct Unclear;
 // ANCHOR_END: fix
 
-/// Another name for [`Repair`].
+/// The earlier name of [`Repair`].
 pub type Mend<N> = Repair<N>;
 
-/// The steps that close an open slot, from what each master says about it. In each step that concerns several nodes,
-/// keep the order of `findings`.
+/// Returns the steps that close an open slot. Steps for several nodes keep the order of `findings`.
 ///
 /// 1. **Find the owner.** *Candidates* are all nodes that own the slot or have keys of it.
-///    - There is only one candidate, and it owns the slot: it stays the owner.
-///    - Otherwise the node with the most keys becomes the owner; of several with equally many, the first one. If no
-///      node has keys, the answer is [`Unclear`]. Steps: `Stable` and `Own` at the new owner, then `Yield` at each
-///      other candidate. The new owner now has no marks, and each node that has yielded is importing.
-/// 2. **Remove old marks.** `Stable` at each other node that is marked `MIGRATING` and has not just yielded: only an
-///    owner can let a slot go. Such a node does not count as importing any more.
-/// 3. **Move the keys.** Look at the nodes that are importing now, without the owner.
-///    - The owner is marked `MIGRATING`. If the node that it names is importing, `Transfer` the slot there. If not,
-///      `Stable` at the owner. Then `Stable` at all other importing nodes.
-///    - The owner has no such mark, and some nodes are importing. For each of them `MoveKeys` to the owner, and
-///      `Stable`. Then `Tell` all other nodes who the owner is.
+///    - If the only candidate owns the slot, it stays the owner.
+///    - Otherwise the first node with the most keys becomes the owner. If no node has keys, the result is
+///      [`Unclear`]. Steps: `Stable` and `Own` at the new owner, then `Yield` at each other candidate. The
+///      new owner now has no flags, and each node that has yielded is importing.
+/// 2. **Clear stale flags.** `Stable` at each other node that is flagged `MIGRATING` and has not just
+///    yielded, because only an owner can migrate a slot. Such a node no longer counts as importing.
+/// 3. **Move the keys.** Consider the nodes that are now importing, except the owner.
+///    - If the owner is flagged `MIGRATING`: `Transfer` the slot to the flag's target if that node is
+///      importing, and otherwise `Stable` at the owner. Then `Stable` at all other importing nodes.
+///    - If the owner has no such flag and some nodes are importing: for each of them, `MoveKeys` to the owner
+///      and `Stable`. Then `Tell` all other nodes who the owner is.
 pub fn close<N: Copy + Eq>(findings: &[Finding<N>]) -> Result<Vec<Repair<N>>, Unclear> {
     // <exercise 8.10 close>
     todo!("lab 8.10: Closing what was left open")
     // </exercise>
 }
 
-/// The steps that give an owner to a slot that has none.
+/// Returns the steps that assign an owner to a slot that has none.
 ///
 /// - No node has keys of it: `Own` at `spare`.
 /// - One node has keys: `Own` at that node.
-/// - Several nodes have keys: `Own` and `Stable` at the one with the most keys; of several with equally many, the
-///   first one. Then for each other node with keys, in the order of `findings`: `Yield`, `MoveKeys`, `Stable`.
+/// - Several nodes have keys: `Own` and `Stable` at the first node with the most keys. Then for each other
+///   node with keys, in the order of `findings`: `Yield`, `MoveKeys`, `Stable`.
 pub fn cover<N: Copy + Eq>(findings: &[Finding<N>], spare: N) -> Vec<Repair<N>> {
     // <exercise 8.10 cover>
     todo!("lab 8.10: Closing what was left open")

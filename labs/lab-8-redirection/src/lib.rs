@@ -1,37 +1,38 @@
 //! Chapter 8: Cluster: redirection and resharding.
 //!
-//! **The problem.** A slot moves to another machine with all its keys, while clients go on reading and writing. Nodes
-//! and clients do not learn of it at the same moment, and nothing stands between them that could forward commands.
+//! **The problem.** A slot and its keys move to another machine while clients keep reading and writing. Nodes
+//! and clients learn of the move at different times, and there is no proxy to forward commands.
 //!
-//! **The idea.** A node that does not have a key says which node has it, and the client goes there. While a slot
-//! moves, each of its keys is at one of two nodes. The old owner serves the keys that it still has, and redirects
-//! single commands for all others. When it has no key left, the slot gets its new owner.
+//! **The idea.** A node that does not have a key redirects the client to the node that does. During a
+//! migration, each key of the slot is on one of two nodes. The old owner serves the keys that it still has,
+//! and redirects single commands for the others. When it has no keys left, the slot changes owner.
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
 //! | [`mod@route`] | serve, redirect or refuse | 8.1, 8.2, 8.3 |
-//! | [`asking`] | how long `ASKING` and `READONLY` count | 8.4 |
-//! | [`moving`] | the marks on a slot, and `CLUSTER SETSLOT` | 8.5 |
-//! | [`cache`] | a client's table, and what it does after each answer | 8.6 |
-//! | [`transfer`] | moving one slot, whatever gets lost meanwhile | 8.7 |
+//! | [`asking`] | how long `ASKING` and `READONLY` apply | 8.4 |
+//! | [`moving`] | `MIGRATING`, `IMPORTING` and `CLUSTER SETSLOT` | 8.5 |
+//! | [`cache`] | a client's slot cache, and how it follows redirections | 8.6 |
+//! | [`transfer`] | migrating one slot, despite lost commands and replies | 8.7 |
 //! | [`plan`] | which slots move, and how many | 8.8, 8.9 |
 //! | [`fix`] | repairing a slot that was left open | 8.10 |
 //!
-//! Given is [`topology`], which reads what nodes send to clients.
+//! [`topology`] is given. It parses the slot tables and redirections that nodes send to clients.
 //!
 //! # Differences from Redis
 //!
-//! - When a command gets no answer, `redis-cli` (`clusterManagerMoveSlot`) stops, and leaves the slot to `fix`.
-//!   [`Transfer`] sends the command again.
-//! - After `BUSYKEY`, `redis-cli` compares both values and stops if they differ (unless `--cluster-replace` was given).
-//!   [`Transfer`] overwrites the target's copy: until the slot is handed over, clients use the source's copy.
-//! - [`reshard`] and [`rebalance`] calculate exactly, and `redis-cli` with single precision. So a part that is very
-//!   close to a whole number may differ by one slot.
-//! - [`close`] removes a mark `MIGRATING` at a node that does not own the slot. `redis-cli` tries a transfer from
-//!   there if some node is importing, and fails.
-//! - If the only node with keys does not own the slot, [`close`] gives it the slot at once. `redis-cli` does so
-//!   later, when it looks for slots without an owner.
-//! - [`close`] transfers a slot only to the node that the owner's mark names.
+//! - When a command gets no answer, `redis-cli` (`clusterManagerMoveSlot`) stops, and leaves the slot to
+//!   `fix`. [`Transfer`] sends the command again.
+//! - After `BUSYKEY`, `redis-cli` compares both values and stops if they differ (unless `--cluster-replace`
+//!   was given). [`Transfer`] overwrites the target's copy: until the slot is handed over, clients use the
+//!   source's copy.
+//! - [`reshard`] and [`rebalance`] calculate exactly, while `redis-cli` uses single precision. So a share
+//!   that is very close to a whole number may differ by one slot.
+//! - [`close`] clears a `MIGRATING` flag on a node that does not own the slot. `redis-cli` tries to migrate
+//!   from that node if another node is importing, and fails.
+//! - If the only node with keys does not own the slot, [`close`] gives it the slot at once. `redis-cli` does
+//!   so later, when it looks for slots without an owner.
+//! - [`close`] transfers a slot only to the target of the owner's `MIGRATING` flag.
 
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
 // generated code: `cargo workbook reset N.M` puts a body back.
@@ -50,11 +51,11 @@ pub mod task;
 pub mod topology;
 pub mod transfer;
 
-pub use asking::{Dealt, Says};
+pub use asking::{Dealt, LastCommand, RoutingFlags, Says};
 pub use cache::{Answer, Cache, Errand, InFlightRequest, MAX_ATTEMPTS, Next};
 pub use fix::{Finding, Mend, Repair, Unclear, close, cover};
 pub use moving::{Effects, Moving, SetSlot, SetSlotError, SlotState};
 pub use plan::{Move, Pick, Portion, Share, moves, rebalance, reshard};
-pub use route::{Asked, Held, Route, Serving, View, at_rest, on_the_move, refused, route};
+pub use route::{Asked, Held, KeyCounts, Route, Serving, View, at_rest, on_the_move, refused, route};
 pub use topology::{Shard, Topology, read_error};
 pub use transfer::{Order, Progress, Stage, Told, Transfer};

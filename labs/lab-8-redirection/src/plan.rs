@@ -10,7 +10,7 @@ pub struct Share<N> {
     pub node: N,
     /// Its slots.
     pub slots: SlotSet,
-    /// 1 for a usual node, 2 for one that should have twice as many slots, 0 for one that should have none.
+    /// The default is 1. A node of weight 2 should have twice as many slots, and one of weight 0 none.
     pub weight: f32,
 }
 
@@ -26,11 +26,11 @@ pub struct Pick<N> {
 /// How many slots move from one node to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Portion<N> {
-    /// The node that gives.
+    /// The source.
     pub from: N,
-    /// The node that takes.
+    /// The target.
     pub to: N,
-    /// How many.
+    /// The number of slots.
     pub count: usize,
 }
 
@@ -47,7 +47,7 @@ pub struct Move<N> {
 // ANCHOR_END: plan
 
 impl<N> Share<N> {
-    /// A node of the usual weight.
+    /// A node with the default weight.
     pub fn new(node: N, slots: SlotSet) -> Share<N> {
         Share { node, slots, weight: 1.0 }
     }
@@ -55,43 +55,44 @@ impl<N> Share<N> {
 
 /// Takes `count` slots from the sources, from each in proportion to the slots that it has.
 ///
-/// - Begin with the source that has the most slots. Sources with equally many stay in their order.
-/// - Round the part of this first source up, and the parts of all others down.
+/// - Begin with the source that has the most slots. Ties keep their original order.
+/// - Round this first source's share up, and all other shares down.
 /// - Each source gives its lowest slots.
-/// - Never take more than `count` in all. Because of the rounding, it may be fewer.
+/// - Never take more than `count` in total. Because of rounding, the total may be less.
 pub fn reshard<N: Copy>(sources: &[Share<N>], count: usize) -> Vec<Pick<N>> {
     // <exercise 8.8>
     todo!("lab 8.8: A reshard plan")
     // </exercise>
 }
 
-/// How many slots move between which nodes, so that each node gets the part that its weight asks for.
+/// Plans how many slots move between which nodes, so that each node's share matches its weight.
 ///
-/// 1. **The part** of a node is 16384 × its weight / the total weight, rounded down. Without any weight, nothing moves.
-/// 2. **The threshold** decides whether anything moves at all. A node is too far from its part if
-///    `|100 - 100 × part / slots|` is greater than `threshold`; a node without slots, if its part is greater than 1.
-///    If no node is too far, nothing moves. With a threshold of 0, nothing moves either.
-/// 3. **The balance** of a node is its slots minus its part. Because parts are rounded down, the sum of all balances
-///    may be greater than 0. Then lower the balance of each node that is at 0 or below by one, in the order of
-///    `shares`, and again from the first one, until the sum is 0.
-/// 4. **Sort** the nodes by balance; equal ones stay in their order. The first one takes from the last one, as many
-///    slots as the smaller of the two balances allows. A node whose balance has become 0 is finished. Go on until no
-///    node is below 0.
+/// 1. A node's **share** is 16384 × its weight / the total weight, rounded down. If the total weight is 0,
+///    nothing moves.
+/// 2. The **threshold** decides whether anything moves. A node is unbalanced if `|100 - 100 × share / slots|`
+///    is greater than `threshold`, or, if it has no slots, if its share is greater than 1. Nothing moves if
+///    no node is unbalanced, or if the threshold is 0.
+/// 3. A node's **balance** is its slots minus its share. Because shares are rounded down, the balances may
+///    sum to more than 0. In that case, cycle through `shares` in order, and subtract one from each balance
+///    that is 0 or less, until the sum is 0.
+/// 4. **Sort** the nodes by balance; ties keep their order. The first node takes from the last one as many
+///    slots as both balances allow. A node is finished when its balance is 0. Repeat until no balance is
+///    negative.
 pub fn rebalance<N: Copy>(shares: &[Share<N>], threshold: f32) -> Vec<Portion<N>> {
     // <exercise 8.9>
     todo!("lab 8.9: A rebalance plan")
     // </exercise>
 }
 
-/// Chooses the slots for each portion: the lowest ones of the node that gives.
+/// Chooses the slots for each portion: the lowest slots of its source.
 pub fn moves<N: Copy + Eq>(shares: &[Share<N>], portions: &[Portion<N>]) -> Vec<Move<N>> {
     let mut shares = shares.to_vec();
     let mut moves = Vec::new();
     for portion in portions {
-        let Some(giver) = shares.iter_mut().find(|share| share.node == portion.from) else { continue };
-        let slots: Vec<Slot> = giver.slots.iter().take(portion.count).collect();
+        let Some(source) = shares.iter_mut().find(|share| share.node == portion.from) else { continue };
+        let slots: Vec<Slot> = source.slots.iter().take(portion.count).collect();
         for slot in slots {
-            giver.slots.remove(slot);
+            source.slots.remove(slot);
             moves.push(Move { slot, from: portion.from, to: portion.to });
         }
     }

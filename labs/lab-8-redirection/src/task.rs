@@ -1,22 +1,23 @@
-//! Your design: moving house.
+//! Design task: live slot migration.
 //!
-//! A slot has six keys, each a counter, and they are at node 0. An operator moves the slot to node 1 while clients
-//! use it. Later it moves on to node 2; it never comes back to a node. A client first asks the node that the slot is
-//! leaving. The node that has the key adds one to it and answers with `io.report(Answer::Value(client, value))`. Any
-//! other node can send the client on, with `io.report(Answer::Ask(client, node))`. A client without an answer asks
-//! again every 20 ms. A node need not answer at once: it can keep the client's number, and report the answer later.
+//! A slot has six keys, each a counter, which start on node 0. An operator moves the slot to node 1 while
+//! clients use it, and later to node 2; it never returns to a node. A client first asks the node that the
+//! slot is leaving. The node that has the key increments it and replies with
+//! `io.report(Answer::Value(client, value))`. Any other node can redirect the client, with
+//! `io.report(Answer::Ask(client, node))`. A client without a reply retries every 20 ms. A node may also
+//! store the client's number and reply later.
 //!
-//! **The promise.** No key is lost or duplicated, whatever crashes. Once all is quiet, all keys are soon at their
-//! new node, and the former one can be switched off.
+//! **The promise.** No key is lost or duplicated, whatever crashes. Soon after the faults have stopped, all
+//! keys are on the new node, and the old node can be switched off.
 //!
-//! A key that is lost begins again with 1, and a duplicated key gives the same number to two clients. The
-//! network is slow: a value takes 200 bytes in a message, and a node sends 16 bytes in a millisecond.
+//! A lost key restarts at 1, and a duplicated key gives the same number to two clients. The network is slow:
+//! a value takes 200 bytes in a message, and a node sends 16 bytes per millisecond.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `moving_house.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `moving_house.rs` defines this task's types.
 
 use core_types::Millis;
 use design::moving_house::{Answer, KEYS, Key, MovingHouse, Request, Value};

@@ -1,4 +1,4 @@
-//! Given: reads the table of all slots, and redirections, as nodes send them.
+//! Parses the slot tables and redirections that nodes send to clients. This code is given.
 
 use core_types::{Endpoint, Frame, Slot, SlotRange};
 
@@ -7,7 +7,7 @@ use crate::cache::Answer;
 /// The slots of a cluster, and the nodes that serve them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Topology {
-    /// Each master with slots, in the order in which the answer named them.
+    /// The masters that have slots, in the order of the reply.
     pub shards: Vec<Shard>,
 }
 
@@ -23,28 +23,28 @@ pub struct Shard {
 }
 
 impl Topology {
-    /// Reads the answer to `CLUSTER SLOTS`: `[[first, last, [host, port, id, …], replica, …], …]`.
+    /// Parses the reply to `CLUSTER SLOTS`: `[[first, last, [host, port, id, …], replica, …], …]`.
     ///
-    /// If the host is empty or null, it is the host that the client has `asked`. `None`: the answer has another form.
+    /// An empty or null host means the host that the client `asked`. A malformed reply gives `None`.
     pub fn from_slots(answer: &Frame, asked: &Endpoint) -> Option<Topology> {
         let mut topology = Topology::default();
         for entry in list(answer)? {
             let [first, last, nodes @ ..] = list(entry)? else { return None };
             let range = range(first, last)?;
-            let mut places = nodes.iter().map(|node| {
+            let mut endpoints = nodes.iter().map(|node| {
                 let [host, port, ..] = list(node)? else { return None };
-                place(Some(host), port, asked)
+                endpoint(Some(host), port, asked)
             });
-            // A slot whose master is known by no address is as good as unknown.
-            let Some(Some(master)) = places.next() else { continue };
-            let replicas = places.flatten().collect();
+            // Skip a range whose master has no known address.
+            let Some(Some(master)) = endpoints.next() else { continue };
+            let replicas = endpoints.flatten().collect();
             topology.add(Shard { master, ranges: vec![range], replicas });
         }
         Some(topology)
     }
 
-    /// Reads the answer to `CLUSTER SHARDS`: one map for each shard, with `slots` (first, last, first, last, …) and
-    /// `nodes`, of which each is a map too.
+    /// Parses the reply to `CLUSTER SHARDS`: one map per shard, with `slots` (first, last, first, last, …)
+    /// and `nodes` (one map per node).
     pub fn from_shards(answer: &Frame, asked: &Endpoint) -> Option<Topology> {
         let mut topology = Topology::default();
         for shard in list(answer)? {
@@ -57,10 +57,10 @@ impl Topology {
             for node in list(field(shard, "nodes")?)? {
                 let online = field(node, "health").and_then(Frame::as_bytes) != Some(b"fail");
                 let Some(port) = field(node, "port").or_else(|| field(node, "tls-port")) else { continue };
-                let Some(place) = place(field(node, "endpoint"), port, asked) else { continue };
+                let Some(endpoint) = endpoint(field(node, "endpoint"), port, asked) else { continue };
                 match field(node, "role").and_then(Frame::as_bytes) {
-                    Some(b"master") if online || master.is_none() => master = Some(place),
-                    Some(b"replica") if online => replicas.push(place),
+                    Some(b"master") if online || master.is_none() => master = Some(endpoint),
+                    Some(b"replica") if online => replicas.push(endpoint),
                     _ => {}
                 }
             }
@@ -72,7 +72,7 @@ impl Topology {
         Some(topology)
     }
 
-    /// `CLUSTER SLOTS` names a master once for each of its ranges.
+    /// Merges shards with the same master, because `CLUSTER SLOTS` lists a master once per range.
     fn add(&mut self, new: Shard) {
         match self.shards.iter_mut().find(|shard| shard.master == new.master) {
             Some(shard) => shard.ranges.extend(new.ranges),
@@ -81,18 +81,18 @@ impl Topology {
     }
 }
 
-/// Reads an error that a node has sent. In a redirection without a host, the host is that of the node that was `asked`.
+/// Parses an error reply. A redirection without a host refers to the host that the client `asked`.
 pub fn read_error(text: &str, asked: &Endpoint) -> Answer {
-    let mut words = text.split(' ');
-    match words.next() {
+    let mut fields = text.split(' ');
+    match fields.next() {
         Some(code @ ("MOVED" | "ASK")) => {
-            let slot = words.next().and_then(|slot| slot.parse().ok()).and_then(Slot::new);
-            let place = words.next().and_then(|place| place.rsplit_once(':'));
-            let Some((slot, (host, port))) = slot.zip(place) else { return Answer::Reply };
+            let slot = fields.next().and_then(|slot| slot.parse().ok()).and_then(Slot::new);
+            let endpoint = fields.next().and_then(|endpoint| endpoint.rsplit_once(':'));
+            let Some((slot, (host, port))) = slot.zip(endpoint) else { return Answer::Reply };
             let Ok(port) = port.parse() else { return Answer::Reply };
             let host = if host.is_empty() { asked.host.as_str() } else { host };
-            let place = Endpoint::new(host, port);
-            if code == "MOVED" { Answer::Moved(slot, place) } else { Answer::Ask(slot, place) }
+            let endpoint = Endpoint::new(host, port);
+            if code == "MOVED" { Answer::Moved(slot, endpoint) } else { Answer::Ask(slot, endpoint) }
         }
         Some("TRYAGAIN") => Answer::TryAgain,
         Some("CLUSTERDOWN") => Answer::Down,
@@ -107,7 +107,7 @@ fn list(frame: &Frame) -> Option<&[Frame]> {
     }
 }
 
-/// A field of a map, which in RESP2 is a list of names and values in turn.
+/// Looks up a field of a map. In RESP2, a map is a flat list of names and values.
 fn field<'a>(map: &'a Frame, name: &str) -> Option<&'a Frame> {
     let is_name = |frame: &Frame| frame.as_bytes() == Some(name.as_bytes());
     match map {
@@ -129,12 +129,12 @@ fn range(first: &Frame, last: &Frame) -> Option<SlotRange> {
     (first <= last).then_some(SlotRange { first, last })
 }
 
-fn place(host: Option<&Frame>, port: &Frame, asked: &Endpoint) -> Option<Endpoint> {
+fn endpoint(host: Option<&Frame>, port: &Frame, asked: &Endpoint) -> Option<Endpoint> {
     let port = number(port).filter(|&port| port > 0)?;
     match host {
         None | Some(Frame::Null) => Some(Endpoint::new(asked.host.clone(), port)),
         Some(host) => match std::str::from_utf8(host.as_bytes()?).ok()? {
-            // The node should be reached by its host name, and has none.
+            // The node should be reached by its host name, but has none.
             "?" => None,
             "" => Some(Endpoint::new(asked.host.clone(), port)),
             host => Some(Endpoint::new(host, port)),

@@ -1,8 +1,8 @@
-//! Is a replica's data fresh enough to become the only copy?
+//! Checks whether a replica's data is fresh enough for the replica to be promoted.
 //!
-//! If a replica that lost its master hours ago took over, hours of writes would be lost. By default it does not stand
-//! for election, even if no other replica can. With `cluster-replica-validity-factor` an operator chooses between old
-//! data and none.
+//! Promoting a replica that lost its master hours ago would lose hours of writes. By default such a replica
+//! does not start an election, even if no other replica can. With `cluster-replica-validity-factor`, an
+//! operator chooses between stale data and unavailability.
 
 use core_types::Millis;
 
@@ -12,15 +12,15 @@ use core_types::Millis;
 pub enum MasterLink {
     /// The link is up.
     Up {
-        /// When the last byte came: a write, or the master's regular ping.
+        /// When the last data arrived: a write, or the master's periodic ping.
         heard: Millis,
     },
     /// The link is down.
     Down {
-        /// When it broke.
+        /// When the link broke.
         since: Millis,
     },
-    /// There has never been a link: this replica has no data of its master.
+    /// The link has never been up, so this replica has none of its master's data.
     Never,
 }
 
@@ -36,14 +36,14 @@ pub struct Validity {
 }
 // ANCHOR_END: link
 
-/// Is the data of this replica too old for it to stand for election?
+/// Whether this replica's data is too old for it to start an election.
 ///
-/// The age is the time since the replica last heard from its master, minus one `node_timeout`, because nobody could
-/// have called the master dead sooner. The data is too old if that is more than `ping_period` + `factor` ×
+/// The age is the time since the last contact with the master, minus one `node_timeout`, because the failure
+/// could not have been detected sooner. The data is too old if the age exceeds `ping_period` + `factor` ×
 /// `node_timeout`.
 ///
-/// A replica that never had a link is too old. With factor 0 nothing is too old, not even that.
-/// (`clusterHandleSlaveFailover` in Redis's `cluster.c`, which counts in whole seconds)
+/// A replica that never had a link is too old, unless the factor is 0, which disables the whole check. Redis
+/// does this in whole seconds (`clusterHandleSlaveFailover` in `cluster.c`).
 pub fn too_old(now: Millis, link: MasterLink, validity: &Validity) -> bool {
     // <exercise 9.2>
     todo!("lab 9.2: How old is too old")

@@ -1,4 +1,4 @@
-//! A replica stands for election: it waits, asks once, counts the votes, and tries again later if there are too few.
+//! A replica's election: it waits, requests votes once, counts them, and retries later if there are too few.
 //!
 //! ```text
 //!            schedule                 ask (a new epoch)            a majority
@@ -8,9 +8,9 @@
 //!      └──────────────────────────────────────────────────┘ retry time: schedule anew
 //! ```
 //!
-//! This state machine sends nothing and saves nothing. It says what is to be done, and the node does it. The node calls
-//! [`Candidate::step`] ten times a second, and whenever something has changed. (`clusterHandleSlaveFailover` in Redis's
-//! `cluster.c`)
+//! This state machine does no I/O. It returns actions, and the node performs them. The node calls
+//! [`Candidate::step`] ten times a second and after every change (`clusterHandleSlaveFailover` in Redis's
+//! `cluster.c`). A replica's *siblings* are the other replicas of its master.
 
 use std::collections::BTreeSet;
 
@@ -19,36 +19,36 @@ use core_types::{Epoch, Millis, NodeId};
 use crate::rank::RANK_DELAY;
 
 // ANCHOR: view
-/// How far a manual failover is.
+/// The state of a manual failover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ByHand {
-    /// There is none.
+    /// No manual failover is in progress.
     #[default]
     No,
-    /// One has begun, and the replica is still catching up with its master.
+    /// A manual failover has begun, and the replica is still catching up with its master.
     Begun,
-    /// The replica may stand for election, although its master is alive.
+    /// The replica may start an election, even if its master is alive.
     Ready,
 }
 
 /// What a replica knows at each step of its election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct View {
-    /// It knows its master, and the master owns slots, so there is something to take over.
+    /// The replica knows its master, and that master owns slots to take over.
     pub has_cause: bool,
     /// A majority has agreed that this master has failed.
     pub master_failed: bool,
-    /// `cluster-replica-no-failover`: it does not stand, unless `by_hand` is `Ready`.
+    /// `cluster-replica-no-failover`: the replica starts no election, unless `by_hand` is `Ready`.
     pub abstains: bool,
-    /// Its data is too old for it to stand, unless `by_hand` is `Ready`.
+    /// The replica's data is too old to start an election, unless `by_hand` is `Ready`.
     pub too_old: bool,
-    /// How far a manual failover is.
+    /// The state of a manual failover.
     pub by_hand: ByHand,
     /// How many siblings have more of the master's data now.
     pub rank: usize,
     /// How long a replica of this rank waits, if it schedules its election now.
     pub delay: Millis,
-    /// The greatest epoch that it has heard of.
+    /// The greatest epoch that the replica has seen.
     pub current_epoch: Epoch,
     /// How many masters own slots, dead or alive. All of them count as voters.
     pub voters: usize,
@@ -61,22 +61,21 @@ pub struct View {
 /// What the node has to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Act {
-    /// An election is scheduled. The node sends its siblings a PONG with its offset, so that they can work out their
-    /// ranks.
+    /// An election is scheduled. The node sends its offset to its siblings in a PONG, for their ranks.
     Schedule {
         /// When the replica will ask for votes.
         at: Millis,
-        /// Its rank now.
+        /// The replica's current rank.
         rank: usize,
     },
     /// More siblings are ahead than before, so the replica will ask later.
     Postpone {
-        /// How much later.
+        /// The additional delay.
         by: Millis,
-        /// Its new rank.
+        /// The replica's new rank.
         rank: usize,
     },
-    /// This becomes the current epoch and is saved; then the node asks every other node for its vote.
+    /// The node makes `epoch` its current epoch, saves it, and then requests a vote from every other node.
     Ask {
         /// The epoch of the election.
         epoch: Epoch,
@@ -96,7 +95,7 @@ pub enum Reason {
     DataAge,
     /// Its delay is not over.
     Delay,
-    /// This attempt is over, and it is too early for the next one.
+    /// This attempt has expired, and it is too early to retry.
     Expired,
     /// It does not have enough votes yet.
     Votes,
@@ -118,27 +117,26 @@ impl std::fmt::Display for Reason {
     }
 }
 
-/// How long votes count, from the moment at which the replica was due to ask: two node timeouts, and at least two
-/// seconds.
+/// How long votes count after the request's scheduled time: two node timeouts, and at least two seconds.
 pub fn auth_timeout(node_timeout: Millis) -> Millis {
     (node_timeout + node_timeout).max(Millis(2000))
 }
 
-/// When a replica may schedule another election, from the moment at which it was due to ask in the last one: twice
+/// How long after the scheduled time of the last request a replica may schedule another election: twice
 /// [`auth_timeout`]. By then a master that voted for a sibling may vote again.
 pub fn retry_time(node_timeout: Millis) -> Millis {
     auth_timeout(node_timeout) + auth_timeout(node_timeout)
 }
 
 // ANCHOR: candidate
-/// A replica's election.
+/// The state of a replica's election.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Candidate {
-    /// When it is due to ask for votes, or was. `None`: no election has been scheduled.
+    /// The scheduled time of the vote request, if an election is scheduled.
     pub at: Option<Millis>,
-    /// Its rank when `at` was last set.
+    /// The replica's rank when `at` was last set.
     pub rank: usize,
-    /// The epoch in which it has asked.
+    /// The epoch in which the replica has requested votes.
     pub asked: Option<Epoch>,
     /// The masters that have voted for it in that epoch.
     pub votes: BTreeSet<NodeId>,
@@ -146,32 +144,32 @@ pub struct Candidate {
 // ANCHOR_END: candidate
 
 impl Candidate {
-    /// One step of the election: returns the one thing that is to be done now, and updates the candidate. The
-    /// chapter has the course of an attempt, under "The candidate: counting a majority".
+    /// Advances the election: updates the candidate, and returns the one action that is due now. The chapter
+    /// describes the stages of an attempt, before exercise 9.5.
     ///
-    /// - A replica that does not stand for election keeps its state as it is. The result is `None`, or
-    ///   [`Reason::DataAge`] if nothing but the age of its data prevents it.
-    /// - A call that schedules or postpones an election does not also ask, even if the time has come. An attempt
-    ///   that has expired before the replica could ask can still be postponed.
-    /// - The replica may ask at exactly `at`. An attempt is past [`auth_timeout`] or [`retry_time`] only when
-    ///   *more* than that time has gone by. `now.since(at)` is zero while `at` is in the future.
-    /// - After [`Act::Win`], nothing of the election is left in the candidate.
+    /// - A replica that may not start an election keeps its state unchanged. The result is `None`, or
+    ///   [`Reason::DataAge`] if the age of its data is the only obstacle.
+    /// - A call that schedules or postpones an election never also requests votes, even if they are due. An
+    ///   attempt that expired before the replica could request votes can still be postponed.
+    /// - The replica may request votes at exactly `at`. [`auth_timeout`] and [`retry_time`] are exceeded only
+    ///   when *more* than that time has passed. `now.since(at)` is zero while `at` is in the future.
+    /// - After [`Act::Win`], the candidate is reset to its initial state.
     ///
-    /// A manual failover is an operator's order. While there is one, in either state of [`ByHand`], a new
-    /// attempt has no delay and rank 0, no attempt is postponed, and the request is forced. Once it is
-    /// [`Ready`](ByHand::Ready), the replica stands for election whenever there is something to take over.
+    /// During a manual failover (`Begun` or `Ready`), a new attempt has no delay and rank 0, no attempt is
+    /// postponed, and the request is forced. Once the failover is [`Ready`](ByHand::Ready), the replica runs
+    /// an election whenever there are slots to take over.
     pub fn step(&mut self, now: Millis, view: &View) -> Option<Act> {
         // <exercise 9.5 step>
         todo!("lab 9.5: Waiting, asking, counting")
         // </exercise>
     }
 
-    /// A vote has arrived (`FAILOVER_AUTH_ACK`). Notes it if it counts for the election in which the replica
-    /// has asked, and returns whether it does. Only [`step`](Candidate::step) looks at the time.
+    /// Records a vote (`FAILOVER_AUTH_ACK`) if it counts for the election in which the replica has requested
+    /// votes, and returns whether it counts. Only [`step`](Candidate::step) checks timeouts.
     ///
-    /// `has_voice`: the voter is a master with slots. `epoch` is the voter's current epoch, which may have
-    /// grown since it voted. A vote may arrive at any moment, and more than once. A repeated vote returns
-    /// `false`.
+    /// `has_voice` is true if the voter is a master with slots. `epoch` is the voter's current epoch, which
+    /// may have grown since it voted. A vote may arrive at any time, and more than once; a repeated vote
+    /// returns `false`.
     pub fn hear_vote(&mut self, voter: NodeId, has_voice: bool, epoch: Epoch) -> bool {
         // <exercise 9.5 hear_vote>
         todo!("lab 9.5: Waiting, asking, counting")

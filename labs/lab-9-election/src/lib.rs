@@ -1,32 +1,32 @@
 //! Chapter 9: Cluster: failover election.
 //!
-//! **The problem.** A master has failed, and several replicas could take its place. Exactly one of them should, and all
-//! nodes should end up with the same answer, including those that were away.
+//! **The problem.** A master has failed, and several replicas could replace it. Exactly one should be
+//! promoted, and all nodes must agree on which, including those that were unreachable.
 //!
-//! **The idea.** A replica asks the masters for their votes, in an epoch that nobody has used. With a majority of them
-//! it claims the slots under that epoch. Of two claims to a slot, the one with the greater epoch counts.
+//! **The idea.** A replica requests the masters' votes in a new epoch. With a majority, it claims the slots
+//! under that epoch. When two masters claim a slot, the greater epoch wins.
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
-//! | [`mod@rank`] | which replica asks first | 9.1 |
+//! | [`mod@rank`] | replica rank and election delay | 9.1 |
 //! | [`age`] | whether a replica's data is fresh enough | 9.2 |
-//! | [`votes`] | who gets a vote, and in which order a voter acts | 9.3, 9.4 |
+//! | [`votes`] | granting a vote, and saving it before it is sent | 9.3, 9.4 |
 //! | [`candidate`] | a replica's election, from the delay to the majority | 9.5 |
-//! | [`mod@takeover`] | what the winner does | 9.6 |
+//! | [`mod@takeover`] | promoting the winner | 9.6 |
 //! | [`claims`] | who owns a slot that two masters claim | 9.7 |
-//! | [`epochs`] | two masters with the same epoch; an epoch without a vote | 9.8 |
+//! | [`epochs`] | epoch collisions, and taking an epoch without a vote | 9.8 |
 //! | [`manual`] | `CLUSTER FAILOVER` in its three forms, at the replica and at its master | 9.9 |
-//! | [`wander`] | which replica moves to a master that has lost all of its replicas | 9.10 |
+//! | [`wander`] | replica migration to an orphaned master | 9.10 |
 //!
 //! # Differences from Redis
 //!
-//! - [`candidate::Candidate`] counts voters, not packets, so a vote that arrives twice counts once. It forgets an
-//!   election that it has won, so a node that becomes a replica again starts with nothing.
+//! - [`candidate::Candidate`] counts voters, not packets, so a duplicate vote counts once. It resets after it
+//!   wins, so a node that becomes a replica again has no old election state.
 //! - [`age::too_old`] counts milliseconds where Redis counts whole seconds.
-//! - Of several masters without replicas, [`wander::destination`] takes the one with the smallest id. Redis takes the
-//!   first one in its hash table.
-//! - When [`wander::destination`] looks for the smallest id, it leaves out the replicas of failed masters, because they
-//!   have an election to hold. Redis counts them.
+//! - If several masters have no replicas, [`wander::destination`] chooses the one with the smallest ID. Redis
+//!   chooses the first one in its hash table.
+//! - When [`wander::destination`] looks for the smallest ID, it skips the replicas of failed masters, because
+//!   they must hold an election. Redis counts them.
 
 // Bodies between `// <exercise N.M>` and `// </exercise>` are yours; the rest is given. This crate starts from
 // generated code: `cargo workbook reset N.M` puts a body back.

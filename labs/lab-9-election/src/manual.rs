@@ -1,4 +1,4 @@
-//! The manual failover: an operator wants this replica to become the master now.
+//! Manual failover: an operator promotes a replica with `CLUSTER FAILOVER`.
 //!
 //! With the master's help (plain `CLUSTER FAILOVER`) no write is lost:
 //!
@@ -10,19 +10,19 @@
 //!   asks for votes, wins, takes over
 //! ```
 //!
-//! `FORCE` works without the master, and still needs votes: it is for a master that cannot be reached. `TAKEOVER` needs
-//! neither: it is for the case that too few voters are left.
+//! `FORCE` is for an unreachable master: it skips the pause, but still needs votes. `TAKEOVER` is for when
+//! too few voters are left: it needs neither the master nor votes.
 
 use core_types::{Millis, NodeId, Offset};
 
 use crate::candidate::ByHand;
 
-/// How long a manual failover may take before it is called off, at the replica and at its master (`CLUSTER_MF_TIMEOUT`
-/// in Redis's `cluster.h`).
+/// A manual failover is aborted after this time, at the replica and at its master (`CLUSTER_MF_TIMEOUT` in
+/// Redis's `cluster.h`).
 pub const TIMEOUT: Millis = Millis(5000);
 
-/// The master holds its clients' writes back for at most this many times [`TIMEOUT`]: the pause must not end while the
-/// replica can still win (`CLUSTER_MF_PAUSE_MULT`).
+/// The master pauses client writes for at most this multiple of [`TIMEOUT`], so that the pause cannot end
+/// while the replica can still win (`CLUSTER_MF_PAUSE_MULT`).
 pub const PAUSE_FACTOR: u64 = 2;
 
 // ANCHOR: order
@@ -67,14 +67,14 @@ pub enum Impossible {
 pub enum Start {
     /// The replica asks its master to pause (`MFSTART`).
     AskMaster,
-    /// The replica stands for election at once.
+    /// The replica starts an election at once.
     Stand,
     /// The replica takes a new epoch without a vote, and takes over.
     TakeOver,
 }
 // ANCHOR_END: order
 
-/// As clients read it, after "ERR ".
+/// The error text for the client, after "ERR ".
 impl std::fmt::Display for Impossible {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -85,10 +85,10 @@ impl std::fmt::Display for Impossible {
     }
 }
 
-/// An operator has sent `CLUSTER FAILOVER`: how does it begin, or why is it refused?
+/// Decides how a `CLUSTER FAILOVER` command begins, or why it is refused.
 ///
-/// No form works at a master, or at a replica that does not know its master. Only the plain form needs a master that
-/// can be reached.
+/// All forms are refused at a master, and at a replica that does not know its master. Only the plain form
+/// needs a reachable master.
 pub fn begin(way: Way, master: Master) -> Result<Start, Impossible> {
     // <exercise 9.9 begin>
     todo!("lab 9.9: By hand")
@@ -99,68 +99,69 @@ pub fn begin(way: Way, master: Master) -> Result<Start, Impossible> {
 /// A manual failover, as the replica sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Manual {
-    /// When it is called off.
+    /// When the failover times out.
     pub until: Millis,
-    /// The offset at which the master has paused, once the replica has heard it.
+    /// The offset at which the master has paused, once the replica has received it.
     pub target: Option<Offset>,
-    /// The replica may stand for election.
+    /// The replica may start an election.
     pub ready: bool,
 }
 // ANCHOR_END: manual
 
 impl Manual {
-    /// A manual failover begins now and may take [`TIMEOUT`]. With `FORCE` it is ready at once.
+    /// Starts a manual failover, which times out after [`TIMEOUT`]. With `FORCE` it is ready at once.
     pub fn new(now: Millis, way: Way) -> Manual {
         Manual { until: now + TIMEOUT, target: None, ready: way != Way::Plain }
     }
 
-    /// The master says that it has paused, at this offset. The first such offset becomes the target, even if it is 0,
-    /// and later ones change nothing. Returns whether this was the first.
+    /// Records the offset at which the master has paused. The first such offset becomes the target, even if
+    /// it is 0, and later ones are ignored. Returns whether this was the first.
     pub fn hear_pause(&mut self, offset: Offset) -> bool {
         // <exercise 9.9 hear_pause>
         todo!("lab 9.9: By hand")
         // </exercise>
     }
 
-    /// The replica has applied the stream up to this offset. Returns whether that has just made it ready.
+    /// Records the offset that the replica has applied. Returns whether the replica has just become ready.
     ///
-    /// It becomes ready once, when it has exactly the target. If it has more, the master has not stopped writing, and
-    /// the replica does not become ready.
+    /// The replica becomes ready once, when its offset equals the target exactly. A greater offset means that
+    /// the master has not stopped writing, so the replica does not become ready.
     pub fn catch_up(&mut self, applied: Offset) -> bool {
         // <exercise 9.9 catch_up>
         todo!("lab 9.9: By hand")
         // </exercise>
     }
 
-    /// Has it taken too long? It is called off after `until`, not at `until`.
+    /// Whether the failover has timed out. That happens after `until`, not at `until`.
     pub fn is_over(&self, now: Millis) -> bool {
         // <exercise 9.9 is_over>
         todo!("lab 9.9: By hand")
         // </exercise>
     }
 
-    /// What the election needs to know about it.
+    /// The state of this failover, as the election needs it.
     pub fn by_hand(&self) -> ByHand {
         if self.ready { ByHand::Ready } else { ByHand::Begun }
     }
 }
 
 // ANCHOR: pause
-/// A manual failover, as the master sees it: it helps one of its replicas.
+/// A manual failover, as the master sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pause {
-    /// That replica.
+    /// The replica that requested the failover.
     pub replica: NodeId,
-    /// Until then, each packet of the master says that it is paused, and at which offset. After that the master gives
-    /// up and lets its clients write again.
+    /// Until this time, the master's packets carry the paused flag and its offset. After it, the master
+    /// aborts the failover and resumes client writes.
     pub until: Millis,
-    /// At this time clients may write again, even if the master has not given up.
+    /// Client writes resume at this time, even if the master has not aborted the failover.
     pub writes_until: Millis,
 }
 // ANCHOR_END: pause
 
-/// A node asks this master to pause (`MFSTART`). The master does so only for its own replicas: otherwise any node could
-/// stop its writes. The failover may take [`TIMEOUT`], and writes are held back for [`PAUSE_FACTOR`] times that.
+/// Handles a request to pause (`MFSTART`). A master accepts it only from its own replicas, or any node could
+/// block its writes. The failover times out after [`TIMEOUT`], and writes pause for [`PAUSE_FACTOR`] times
+/// that.
 pub fn pause(now: Millis, sender: NodeId, is_my_replica: bool) -> Option<Pause> {
     // <exercise 9.9 pause>
     todo!("lab 9.9: By hand")

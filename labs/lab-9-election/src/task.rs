@@ -1,20 +1,20 @@
-//! Your design: the better copy.
+//! Design task: failover without lost writes.
 //!
-//! Three nodes have a copy of one slot. In it is one key, a counter. A client that wants a ticket sends `INCR
-//! tickets` to any node. If that node owns the slot, it sells the client a ticket: `io.report(Answer::Ticket(client,
-//! number))`. Otherwise it names the owner: `io.report(Answer::Moved(client, owner))`. A node that knows no owner yet
-//! can keep the client, and answer later.
+//! Three nodes replicate one slot, which holds one key, a counter. To buy a ticket, a client sends
+//! `INCR tickets` to any node. The owner of the slot sells a ticket: `io.report(Answer::Ticket(client,
+//! number))`. Any other node redirects the client: `io.report(Answer::Moved(client, owner))`. A node that
+//! knows no owner yet may store the request and reply later.
 //!
-//! **The promise.** No ticket is sold twice, whichever node dies. Once all is quiet, one node owns the slot, and all
-//! clients find it.
+//! **The promise.** No ticket is sold twice, whichever node dies. Once the faults have stopped, one node owns
+//! the slot, and all clients find it.
 //!
-//! A number may be left out now and then, but no ticket is greater than twice the number of requests.
+//! Numbers may be skipped, but no ticket is greater than twice the number of requests.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `better_copy.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `better_copy.rs` defines this task's types.
 
 use core_types::Millis;
 use design::better_copy::{Answer, BetterCopy, Client, Incr};

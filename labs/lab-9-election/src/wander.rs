@@ -1,13 +1,12 @@
-//! Replica migration: a master that has lost all its replicas, an orphan, gets one from a master with replicas to
-//! spare.
+//! Replica migration: an *orphan*, a master that has lost all its replicas, gets another master's spare.
 //!
-//! No node gives orders. Every replica works out which one should move, and moves if it is that one. So all replicas
-//! that see the same cluster must get the same answer. (`clusterHandleSlaveMigration` in Redis's `cluster.c`)
+//! There is no coordinator. Each replica computes which replica should migrate, so all replicas with the same
+//! view must get the same result (`clusterHandleSlaveMigration` in Redis's `cluster.c`).
 
 use core_types::{Millis, NodeId};
 
-/// A master must have been an orphan for longer than this. After a failover, the old master's other replicas need a
-/// moment to say that they follow the new one (`CLUSTER_SLAVE_MIGRATION_DELAY` in Redis's `cluster.h`).
+/// How long a master must be an orphan before a replica migrates. After a failover, the other replicas need
+/// time to announce their new master (`CLUSTER_SLAVE_MIGRATION_DELAY` in Redis's `cluster.h`).
 pub const ORPHAN_DELAY: Millis = Millis(5000);
 
 // ANCHOR: shard
@@ -20,7 +19,7 @@ pub struct Shard {
     pub failed: bool,
     /// The master owns slots.
     pub has_slots: bool,
-    /// The master has had replicas (the flag `migrate-to`). One that never had any is meant to be alone.
+    /// The master has had replicas (the `migrate-to` flag). A master that never had any does not get one.
     pub had_replicas: bool,
     /// Since when this node has seen the master as an [orphan](is_orphan).
     pub orphan_since: Option<Millis>,
@@ -31,26 +30,26 @@ pub struct Shard {
 /// A replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replica {
-    /// Its id.
+    /// The replica's ID.
     pub id: NodeId,
-    /// It has failed.
+    /// The replica is flagged `FAIL`.
     pub failed: bool,
-    /// This node suspects that it has failed (`PFAIL`).
+    /// The replica is flagged `PFAIL`.
     pub suspected: bool,
 }
 
 /// This node, a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MigrationCandidate {
-    /// Its own id.
+    /// This node's ID.
     pub me: NodeId,
-    /// Its master.
+    /// This node's master.
     pub master: NodeId,
     /// `cluster-allow-replica-migration`
     pub allowed: bool,
     /// `cluster-migration-barrier`: how many good replicas its old master must keep.
     pub barrier: usize,
-    /// The cluster serves, as this node sees it. Otherwise no replica moves.
+    /// The cluster is up, as this node sees it. Otherwise no replica migrates.
     pub serving: bool,
 }
 // ANCHOR_END: shard
@@ -58,23 +57,22 @@ pub struct MigrationCandidate {
 /// The earlier name of [`MigrationCandidate`].
 pub type Wanderer = MigrationCandidate;
 
-/// Is this master an orphan? Yes, if it has not failed and has had replicas, and now all of them have failed or are
-/// gone.
+/// Whether this master is an orphan: it has not failed, it has had replicas, and all have failed or left.
 pub fn is_orphan(shard: &Shard) -> bool {
     // <exercise 9.10 is_orphan>
     todo!("lab 9.10: A replica moves over")
     // </exercise>
 }
 
-/// The master to which this replica moves, if it moves. All of this must be true:
+/// Returns the master to which this replica migrates, if any. All of these conditions must hold:
 ///
-/// - Replicas may migrate, and the cluster serves.
-/// - Its master has not failed, and has more good replicas than the barrier. Good means neither failed nor suspected;
-///   this replica counts, too.
+/// - Replica migration is allowed, and the cluster is up.
+/// - Its master has not failed, and has more good replicas than the barrier. Good means neither failed nor
+///   suspected; this replica counts, too.
 /// - Its master has at least two replicas that have not failed, and no living master has more.
-/// - It has the smallest id of all replicas of the masters with that many. Failed replicas count in this comparison.
-/// - A master with slots has been an orphan for more than [`ORPHAN_DELAY`]. If there are several such masters, the
-///   replica moves to the one with the smallest id.
+/// - It has the smallest ID among the replicas of all masters with that many, including failed replicas.
+/// - A master with slots has been an orphan for more than [`ORPHAN_DELAY`]. If there are several, the replica
+///   migrates to the one with the smallest ID.
 pub fn destination(now: Millis, wanderer: &MigrationCandidate, shards: &[Shard]) -> Option<NodeId> {
     // <exercise 9.10 destination>
     todo!("lab 9.10: A replica moves over")

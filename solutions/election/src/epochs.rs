@@ -1,33 +1,32 @@
-//! Configuration epochs that no election has given.
+//! Configuration epochs taken without an election, and epoch collisions.
 //!
-//! Of two claims to a slot, the one with the greater epoch counts. So each master needs an epoch of its own. An
-//! election gives a new one. But masters also take epochs without a vote, and new masters all begin with 0, so two can
-//! end up with the same. They resolve that without a vote, by a rule that each can apply alone.
+//! When two masters claim a slot, the greater epoch wins, so each master needs a unique epoch. An election
+//! provides one. But masters also take epochs without a vote, and new masters all start at 0, so epochs can
+//! collide. Each master resolves a collision locally, by the same rule.
 
 use core_types::{Epoch, NodeId};
 
-/// Does this node (`me`) take a new configuration epoch because another master has the same one? Yes, if the epochs are
-/// equal and its own id is the *smaller* one. The other master keeps its epoch.
+/// Whether this node (`me`) takes a new configuration epoch to resolve a collision. It does if the epochs are
+/// equal and its own ID is the *smaller* one. The other master keeps its epoch.
 pub fn yields(me: NodeId, my_epoch: Epoch, other: NodeId, its_epoch: Epoch) -> bool {
     // <exercise 9.8 yields>
     my_epoch == its_epoch && me < other
     // </exercise>
 }
 
-/// A new configuration epoch for this node without a vote: after an operator has moved a slot here, for `CLUSTER
-/// BUMPEPOCH`, and for `CLUSTER FAILOVER TAKEOVER`.
+/// Returns a new configuration epoch for this node, without a vote. This is used after a slot was migrated
+/// here, for `CLUSTER BUMPEPOCH`, and for `CLUSTER FAILOVER TAKEOVER`.
 ///
-/// `mine` is its present epoch, `current` the greatest epoch that it has heard of, and `others` are the configuration
-/// epochs of all nodes that it knows. The new epoch is `current` plus one. `None`: the node needs no new one, because
-/// neither `current` nor any of `others` is greater than `mine`. It always needs one if `mine` is 0, with which every
-/// node begins.
+/// `mine` is this node's configuration epoch, `current` is the greatest epoch that it has seen, and `others`
+/// are the configuration epochs of all known nodes. The new epoch is `current` plus one. Returns `None` if
+/// neither `current` nor any of `others` is greater than `mine`, unless `mine` is 0, the initial epoch.
 ///
 /// Two nodes that do this at the same time get the same epoch; see [`yields`].
 /// (`clusterBumpConfigEpochWithoutConsensus` in Redis's `cluster.c`)
 pub fn without_vote(mine: Epoch, current: Epoch, others: impl IntoIterator<Item = Epoch>) -> Option<Epoch> {
     // <exercise 9.8 without_vote>
     let greatest = others.into_iter().fold(current.max(mine), Epoch::max);
-    // Zero is not an epoch of its own: every node begins with it.
+    // Epoch 0 is never unique, because every node starts with it.
     (mine == Epoch(0) || mine < greatest).then(|| current.next())
     // </exercise>
 }
@@ -39,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_two_with_one_epoch_exactly_one_yields() {
+    fn exactly_one_of_two_masters_with_equal_epochs_takes_a_new_one() {
         let mut rng = Rng::new(5);
         for _ in 0..100 {
             let (one, other) = (NodeId::random(&mut rng), NodeId::random(&mut rng));

@@ -1,34 +1,33 @@
-//! What the winner of an election does: it takes the slots, and tells all nodes.
+//! Promotes the winner of an election: it takes over the slots, and announces that to all nodes.
 //!
-//! No other node announces the result. The winner claims its master's slots under the epoch in which it was elected.
-//! That epoch is greater than its old master's, so every node that hears the claim accepts it.
+//! No other node announces the result. The winner claims its master's slots under the epoch of the election.
+//! That epoch is greater than the old master's, so every node accepts the claim.
 
 use core_types::{Epoch, SlotSet};
 
 // ANCHOR: step
-/// One thing that a new master does.
+/// One step of a promotion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// This becomes its configuration epoch.
+    /// Set the configuration epoch.
     TakeEpoch(Epoch),
-    /// It becomes a master: it cuts the link to the old one, keeps the data, and accepts writes.
+    /// Become a master: close the link to the old master, keep the data, and accept writes.
     BecomeMaster,
-    /// These slots become its own.
+    /// Take ownership of these slots.
     Claim(SlotSet),
-    /// It writes all this to disk, and waits until it is there.
+    /// Write the new configuration to disk, and wait until it is durable.
     Save,
-    /// It sends its new configuration to every node in a PONG, without waiting for the next heartbeat.
+    /// Broadcast the new configuration in a PONG, without waiting for the next heartbeat.
     TellAll,
 }
 // ANCHOR_END: step
 
-/// What a replica does to replace its master, in order.
+/// Returns the steps by which a replica replaces its master, in order.
 ///
-/// `mine` is its own configuration epoch. `elected` is the epoch in which it was elected, or that it took without a
-/// vote; the replica makes it its configuration epoch only if it is greater than `mine`. `slots` are the old master's,
-/// and the new master claims exactly these. Everything is on disk before any node hears of it: a master that forgot its
-/// victory in a crash would come back as a replica that others believe to be a master.
-/// (`clusterFailoverReplaceYourMaster` in Redis's `cluster.c`)
+/// `mine` is the replica's configuration epoch. `elected` is the epoch that it won or took without a vote,
+/// and replaces `mine` only if it is greater. The new master claims exactly `slots`, those of the old master.
+/// Everything must be durable before it is announced: otherwise, after a crash, the node would restart as a
+/// replica that others consider a master (`clusterFailoverReplaceYourMaster` in Redis's `cluster.c`).
 pub fn takeover(mine: Epoch, elected: Epoch, slots: &SlotSet) -> Vec<Step> {
     // <exercise 9.6>
     let mut steps = Vec::new();

@@ -1,20 +1,20 @@
-//! Your design: the better copy.
+//! Design task: failover without lost writes.
 //!
-//! Three nodes have a copy of one slot. In it is one key, a counter. A client that wants a ticket sends `INCR
-//! tickets` to any node. If that node owns the slot, it sells the client a ticket: `io.report(Answer::Ticket(client,
-//! number))`. Otherwise it names the owner: `io.report(Answer::Moved(client, owner))`. A node that knows no owner yet
-//! can keep the client, and answer later.
+//! Three nodes replicate one slot, which holds one key, a counter. To buy a ticket, a client sends
+//! `INCR tickets` to any node. The owner of the slot sells a ticket: `io.report(Answer::Ticket(client,
+//! number))`. Any other node redirects the client: `io.report(Answer::Moved(client, owner))`. A node that
+//! knows no owner yet may store the request and reply later.
 //!
-//! **The promise.** No ticket is sold twice, whichever node dies. Once all is quiet, one node owns the slot, and all
-//! clients find it.
+//! **The promise.** No ticket is sold twice, whichever node dies. Once the faults have stopped, one node owns
+//! the slot, and all clients find it.
 //!
-//! A number may be left out now and then, but no ticket is greater than twice the number of requests.
+//! Numbers may be skipped, but no ticket is greater than twice the number of requests.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `better_copy.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `better_copy.rs` defines this task's types.
 
 use core_types::Millis;
 use design::better_copy::{Answer, BetterCopy, Client, Incr};
@@ -22,14 +22,14 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 9.11>
-/// Epochs take turns: epoch 7 belongs to node 7 mod 3. So there is no vote, and no two nodes can own the slot in the same epoch. Its owner
-/// may sell once a majority has entered the epoch, and a ticket is sold once a majority has written it down. Any two majorities share
-/// a node, and from that one the next owner hears of the ticket.
+/// Epochs rotate: epoch 7 belongs to node 7 mod 3, so an epoch has one owner without a vote. The owner may
+/// sell once a majority has entered its epoch, and a ticket is sold once a majority has saved it. Any two
+/// majorities overlap, so the next owner learns of every sold ticket.
 pub struct Process {
     copy: Copy,
-    /// What each node has written down in this epoch. Only its owner needs to know.
+    /// The last ticket that each node has saved in this epoch. Only the owner uses this.
     written: Vec<Option<u64>>,
-    /// Tickets that too few nodes have written down, and who wants them.
+    /// Tickets that a majority has not saved yet, with their clients.
     waiting: Vec<(u64, Client)>,
 }
 
@@ -41,14 +41,14 @@ pub struct Copy {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// "This epoch is mine, and this is my copy."
+    /// The owner's heartbeat, with its epoch and its counter.
     Own(Copy),
-    /// "I am in your epoch, and have this on disk."
+    /// The reply: the sender has entered this epoch, and has saved this counter.
     Written(Copy),
 }
 
-/// An owner says that it is there so often.
-const BEAT: Millis = Millis(200);
+/// The interval between the owner's heartbeats.
+const HEARTBEAT: Millis = Millis(200);
 
 impl Member for Process {
     type Task = BetterCopy;
@@ -72,7 +72,7 @@ impl Member for Process {
         let owner = self.owner(io);
         if owner != io.me() {
             io.report(Answer::Moved(client, owner));
-        } else if self.safe(io).is_some() {
+        } else if self.committed(io).is_some() {
             self.write(Copy { tickets: self.copy.tickets + 1, ..self.copy }, io);
             self.waiting.push((self.copy.tickets, client));
             self.claim(io);
@@ -84,7 +84,7 @@ impl Member for Process {
         if copy.epoch < self.copy.epoch {
             return;
         }
-        // The greater number is the better copy, no matter which node has it.
+        // The greater counter is the newer one, whichever node has it.
         self.write(Copy { epoch: copy.epoch, tickets: copy.tickets.max(self.copy.tickets) }, io);
         match message {
             Message::Own(_) => {
@@ -115,7 +115,7 @@ impl Process {
         self.copy.epoch as usize % io.members()
     }
 
-    /// To the disk, before anybody hears of it.
+    /// Updates the copy and saves it. This must happen before the copy is sent to any node.
     fn write(&mut self, copy: Copy, io: &mut Io<Self>) {
         if copy.epoch > self.copy.epoch {
             self.written.fill(None);
@@ -129,17 +129,17 @@ impl Process {
 
     fn claim(&mut self, io: &mut Io<Self>) {
         io.others().for_each(|other| io.send(other, Message::Own(self.copy)));
-        io.alarm(BEAT);
+        io.alarm(HEARTBEAT);
     }
 
-    /// Gives the owner time: three beats, and a random part more, so that two seldom claim the slot at once.
+    /// Restarts the election timeout: three heartbeats, plus jitter so that nodes rarely claim at once.
     fn wait(&mut self, io: &mut Io<Self>) {
-        let more = io.random(0..2 * BEAT.0);
-        io.alarm(Millis(3 * BEAT.0 + more));
+        let jitter = io.random(0..2 * HEARTBEAT.0);
+        io.alarm(Millis(3 * HEARTBEAT.0 + jitter));
     }
 
-    /// Up to this ticket, a majority has written down all. `None` if no majority is in this epoch.
-    fn safe(&self, io: &Io<Self>) -> Option<u64> {
+    /// The greatest ticket that a majority has saved, or `None` if no majority has entered this epoch.
+    fn committed(&self, io: &Io<Self>) -> Option<u64> {
         let mut written = self.written.clone();
         written[io.me()] = Some(self.copy.tickets);
         written.sort();
@@ -147,9 +147,9 @@ impl Process {
     }
 
     fn sell(&mut self, io: &mut Io<Self>) {
-        let safe = self.safe(io);
+        let committed = self.committed(io);
         self.waiting.retain(|(ticket, client)| {
-            let is_sold = Some(*ticket) <= safe;
+            let is_sold = Some(*ticket) <= committed;
             if is_sold {
                 io.report(Answer::Ticket(*client, *ticket));
             }

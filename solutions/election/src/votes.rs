@@ -1,21 +1,20 @@
-//! The vote: when a master votes, and in which order it acts.
+//! When a master grants its vote, and how it makes the vote durable.
 //!
-//! A vote is a promise: "in this epoch I have voted for nobody else". If two candidates each had a majority of the same
-//! masters, at least one voter would have broken that promise. So the promise must survive a crash of the voter; see
-//! [`steps`].
+//! A master votes at most once per epoch. Two majorities always share a voter, so an epoch has at most one
+//! winner. This holds only if a vote survives a crash of the voter; see [`steps`].
 //!
 //! # Differences from Redis
 //!
-//! A master does not vote in the epoch in which it won its own slots; see [`last_used`]. In Redis it may. A replica
-//! that has just won can then vote for a rival in the same epoch, and its old master may have voted for that rival too.
-//! So one epoch can have two winners.
+//! A master does not vote in the epoch in which it won its own slots; see [`last_used`]. In Redis it may. A
+//! replica that has just won can then vote for a rival in the same epoch. If its old master has voted for
+//! that rival too, the epoch can have two winners.
 
 use std::fmt;
 
 use core_types::{Epoch, Millis, Slot, SlotSet};
 
 // ANCHOR: request
-/// What a replica sends to ask for a vote (`FAILOVER_AUTH_REQUEST`): a packet's header, without a body.
+/// A replica's vote request (`FAILOVER_AUTH_REQUEST`): a header without a body.
 #[derive(Clone, Copy, Debug)]
 pub struct Request<'a> {
     /// The epoch in which the replica wants to be elected.
@@ -24,7 +23,7 @@ pub struct Request<'a> {
     pub config_epoch: Epoch,
     /// Its master's slots, as the replica knows them.
     pub slots: &'a SlotSet,
-    /// An operator has asked for this failover (the flag FORCEACK), so the master need not have failed.
+    /// This is a manual failover (FORCEACK), so the master need not have failed.
     pub forced: bool,
 }
 
@@ -44,12 +43,12 @@ pub enum Asker {
     },
 }
 
-/// The voter itself.
+/// The voter's own state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Voter {
     /// The voter is a master that owns slots. Only such masters vote.
     pub has_voice: bool,
-    /// The greatest epoch that it has heard of, including the request's.
+    /// The greatest epoch that it has seen, including the request's.
     pub current_epoch: Epoch,
     /// The last epoch in which it has voted, or won its own slots; see [`last_used`].
     pub last_vote_epoch: Epoch,
@@ -58,7 +57,7 @@ pub struct Voter {
 }
 // ANCHOR_END: request
 
-/// The last epoch in which a voter has used up its vote: it has voted in it, or won its own slots in it.
+/// The last epoch in which a voter may no longer vote, because it has voted or won its own slots in it.
 pub fn last_used(voted: Epoch, won: Epoch) -> Epoch {
     voted.max(won)
 }
@@ -67,9 +66,9 @@ pub fn last_used(voted: Epoch, won: Epoch) -> Epoch {
 /// The voter's decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It votes, in this epoch (`FAILOVER_AUTH_ACK`).
+    /// Grant the vote for this epoch (`FAILOVER_AUTH_ACK`).
     Grant(Epoch),
-    /// It does not answer, and writes the reason to its own log.
+    /// Send no reply, and log the reason.
     Refuse(Refusal),
 }
 
@@ -78,20 +77,20 @@ pub enum Answer {
 pub enum Refusal {
     /// The voter is not a master with slots. This one is not logged.
     NoVoice,
-    /// The epoch of that election is over.
+    /// The request's epoch is older than the voter's current epoch.
     OldEpoch {
         /// The request's epoch.
         asked: Epoch,
         /// The voter's current epoch.
         current: Epoch,
     },
-    /// The voter has used up its vote. The epoch is its `last_vote_epoch`.
+    /// The voter has already used its vote. The epoch is its `last_vote_epoch`.
     AlreadyVoted(Epoch),
-    /// The asker is a master.
+    /// The requester is a master.
     IsMaster,
-    /// The voter does not know the asker's master.
+    /// The voter does not know the requester's master.
     MasterUnknown,
-    /// The asker's master has not failed, and the request is not forced.
+    /// The requester's master has not failed, and the request is not forced.
     MasterIsUp,
     /// The voter has just voted for a replica of the same master, which needs time to take over.
     TooSoon {
@@ -130,11 +129,11 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// Does the voter vote for the asker? The chapter has its reasons to refuse, under "The vote". If several of
-/// them apply, return any one.
+/// Decides whether the voter grants the request. The chapter lists the reasons to refuse, before exercise
+/// 9.3. If several apply, return any one.
 ///
-/// `owner_epoch` tells the configuration epoch of a slot's owner, as the voter knows it; `None` if the slot
-/// has no owner. (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`)
+/// `owner_epoch` returns the configuration epoch of a slot's owner in the voter's table, or `None` if the
+/// slot has no owner (`clusterSendFailoverAuthIfNeeded` in Redis's `cluster.c`).
 pub fn answer(
     now: Millis,
     voter: &Voter,
@@ -177,25 +176,25 @@ pub fn answer(
 }
 
 // ANCHOR: steps
-/// One thing that a voter does about a request.
+/// One step in handling a vote request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// This becomes its current epoch.
+    /// Set the current epoch.
     Raise(Epoch),
-    /// It notes in memory that it has voted in this epoch (`lastVoteEpoch`), and when it did for that master.
+    /// Record in memory the epoch of the vote (`lastVoteEpoch`), and the time of the vote for that master.
     Note(Epoch),
-    /// It writes what it has noted to disk, and waits until it is there.
+    /// Write the recorded state to disk, and wait until it is durable.
     Save,
-    /// It sends the vote.
+    /// Send the vote.
     Send(Epoch),
 }
 // ANCHOR_END: steps
 
-/// What a voter does, in order, when a request of epoch `heard` arrives. `current` is its current epoch before that,
-/// and `answer` is what it has decided.
+/// Returns the voter's steps, in order, for a request with epoch `heard`. `current` is its current epoch
+/// before the request, and `answer` is its decision.
 ///
-/// A greater epoch becomes the current one, whatever the answer is. That alone need not be saved, because any node's
-/// next packet repeats it. A vote must be on disk before it is sent.
+/// A greater epoch becomes the current one, whatever the decision. That change alone need not be saved,
+/// because the next packet from any node repeats it. A vote must be durable before it is sent.
 pub fn steps(current: Epoch, heard: Epoch, answer: Answer) -> Vec<Step> {
     // <exercise 9.4>
     let mut steps = Vec::new();
@@ -214,9 +213,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusals_are_logged_in_the_words_of_redis() {
+    fn refusals_are_logged_with_the_same_text_as_in_redis() {
         let slot = Slot::new(7).unwrap();
-        for (refusal, words) in [
+        for (refusal, text) in [
             (Refusal::OldEpoch { asked: Epoch(7), current: Epoch(8) }, "reqEpoch (7) < curEpoch(8)"),
             (Refusal::AlreadyVoted(Epoch(8)), "already voted for epoch 8"),
             (Refusal::IsMaster, "it is a master node"),
@@ -225,7 +224,7 @@ mod tests {
             (Refusal::TooSoon { wait: Millis(12) }, "can't vote about this master before 12 milliseconds"),
             (Refusal::OldSlots { slot, held: Epoch(9), asked: Epoch(3) }, "slot 7 epoch (9) > reqEpoch (3)"),
         ] {
-            assert_eq!(refusal.to_string(), words);
+            assert_eq!(refusal.to_string(), text);
         }
     }
 }

@@ -1,11 +1,11 @@
 //! When `PFAIL` becomes `FAIL`, and when `FAIL` is cleared.
 //!
-//! `PFAIL` is one node's suspicion. `FAIL` means that a majority of the masters that own slots has the same suspicion
-//! at the same time.
+//! `PFAIL` is one node's suspicion. `FAIL` means that a majority of the masters with slots suspect the same
+//! member at the same time.
 
 use core_types::Millis;
 
-/// For how many node timeouts a master that still owns slots stays flagged `FAIL`, although it answers again
+/// A master that still owns slots stays flagged `FAIL` for this many node timeouts, even if it answers again
 /// (`CLUSTER_FAIL_UNDO_TIME_MULT` in Redis's `cluster.h`).
 pub const UNDO_AFTER: u64 = 2;
 
@@ -26,8 +26,8 @@ pub struct Opinion {
 }
 // ANCHOR_END: opinion
 
-/// Whether this node now flags the member `FAIL` and tells all other nodes (`markNodeAsFailingIfNeeded` in
-/// Redis's `cluster.c`). The chapter has the rules for this file, under "From PFAIL to FAIL".
+/// Whether this node now flags the member `FAIL` and broadcasts that (`markNodeAsFailingIfNeeded` in Redis's
+/// `cluster.c`). The chapter gives the rules for this file, before exercise 7.7.
 ///
 /// This node may be a voter or not, and the member may be flagged already.
 pub fn agreed(opinion: &Opinion) -> bool {

@@ -1,14 +1,14 @@
 //! How nodes become members.
 //!
-//! An operator gives one node the *address* of another (`CLUSTER MEET`), but a member is known by its *id*. So the node
-//! starts a *handshake*: it lists the other node under a made-up id and sends it a `MEET`, a ping that asks for
-//! membership. The answer contains the real id. The other node starts a handshake in the opposite direction.
+//! An operator gives one node the *address* of another (`CLUSTER MEET`), but members are identified by *ID*.
+//! So the node starts a *handshake*: it lists the other node under a temporary ID and sends it a `MEET`, a
+//! ping that requests membership. The reply contains the real ID. The other node starts a handshake too.
 //!
-//! All other members learn of the new one by gossip, id included, and need no handshake.
+//! All other members learn the new node's ID through gossip, and need no handshake.
 
 use core_types::{Millis, NodeId};
 
-/// After how long a handshake is given up: one node timeout, and at least a second.
+/// The handshake timeout: one node timeout, and at least one second.
 pub fn patience(timeout: Millis) -> Millis {
     timeout.max(Millis::from_secs(1))
 }
@@ -17,7 +17,7 @@ pub fn patience(timeout: Millis) -> Millis {
 /// The three kinds of heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Greeting {
-    /// A ping that asks for membership, because an operator has told its sender to meet this node.
+    /// A ping that requests membership. It is sent after `CLUSTER MEET`.
     Meet,
     /// A ping.
     Ping,
@@ -28,7 +28,7 @@ pub enum Greeting {
 /// What a node does with a heartbeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Welcome {
-    /// Answer it, with a pong.
+    /// Reply with a pong.
     pub answer: bool,
     /// Begin a handshake with its sender.
     pub handshake: bool,
@@ -37,10 +37,11 @@ pub struct Welcome {
 }
 // ANCHOR_END: welcome
 
-/// What to do with a heartbeat. `known`: its sender is a member.
+/// Decides what to do with a heartbeat. `known` is true if its sender is a member.
 ///
-/// `PING` and `MEET` are answered, no matter who sends them: a new node needs the answer to learn this node's id. Only
-/// a `MEET` starts a handshake with a stranger. Entries are read if they come from a member or in a `MEET`.
+/// `PING` and `MEET` are answered for any sender, because a new node needs the reply to learn this node's ID.
+/// Only a `MEET` starts a handshake with an unknown node. Gossip entries are read if they come from a member
+/// or in a `MEET`.
 pub fn welcome(greeting: Greeting, known: bool) -> Welcome {
     // <exercise 7.1 welcome>
     let meets = greeting == Greeting::Meet;
@@ -49,31 +50,31 @@ pub fn welcome(greeting: Greeting, known: bool) -> Welcome {
 }
 
 // ANCHOR: introduced
-/// Which node this node expects at the other end of a connection that it has opened.
+/// The node that is expected at the other end of an outgoing connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expected<N = NodeId> {
-    /// A node in a handshake, whose id is not known yet.
+    /// A node in a handshake, whose ID is not known yet.
     Anybody,
     /// This member.
     Member(N),
 }
 
-/// What the id in an answer means.
+/// What the sender ID in a pong means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Introduction {
     /// It is the expected member.
     AsExpected,
-    /// The handshake is over: the node is a member from now on, under this id.
+    /// The handshake is complete: the node becomes a member, with this ID.
     Named,
-    /// The handshake is over, and has found a node that is a member already, or this node itself.
+    /// The handshake is complete, but the node is already a member, or is this node.
     AlreadyKnown,
     /// Another node has the member's address now. The member's own address is unknown.
     SomebodyElse,
 }
 // ANCHOR_END: introduced
 
-/// What it means when the answer on a connection to `expected` comes from the node with the id `speaker`. `known`:
-/// `speaker` is a member already, or this node itself.
+/// Classifies a pong from the node with ID `speaker`, on a connection to `expected`. `known` is true if
+/// `speaker` is already a member, or is this node.
 pub fn introduced<N: Eq>(expected: Expected<N>, speaker: N, known: bool) -> Introduction {
     // <exercise 7.1 introduced>
     match expected {
@@ -87,8 +88,8 @@ pub fn introduced<N: Eq>(expected: Expected<N>, speaker: N, known: bool) -> Intr
 
 /// Whether a node that is known only from a gossip entry becomes a member.
 ///
-/// The entry must come from a member, since a stranger may belong to another cluster, and it must contain an address.
-/// `forgotten`: an operator has removed the node within the last minute (`CLUSTER FORGET`), so it stays out.
+/// The entry must contain an address and come from a member (an unknown sender may be in another cluster). A
+/// node is not added if it is `forgotten`: removed with `CLUSTER FORGET` within the last minute.
 pub fn worth_meeting(teller_is_known: bool, no_address: bool, forgotten: bool) -> bool {
     // <exercise 7.1 worth_meeting>
     teller_is_known && !no_address && !forgotten
@@ -102,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_settles_a_handshake_and_contradicts_a_wrong_address() {
+    fn the_id_in_a_pong_completes_a_handshake_or_reveals_a_wrong_address() {
         let mut rng = Rng::new(1);
         let (one, other) = (NodeId::random(&mut rng), NodeId::random(&mut rng));
         assert_eq!(introduced(Expected::Anybody, one, false), Introduction::Named);
@@ -113,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handshake_has_at_least_a_second() {
+    fn the_handshake_timeout_is_at_least_one_second() {
         assert_eq!(patience(Millis(100)), Millis(1000));
         assert_eq!(patience(Millis(15_000)), Millis(15_000));
     }

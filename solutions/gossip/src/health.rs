@@ -1,29 +1,28 @@
 //! When a node stops serving, and when it resumes.
 //!
-//! A master that does not reach a majority of the masters stops by itself: it may be replaced, and would lose every
-//! write that it still accepted. It waits before it resumes, because it needs time to learn whether it was replaced.
+//! A master that cannot reach a majority of the masters stops serving: it may be replaced, and its new writes
+//! would be lost. It waits before it resumes, to learn whether it was replaced.
 
 use core_types::Millis;
 
-/// How long a master does not serve after its start (`CLUSTER_WRITABLE_DELAY` in Redis's `cluster.c`).
+/// How long a master refuses to serve after it starts (`CLUSTER_WRITABLE_DELAY` in Redis's `cluster.c`).
 pub const QUIET_START: Millis = Millis(2_000);
 
-/// A master that was in a minority waits for one node timeout before it resumes, but at least this long
-/// (`CLUSTER_MIN_REJOIN_DELAY`)…
+/// The minimum wait before a master that was in a minority resumes (`CLUSTER_MIN_REJOIN_DELAY`).
 pub const LEAST_REJOIN: Millis = Millis(500);
 
-/// … and at most this long (`CLUSTER_MAX_REJOIN_DELAY`).
+/// The maximum wait before a master that was in a minority resumes (`CLUSTER_MAX_REJOIN_DELAY`).
 pub const MOST_REJOIN: Millis = Millis(5_000);
 
 // ANCHOR: seen
 /// What a node knows when it checks whether it may serve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seen {
-    /// This node is a master. Only masters wait before they resume, because nobody writes to a replica.
+    /// This node is a master. Only masters wait before they resume, because replicas take no writes.
     pub i_am_master: bool,
     /// How many masters own slots, dead or alive.
     pub voters: usize,
-    /// How many of those are flagged neither `PFAIL` nor `FAIL`. This node counts itself, if it is one of them.
+    /// How many of those masters are flagged neither `PFAIL` nor `FAIL`, including this node if it is one.
     pub reachable: usize,
     /// Every slot has an owner, and no owner is flagged `FAIL`.
     pub covered: bool,
@@ -33,44 +32,46 @@ pub struct Seen {
 
 /// Why a node does not serve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Why {
+pub enum DownReason {
     /// A slot has no owner, or its owner has failed, and full coverage is required.
     Coverage,
-    /// This node does not reach a majority of the masters. If [`Why::Coverage`] holds as well, this is the reason that
-    /// counts.
+    /// This node cannot reach a majority of the masters. This takes precedence over [`DownReason::Coverage`].
     Minority,
-    /// The node has just started, or has just come back from a minority.
+    /// The node has just started, or has just returned from a minority partition.
     Rejoining,
 }
 
-/// Whether this node serves. (`clusterUpdateState` in Redis's `cluster.c`)
+/// Whether this node serves clients (`clusterUpdateState` in Redis's `cluster.c`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Serving {
     /// This node serves.
     pub ok: bool,
-    /// Why it does not serve. `None` while it does.
-    pub why: Option<Why>,
+    /// Why the node does not serve, or `None` if it serves.
+    pub why: Option<DownReason>,
     /// When the node started.
     pub started: Millis,
-    /// When it last saw itself in a minority.
+    /// When the node last found itself in a minority.
     pub minority_at: Option<Millis>,
 }
 // ANCHOR_END: seen
 
+/// The earlier name of [`DownReason`].
+pub use DownReason as Why;
+
 impl Serving {
     /// A node that starts at `now`. It does not serve before the first check.
     pub fn starting(now: Millis) -> Serving {
-        Serving { ok: false, why: Some(Why::Rejoining), started: now, minority_at: None }
+        Serving { ok: false, why: Some(DownReason::Rejoining), started: now, minority_at: None }
     }
 
-    /// Checks again, at `now`, and returns whether [`ok`](Serving::ok) has changed. `timeout` is the node timeout.
+    /// Updates the state, and returns whether [`ok`](Serving::ok) has changed. `timeout` is the node timeout.
     ///
-    /// - A node stops at once: in a minority always, and with a slot uncovered if full coverage is required.
-    /// - A master that does not serve leaves everything as it is during its [`QUIET_START`], `minority_at` included: it
-    ///   has not met the others yet, so what it sees is no evidence.
-    /// - A master resumes only when its last moment in a minority is at least one node timeout ago, and that wait is
-    ///   kept between [`LEAST_REJOIN`] and [`MOST_REJOIN`]. Until then the reason is [`Why::Rejoining`]. A replica
-    ///   resumes at once.
+    /// - A node stops at once in a minority, or if a slot is uncovered and full coverage is required.
+    /// - During its [`QUIET_START`], a master that does not serve changes nothing, not even `minority_at`. It
+    ///   has not contacted the other nodes yet, so its view is unreliable.
+    /// - A master resumes only when it was last in a minority at least one node timeout ago. That wait is
+    ///   clamped to between [`LEAST_REJOIN`] and [`MOST_REJOIN`]. Until then the reason is
+    ///   [`DownReason::Rejoining`]. A replica resumes at once.
     pub fn look(&mut self, now: Millis, timeout: Millis, seen: &Seen) -> bool {
         // <exercise 7.8>
         let down = !self.ok;
@@ -79,19 +80,19 @@ impl Serving {
         }
         if seen.reachable <= seen.voters / 2 {
             self.minority_at = Some(now);
-            self.why = Some(Why::Minority);
+            self.why = Some(DownReason::Minority);
             self.ok = false;
             return !down;
         }
         if seen.full_coverage && !seen.covered {
-            self.why = Some(Why::Coverage);
+            self.why = Some(DownReason::Coverage);
             self.ok = false;
             return !down;
         }
         let wait = timeout.clamp(LEAST_REJOIN, MOST_REJOIN);
         let just_back = self.minority_at.is_some_and(|at| now.since(at) < wait);
         if down && seen.i_am_master && just_back {
-            self.why = Some(Why::Rejoining);
+            self.why = Some(DownReason::Rejoining);
             return false;
         }
         self.why = None;

@@ -1,17 +1,16 @@
 //! Which members a node pings, and when it suspects one of them.
 //!
-//! Ten times a second, at each *cron tick*, a node checks each of the other members ([`due`]). Once a second it also
-//! pings one member that need not be pinged yet ([`extra_ping`]), so that gossip travels faster.
+//! Ten times a second, at each *cron tick*, a node checks every other member ([`due`]). Once a second it also
+//! pings one member early ([`extra_ping`]), so that gossip spreads faster.
 //!
-//! All times here are [`Millis`]: `now.since(earlier)` is how long ago `earlier` was, and `.0` is the number of
-//! milliseconds.
+//! Times are [`Millis`]: `now.since(earlier)` is the elapsed time, and `.0` is the number of milliseconds.
 
 use core_types::{Millis, Rng};
 
 /// The time from one cron tick to the next (`clusterCron` in Redis's `cluster.c`).
 pub const LOOK_AROUND: Millis = Millis(100);
 
-/// At every tenth cron tick, once a second, one more member is pinged.
+/// The number of cron ticks between two extra pings: one second.
 pub const LOOKS_PER_EXTRA_PING: u64 = 10;
 
 /// How many members are drawn at random for the extra ping.
@@ -21,9 +20,9 @@ pub const DRAWN: usize = 5;
 /// What a node knows about its contact with one other member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// When this node opened its connection to the member. `None`: there is none.
+    /// When this node opened its connection to the member, if it has one.
     pub linked: Option<Millis>,
-    /// When the unanswered ping was sent. [`Millis::ZERO`]: no ping is unanswered.
+    /// When the pending ping was sent; [`Millis::ZERO`] if none is pending.
     pub ping_sent: Millis,
     /// When the member last answered a ping.
     pub pong_received: Millis,
@@ -34,7 +33,7 @@ pub struct Contact {
 /// What to do about one other member now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Due {
-    /// Replace the connection, and send the unanswered ping again on the new one.
+    /// Replace the connection, and resend the pending ping on the new one.
     pub reconnect: bool,
     /// Send a ping.
     pub ping: bool,
@@ -43,36 +42,36 @@ pub struct Due {
 }
 // ANCHOR_END: contact
 
-/// What to do about a member at this cron tick. `timeout` is the node timeout. The chapter has the rules,
-/// under "Silence".
+/// Decides what to do about a member at this cron tick. `timeout` is the node timeout. The chapter gives the
+/// rules, before exercise 7.2.
 ///
-/// More than one thing can be due at once. A limit is passed only when *more* than that time has gone by, and
-/// half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
+/// Several actions can be due at once. A time limit is exceeded only when *more* than that time has passed.
+/// Half of an odd timeout is rounded down. When a connection is replaced, `ping_sent` keeps the time of the
 /// first ping.
 pub fn due(now: Millis, contact: &Contact, timeout: Millis) -> Due {
     // <exercise 7.2>
     let half = Millis(timeout.0 / 2);
     let waiting = contact.ping_sent != Millis::ZERO;
-    let (asked, silent) = (now.since(contact.ping_sent), now.since(contact.data_received));
-    // A ping on a new connection needs time for its answer.
+    let (ping_age, silent) = (now.since(contact.ping_sent), now.since(contact.data_received));
+    // Only a connection older than the node timeout is replaced, so a new one gets time to work.
     let old = contact.linked.is_some_and(|since| now.since(since) > timeout);
-    let reconnect = old && waiting && asked > half && silent > half;
+    let reconnect = old && waiting && ping_age > half && silent > half;
     let linked = contact.linked.is_some() && !reconnect;
     Due {
         reconnect,
         ping: linked && !waiting && now.since(contact.pong_received) > half,
-        // Any packet shows that the member is alive: its answer may be queued after a large message.
-        suspect: waiting && asked.min(silent) > timeout,
+        // Any packet shows that the member is alive: its pong may be queued behind a large message.
+        suspect: waiting && ping_age.min(silent) > timeout,
     }
     // </exercise>
 }
 
-/// Which member gets the extra ping: its place in the table, which has `known` members.
+/// Chooses the member that gets the extra ping, as an index into a table of `known` members.
 ///
-/// Draws [`DRAWN`] places, each with one `rng.below(known)`; the same place may be drawn twice. `candidate(place)` is
-/// the time of that member's last answer, or `None` if it cannot be pinged now. The member with the oldest answer is
-/// chosen; if two are equally old, the one that was drawn first. The result is `None` if none of the five can be
-/// pinged, or if `known` is 0.
+/// Draws [`DRAWN`] indexes, each with one `rng.below(known)`; an index may be drawn twice. `candidate(index)`
+/// returns the time of that member's last pong, or `None` if it cannot be pinged now. The member with the
+/// oldest pong is chosen; on a tie, the one drawn first. Returns `None` if none of them can be pinged, or if
+/// `known` is 0.
 pub fn extra_ping(
     rng: &mut Rng,
     known: usize,
@@ -81,14 +80,14 @@ pub fn extra_ping(
     // <exercise 7.3>
     let mut oldest: Option<(Millis, usize)> = None;
     for _ in 0..DRAWN {
-        let place = rng.below(known.max(1) as u64) as usize;
-        if let Some(heard) = candidate(place)
-            && oldest.is_none_or(|(least, _)| heard < least)
+        let index = rng.below(known.max(1) as u64) as usize;
+        if let Some(last_pong) = candidate(index)
+            && oldest.is_none_or(|(least, _)| last_pong < least)
         {
-            oldest = Some((heard, place));
+            oldest = Some((last_pong, index));
         }
     }
-    oldest.map(|(_, place)| place)
+    oldest.map(|(_, index)| index)
     // </exercise>
 }
 
@@ -99,17 +98,17 @@ mod tests {
     const TIMEOUT: Millis = Millis(1000);
 
     fn contact() -> Contact {
-        let heard = Millis(10_000);
+        let last_pong = Millis(10_000);
         Contact {
             linked: Some(Millis(1)),
             ping_sent: Millis::ZERO,
-            pong_received: heard,
-            data_received: heard,
+            pong_received: last_pong,
+            data_received: last_pong,
         }
     }
 
     #[test]
-    fn half_a_timeout_of_silence_is_a_ping_and_only_with_a_connection() {
+    fn a_connected_member_is_pinged_after_half_the_node_timeout() {
         assert_eq!(due(Millis(10_500), &contact(), TIMEOUT), Due::default());
         let ping = Due { ping: true, ..Due::default() };
         assert_eq!(due(Millis(10_501), &contact(), TIMEOUT), ping);
@@ -119,29 +118,29 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_without_an_answer_is_made_anew_once_and_then_the_node_is_suspected() {
-        let asked = Contact { ping_sent: Millis(10_100), ..contact() };
-        assert!(!due(Millis(10_600), &asked, TIMEOUT).reconnect);
-        let due_then = due(Millis(10_601), &asked, TIMEOUT);
+    fn an_unanswered_ping_causes_one_reconnect_and_then_pfail() {
+        let pinged = Contact { ping_sent: Millis(10_100), ..contact() };
+        assert!(!due(Millis(10_600), &pinged, TIMEOUT).reconnect);
+        let due_then = due(Millis(10_601), &pinged, TIMEOUT);
         assert!(due_then.reconnect && !due_then.suspect);
-        // The new connection is not given up again, and the ping keeps its time.
-        let fresh = Contact { linked: Some(Millis(10_601)), ..asked };
+        // The new connection is not replaced, and the ping keeps its original time.
+        let fresh = Contact { linked: Some(Millis(10_601)), ..pinged };
         assert!(!due(Millis(11_100), &fresh, TIMEOUT).reconnect);
         assert!(!due(Millis(11_100), &fresh, TIMEOUT).suspect);
         assert!(due(Millis(11_101), &fresh, TIMEOUT).suspect);
-        // Without any connection at all, too.
-        assert!(due(Millis(11_101), &Contact { linked: None, ..asked }, TIMEOUT).suspect);
-        // A packet in between shows that it is alive.
+        // A member is also suspected if there is no connection.
+        assert!(due(Millis(11_101), &Contact { linked: None, ..pinged }, TIMEOUT).suspect);
+        // A recent packet shows that the member is alive.
         let alive = Contact { data_received: Millis(10_900), ..fresh };
         assert!(!due(Millis(11_101), &alive, TIMEOUT).suspect);
     }
 
     #[test]
-    fn the_extra_ping_goes_to_the_one_heard_least_recently_of_those_drawn() {
+    fn the_extra_ping_goes_to_the_drawn_member_with_the_oldest_pong() {
         let mut rng = Rng::new(4);
         let mut counts = [0; 20];
         for _ in 0..2000 {
-            let chosen = extra_ping(&mut rng, 20, |place| (place != 3).then_some(Millis(place as u64)));
+            let chosen = extra_ping(&mut rng, 20, |index| (index != 3).then_some(Millis(index as u64)));
             counts[chosen.expect("one of them can be pinged")] += 1;
         }
         assert_eq!(counts[3], 0, "place 3 cannot be pinged");

@@ -1,27 +1,27 @@
 //! Chapter 7: Cluster: gossip.
 //!
-//! **The problem.** No node of a cluster is in charge, yet every node must learn which other nodes there are, which of
+//! **The problem.** A cluster has no coordinator, yet every node must learn which other nodes exist, which of
 //! them have failed, and whether the cluster can serve.
 //!
-//! **The idea.** Each node pings the others itself, and reports on a few of them in every heartbeat. One node's
-//! suspicion decides nothing; the same suspicion of a majority of the masters does.
+//! **The idea.** Each node pings the others, and gossips about a few of them in every heartbeat. One node's
+//! suspicion is not enough: a node is declared failed when a majority of the masters suspect it.
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
 //! | [`handshake`] | which nodes become members | 7.1 |
 //! | [`heartbeat`] | which members a node pings, and when it suspects one | 7.2, 7.3 |
-//! | [`rumour`] | which members a heartbeat reports on, and what its receiver does with that | 7.4, 7.5 |
-//! | [`reports`] | which masters report a member as failing, and for how long a report counts | 7.6 |
+//! | [`rumour`] | choosing gossip entries, and processing them at the receiver | 7.4, 7.5 |
+//! | [`reports`] | failure reports, and when they expire | 7.6 |
 //! | [`failure`] | when `PFAIL` becomes `FAIL`, and when `FAIL` is cleared | 7.7 |
 //! | [`health`] | when a node stops serving, and when it resumes | 7.8 |
-//! | [`cost`] | how much bandwidth all this takes | 7.9 |
+//! | [`cost`] | the bandwidth that gossip uses | 7.9 |
 //!
 //! # Differences from Redis
 //!
-//! - Redis stops after three times as many draws as it needs entries, so a heartbeat may have fewer entries than it
-//!   should. [`rumour::draw`] draws without repetition, and always fills the heartbeat.
-//! - In Redis 7.0 a master without slots may report a failure, although only masters with slots are counted for the
-//!   majority. Here, as in Valkey since version 8.0, only masters with slots report.
+//! - Redis makes at most three draws per wanted entry, so a heartbeat may have too few entries.
+//!   [`rumour::draw`] draws without repetition, and always fills the heartbeat.
+//! - In Redis 7.0 a master without slots may report a failure, although only masters with slots are counted
+//!   for the majority. Here, as in Valkey since version 8.0, only masters with slots report.
 
 pub mod cost;
 pub mod failure;
@@ -38,7 +38,7 @@ pub use failure::{Opinion, agreed, lifted};
 pub use handshake::{
     Expected, Greeting, Introduction, Welcome, introduced, patience, welcome, worth_meeting,
 };
-pub use health::{Seen, Serving, Why};
+pub use health::{DownReason, Seen, Serving, Why};
 pub use heartbeat::{Contact, Due, due, extra_ping};
 pub use reports::Reports;
 pub use rumour::{Belief, Candidate, GossipEntry, Known, Rumour, choose, draw, merge, wanted};

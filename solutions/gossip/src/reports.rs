@@ -1,12 +1,12 @@
-//! Which masters report a member as failing, and for how long each report counts.
+//! Failure reports: which masters report a member as failing, and when each report expires.
 //!
-//! Reports arrive by gossip at different times, so a node collects them. A report that is not repeated expires.
+//! Reports arrive by gossip at different times, so a node collects them. They expire unless repeated.
 
 use std::collections::BTreeMap;
 
 use core_types::{Millis, NodeId};
 
-/// A report expires after this many node timeouts (`CLUSTER_FAIL_REPORT_VALIDITY_MULT` in Redis's `cluster.h`).
+/// A report expires after this many node timeouts (Redis's `CLUSTER_FAIL_REPORT_VALIDITY_MULT`).
 pub const HOLDS: u64 = 2;
 
 // ANCHOR: reports
@@ -29,28 +29,28 @@ impl<N: Ord> Reports<N> {
         Reports::default()
     }
 
-    /// The master `teller` reports at `now` that the member is failing. True if there was no report of this master yet.
-    /// Each master has one report, and repeating it renews its time.
+    /// Records that the master `teller` reports the member as failing at `now`. Each master has one report,
+    /// and repeating it renews its time. Returns `true` if the report is new.
     pub fn add(&mut self, teller: N, now: Millis) -> bool {
         // <exercise 7.6 add>
         self.said.insert(teller, now).is_none()
         // </exercise>
     }
 
-    /// Withdraws the report of `teller`, which now says that the member is well, or has itself left the cluster. True
-    /// if there was a report.
+    /// Removes the report of `teller`, which now considers the member healthy or has left the cluster.
+    /// Returns `true` if there was a report.
     pub fn remove(&mut self, teller: &N) -> bool {
         // <exercise 7.6 remove>
         self.said.remove(teller).is_some()
         // </exercise>
     }
 
-    /// How many masters report the member at `now`. First drops each report that is older than [`HOLDS`] node timeouts;
-    /// one that is exactly as old still counts, and so does one from the future (the clock was set back).
+    /// Drops the reports that are older than [`HOLDS`] node timeouts, and counts the rest. A report of
+    /// exactly that age still counts, and so does one from the future (after the clock was set back).
     pub fn count(&mut self, now: Millis, timeout: Millis) -> usize {
         // <exercise 7.6 count>
-        let holds = Millis(timeout.0.saturating_mul(HOLDS));
-        self.said.retain(|_, at| now.since(*at) <= holds);
+        let validity = Millis(timeout.0.saturating_mul(HOLDS));
+        self.said.retain(|_, at| now.since(*at) <= validity);
         self.said.len()
         // </exercise>
     }

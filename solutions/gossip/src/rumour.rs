@@ -1,20 +1,20 @@
 //! Gossip entries: which members a heartbeat reports on, and what its receiver does with an entry.
 //!
-//! A heartbeat has an entry for a tenth of the members, drawn at random, and for every member that its sender suspects.
-//! An entry can save a ping, correct an address, or add a failure report. It never changes who owns a slot: a master
-//! says that itself, in the header of its own heartbeats.
+//! A heartbeat has entries for a random tenth of the members, and for every member that its sender suspects.
+//! An entry can postpone a ping, correct an address, or add a failure report. It never changes a slot's
+//! owner: a master announces its slots in the header of its own heartbeats.
 
 use core_types::{Millis, Rng};
 
-/// The least number of members that are drawn, if there are that many.
+/// The minimum number of members to draw, if there are that many.
 const LEAST: usize = 3;
 
-/// How far ahead of this node's clock a time in an entry may be, since clocks differ (`clusterProcessGossipSection` in
-/// Redis's `cluster.c`).
+/// How far a time in an entry may be ahead of this node's clock, to allow for clock skew
+/// (`clusterProcessGossipSection` in Redis's `cluster.c`).
 const AHEAD: Millis = Millis(500);
 
-/// How many members are drawn for one heartbeat: a tenth of `known`, rounded down, and at least three. But never more
-/// than `known` minus two, since the sender and the receiver need no entry.
+/// How many members are drawn for one heartbeat: a tenth of `known`, rounded down, and at least three. But
+/// never more than `known` minus two, since the sender and the receiver need no entry.
 pub fn wanted(known: usize) -> usize {
     // <exercise 7.4 wanted>
     (known / 10).max(LEAST).min(known.saturating_sub(2))
@@ -24,9 +24,9 @@ pub fn wanted(known: usize) -> usize {
 /// Draws `wanted` of the `eligible` members, each at most once. The result depends on their order.
 pub fn draw<T: Copy>(rng: &mut Rng, mut eligible: Vec<T>, wanted: usize) -> Vec<T> {
     let wanted = wanted.min(eligible.len());
-    for place in 0..wanted {
-        let other = rng.between(place as u64, eligible.len() as u64 - 1) as usize;
-        eligible.swap(place, other);
+    for index in 0..wanted {
+        let other = rng.between(index as u64, eligible.len() as u64 - 1) as usize;
+        eligible.swap(index, other);
     }
     eligible.truncate(wanted);
     eligible
@@ -36,9 +36,9 @@ pub fn draw<T: Copy>(rng: &mut Rng, mut eligible: Vec<T>, wanted: usize) -> Vec<
 /// What the sender knows about a member that may get an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Candidate {
-    /// It is the sender itself, which the header describes.
+    /// The member is the sender, which the header already describes.
     pub myself: bool,
-    /// The handshake with it is not over: it has a made-up id.
+    /// The member is still in a handshake, and has a temporary ID.
     pub handshake: bool,
     /// The sender does not know its address.
     pub no_address: bool,
@@ -46,15 +46,15 @@ pub struct Candidate {
     pub suspected: bool,
     /// The sender has a connection to it, or is opening one.
     pub linked: bool,
-    /// It owns slots.
+    /// The member owns slots.
     pub owns_slots: bool,
 }
 // ANCHOR_END: candidate
 
-/// Which members get an entry, in the order of the entries. `members` is the sender's whole table, itself included.
+/// Chooses the members that get an entry, in entry order. `members` is the sender's table, including itself.
 ///
-/// 1. [`wanted`] members, counted from the whole table, are [drawn](draw) from those that are not suspected. A member
-///    without slots to which there is no connection is not drawn.
+/// 1. First come [`wanted`] members (for the size of the whole table), [drawn](draw) from those that are not
+///    suspected. A member that has neither slots nor a connection is not drawn.
 /// 2. After them come all suspected members, in the order of the table.
 ///
 /// The sender, a member in a handshake and one without an address never get an entry.
@@ -72,62 +72,61 @@ pub fn choose<N: Copy>(rng: &mut Rng, members: impl IntoIterator<Item = (N, Cand
             eligible.push(name);
         }
     }
-    let mut told = draw(rng, eligible, wanted(known));
-    told.extend(suspected);
-    told
+    let mut chosen = draw(rng, eligible, wanted(known));
+    chosen.extend(suspected);
+    chosen
     // </exercise>
 }
 
 // ANCHOR: rumour
-/// What the sender of a heartbeat says about one member.
+/// What the sender of a heartbeat reports about one member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GossipEntry {
-    /// The sender has flagged it `PFAIL` or `FAIL`.
+    /// The sender has flagged the member `PFAIL` or `FAIL`.
     pub failing: bool,
     /// The sender does not know its address.
     pub no_address: bool,
     /// The sender has the same address for it as this node.
     pub same_address: bool,
-    /// When it last answered a ping of the sender.
+    /// When the sender last received a pong from the member.
     pub pong_received: Millis,
 }
 
 /// What this node, the receiver, knows about the same member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Known {
-    /// It is this node.
+    /// The member is this node.
     pub myself: bool,
     /// This node has flagged it `PFAIL` or `FAIL`.
     pub failing: bool,
-    /// This node has pinged it and waits for the answer.
+    /// This node has pinged it, and the ping is pending.
     pub waiting: bool,
     /// A master reports it as failing, and that report has not expired.
     pub reported: bool,
-    /// When it last answered a ping, as far as this node knows.
+    /// The time of its last pong, as far as this node knows.
     pub pong_received: Millis,
 }
 
-/// What this node accepts from an entry.
+/// The updates that this node accepts from an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Belief {
     /// `Some(true)`: note that the sender reports the member as failing.
     /// `Some(false)`: drop the sender's earlier report.
     pub report: Option<bool>,
-    /// A later answer than this node knows of, which postpones its next ping.
+    /// A newer time for the last pong, which postpones the next ping.
     pub heard: Option<Millis>,
     /// Use the sender's address for this member from now on.
     pub take_address: bool,
 }
 // ANCHOR_END: rumour
 
-/// Another name for [`GossipEntry`].
+/// The earlier name of [`GossipEntry`].
 pub type Rumour = GossipEntry;
 
-/// What this node, at `now`, accepts from the entry `rumour`. `teller_votes`: the sender is a member, a
-/// master, and owns slots. The chapter has the rules, under "What gossip may change".
+/// Decides which updates this node accepts from the entry `rumour`. `teller_votes` is true if the sender is a
+/// known master that owns slots. The chapter gives the rules, before exercise 7.5.
 ///
-/// The three results do not depend on each other. A time more than `AHEAD` in the future comes from a wrong
-/// clock, and is not accepted.
+/// The three results are independent. A time more than `AHEAD` after `now` is rejected as clock error.
 pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: bool) -> Belief {
     // <exercise 7.5>
     let report = (teller_votes && !known.myself).then_some(rumour.failing);
@@ -135,7 +134,7 @@ pub fn merge(now: Millis, rumour: &GossipEntry, known: &Known, teller_votes: boo
     let plausible = heard <= now + AHEAD && heard > known.pong_received;
     Belief {
         report,
-        // While anybody suspects it, only its answer to this node's own ping counts.
+        // While any node suspects the member, only a reply to this node's own ping counts.
         heard: (!rumour.failing && !known.waiting && !known.reported && plausible).then_some(heard),
         take_address: known.failing && !rumour.failing && !rumour.no_address && !rumour.same_address,
     }
@@ -147,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tenth_is_told_of_and_never_the_two_who_talk() {
+    fn a_heartbeat_covers_a_tenth_of_the_members_excluding_sender_and_receiver() {
         let sizes = [(0, 0), (1, 0), (2, 0), (3, 1), (4, 2), (5, 3), (30, 3), (49, 4), (1000, 100)];
         for (known, expected) in sizes {
             assert_eq!(wanted(known), expected, "{known}");
@@ -155,12 +154,12 @@ mod tests {
     }
 
     #[test]
-    fn everybody_is_drawn_equally_often_and_nobody_twice() {
+    fn draws_are_uniform_and_without_repetition() {
         let mut rng = Rng::new(9);
         let mut counts = [0; 10];
         for _ in 0..3000 {
             let mut drawn = draw(&mut rng, (0..10).collect(), 3);
-            drawn.iter().for_each(|&place: &usize| counts[place] += 1);
+            drawn.iter().for_each(|&index: &usize| counts[index] += 1);
             drawn.sort_unstable();
             drawn.dedup();
             assert_eq!(drawn.len(), 3);
@@ -179,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_later_answer_is_believed_unless_there_is_any_doubt() {
+    fn a_newer_pong_time_is_accepted_only_for_an_unsuspected_member() {
         let heard = |rumour: &GossipEntry, known: &Known| merge(Millis(4800), rumour, known, false).heard;
         assert_eq!(heard(&rumour(), &known()), Some(Millis(5000)));
         assert_eq!(heard(&GossipEntry { pong_received: Millis(5301), ..rumour() }, &known()), None);
@@ -190,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_master_has_a_say_and_never_about_ourselves() {
+    fn only_reports_from_masters_about_other_nodes_count() {
         let bad = GossipEntry { failing: true, ..rumour() };
         assert_eq!(merge(Millis(0), &bad, &known(), true).report, Some(true));
         assert_eq!(merge(Millis(0), &rumour(), &known(), true).report, Some(false));
@@ -199,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_address_is_taken_only_for_somebody_we_do_not_reach() {
+    fn a_new_address_is_accepted_only_for_an_unreachable_member() {
         let moved = GossipEntry { same_address: false, ..rumour() };
         let lost = Known { failing: true, ..known() };
         assert!(merge(Millis(0), &moved, &lost, false).take_address);

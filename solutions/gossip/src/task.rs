@@ -1,19 +1,20 @@
-//! Your design: everybody knows.
+//! Design task: spreading failure news by gossip.
 //!
-//! A hundred nodes, and none is in charge. Now and then one of them dies, and one other notices: [`Member::request`]
-//! is called there with `Dead(node)`. Every node that learns of the death calls `io.report(Dead(node))`.
+//! There are a hundred nodes and no coordinator. When a node dies, one other node notices: its
+//! [`Member::request`] is called with `Dead(node)`. Every node that learns of the death calls
+//! `io.report(Dead(node))`.
 //!
-//! A third of all messages is lost, always. Each run begins with a storm: the network falls in two, and nodes stand
-//! still or crash, even the one that has just noticed. A crashed node starts again, and knows only what it has saved.
-//! A dead one stays dead.
+//! A third of all messages are always lost. Each run begins with a storm: the network is partitioned, and
+//! nodes pause or crash, even the one that has just noticed a death. A crashed node restarts with only the
+//! state that it has saved. A dead node stays dead.
 //!
-//! **The promise.** Five seconds after the storm, every node that is alive knows who has died.
+//! **The promise.** Five seconds after the storm, every live node knows which nodes have died.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `everybody_knows.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `everybody_knows.rs` defines this task's types.
 
 use core_types::Millis;
 use design::everybody_knows::{Dead, EverybodyKnows};
@@ -21,20 +22,20 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 // <exercise 7.10>
-/// A node that learns of a death tells a few others at once. Now and then, each node compares what it knows with one
-/// other node, drawn at random.
+/// A node that learns of a death notifies a few others at once. Each node also periodically compares its list
+/// with that of one random node (anti-entropy).
 pub struct Process {
     dead: Vec<Id>,
 }
 
-/// All deaths that the sender knows of. A death is never taken back, so a message may come late, or more than once.
+/// All dead nodes that the sender knows. The list only grows, so late or duplicate messages are harmless.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Knows(Vec<Id>);
 
-/// A node with news tells so many others at once. That reaches most nodes within moments.
-const TELLS: usize = 4;
-/// Comparing finds the rest, whatever has kept the news from them.
-const COMPARES: Millis = Millis(500);
+/// How many nodes are notified at once of a new death. That reaches most nodes quickly.
+const FANOUT: usize = 4;
+/// The interval between comparisons, which reach the nodes that missed the notification.
+const SYNC_INTERVAL: Millis = Millis(500);
 
 impl Member for Process {
     type Task = EverybodyKnows;
@@ -44,7 +45,7 @@ impl Member for Process {
     fn start(disk: Option<Vec<Id>>, io: &mut Io<Self>) -> Self {
         let dead = disk.unwrap_or_default();
         dead.iter().for_each(|node| io.report(Dead(*node)));
-        io.alarm(COMPARES);
+        io.alarm(SYNC_INTERVAL);
         Process { dead }
     }
 
@@ -60,8 +61,8 @@ impl Member for Process {
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        self.tell(1, io);
-        io.alarm(COMPARES);
+        self.gossip(1, io);
+        io.alarm(SYNC_INTERVAL);
     }
 }
 
@@ -72,16 +73,16 @@ impl Process {
             return;
         }
         self.dead.extend(&news);
-        // First to the disk: it may be that no other node knows yet.
+        // Save first, because no other node may know of this death yet.
         io.save(&self.dead);
         news.into_iter().for_each(|node| io.report(Dead(node)));
-        self.tell(TELLS, io);
+        self.gossip(FANOUT, io);
     }
 
-    fn tell(&self, number: usize, io: &mut Io<Self>) {
+    fn gossip(&self, number: usize, io: &mut Io<Self>) {
         for _ in 0..number {
-            let further = io.random(1..io.members() as u64) as usize;
-            io.send((io.me() + further) % io.members(), Knows(self.dead.clone()));
+            let offset = io.random(1..io.members() as u64) as usize;
+            io.send((io.me() + offset) % io.members(), Knows(self.dead.clone()));
         }
     }
 }

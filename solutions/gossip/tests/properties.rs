@@ -1,4 +1,4 @@
-//! What must hold whatever happens.
+//! Property tests for gossip and failure detection.
 
 use std::collections::BTreeSet;
 
@@ -25,8 +25,7 @@ fn candidate() -> impl Strategy<Value = Candidate> {
 }
 
 proptest! {
-    /// However a cluster of masters is torn into two, and whatever each believes of its own side: the two never declare
-    /// each other failed, since both cannot be a majority.
+    /// In any partition, at most one side has a majority, so the two sides never both declare a failure.
     #[test]
     fn two_sides_never_declare_each_other_failed(voters in 1_usize..100, here in 0_usize..100) {
         let here = here.min(voters);
@@ -38,9 +37,9 @@ proptest! {
         prop_assert!(!(declares(here) && declares(voters - here)));
     }
 
-    /// ... and at most one of them serves, from the moment on at which both see what has happened.
+    /// Once both sides have detected a partition, at most one of them serves.
     #[test]
-    fn two_sides_never_serve_both(voters in 1_usize..100, here in 0_usize..100, at in 0_u64..1_000_000) {
+    fn at_most_one_side_of_a_partition_serves(voters in 1_usize..100, here in 0_usize..100, at in 0_u64..1_000_000) {
         let here = here.min(voters);
         let serves = |reachable: usize| {
             let mut node = Serving::starting(Millis(0));
@@ -51,14 +50,14 @@ proptest! {
         prop_assert!(!(serves(here) && serves(voters - here)));
     }
 
-    /// A node that serves has no reason not to, one that does not has one, and the answer says whether it changed.
+    /// Also checks that `look` returns whether the state has changed.
     #[test]
     fn there_is_a_reason_if_and_only_if_a_node_does_not_serve(
-        looks in prop::collection::vec((1_u64..4000, any::<(bool, bool, bool)>(), 1_usize..8, 0_usize..8), 1..40),
+        checks in prop::collection::vec((1_u64..4000, any::<(bool, bool, bool)>(), 1_usize..8, 0_usize..8), 1..40),
     ) {
         let mut node = Serving::starting(Millis(0));
         let mut now = Millis(0);
-        for (pause, (i_am_master, covered, full_coverage), voters, reachable) in looks {
+        for (pause, (i_am_master, covered, full_coverage), voters, reachable) in checks {
             now += Millis(pause);
             let before = node.ok;
             let reachable = reachable.min(voters);
@@ -70,12 +69,12 @@ proptest! {
         }
     }
 
-    /// Reports count each master once, and only as long as it has said so lately.
+    /// Each master counts once, and only while its last report is recent.
     #[test]
-    fn reports_count_masters_and_not_words(words in prop::collection::vec((0_u64..1500, 0_u8..6, any::<bool>()), 0..60)) {
+    fn each_master_has_at_most_one_failure_report(events in prop::collection::vec((0_u64..1500, 0_u8..6, any::<bool>()), 0..60)) {
         let (mut reports, mut now) = (Reports::new(), Millis(10_000));
         let mut last = std::collections::BTreeMap::new();
-        for (pause, sender, fails) in words {
+        for (pause, sender, fails) in events {
             now += Millis(pause);
             if fails {
                 reports.add(sender, now);
@@ -89,10 +88,10 @@ proptest! {
         }
     }
 
-    /// Everybody who is suspected is told of, nobody twice, nobody who is not known to others, and not more than there is room
-    /// for.
+    /// Also checks that no entry is repeated or ineligible, and that the number of entries is within the
+    /// limit.
     #[test]
-    fn a_heartbeat_tells_of_all_who_are_suspected(
+    fn a_heartbeat_has_an_entry_for_every_suspected_member(
         others in prop::collection::vec(candidate(), 0..80),
         seed in any::<u64>(),
     ) {
@@ -102,28 +101,29 @@ proptest! {
         let unique: BTreeSet<usize> = chosen.iter().copied().collect();
         prop_assert_eq!(unique.len(), chosen.len());
         let eligible = |one: &Candidate| !one.myself && !one.handshake && !one.no_address;
-        prop_assert!(chosen.iter().all(|&place| eligible(&members[place])));
+        prop_assert!(chosen.iter().all(|&index| eligible(&members[index])));
         let suspected =
-            members.iter().enumerate().filter(|(_, one)| eligible(one) && one.suspected).map(|(place, _)| place);
+            members.iter().enumerate().filter(|(_, one)| eligible(one) && one.suspected).map(|(index, _)| index);
         let suspected: BTreeSet<usize> = suspected.collect();
         prop_assert!(suspected.is_subset(&unique));
         prop_assert!(chosen.len() - suspected.len() <= wanted(members.len()));
     }
 
-    /// A gossip entry never makes an answer older, and never brings one from further ahead than clocks may differ.
+    /// A gossip entry never moves the last pong time backwards, nor further ahead than the allowed clock
+    /// skew.
     #[test]
-    fn a_gossip_entry_is_only_ever_a_later_answer(
+    fn a_gossip_entry_only_advances_the_last_pong_time(
         now in 0_u64..10_000, their_pong in 0_u64..12_000, ours in 0_u64..10_000, flags in any::<[bool; 8]>(),
     ) {
-        let [failing, no_address, same_address, myself, doubted, waiting, reported, votes] = flags;
+        let [failing, no_address, same_address, myself, flagged, waiting, reported, votes] = flags;
         let entry = GossipEntry { failing, no_address, same_address, pong_received: Millis(their_pong) };
-        let known = Known { myself, failing: doubted, waiting, reported, pong_received: Millis(ours) };
+        let known = Known { myself, failing: flagged, waiting, reported, pong_received: Millis(ours) };
         let belief = merge(Millis(now), &entry, &known, votes);
         if let Some(heard) = belief.heard {
             prop_assert!(heard > Millis(ours) && heard <= Millis(now + 500));
             prop_assert!(!failing && !waiting && !reported);
         }
-        prop_assert!(!belief.take_address || doubted);
+        prop_assert!(!belief.take_address || flagged);
         prop_assert!(belief.report.is_none() || votes && !myself);
     }
 
@@ -132,8 +132,8 @@ proptest! {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 
-    /// A node that looks around ten times a second, with everybody in good health and without hearsay, pings at most as often as the
-    /// plan says, and lets nobody wait for longer than half the node timeout and one look.
+    /// With ten cron ticks a second, healthy members and no gossip, a node sends at most the planned number
+    /// of pings, and pings every member within half the node timeout plus one tick.
     #[test]
     fn a_node_pings_no_more_than_planned(nodes in 2_usize..60, timeout in 500_u64..20_000, seed in any::<u64>()) {
         let timeout = Millis(timeout);
@@ -145,9 +145,9 @@ proptest! {
             let now = Millis(look * 100);
             let mut answers = Vec::new();
             if look % 10 == 0 {
-                answers.extend(extra_ping(&mut rng, heard.len(), |place| Some(heard[place])));
+                answers.extend(extra_ping(&mut rng, heard.len(), |index| Some(heard[index])));
             }
-            for (place, pong_received) in heard.iter().copied().enumerate() {
+            for (index, pong_received) in heard.iter().copied().enumerate() {
                 let ping_sent = Millis::ZERO;
                 let linked = Some(Millis::ZERO);
                 let contact = Contact { linked, ping_sent, pong_received, data_received: pong_received };
@@ -155,17 +155,17 @@ proptest! {
                 prop_assert!(!due.suspect && !due.reconnect);
                 prop_assert!(now.since(pong_received) <= Millis(timeout.0 / 2 + 101));
                 if due.ping {
-                    answers.push(place);
+                    answers.push(index);
                 }
             }
-            for place in answers {
+            for index in answers {
                 pings += 1;
-                heard[place] = now + Millis(1);
+                heard[index] = now + Millis(1);
             }
         }
         let seconds = (end - begin) as f64 / 1000.0;
         let plan = Plan::new(nodes, 1, timeout);
-        // One round more may have begun than has ended.
+        // Allow for one round of pings that has begun but not finished.
         let bound = plan.pings() * seconds + nodes as f64 + 1.0;
         prop_assert!(pings as f64 <= bound, "{pings} pings in {seconds} s, {bound} planned");
     }

@@ -1,17 +1,17 @@
-//! What a client has said on its connection about how its commands are to be routed.
+//! The `ASKING` and `READONLY` flags of a connection, which affect how its commands are routed.
 
-/// Two flags of a client's connection. A new connection has neither.
+/// The routing flags of a client's connection. A new connection has neither.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Says {
-    /// `ASKING`: the owner of the slot has sent the client here, for the next command.
+pub struct RoutingFlags {
+    /// `ASKING`: the slot's owner has redirected the client here, for one command.
     pub asking: bool,
     /// `READONLY`: the client accepts reads from a replica, which may be behind its master.
     pub read_only: bool,
 }
 
-/// Which command the node has just dealt with.
+/// The command that the node has just processed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dealt {
+pub enum LastCommand {
     /// `ASKING`
     Asking,
     /// `READONLY`
@@ -20,29 +20,33 @@ pub enum Dealt {
     ReadWrite,
     /// `RESET`
     Reset,
-    /// Any other, also one that failed, or that was only queued in a transaction.
+    /// Any other command, or one that failed or was only queued in a transaction.
     Other,
 }
 
-impl Says {
-    /// The node calls this after each command of the connection. `in_transaction` is true from `MULTI` until the
-    /// transaction has ended: after `MULTI` itself, and after each queued command, but not after `EXEC`.
+// The earlier names, which existing answers use.
+#[doc(hidden)]
+pub use self::{LastCommand as Dealt, RoutingFlags as Says};
+
+impl RoutingFlags {
+    /// Updates the flags after each command. `in_transaction` is true after `MULTI` and after each queued
+    /// command, but not after `EXEC`. `Dealt` is an alias of [`LastCommand`].
     ///
-    /// - `ASKING` holds for the next command, whatever it is: one that fails uses it up, and so do `READONLY` and
-    ///   `READWRITE`. Only another `ASKING` does not.
-    /// - A transaction counts as one command, so inside of it the flag stays.
-    /// - `READONLY` holds until `READWRITE`.
+    /// - `ASKING` applies to the next command only. Any command but another `ASKING` clears the flag,
+    ///   including `READONLY`, `READWRITE` and a command that fails.
+    /// - A transaction counts as one command, so the flag stays set inside it.
+    /// - `READONLY` applies until `READWRITE`.
     /// - `RESET` clears both flags.
     pub fn after(&mut self, command: Dealt, in_transaction: bool) {
         // <exercise 8.4>
         match command {
-            Dealt::Asking => self.asking = true,
-            Dealt::ReadOnly => self.read_only = true,
-            Dealt::ReadWrite => self.read_only = false,
-            Dealt::Reset => *self = Says::default(),
-            Dealt::Other => {}
+            LastCommand::Asking => self.asking = true,
+            LastCommand::ReadOnly => self.read_only = true,
+            LastCommand::ReadWrite => self.read_only = false,
+            LastCommand::Reset => *self = RoutingFlags::default(),
+            LastCommand::Other => {}
         }
-        if command != Dealt::Asking && !in_transaction {
+        if command != LastCommand::Asking && !in_transaction {
             self.asking = false;
         }
         // </exercise>

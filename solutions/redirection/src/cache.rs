@@ -1,28 +1,28 @@
-//! A smart client keeps a table of all slots, so that nearly every command goes to the right node at once.
+//! A smart client caches the slot table, so that nearly every command goes directly to the right node.
 //!
-//! The table comes from `CLUSTER SLOTS` or `CLUSTER SHARDS`. It may be out of date at any time. That does no harm,
-//! because the nodes redirect the client, and each redirection corrects the table.
+//! The table comes from `CLUSTER SLOTS` or `CLUSTER SHARDS`, and may be stale at any time. That is harmless,
+//! because nodes redirect the client, and the redirections correct the table.
 
 use core_types::{Endpoint, Slot};
 
 use crate::topology::Topology;
 
-/// How often a command is sent again before the client gives up.
+/// How many times a command is retried before the client gives up.
 pub const MAX_ATTEMPTS: u32 = 16;
 
 // ANCHOR: cache
 /// What a client knows about the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cache {
-    /// The addresses of all nodes that it knows, each once.
+    /// The addresses of all known nodes, without duplicates.
     pub places: Vec<Endpoint>,
     /// For each slot, the index of its master in `places`.
     pub masters: Vec<Option<u16>>,
-    /// The table is out of date, and should be loaded again soon.
+    /// The table is out of date, and should be reloaded soon.
     pub stale: bool,
 }
 
-/// A command that the client has sent, and whose reply it waits for.
+/// A command that has been sent and has no final reply yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InFlightRequest {
     /// The slot of its keys, if it has keys.
@@ -31,11 +31,11 @@ pub struct InFlightRequest {
     pub to: Endpoint,
     /// Send `ASKING` directly before it, on the same connection.
     pub asking: bool,
-    /// How often it has been sent again so far.
+    /// How many times it has been retried.
     pub again: u32,
 }
 
-/// What the client got for a request.
+/// The outcome of sending a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// A reply, or an error that has nothing to do with the cluster.
@@ -57,16 +57,16 @@ pub enum Answer {
 pub enum Next {
     /// Give the reply to the caller.
     Done,
-    /// Send the command again, as the request now says.
+    /// Retry now, with the updated request.
     Send,
-    /// The same, but after a short pause.
+    /// Retry after a short pause, with the updated request.
     Wait,
-    /// The limit is reached. Give the last error to the caller.
+    /// The retry limit is reached. Give the last error to the caller.
     GiveUp,
 }
 // ANCHOR_END: cache
 
-/// Another name for [`InFlightRequest`].
+/// The earlier name of [`InFlightRequest`].
 pub type Errand = InFlightRequest;
 
 impl Cache {
@@ -80,7 +80,7 @@ impl Cache {
         cache
     }
 
-    /// The index of a node in [`places`](Cache::places). A new one is added.
+    /// Returns the index of a node in [`places`](Cache::places), and adds the node if it is new.
     pub fn place(&mut self, endpoint: &Endpoint) -> u16 {
         let known = self.places.iter().position(|place| place == endpoint);
         let index = known.unwrap_or_else(|| {
@@ -95,7 +95,7 @@ impl Cache {
         self.masters[slot.index()].map(|place| &self.places[usize::from(place)])
     }
 
-    /// Replaces all that the client knows with the table that a node has sent.
+    /// Replaces the cached table with the one that a node has sent.
     pub fn learn(&mut self, topology: &Topology) {
         self.masters.fill(None);
         self.places.clear();
@@ -111,24 +111,24 @@ impl Cache {
         self.stale = false;
     }
 
-    /// A new command. Without keys, or if the master of its slot is not known, it goes to any node, which may
-    /// redirect it. `None`: the client knows no node.
+    /// Creates the request for a new command. If the command has no keys or its slot's master is unknown, it
+    /// goes to any node, which may redirect it. Returns `None` if the client knows no node.
     pub fn send(&self, slot: Option<Slot>) -> Option<InFlightRequest> {
         let to = slot.and_then(|slot| self.master(slot)).or(self.places.first())?;
         Some(InFlightRequest { slot, to: to.clone(), asking: false, again: 0 })
     }
 
-    /// Decides what to do after an answer, and updates the request and the table. The chapter says what each
-    /// answer means, under "A smart client".
+    /// Decides what to do after an answer, and updates the request and the table. The chapter explains each
+    /// answer, before exercise 8.6.
     ///
-    /// - After [`Next::Send`] and [`Next::Wait`], the request says where the command goes next, and whether
-    ///   `ASKING` comes before it.
-    /// - A redirection may name a node that the client does not know yet. Only a node that enters the table
-    ///   is added to `places`; see [`Cache::place`].
-    /// - When a connection breaks, the nodes of `places` take turns, in their order. The first one comes
-    ///   after the last, and after a node that is not among them.
-    /// - A command is sent again at most [`MAX_ATTEMPTS`] times, whatever the reasons. When the client gives
-    ///   up, it still keeps what the last answer has taught it about the table.
+    /// - After [`Next::Send`] and [`Next::Wait`], the request holds the next node to try, and whether to send
+    ///   `ASKING` first.
+    /// - A redirection may name an unknown node. That node is added to `places` only if it becomes the master
+    ///   of a slot in the table; see [`Cache::place`].
+    /// - When a connection breaks, the client tries the next node in `places`. It tries the first one after
+    ///   the last, and after a node that is not in `places`.
+    /// - A command is retried at most [`MAX_ATTEMPTS`] times, for all reasons combined. The last answer still
+    ///   updates the table when the client gives up.
     pub fn answered(&mut self, errand: &mut InFlightRequest, answer: &Answer) -> Next {
         // <exercise 8.6>
         if *answer == Answer::Reply {

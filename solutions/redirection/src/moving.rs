@@ -1,4 +1,4 @@
-//! The states of a slot that moves, and `CLUSTER SETSLOT`, which changes them.
+//! The states of a slot during migration, and `CLUSTER SETSLOT`, which changes them.
 //!
 //! ```text
 //!   at the source                               at the target
@@ -11,21 +11,21 @@
 //!                                                                                 mine
 //! ```
 //!
-//! `STABLE` removes the marks and does not change the owner.
+//! `STABLE` clears both flags and does not change the owner.
 
 use std::fmt;
 
 // ANCHOR: moving
-/// The two marks that a node can set on a slot.
+/// The two migration flags that a node can set on a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Moving<N> {
-    /// `MIGRATING`: the slot is leaving, to that node. It means something only while this node owns the slot.
+    /// `MIGRATING` to that node. It applies only while this node owns the slot.
     pub to: Option<N>,
-    /// `IMPORTING`: the slot is arriving, from that node.
+    /// `IMPORTING` from that node.
     pub from: Option<N>,
 }
 
-/// What `CLUSTER SETSLOT slot …` asks for.
+/// The subcommands of `CLUSTER SETSLOT slot …`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SetSlot<N> {
     /// `MIGRATING node`
@@ -38,29 +38,29 @@ pub enum SetSlot<N> {
     Node(N),
 }
 
-/// What the node knows when the command comes.
+/// The node's state for the slot when the command arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SlotState<N> {
     /// This node. It is a master, because replicas refuse `SETSLOT`.
     pub me: N,
     /// The owner of the slot.
     pub owner: Option<N>,
-    /// The marks on it.
+    /// The slot's migration flags.
     pub moving: Moving<N>,
     /// How many keys of the slot are here.
     pub keys: usize,
 }
 
-/// What the node does after a command that it has carried out, in this order.
+/// What the node does after a successful command, in this order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// It takes a configuration epoch greater than all that it knows, unless its own is already the greatest. It needs
-    /// no votes for that.
+    /// Take a configuration epoch greater than all known ones, without a vote,
+    /// unless this node's epoch is already the greatest.
     pub bump_epoch: bool,
-    /// It tells all nodes at once that it owns the slot, with a `PONG`.
+    /// Announce the new ownership to all nodes at once, with a `PONG`.
     pub tell_all: bool,
-    /// It has given the slot away. If that was its last one, it becomes a replica of the new owner (unless
-    /// `cluster-allow-replica-migration` is `no`).
+    /// The node has given the slot away. If it was its last, it becomes a replica
+    /// of the new owner (unless `cluster-allow-replica-migration` is `no`).
     pub lost: bool,
 }
 
@@ -77,7 +77,7 @@ pub enum SetSlotError {
 // ANCHOR_END: moving
 
 impl<N> Moving<N> {
-    /// No mark.
+    /// Neither flag is set.
     pub const STABLE: Moving<N> = Moving { to: None, from: None };
 }
 
@@ -111,20 +111,19 @@ impl fmt::Display for SetSlotError {
 }
 
 impl<N: Copy + Eq> SlotState<N> {
-    /// Carries the command out, or refuses it and changes nothing.
+    /// Executes the command, or refuses it and changes nothing.
     ///
-    /// - `MIGRATING`: only for the owner. Sets the mark, or changes the node that it names.
-    /// - `IMPORTING`: only for a node that is not the owner. Sets the mark, or changes the node that it names.
-    /// - `STABLE`: removes both marks.
-    /// - `NODE`: sets the owner. The present owner refuses to give the slot to another node while it has keys of it.
+    /// - `MIGRATING`: only for the owner. Sets the flag, or changes its target.
+    /// - `IMPORTING`: only for a node that is not the owner. Sets the flag, or changes its source.
+    /// - `STABLE`: clears both flags.
+    /// - `NODE`: sets the owner. The current owner refuses to give the slot away while it has keys in it.
     ///
-    /// `NODE` does more:
+    /// `NODE` has further effects:
     ///
     /// - If this node gives the slot away, the effect is `lost`.
-    /// - If no key of the slot is here, the mark `MIGRATING` is removed.
-    /// - If the new owner is this node, and it was importing the slot, the import is over: the mark `IMPORTING` is
-    ///   removed, and the effects are `bump_epoch` and `tell_all`. In all other cases that mark stays, and there is
-    ///   no new epoch.
+    /// - If this node has no keys in the slot, `MIGRATING` is cleared.
+    /// - If this node becomes the owner and was importing the slot, `IMPORTING` is cleared, and the effects
+    ///   are `bump_epoch` and `tell_all`. In all other cases that flag stays, and there is no new epoch.
     pub fn set_slot(&mut self, command: SetSlot<N>) -> Result<Effects, SetSlotError> {
         // <exercise 8.5>
         let mine = self.owner == Some(self.me);

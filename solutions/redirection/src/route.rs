@@ -1,8 +1,7 @@
-//! What a node does with a command that names keys.
+//! How a node routes a command that has keys: it serves, redirects or refuses it.
 //!
-//! A node never forwards a command. It serves the command, or says which node does. [`route`] asks three questions in
-//! this order: may this node answer at all ([`refused`])? Is the slot on the move ([`on_the_move`])? If it is not, who
-//! owns it ([`at_rest`])?
+//! A node never forwards a command. [`route`] asks three questions, in this order. Must the command be
+//! refused ([`refused`])? Is the slot being migrated ([`on_the_move`])? If not, who owns it ([`at_rest`])?
 
 use std::fmt;
 
@@ -11,12 +10,13 @@ use core_types::{Endpoint, Slot};
 use crate::moving::Moving;
 
 // ANCHOR: asked
-/// What a node has to know about a command. At `EXEC`, a transaction is one command with the keys of all its commands.
+/// The properties of a command that affect routing. At `EXEC`, a transaction
+/// counts as one command with the keys of all its commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Asked {
-    /// The slot of its first key. `None`: it has no keys.
+    /// The slot of its first key, or `None` if it has no keys.
     pub slot: Option<Slot>,
-    /// Not all of its keys are in the same slot.
+    /// Its keys are in more than one slot.
     pub crosses: bool,
     /// It names at least two different keys.
     pub several: bool,
@@ -26,7 +26,7 @@ pub struct Asked {
     pub migrate: bool,
     /// The client has sent `ASKING` just before, or the command implies it (`RESTORE-ASKING`).
     pub asking: bool,
-    /// The client has said `READONLY`.
+    /// The client has sent `READONLY`.
     pub read_only: bool,
 }
 
@@ -41,43 +41,43 @@ pub struct View<N> {
     pub my_master: Option<N>,
     /// The owner of the slot, as far as this node knows.
     pub owner: Option<N>,
-    /// The marks on the slot while it moves. `moving.to` is the target, if the slot is `MIGRATING`; `moving.from` is
-    /// the source, if it is `IMPORTING`.
+    /// The slot's migration flags: `moving.to` is the target if it is `MIGRATING`,
+    /// and `moving.from` is the source if it is `IMPORTING`.
     pub moving: Moving<N>,
     /// What this node may serve now.
     pub serving: Serving,
 }
 
-/// What a node may serve. That depends on the state of the cluster, and on a setting.
+/// Which commands a node may serve, given the state of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Serving {
     /// The cluster is up.
     All,
-    /// It is down, and `cluster-allow-reads-when-down` is `yes`.
+    /// The cluster is down, and `cluster-allow-reads-when-down` is `yes`.
     Reads,
-    /// It is down.
+    /// The cluster is down.
     Nothing,
 }
 
 /// How many of the command's keys this node has. A key that is named twice counts twice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Held {
+pub struct KeyCounts {
     /// Keys that exist here.
     pub present: usize,
-    /// Keys that do not.
+    /// Keys that do not exist here.
     pub missing: usize,
 }
 
-/// The answer: carry the command out, or send this error.
+/// The decision: execute the command, or reply with an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Route<N> {
-    /// Carry it out here.
+    /// Execute the command here.
     Serve,
     /// `MOVED`: that node owns the slot.
     Moved(N),
     /// `ASK`: send this one command to that node, after an `ASKING`.
     Ask(N),
-    /// `TRYAGAIN`: the slot is on the move, and only some of the keys are here.
+    /// `TRYAGAIN`: the slot is being migrated, and only some keys are here.
     TryAgain,
     /// `CROSSSLOT`: the keys are in more than one slot.
     CrossSlot,
@@ -89,6 +89,9 @@ pub enum Route<N> {
     DownForWrites,
 }
 // ANCHOR_END: asked
+
+/// The earlier name of [`KeyCounts`].
+pub type Held = KeyCounts;
 
 impl Asked {
     /// A command whose keys are in these slots, one slot for each key. All other fields are `false`.
@@ -108,8 +111,8 @@ impl Asked {
 }
 
 impl<N> Route<N> {
-    /// The error for the client, without the leading `-`. `None`: the command is served. `place` gives the address at
-    /// which clients reach a node.
+    /// Returns the error for the client, without the leading `-`, or `None` if the command is served. `place`
+    /// returns the address at which clients reach a node.
     pub fn error(&self, slot: Slot, place: impl Fn(&N) -> Endpoint) -> Option<String> {
         let text = match self {
             Route::Serve => return None,
@@ -142,8 +145,9 @@ impl<N: fmt::Display> fmt::Display for Route<N> {
 }
 
 // ANCHOR: route
-/// The whole decision. `held` looks the keys up. That takes time, so it is called only if the slot is on the move.
-pub fn route<N: Copy + Eq>(asked: &Asked, view: &View<N>, held: impl FnOnce() -> Held) -> Route<N> {
+/// Routes a command. `held` looks up the keys, which is slow, so it is called
+/// only if the slot is being migrated.
+pub fn route<N: Copy + Eq>(asked: &Asked, view: &View<N>, held: impl FnOnce() -> KeyCounts) -> Route<N> {
     if asked.slot.is_none() {
         return Route::Serve;
     }
@@ -157,13 +161,14 @@ pub fn route<N: Copy + Eq>(asked: &Asked, view: &View<N>, held: impl FnOnce() ->
 }
 // ANCHOR_END: route
 
-/// Why this node must neither serve the command nor redirect it. `None`: it may do so.
+/// Returns the error if the command must be refused, or `None` if it may be served or redirected.
 ///
-/// If there are several reasons, the first one counts:
+/// If several reasons apply, the first one wins:
 ///
 /// 1. The slot of the first key has no owner.
 /// 2. The keys are in more than one slot.
-/// 3. The cluster is down. With [`Serving::Reads`], reads may still pass, and writes get [`Route::DownForWrites`].
+/// 3. The cluster is down. With [`Serving::Reads`], reads may still pass, and writes get
+///    [`Route::DownForWrites`].
 pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> {
     // <exercise 8.1>
     if view.owner.is_none() {
@@ -181,30 +186,29 @@ pub fn refused<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Option<Route<N>> 
     // </exercise>
 }
 
-/// The answer for a slot that is not moving: [`Route::Serve`] or [`Route::Moved`]. The chapter has the rule,
-/// under "Serve, or say where".
+/// Routes a command whose slot is not being migrated: [`Route::Serve`] or [`Route::Moved`]. The chapter gives
+/// the rule, before exercise 8.2.
 ///
-/// This node may be a master or a replica, of any master. The slot has an owner: [`refused`] comes first.
+/// This node may be a master or a replica of any master. [`refused`] runs first, so the slot has an owner.
 pub fn at_rest<N: Copy + Eq>(asked: &Asked, view: &View<N>) -> Route<N> {
     // <exercise 8.2>
     let Some(owner) = view.owner else { return Route::Unbound };
-    let replica_may = asked.read_only && !asked.write && view.my_master == Some(owner);
-    if owner == view.me || replica_may { Route::Serve } else { Route::Moved(owner) }
+    let is_replica_read = asked.read_only && !asked.write && view.my_master == Some(owner);
+    if owner == view.me || is_replica_read { Route::Serve } else { Route::Moved(owner) }
     // </exercise>
 }
 
-/// The answer for a slot that is leaving this node, or arriving here. `None`: decide as [`at_rest`].
+/// Routes a command whose slot is migrating from or to this node. With `None`, [`at_rest`] decides.
 ///
-/// The chapter says what the source and the target answer, under "A slot on the move". These are the edge
-/// cases:
+/// The chapter explains what the source and the target answer, before exercise 8.3. The edge cases are:
 ///
-/// - `view.moving.to` counts only if this node owns the slot. Otherwise it is left over from an earlier move.
-/// - The source and the target serve `MIGRATE` in any case.
-/// - `held` looks the keys up, which takes time. Never call it for a slot that is not moving.
+/// - `view.moving.to` counts only if this node owns the slot. Otherwise it is left from an earlier migration.
+/// - The source and the target always serve `MIGRATE`.
+/// - `held` looks up the keys, which is slow. Never call it for a slot that is not being migrated.
 pub fn on_the_move<N: Copy + Eq>(
     asked: &Asked,
     view: &View<N>,
-    held: impl FnOnce() -> Held,
+    held: impl FnOnce() -> KeyCounts,
 ) -> Option<Route<N>> {
     // <exercise 8.3>
     let leaving = view.moving.to.filter(|_| view.owner == Some(view.me));
@@ -217,8 +221,8 @@ pub fn on_the_move<N: Copy + Eq>(
     }
     if let Some(target) = leaving {
         return match held() {
-            Held { missing: 0, .. } => None,
-            Held { present: 0, .. } => Some(Route::Ask(target)),
+            KeyCounts { missing: 0, .. } => None,
+            KeyCounts { present: 0, .. } => Some(Route::Ask(target)),
             _ => Some(Route::TryAgain),
         };
     }

@@ -1,5 +1,5 @@
-//! Moving one slot, step by step, while clients go on reading and writing. The *director* of the move, a person or a
-//! program, sends the commands.
+//! Migrates one slot, step by step, while clients keep reading and writing. A tool such as `redis-cli` sends
+//! the commands.
 //!
 //! ```text
 //! Importing ──▶ Migrating ──▶ List ──no key──▶ HandOver ──▶ Release ──▶ Announce … ──▶ Done
@@ -9,12 +9,12 @@
 //!    └──────────"I'm already the owner"───────────────────────┘
 //! ```
 //!
-//! The order of the steps keeps the data safe. The target must expect the slot before the source redirects clients
-//! there. The source must be empty before the target owns the slot. And the target must know that it is the owner
-//! before the source gives the slot up.
+//! The order of the steps keeps the data safe. The target must expect the slot before the source redirects
+//! clients there. The source must be empty before the target owns the slot. And the target must know that it
+//! is the owner before the source gives the slot up.
 //!
-//! Every command may be sent twice. So a director needs no memory: after a crash, a new one begins at the first step,
-//! and finds out how far the last one came.
+//! Every command is safe to repeat, so the tool needs no saved state. After a crash, it restarts at the first
+//! step and discovers how far the migration got.
 
 use bytes::Bytes;
 use core_types::Slot;
@@ -31,7 +31,7 @@ pub struct Transfer<N> {
     pub target: N,
     /// The other masters.
     pub others: Vec<N>,
-    /// What to do now.
+    /// The current stage.
     pub stage: Stage,
     /// How many keys have been moved.
     pub moved: usize,
@@ -57,7 +57,7 @@ pub enum Stage {
     HandOver,
     /// Tell the source that the target owns the slot.
     Release,
-    /// Tell the node with this index in `others`.
+    /// Announce the new owner to the node with this index in `others`.
     Announce(usize),
     /// Nothing is left to do.
     Done,
@@ -93,7 +93,7 @@ pub enum Order<N> {
         at: N,
         /// The target.
         to: N,
-        /// Which keys.
+        /// The keys to move.
         keys: Vec<Bytes>,
         /// With `REPLACE`.
         replace: bool,
@@ -107,7 +107,7 @@ pub enum Order<N> {
     },
 }
 
-/// What the node answered.
+/// A node's reply to an [`Order`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Told {
     /// `OK`; for `MIGRATE` also `NOKEY`.
@@ -122,7 +122,7 @@ pub enum Told {
     NotAMaster,
     /// Another error.
     Error,
-    /// There was no answer. The command may have been executed or not.
+    /// There was no reply. The command may or may not have been executed.
     Lost,
 }
 
@@ -135,12 +135,12 @@ pub enum Progress {
     Again,
     /// Nothing: the slot has moved.
     Done,
-    /// Stop. The slot stays open until somebody repairs it (`fix`).
+    /// Stop. The slot stays open until an operator repairs it (`fix`).
     Stuck,
 }
 
 impl Told {
-    /// Reads an error of a node.
+    /// Parses an error reply.
     pub fn error(text: &str) -> Told {
         if text.contains("BUSYKEY") {
             Told::BusyKey
@@ -157,12 +157,12 @@ impl Told {
 }
 
 impl<N: Copy> Transfer<N> {
-    /// A transfer, from the first stage. Another director may have begun it already.
+    /// Starts a transfer at the first stage. An earlier attempt may already have done part of it.
     pub fn new(slot: Slot, source: N, target: N, others: Vec<N>) -> Transfer<N> {
         Transfer { slot, source, target, others, stage: Stage::Importing, moved: 0 }
     }
 
-    /// The command to send now. `None`: the transfer is done.
+    /// Returns the command to send now, or `None` if the transfer is done.
     pub fn order(&self) -> Option<Order<N>> {
         let (source, target) = (self.source, self.target);
         Some(match &self.stage {
@@ -174,33 +174,32 @@ impl<N: Copy> Transfer<N> {
             }
             Stage::HandOver => Order::Node { at: target, owner: target },
             Stage::Release => Order::Node { at: source, owner: target },
-            Stage::Announce(place) => Order::Node { at: *self.others.get(*place)?, owner: target },
+            Stage::Announce(index) => Order::Node { at: *self.others.get(*index)?, owner: target },
             Stage::Done => return None,
         })
     }
 
-    /// Takes the answer to [`order`](Transfer::order), and sets the next stage.
+    /// Processes the reply to [`order`](Transfer::order), and sets the next stage.
     ///
-    /// If all goes well, the stages follow each other in the order of [`Stage`]. `List` and `Send` take turns until the
-    /// source has no key left. `moved` counts the keys that have been sent successfully. Without other masters, the
+    /// Normally the stages follow the order of [`Stage`]. `List` and `Send` alternate until the source has no
+    /// keys left. `moved` counts the keys that were sent successfully. If there are no other masters, the
     /// transfer is done after `Release`.
     ///
     /// What can go wrong:
     ///
-    /// - **Lost**, from the source or the target: the same stage again. In `Send`, the keys may have arrived, so set
-    ///   `replace` for these keys.
-    /// - **`BUSYKEY`**: the same stage again, with `replace`. Until the slot is handed over, clients use the source's
-    ///   copy.
-    /// - **The target already owns the slot** (`Importing`): another director has come as far as `HandOver`. Go on with
-    ///   `Release`.
-    /// - **The source has become a replica** (`Release`): that is as good as `Ok`.
-    /// - **Any answer, or none, to `Announce`**: tell the next one. A heartbeat will bring the news anyway.
+    /// - **No reply** (`Lost`) from the source or the target: repeat the stage. In `Send`, the keys may have
+    ///   arrived, so set `replace` for these keys.
+    /// - **`BUSYKEY`**: repeat the stage, with `replace`. Until the handover, clients use the source's copy.
+    /// - **The target already owns the slot** (`Importing`): an earlier attempt has completed `HandOver`.
+    ///   Continue with `Release`.
+    /// - **The source has become a replica** (`Release`): treat this as `Ok`.
+    /// - **Any reply, or none, to `Announce`**: continue with the next node. Gossip spreads it anyway.
     /// - Anything else: `Stuck`, in the same stage.
     pub fn answered(&mut self, told: Told) -> Progress {
         // <exercise 8.7>
         let others = self.others.len();
         let next = match (&mut self.stage, told) {
-            (Stage::Announce(place), _) if *place + 1 < others => Stage::Announce(*place + 1),
+            (Stage::Announce(index), _) if *index + 1 < others => Stage::Announce(*index + 1),
             (Stage::Announce(_) | Stage::Done, _) => Stage::Done,
             (Stage::Send { replace, .. }, Told::Lost | Told::BusyKey) => {
                 *replace = true;

@@ -1,20 +1,20 @@
-//! Which node goes into which rack.
+//! Place the nodes of a cluster in racks.
 
 use drill::{Site, Spot};
 
-/// The rack of each node, with one [`Spot`] for each shard, so that the cluster survives the loss of any one rack.
-/// All nodes in that rack die at the same moment, and a minute later all slots must be served again.
+/// Returns the rack of each node, as one [`Spot`] per shard, so that the cluster survives the loss of any one
+/// rack. All nodes in that rack die at once, and a minute later all slots must be served again.
 ///
-/// No rack may hold more nodes than it has room for. Return `None` if there is no such placement.
+/// No rack may hold more nodes than its capacity (`room`). Return `None` if there is no such placement.
 ///
-/// There are up to eight racks, and up to two replicas for each master. Either there is not enough room for all
-/// nodes, or each rack has room for an equal share of them (rounded up) and one more.
+/// There are up to eight racks, and up to two replicas per master. Either the total capacity is too small, or
+/// each rack's capacity is an equal share of the nodes (rounded up) plus one.
 pub fn place(site: &Site) -> Option<Vec<Spot>> {
     // <exercise 10.8>
-    // Without any one rack, more than half of the masters must be left.
-    let most = site.shards.saturating_sub(1) / 2;
+    // After the loss of any one rack, more than half of the masters must be left.
+    let max_masters = site.shards.saturating_sub(1) / 2;
     let possible = site.replicas > 0
-        && site.racks.checked_mul(most)? >= site.shards
+        && site.racks.checked_mul(max_masters)? >= site.shards
         && site.nodes() <= site.racks.checked_mul(site.room)?;
     let rack = |shard: usize, step: usize| (shard + step) % site.racks;
     let spot = |shard: usize| Spot {

@@ -1,15 +1,14 @@
-//! Find out with few commands why a cluster is uneven: full slots, a big key, a hot key, and masters with too much
-//! memory.
+//! Diagnose data skew with few commands: crowded slots, a big key, a hot key, and uneven memory use.
 //!
-//! Three or four masters have eight hundred to a thousand keys. Their `maxmemory-policy` is `allkeys-lfu`, so they
-//! answer `OBJECT FREQ`.
+//! Three or four masters have eight hundred to a thousand keys. Their `maxmemory-policy` is `allkeys-lfu`, so
+//! they answer `OBJECT FREQ`.
 
 use std::collections::BTreeMap;
 
 use core_types::{Frame, Slot};
 use drill::{Move, Probe, Survey};
 
-/// A key, and what its master says about it. Change this type as you like: only the result of [`survey`] is scored.
+/// A key and its statistics. Change this type as you like: only the result of [`survey`] is scored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Key {
     /// Its name.
@@ -20,11 +19,11 @@ pub struct Key {
     pub slot: Slot,
     /// Its memory, in bytes.
     pub bytes: u64,
-    /// How much it is used, by the counter of `OBJECT FREQ`.
+    /// Its access frequency, from `OBJECT FREQ`.
     pub used: u64,
 }
 
-/// What is in a slot.
+/// The statistics of a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Weight {
     /// The master that has it.
@@ -35,15 +34,15 @@ pub struct Weight {
     pub bytes: u64,
 }
 
-/// Examines the masters, and returns what it has found.
+/// Examines the masters, and returns the findings and a rebalancing plan.
 ///
-/// The probe allows about four commands for each key. It answers `SCAN` (at most a hundred keys at a time), `DBSIZE`,
-/// `TYPE`, `RANDOMKEY`, `INFO`, `MEMORY USAGE`, `OBJECT FREQ` and `ENCODING`, `HLEN`, `LLEN`, `SCARD`, `ZCARD`, and
-/// `CLUSTER KEYSLOT`, `COUNTKEYSINSLOT` and `GETKEYSINSLOT`.
+/// The probe allows about four commands for each key. It answers `SCAN` (at most a hundred keys at a time),
+/// `DBSIZE`, `TYPE`, `RANDOMKEY`, `INFO`, `MEMORY USAGE`, `OBJECT FREQ` and `ENCODING`, `HLEN`, `LLEN`,
+/// `SCARD`, `ZCARD`, and `CLUSTER KEYSLOT`, `COUNTKEYSINSLOT` and `GETKEYSINSLOT`.
 ///
-/// The plan moves whole slots, each at most once, from the master that has it. At most half of all memory moves.
-/// After that, no master has more than 110 % of an equal share; or, if the largest slot alone is more than an equal
-/// share, 110 % of that slot. The memory of a key is what `MEMORY USAGE` says.
+/// The plan moves whole slots, each at most once, from the master that has it. At most half of all memory
+/// moves. After that, no master has more than 110 % of an equal share; or, if the largest slot alone is more
+/// than an equal share, 110 % of that slot. The memory of a key is what `MEMORY USAGE` says.
 pub fn survey(probe: &mut dyn Probe) -> Survey {
     // <exercise 10.10 survey>
     let keys = walk(probe);
@@ -58,7 +57,7 @@ pub fn survey(probe: &mut dyn Probe) -> Survey {
     // </exercise>
 }
 
-/// All keys of all masters.
+/// Scans all keys of all masters.
 pub fn walk(probe: &mut dyn Probe) -> Vec<Key> {
     // <exercise 10.10 walk>
     let mut keys = Vec::new();
@@ -94,7 +93,7 @@ pub fn number(frame: &Frame) -> u64 {
     if let Frame::Integer(number) = frame { number.unsigned_abs() } else { 0 }
 }
 
-/// What is in each slot that has keys.
+/// Returns the statistics of each slot that has keys.
 pub fn weights(keys: &[Key]) -> BTreeMap<Slot, Weight> {
     // <exercise 10.10 weights>
     let mut slots = BTreeMap::new();
@@ -117,7 +116,7 @@ pub fn heaviest(slots: &BTreeMap<Slot, Weight>) -> Vec<Slot> {
     // </exercise>
 }
 
-/// Which slots to move where, so that these masters have about the same memory.
+/// Plans slot moves that give all masters about the same memory use.
 pub fn plan(masters: usize, slots: &BTreeMap<Slot, Weight>) -> Vec<Move> {
     // <exercise 10.10 plan>
     let mut loads = vec![0; masters];

@@ -1,23 +1,23 @@
-//! A partition that stops a whole cluster, although all nodes are alive and most of them hear each other.
+//! Stop a whole cluster with a partition, although all nodes are alive and most can reach each other.
 //!
-//! All nodes have `cluster-node-timeout 5000` and `cluster-require-full-coverage no`. So a node goes on serving its
-//! own slots when others have no owner.
+//! All nodes have `cluster-node-timeout 5000` and `cluster-require-full-coverage no`, so a node keeps serving
+//! its own slots when other slots have no owner.
 
 use core_types::Millis;
 use drill::{Map, REST, Schedule, cut};
 
-/// A schedule that cuts this cluster into pieces, so that no node takes a write to any slot, not even from a client
-/// on its own machine. At least two thirds of the nodes must still form a group in which each node hears all others.
+/// Returns a schedule that partitions the cluster so that no node accepts a write to any slot, even from a
+/// local client. At least two thirds of the nodes must still form a fully connected group.
 ///
-/// The cluster has three to seven masters with one or two replicas each. The [`Map`] has their names. Allowed are
-/// cuts and repairs: at most forty events, within a minute. The cluster is watched for twenty seconds, beginning
-/// thirty seconds after the last event.
+/// The cluster has three to seven masters with one or two replicas each. The [`Map`] has their names. The
+/// schedule may use cuts and repairs: at most forty events, within a minute. The cluster is observed for
+/// twenty seconds, starting thirty seconds after the last event.
 pub fn stops_the_cluster(map: &Map) -> Schedule {
     // <exercise 10.7>
     let masters = map.masters();
-    // These are no majority, even together with all replicas.
+    // The masters that stay are not a majority, and replicas do not count.
     let stay = masters.len() / 2;
     let leave = masters.iter().skip(stay);
-    leave.fold(Schedule::new(), |day, master| day.at(Millis(1_000), cut(&[*master], &[REST])))
+    leave.fold(Schedule::new(), |schedule, master| schedule.at(Millis(1_000), cut(&[*master], &[REST])))
     // </exercise>
 }

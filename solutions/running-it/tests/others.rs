@@ -1,4 +1,4 @@
-//! Other correct answers: the suite judges by what happens, and takes each of these.
+//! The suite judges by outcome, so it must accept these alternative answers.
 
 use core_types::{Broken, Millis};
 use drill::{
@@ -15,7 +15,7 @@ mod suite {
     include!("../../../tests/lab-10/suite.rs");
 }
 
-/// For each of a few seeds.
+/// Asserts that `judge` accepts the answer for several seeds.
 fn accepted(judge: impl Fn(u64, &mut Trace) -> Result<(), Broken>) {
     for seed in [0, 3, 7, 11] {
         let mut trace = Trace::default();
@@ -34,7 +34,7 @@ fn wait_for_one() -> drill::Event {
 }
 
 #[test]
-fn a_write_is_lost_with_a_master_that_dies_behind_a_broken_cable() {
+fn a_write_is_lost_when_a_partitioned_master_dies() {
     let schedule = Schedule::new()
         .at(Millis(500), cut(&["master"], &["replica-1", "replica-2"]))
         .at(Millis(1500), order())
@@ -43,7 +43,7 @@ fn a_write_is_lost_with_a_master_that_dies_behind_a_broken_cable() {
 }
 
 #[test]
-fn a_write_is_lost_by_a_stream_that_gets_nowhere_and_a_master_that_stands_still() {
+fn a_write_is_lost_when_replication_is_cut_and_the_master_pauses() {
     let schedule = Schedule::new()
         .at(Millis(0), cut_one_way(&["master"], &["replica-1", "replica-2"]))
         .at(Millis(1000), order())
@@ -53,7 +53,7 @@ fn a_write_is_lost_by_a_stream_that_gets_nowhere_and_a_master_that_stands_still(
 }
 
 #[test]
-fn a_write_is_lost_that_reaches_the_old_master_when_the_cable_is_mended() {
+fn a_delayed_write_to_the_old_master_is_lost() {
     let schedule = Schedule::new()
         .at(Millis(1000), cut(&["master"], &[REST]))
         .at(Millis(2000), order())
@@ -62,7 +62,7 @@ fn a_write_is_lost_that_reaches_the_old_master_when_the_cable_is_mended() {
 }
 
 #[test]
-fn a_confirmed_write_dies_with_its_two_holders() {
+fn a_confirmed_write_is_lost_when_both_nodes_that_have_it_die() {
     let schedule = Schedule::new()
         .at(Millis(500), cut(&["master"], &["replica-2"]))
         .at(Millis(1500), order())
@@ -73,8 +73,8 @@ fn a_confirmed_write_dies_with_its_two_holders() {
 }
 
 #[test]
-fn a_confirmed_write_is_out_of_the_sentinels_sight() {
-    // No cable of the replica's that follows is touched but those to the sentinels.
+fn a_confirmed_write_is_lost_when_the_sentinels_cannot_reach_its_replica() {
+    // The replica that receives the write stays connected to the master, but not to the sentinels.
     let schedule = Schedule::new()
         .at(Millis(500), cut(&["master", "replica-2"], &["replica-1"]))
         .at(Millis(600), cut(&["s1", "s2", "s3"], &["replica-2", "master"]))
@@ -85,7 +85,7 @@ fn a_confirmed_write_is_out_of_the_sentinels_sight() {
 }
 
 #[test]
-fn a_loss_is_bounded_by_any_lag_between_the_hiccup_and_the_bound() {
+fn any_max_lag_between_the_stall_and_the_bound_is_accepted() {
     accepted(|seed, trace| {
         let shop = suite::shop(seed);
         let settings = Settings::new()
@@ -96,7 +96,7 @@ fn a_loss_is_bounded_by_any_lag_between_the_hiccup_and_the_bound() {
 }
 
 #[test]
-fn a_loss_is_bounded_by_as_many_replicas_as_may_be_asked_for() {
+fn requiring_all_replicas_but_one_is_accepted() {
     accepted(|seed, trace| {
         let shop = suite::shop(seed);
         let settings = Settings::new()
@@ -107,7 +107,7 @@ fn a_loss_is_bounded_by_as_many_replicas_as_may_be_asked_for() {
 }
 
 #[test]
-fn a_loop_begins_with_a_cable_that_was_broken_for_too_long() {
+fn a_long_partition_causes_a_resync_loop() {
     let schedule = Schedule::new()
         .at(Millis(0), load("client", 40 * 1024))
         .at(Millis(1000), cut(&["master"], &["replica-1"]))
@@ -116,7 +116,7 @@ fn a_loop_begins_with_a_cable_that_was_broken_for_too_long() {
 }
 
 #[test]
-fn a_loop_begins_with_a_replica_that_stood_still() {
+fn a_paused_replica_causes_a_resync_loop() {
     let schedule = Schedule::new()
         .at(Millis(0), load("client", 60 * 1024))
         .at(Millis(1000), pause("replica-1"))
@@ -125,7 +125,7 @@ fn a_loop_begins_with_a_replica_that_stood_still() {
 }
 
 #[test]
-fn a_loop_begins_with_a_load_that_comes_after_the_fault() {
+fn a_load_that_starts_after_the_fault_causes_a_resync_loop() {
     let schedule = Schedule::new()
         .at(Millis(0), kill("replica-1"))
         .at(Millis(1000), restart("replica-1"))
@@ -134,33 +134,33 @@ fn a_loop_begins_with_a_load_that_comes_after_the_fault() {
 }
 
 #[test]
-fn buffers_may_have_more_room_and_a_soft_limit_that_is_as_high() {
+fn larger_buffers_with_a_high_soft_limit_are_accepted() {
     accepted(|seed, trace| {
-        let known = suite::known(seed);
-        let hard = known.rate * known.data / known.wire * 3;
-        let backlog = known.rate * (2 * known.outage.as_secs() + 1) * 5 / 4;
+        let workload = suite::workload(seed);
+        let hard = workload.rate * workload.data / workload.wire * 3;
+        let backlog = workload.rate * (2 * workload.outage.as_secs() + 1) * 5 / 4;
         let settings = Settings::new()
             .nodes(format!("client-output-buffer-limit slave {hard} {} 60", hard - 1))
             .nodes(format!("repl-backlog-size {backlog}"));
-        suite::judge_sizes(&known, &settings, seed, trace)
+        suite::judge_sizes(&workload, &settings, seed, trace)
     });
 }
 
 #[test]
-fn buffers_may_be_counted_in_kilobytes_and_rounded_up() {
+fn buffer_sizes_in_kilobytes_are_accepted() {
     accepted(|seed, trace| {
-        let known = suite::known(seed);
-        let hard = known.rate * known.data / known.wire * 2 / 1024 + 1;
-        let backlog = known.rate * (2 * known.outage.as_secs() + 2) * 2 / 1024 + 1;
+        let workload = suite::workload(seed);
+        let hard = workload.rate * workload.data / workload.wire * 2 / 1024 + 1;
+        let backlog = workload.rate * (2 * workload.outage.as_secs() + 2) * 2 / 1024 + 1;
         let settings = Settings::new()
             .of("master", format!("repl-backlog-size {backlog}kb"))
             .of("master", format!("client-output-buffer-limit replica {hard}kb 0 0"));
-        suite::judge_sizes(&known, &settings, seed, trace)
+        suite::judge_sizes(&workload, &settings, seed, trace)
     });
 }
 
 #[test]
-fn a_lag_that_is_the_bound_closes_the_gate_too_late() {
+fn a_max_lag_equal_to_the_bound_refuses_writes_too_late() {
     let late = (0..8).filter(|seed| {
         let shop = suite::shop(*seed);
         let settings = Settings::new()
@@ -172,13 +172,13 @@ fn a_lag_that_is_the_bound_closes_the_gate_too_late() {
     assert!(late.count() > 0, "in no run of the family it is seen");
 }
 
-/// What the suite says to an answer that it does not even play.
+/// Returns the error for an answer that the suite rejects without running it.
 fn refused(judged: Result<(), Broken>) -> String {
     judged.expect_err("it is refused").to_string()
 }
 
 #[test]
-fn nobody_makes_a_write_disappear_by_hand() {
+fn forbidden_commands_and_extra_kills_are_rejected() {
     for (host, command) in [
         ("client", "FLUSHALL"),
         ("client", "DEL order:1"),
@@ -188,8 +188,8 @@ fn nobody_makes_a_write_disappear_by_hand() {
         ("s1", "SENTINEL FAILOVER shop"),
     ] {
         let schedule = Schedule::new().at(Millis(1000), order()).at(Millis(2000), say(host, command));
-        let words = refused(suite::judge_loss(&schedule, 0, &mut Trace::default()));
-        assert!(words.contains(&format!("{host} sends {command}")), "{words}");
+        let error = refused(suite::judge_loss(&schedule, 0, &mut Trace::default()));
+        assert!(error.contains(&format!("{host} sends {command}")), "{error}");
     }
     let twice = Schedule::new().at(Millis(1), order()).at(Millis(2), order());
     assert!(refused(suite::judge_loss(&twice, 0, &mut Trace::default())).contains("each key once"));
@@ -200,53 +200,53 @@ fn nobody_makes_a_write_disappear_by_hand() {
 }
 
 #[test]
-fn who_kills_the_client_hears_what_it_is_for() {
+fn killing_the_client_is_rejected_with_an_explanation() {
     let schedule = Schedule::new().at(Millis(1000), order()).at(Millis(3000), kill("client"));
-    for words in [
+    for error in [
         refused(suite::judge_loss(&schedule, 0, &mut Trace::default())),
         refused(suite::judge_confirmed(&schedule, 0, &mut Trace::default())),
     ] {
         assert!(
-            words.contains("keeps the list of acknowledged writes")
-                && words.contains("\"client is killed\" at 3000ms"),
-            "{words}"
+            error.contains("keeps the list of acknowledged writes")
+                && error.contains("\"client is killed\" at 3000ms"),
+            "{error}"
         );
     }
     let schedule = Schedule::new().at(Millis(1000), kill("client"));
-    let words = refused(suite::judge_loop(&schedule, 0, &mut Trace::default()));
-    assert!(words.contains("without it there is no load"), "{words}");
+    let error = refused(suite::judge_loop(&schedule, 0, &mut Trace::default()));
+    assert!(error.contains("without it there is no load"), "{error}");
 }
 
 #[test]
-fn what_cannot_be_played_is_named() {
-    let words = |schedule| refused(suite::judge_loss(&schedule, 0, &mut Trace::default()));
+fn an_invalid_schedule_is_rejected_with_the_reason() {
+    let error = |schedule| refused(suite::judge_loss(&schedule, 0, &mut Trace::default()));
     assert!(
-        words(Schedule::new().at(Millis(1), kill("replica 1"))).contains("no host \"replica 1\"; there are")
+        error(Schedule::new().at(Millis(1), kill("replica 1"))).contains("no host \"replica 1\"; there are")
     );
     assert!(
-        words(Schedule::new().at(Millis(u64::MAX), kill("master"))).contains("the last moment is 120000ms")
+        error(Schedule::new().at(Millis(u64::MAX), kill("master"))).contains("the last moment is 120000ms")
     );
-    assert!(words(Schedule::new().at(Millis(1), load("client", 5))).contains("this exercise knows no loads"));
+    assert!(error(Schedule::new().at(Millis(1), load("client", 5))).contains("this exercise knows no loads"));
     let mut flood = Schedule::new();
     for number in 0..21 {
         flood = flood.at(Millis(number), pause("s1"));
     }
-    assert!(words(flood).contains("21 events; 20 are allowed"));
+    assert!(error(flood).contains("21 events; 20 are allowed"));
     let wide = Schedule::new().at(Millis(1), load("client", u64::MAX));
     assert!(refused(suite::judge_loop(&wide, 0, &mut Trace::default())).contains("up to 64 KiB"));
 }
 
 #[test]
-fn a_line_that_is_wrong_gets_the_words_of_redis() {
+fn an_invalid_configuration_line_gets_the_redis_error() {
     let shop = suite::shop(0);
-    let words = |settings| refused(suite::judge_bound(&shop, &settings, 0, &mut Trace::default()));
-    let unit = words(Settings::new().nodes("min-replicas-max-lag 5s"));
+    let error = |settings| refused(suite::judge_bound(&shop, &settings, 0, &mut Trace::default()));
+    let unit = error(Settings::new().nodes("min-replicas-max-lag 5s"));
     assert!(
         unit.contains(">>> 'min-replicas-max-lag 5s'\nargument couldn't be parsed into an integer"),
         "{unit}"
     );
-    let other = words(Settings::new().nodes("replica-priority 0"));
+    let other = error(Settings::new().nodes("replica-priority 0"));
     assert!(other.contains("Only these directives may be set: min-replicas-to-write, min-replicas-max-lag"));
-    let nobody = words(Settings::new().of("replica-9", "min-replicas-to-write 1"));
+    let nobody = error(Settings::new().of("replica-9", "min-replicas-to-write 1"));
     assert!(nobody.contains("is for \"replica-9\"; there are master, replica-1"), "{nobody}");
 }

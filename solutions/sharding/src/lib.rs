@@ -1,45 +1,44 @@
 //! Chapter 6: Distributing data.
 //!
-//! **The problem.** One master has the memory of one machine, and executes commands on one core. A larger data set
-//! needs several masters. Then every client must know which of them has a key, also after another one has joined.
+//! **The problem.** One master is limited to the memory of one machine, and executes commands on one core. A
+//! larger data set needs several masters, and every client must find the master of each key, even after a
+//! master has joined.
 //!
-//! **The idea.** The place of a key is *computed*. How it is computed decides what moves when the number of servers
-//! changes: nearly everything (modulo), about a fair share (a ring), or exactly what an operator chooses (slots: the
-//! key gives one of 16384 parts, and a small table says which server has each part).
+//! **The idea.** A key's server is *computed*. The method decides how many keys move when the number of
+//! servers changes: nearly all (modulo), about one server's share (consistent hashing), or exactly those that
+//! an operator chooses (hash slots: each key maps to one of 16384 slots, and a table maps slots to servers).
 //!
-//! | file | what is decided there | exercise |
+//! | file | subject | exercise |
 //! |---|---|---|
-//! | [`modulo`] | a key's server by the remainder of its hash | 6.1 |
-//! | [`ring`] | points on a circle, and who owns a hash | 6.2, 6.3 |
-//! | [`hash_slot`] | a key's slot: CRC16 by hand, and which part of the key is hashed | 6.4, 6.5 |
+//! | [`modulo`] | choosing a key's server by hash modulo the total weight | 6.1 |
+//! | [`ring`] | consistent hashing: building the ring, and finding the owner of a hash | 6.2, 6.3 |
+//! | [`hash_slot`] | a key's slot: CRC16 and hash tags | 6.4, 6.5 |
 //! | [`bitmap`] | a set of slots as 2048 bytes, and as ranges | 6.6 |
-//! | [`client`] | a pipeline for several nodes, and its replies in order | 6.7 |
-//! | [`proxy`] | one command for several servers, several replies for one client | 6.8 |
-//! | [`health`] | when a proxy gives a server up, and when it tries that server again | 6.9 |
+//! | [`client`] | splitting a pipeline by node, and restoring the order of the replies | 6.7 |
+//! | [`proxy`] | splitting a multi-key command, and merging the replies | 6.8 |
+//! | [`health`] | ejecting a failing server, and retrying it | 6.9 |
 //!
-//! Given are [`commands`] (where a command's keys are), [`hash`] (the hash functions that proxies offer), [`pool`]
-//! (servers, distribution and health together: what a proxy asks for each key) and [`compare`] (the table of the
-//! chapter).
+//! The other modules are given: [`commands`] (key positions), [`hash`] (hash functions), [`pool`] (a proxy's
+//! server pool) and [`compare`] (the chapter's comparison table).
 //!
 //! # Differences from Twemproxy
 //!
-//! Keys are placed exactly as Twemproxy places them: `nutcracker` 0.5 with the same servers, hash and distribution
-//! sends each key to the same server. What differs:
+//! Keys are placed exactly as Twemproxy places them: `nutcracker` 0.5 with the same servers, hash and
+//! distribution sends each key to the same server. What differs:
 //!
-//! - A command that needs several keys together (`SUNIONSTORE`, `EVAL` with keys) is refused when they live on
-//!   different servers. Twemproxy sends it to the first key's server, which then knows nothing of the others.
-//! - `MSETNX`, `RENAME`, `SORT` and others are sent on if their keys share a server. Twemproxy knows fewer commands,
-//!   and closes the connection of a client that sends another one. Here the client gets an error with the reason
-//!   ([`Refusal`]).
-//! - A command whose keys all live on one server is sent on whole, so that an `MSET` there stays atomic. Twemproxy
-//!   divides every `MGET` and `MSET`.
-//! - Failures of a server that is already ejected do not count ([`health`]). In Twemproxy they keep it out longer.
-//! - All of a server's name is hashed. Twemproxy cuts the names of points at 272 characters.
-//! - `-OOM`, `-LOADING` and `-BUSY` count as failures of a server, as in Twemproxy. `ha-proxy` passes such a
-//!   reply on; Twemproxy closes its connection to the server.
-//! - `ha-proxy` enforces `client_connections`, and takes at most 10,000 clients in all. It closes a client with
-//!   more than 1 GiB of unfinished command or of unread replies (the pool settings `client_query_buffer_limit`
-//!   and `client_output_buffer_limit`, in bytes).
+//! - A command whose keys must share a server (`SUNIONSTORE`, `EVAL` with keys) is refused if they do not.
+//!   Twemproxy sends it to the first key's server, which lacks the other keys.
+//! - `MSETNX`, `RENAME`, `SORT` and others are forwarded if their keys share a server. Twemproxy supports
+//!   fewer commands, and disconnects a client that sends any other. Here the client gets a [`Refusal`].
+//! - A command whose keys are all on one server is forwarded unchanged, so such an `MSET` stays atomic.
+//!   Twemproxy splits every `MGET` and `MSET`.
+//! - Failures of an ejected server do not count ([`health`]). In Twemproxy they extend the ejection.
+//! - A server's whole name is hashed. Twemproxy truncates the names of points to 272 characters.
+//! - `-OOM`, `-LOADING` and `-BUSY` count as failures of a server, as in Twemproxy. `ha-proxy` forwards such
+//!   a reply; Twemproxy closes its connection to the server.
+//! - `ha-proxy` enforces `client_connections`, and accepts at most 10,000 clients in total. It disconnects a
+//!   client whose incomplete command or unread replies exceed 1 GiB (the pool settings
+//!   `client_query_buffer_limit` and `client_output_buffer_limit`, in bytes).
 
 pub mod bitmap;
 pub mod client;

@@ -1,4 +1,4 @@
-//! A pool of servers: how keys are distributed among them, and which of them are ejected. A proxy asks it for each key.
+//! A proxy's pool of servers: maps each key to a server, and tracks which servers are ejected.
 
 use core_types::Millis;
 
@@ -8,13 +8,13 @@ use crate::health::{Health, HealthSettings};
 use crate::modulo::modulo;
 use crate::ring::{Ring, Server};
 
-/// How a hash leads to a server, by the names of Twemproxy's configuration.
+/// How a hash is mapped to a server, named as in Twemproxy's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum Distribution {
-    /// `ketama`: a ring.
+    /// `ketama`: consistent hashing.
     #[default]
     Ketama,
-    /// `modula`: the remainder.
+    /// `modula`: the hash modulo the total weight.
     Modula,
 }
 
@@ -27,8 +27,8 @@ pub struct Pool {
     distribution: Distribution,
     hash: Hash,
     tag: Option<[u8; 2]>,
-    /// The servers in the order in which [`modulo`] counts them. Twemproxy counts shorter names first, and names of one
-    /// length by their bytes; in the order of the file, a swap of two lines would move nearly all keys.
+    /// The servers in the order that [`modulo`] uses. As in Twemproxy, they are sorted by name length and
+    /// then by name. With the order of the file, swapping two lines would move nearly all keys.
     order: Vec<usize>,
     /// The weights in that order; 0 for ejected servers.
     weights: Vec<u32>,
@@ -38,8 +38,7 @@ pub struct Pool {
 impl Pool {
     /// A pool in which no server is ejected.
     ///
-    /// `tag` has the two characters around the part of a key that is hashed (`hash_tag: "{}"`). Without it, whole keys
-    /// are hashed.
+    /// `tag` holds the two characters around a hash tag (`hash_tag: "{}"`). `None` hashes whole keys.
     pub fn new(
         servers: Vec<Server>,
         distribution: Distribution,
@@ -73,11 +72,11 @@ impl Pool {
             if key.is_empty() { 0 } else { self.hash.of(self.tag.map_or(key, |tag| hash_tag(key, tag))) };
         match self.distribution {
             Distribution::Ketama => self.ring.owner(hash),
-            Distribution::Modula => modulo(hash, &self.weights).map(|place| self.order[place]),
+            Distribution::Modula => modulo(hash, &self.weights).map(|index| self.order[index]),
         }
     }
 
-    /// The server at `index` has failed. Returns `true` if this ejects it: its keys now belong to other servers.
+    /// Records a failure of the server at `index`. Returns `true` if this ejects it and moves its keys.
     pub fn failed(&mut self, now: Millis, index: usize) -> bool {
         let out = self.health[index].failed(now, &self.settings);
         if out {
@@ -86,12 +85,12 @@ impl Pool {
         out
     }
 
-    /// The server at `index` has answered.
+    /// Records a reply from the server at `index`.
     pub fn answered(&mut self, index: usize) {
         self.health[index].answered();
     }
 
-    /// Takes ejected servers back when their time is over, and returns them. Their keys belong to them again.
+    /// Readmits and returns the servers whose retry timeout has expired. They get their keys back.
     pub fn readmit(&mut self, now: Millis) -> Vec<usize> {
         let health = self.health.iter_mut().enumerate();
         let back: Vec<usize> =
@@ -102,7 +101,7 @@ impl Pool {
         back
     }
 
-    /// When [`Pool::readmit`] has something to do next.
+    /// The next time at which [`Pool::readmit`] will readmit a server.
     pub fn next_deadline(&self) -> Option<Millis> {
         self.health.iter().filter_map(|health| health.out_until).min()
     }
@@ -125,10 +124,10 @@ impl Pool {
 mod tests {
     use super::*;
 
-    /// Where `nutcracker` 0.5.0 put these keys, with the servers below: recorded from the program itself. The
-    /// system test `twemproxy` asks a running one again.
+    /// The expected servers were recorded from `nutcracker` 0.5.0. The system test `twemproxy` compares with
+    /// a running instance.
     #[test]
-    fn keys_live_where_twemproxy_puts_them() {
+    fn keys_map_to_the_same_servers_as_in_twemproxy() {
         let recorded = [
             ("fnv1a_64", Distribution::Ketama, "1111111111222112110"),
             ("fnv1_64", Distribution::Ketama, "2222222222222222220"),
@@ -164,30 +163,30 @@ mod tests {
             let servers = servers.map(|(name, weight)| Server::new(name, weight)).to_vec();
             let hash = name.parse().expect("a known name");
             let pool = Pool::new(servers, distribution, hash, Some(*b"{}"), HealthSettings::default());
-            let places: String = keys
+            let owners: String = keys
                 .iter()
                 .map(|key| pool.server_of(key).map_or('-', |n| (b'0' + n as u8) as char))
                 .collect();
-            assert_eq!(places, wanted, "{distribution:?} {name}");
+            assert_eq!(owners, wanted, "{distribution:?} {name}");
         }
     }
 
     #[test]
-    fn a_server_that_is_out_gives_its_keys_to_others_and_gets_them_back() {
+    fn an_ejected_server_loses_its_keys_until_it_is_readmitted() {
         let servers = ["a", "b", "c"].map(|name| Server::new(name, 1)).to_vec();
         let settings = HealthSettings { auto_eject: true, ..HealthSettings::default() };
         for distribution in [Distribution::Ketama, Distribution::Modula] {
             let mut pool = Pool::new(servers.clone(), distribution, Hash::Md5, None, settings);
             let keys: Vec<String> = (0..1000).map(|number| number.to_string()).collect();
-            let places =
+            let owners =
                 |pool: &Pool| keys.iter().map(|key| pool.server_of(key.as_bytes())).collect::<Vec<_>>();
-            let before = places(&pool);
+            let before = owners(&pool);
             assert!(!pool.failed(Millis(0), 1) && pool.failed(Millis(5), 1));
-            assert!(places(&pool).iter().all(|place| matches!(place, Some(0 | 2))));
+            assert!(owners(&pool).iter().all(|owner| matches!(owner, Some(0 | 2))));
             assert_eq!(pool.next_deadline(), Some(Millis(30_005)));
             assert!(pool.readmit(Millis(30_004)).is_empty());
             assert_eq!(pool.readmit(Millis(30_005)), [1]);
-            assert_eq!(places(&pool), before);
+            assert_eq!(owners(&pool), before);
             for index in [0, 1, 2, 0, 1, 2] {
                 pool.failed(Millis(40_000), index);
             }

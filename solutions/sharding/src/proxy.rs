@@ -1,4 +1,4 @@
-//! How a proxy routes a command, and makes one reply of the replies to its parts.
+//! How a proxy routes a command, splits a multi-key command, and merges the replies.
 
 use std::collections::BTreeMap;
 
@@ -7,22 +7,21 @@ use core_types::{Args, ArgsBuf, Frame};
 use crate::commands::{Asks, Join, Refusal, asks};
 
 // ANCHOR: route
-/// What becomes of a command.
+/// What the proxy does with a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Route {
-    /// It is sent whole to this server.
+    /// Forward it unchanged to this server.
     Forward(usize),
-    /// It is divided, and [`join`] makes one reply of the replies.
+    /// Split it, and merge the replies with [`join`].
     Split {
-        /// How the replies become one.
+        /// How the replies are merged.
         join: Join,
-        /// The parts, one for each server, in the order in which the
-        /// command first needs the servers.
+        /// One part per server, ordered by each server's first key.
         parts: Vec<Part>,
     },
-    /// The proxy answers it itself.
+    /// Answer it without contacting a server.
     Own,
-    /// The client gets an error with this reason.
+    /// Reply with this error.
     Refuse(Refusal),
 }
 
@@ -31,23 +30,23 @@ pub enum Route {
 pub struct Part {
     /// The server.
     pub server: usize,
-    /// The command that the server is sent.
+    /// The command to send to that server.
     pub command: ArgsBuf,
-    /// Which elements of the whole command it has, ascending. An element is
-    /// a key, with its value if the command has values. The first is 0.
+    /// The indexes of its elements in the whole command, ascending from 0.
+    /// An element is a key, plus its value if the command has values.
     pub elements: Vec<usize>,
 }
 // ANCHOR_END: route
 
-/// Decides what becomes of the command `args`. `server_of` says which server has a key.
+/// Decides how to route the command `args`. `server_of` returns the server of a key.
 ///
-/// [`asks`] says what the command needs:
+/// [`asks`] classifies the command:
 ///
-/// - One key: it is sent to the server of that key.
-/// - Several keys together: it is sent to their server if they share one, and refused otherwise ([`Refusal::Apart`]).
-/// - Each key by itself: [`split`] divides it. If that gives a single part, the command is sent whole.
-/// - No server at all: the proxy answers it ([`Route::Own`]).
-/// - What a proxy cannot do: it is refused, with the reason that [`asks`] gives.
+/// - One key: forward it to that key's server.
+/// - Keys that must share a server: forward it if they do, and otherwise refuse it ([`Refusal::Apart`]).
+/// - Independent keys: [`split`] it. If the result is a single part, forward the command unchanged.
+/// - No server needed: the proxy answers it ([`Route::Own`]).
+/// - Not supported by a proxy: refuse it, with the reason that [`asks`] returns.
 pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route {
     // <exercise 6.8 route>
     match asks(&args) {
@@ -72,10 +71,10 @@ pub fn route(args: Args<'_>, mut server_of: impl FnMut(&[u8]) -> usize) -> Route
     // </exercise>
 }
 
-/// Divides a command by server. After its name, each `step` arguments are an element, which begins with its key.
+/// Splits a command by server. After its name, every `step` arguments form an element that begins with a key.
 ///
-/// Each part has the command's name and all elements whose keys are on one server, in the command's order. A key that
-/// occurs twice is sent twice. The parts are in the order in which the command first needs their servers.
+/// Each part has the command's name and all elements for one server, in their original order. A key that
+/// occurs twice is sent twice. The parts are ordered by the position of their first key in the command.
 pub fn split(args: Args<'_>, step: usize, mut server_of: impl FnMut(&[u8]) -> usize) -> Vec<Part> {
     // <exercise 6.8 split>
     let mut parts: Vec<Part> = Vec::new();
@@ -99,16 +98,16 @@ pub fn split(args: Args<'_>, step: usize, mut server_of: impl FnMut(&[u8]) -> us
 /// The error that a client gets if a server's reply does not fit the request.
 pub const MISFIT: &str = "ERR the proxy got a reply that does not fit its request";
 
-/// Makes one reply of the replies to `parts`, which are in the same order.
+/// Merges `replies` into one reply. `replies[i]` is the reply to `parts[i]`.
 ///
-/// If any of them is an error, the first error is the result. Otherwise [`Join`] decides:
+/// If any reply is an error, the result is the first error. Otherwise it depends on [`Join`]:
 ///
 /// - `List`: each value goes to the position of its element in the whole command.
 /// - `Sum`: the numbers are added.
 /// - `Status`: the result is the first status.
 ///
-/// If a reply is of another kind, or a list does not have one value for each element of its part, the result is the
-/// error [`MISFIT`].
+/// If a reply has the wrong type, or a list does not have one value per element of its part, the result is
+/// the error [`MISFIT`].
 pub fn join(how: Join, parts: &[Part], replies: Vec<Frame>) -> Frame {
     // <exercise 6.8 join>
     let misfit = || Frame::Error(MISFIT.to_string());

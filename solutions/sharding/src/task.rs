@@ -1,28 +1,27 @@
-//! Your design: move little.
+//! Design task: minimal key movement.
 //!
-//! A thousand keys are spread over servers of different sizes, and servers come and go. Two clients send requests for
-//! the keys. Now and then a client gets the list of servers, and reports where it sends each key from now on:
-//! `io.report(places)`.
+//! A thousand keys are spread over servers of different sizes, and servers join and leave. Two clients send
+//! requests for the keys. From time to time a client receives the list of servers, and reports the server
+//! that it will use for each key: `io.report(places)`.
 //!
-//! **The promise.** Once it is quiet, all clients send a key to the same server, each server has the share of the
-//! keys that its size gives it, and each change has moved few keys.
+//! **The promise.** Once the faults have stopped, all clients send a key to the same server, each server's
+//! share of the keys matches its size, and each change has moved few keys.
 //!
-//! The list of servers is complete, but its order means nothing. One client hears of a change later than another, or
-//! never, if the next change comes soon. A client that crashes starts again without a list, and gets the next one.
-//! Clients can send each other messages, but need not.
+//! The list of servers is complete, but in no particular order. Clients learn of a change at different times,
+//! and may miss it if the next change comes soon. A client that crashes restarts without a list, and receives
+//! the next one. Clients may send each other messages, but do not have to.
 //!
-//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (a new alarm replaces the one before),
-//! `io.save(&disk)`, and `io.report(…)`. After a crash, `start` gets what was saved last. An `Id` is a plain number.
+//! A process uses [`Io`]: `io.send(to, message)`, `io.alarm(after)` (replaces any earlier alarm),
+//! `io.save(&disk)` and `io.report(…)`. After a crash, `start` gets the last save. An `Id` is a number.
 //!
-//! **Read next**, in `labs/given/design/src`: `lib.rs` says what can happen to a process, `io.rs` has all of `io`,
-//! and `move_little.rs` this task's types.
+//! **Read next**, in `labs/given/design/src`: `lib.rs` lists the possible faults, `io.rs` documents `io`, and
+//! `move_little.rs` defines this task's types.
 
 use design::move_little::{KEYS, MoveLittle, Server, hash};
 use design::{Id, Io, Member};
 
 // <exercise 6.10>
-/// A place is computed from the key and the servers, and from nothing else. So clients that know the same servers agree
-/// without a message.
+/// A key's server depends only on the key and the set of servers, so clients agree without any messages.
 pub struct Process;
 
 impl Member for Process {
@@ -35,7 +34,7 @@ impl Member for Process {
     }
 
     fn request(&mut self, servers: Vec<Server>, io: &mut Io<Self>) {
-        io.report((0..KEYS).map(|key| place(key, &servers)).collect());
+        io.report((0..KEYS).map(|key| owner(key, &servers)).collect());
     }
 
     fn message(&mut self, _from: Id, _message: (), _io: &mut Io<Self>) {}
@@ -43,15 +42,14 @@ impl Member for Process {
     fn alarm(&mut self, _io: &mut Io<Self>) {}
 }
 
-/// The servers run a race for each key, and the winner gets it (rendezvous hashing). A server of twice the size runs
-/// twice as fast, and wins twice as often.
+/// Rendezvous hashing: each server draws a pseudo-random time for the key, and the lowest time wins. A server
+/// of twice the size wins twice as often.
 ///
-/// A server that comes or goes does not change the times of the others. So the only keys that move are those that it
-/// wins, or had won.
-fn place(key: u64, servers: &[Server]) -> u64 {
+/// Adding or removing a server does not change the other servers' times, so only its own keys move.
+fn owner(key: u64, servers: &[Server]) -> u64 {
     let key = hash(key);
     let time = |server: &&Server| {
-        // The logarithm makes the share exact: of two exponential times, one is the shorter as often as its rate is of both.
+        // The logarithm makes the times exponential, so each server wins in exact proportion to its size.
         let random = hash(key ^ server.id) as f64 / u64::MAX as f64;
         (-random.ln() / server.size as f64 * 1e15) as u64
     };

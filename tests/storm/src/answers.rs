@@ -1,4 +1,4 @@
-//! For the tests of a task: known answers, and what each comes to.
+//! Assertions for testing a design task with known answers.
 
 use std::fs;
 use std::path::Path;
@@ -8,14 +8,14 @@ use serde_json::json;
 
 use crate::{FIRST_TARGETED, Judgement, Request, Star, World, judge};
 
-/// As many storms as a learner's answer meets.
+/// The same number of storms as for a learner's answer.
 const SEEDS: u64 = 200;
 
 fn judged<W: World>(launch: Launch<W::Task>) -> Judgement {
     judge::<W>(launch, Request { seeds: SEEDS, only: None, until: None }, &mut |_| ())
 }
 
-/// The verdict in words.
+/// Formats the verdict.
 fn verdict(judgement: &Judgement) -> String {
     let figures =
         judgement.figures.iter().map(|(figure, spent)| format!("{}: {spent} {}\n", figure.name, figure.unit));
@@ -26,39 +26,39 @@ fn verdict(judgement: &Judgement) -> String {
     figures.collect::<String>() + &shown
 }
 
-/// This answer has all stars.
+/// Asserts that the answer earns all stars.
 ///
 /// # Panics
-/// If it has not, with the story.
+/// If it does not. The message includes the trace.
 pub fn earns<W: World>(name: &str, launch: Launch<W::Task>) {
     let judgement = judged::<W>(launch);
     assert!(judgement.lean, "{name} should have all stars\n{}", verdict(&judgement));
 }
 
-/// This answer loses that star first, and the verdict has these words. It is the same verdict each time.
+/// Asserts that `star` is the first star that the answer loses, and that the verdict contains `text`.
 ///
 /// # Panics
-/// If it is otherwise, with the story.
-pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &str) {
-    let judgement = judged_to_lose::<W>(name, launch, star, words);
-    // Costs take all storms, and `compare` shows that they stay the same.
+/// If not, or if the verdict is not deterministic. The message includes the trace.
+pub fn loses<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
+    let judgement = judged_to_lose::<W>(name, launch, star, text);
+    // Measuring costs runs all storms, and `compare` already checks that they are deterministic.
     if star != Star::Lean {
         assert_eq!(judged::<W>(launch), judgement, "the second verdict on {name} differs from the first");
     }
 }
 
-/// This answer survives the random storms within its budget, and loses that star in a targeted storm.
+/// Asserts that the answer passes the random storms within budget, but loses `star` in a targeted storm.
 ///
 /// # Panics
-/// If it is otherwise, with the story.
-pub fn loses_when_targeted<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &str) {
-    let judgement = judged_to_lose::<W>(name, launch, star, words);
+/// If not. The message includes the trace.
+pub fn loses_when_targeted<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) {
+    let judgement = judged_to_lose::<W>(name, launch, star, text);
     let is_targeted = judgement.shown.as_ref().is_some_and(|shown| shown.seed >= FIRST_TARGETED);
     let is_cheap = judgement.figures.iter().all(|(figure, spent)| *spent <= figure.most);
     assert!(is_targeted && is_cheap, "{name} should pass the random storms\n{}", verdict(&judgement));
 }
 
-fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, words: &str) -> Judgement {
+fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, text: &str) -> Judgement {
     let judgement = judged::<W>(launch);
     let first = match judgement {
         Judgement { safe: false, .. } => Some(Star::Safe),
@@ -68,16 +68,15 @@ fn judged_to_lose<W: World>(name: &str, launch: Launch<W::Task>, star: Star, wor
     };
     let verdict = verdict(&judgement);
     assert_eq!(first, Some(star), "the first star that {name} loses\n{verdict}");
-    assert!(verdict.contains(words), "the verdict on {name} does not say \"{words}\"\n{verdict}");
+    assert!(verdict.contains(text), "the verdict on {name} does not say \"{text}\"\n{verdict}");
     judgement
 }
 
-/// The stars and costs of several answers in the same storms, the reference first, as a table of the book:
-/// `book/src/traces/designs/FILE.json`.
+/// Runs several answers, the reference first, and compares their stars and costs with the book's table in
+/// `book/src/traces/designs/FILE.json`. With `STORM_RECORD=1`, it rewrites the table.
 ///
 /// # Panics
-/// If the table differs from the one in the book, if the reference lacks a star, or if its figures differ from those of the task. With
-/// `STORM_RECORD=1` the table is written anew.
+/// If the table differs, if the reference lacks a star, or if its figures differ from the task's.
 pub fn compare<W: World>(file: &str, title: &str, answers: &[(&str, Launch<W::Task>)]) {
     let rows = answers.iter().enumerate().map(|(index, (name, launch))| {
         let judgement = judged::<W>(*launch);
@@ -91,7 +90,7 @@ pub fn compare<W: World>(file: &str, title: &str, answers: &[(&str, Launch<W::Ta
         }
         let mut row = vec![json!(name), json!(marks.iter().collect::<String>())];
         row.extend(spent.iter().map(|spent| json!(spent)));
-        // A design that never comes to the end of a run has no figures.
+        // A design that never completes a run has no figures.
         row.resize(2 + W::FIGURES.len(), json!("–"));
         format!("    {}", json!(row))
     });

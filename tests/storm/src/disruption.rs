@@ -1,36 +1,36 @@
-//! What happens to a group, and how one would tell it.
+//! The faults that a storm injects, and their descriptions.
 
 use std::fmt;
 
 use core_types::Millis;
 use design::Id;
 
-/// Some of at most 128 members.
+/// A set of up to 128 members.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Members(u128);
 
 impl Members {
-    /// All of them.
+    /// The set of all members.
     pub const ALL: Members = Members(u128::MAX);
 
-    /// Only this one.
+    /// The set that contains only this member.
     pub const fn one(member: Id) -> Members {
         Members(1 << member)
     }
 
-    /// Whether this one is among them.
+    /// Whether the set contains this member.
     pub const fn has(self, member: Id) -> bool {
         self.0 >> member & 1 == 1
     }
 
-    /// One half of them, and the other; nothing, if there is no half.
+    /// Splits the set into two halves. Returns no sets if it has fewer than two members.
     fn halves(self) -> Vec<Members> {
         let count = self.0.count_ones() as usize;
         let first: Members = (0..128).filter(|member| self.has(*member)).take(count / 2).collect();
         if count > 1 { vec![first, Members(self.0 & !first.0)] } else { Vec::new() }
     }
 
-    /// Everybody who is not among them.
+    /// The complement of the set.
     #[must_use]
     pub const fn others(self) -> Members {
         Members(!self.0)
@@ -43,26 +43,27 @@ impl FromIterator<Id> for Members {
     }
 }
 
-/// Something that breaks, and is whole again after a while.
+/// A temporary fault.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the words above a variant say what its fields are")]
 pub enum Disruption {
-    /// The member crashes in the middle of its next call that has more `steps` than that: so many still happen. It starts again `after` that.
+    /// The member crashes in its next call with more than `steps` effects, after that many. It restarts
+    /// `after` that.
     Crash { member: Id, steps: usize, after: Millis },
-    /// The member crashes again and again, during or right after its calls, and each time restarts at once.
+    /// The member crashes repeatedly, during or right after its calls, and restarts at once each time.
     CrashLoop { member: Id, lasts: Millis },
-    /// The member stands still.
+    /// The member is paused.
     Pause { member: Id, lasts: Millis },
-    /// What these send to those is lost; and if `both`, what those send to these.
+    /// Messages from `from` to `to` are lost. With `both`, so are those in the other direction.
     Cut { from: Members, to: Members, both: bool, lasts: Millis },
-    /// What these send to those takes up to so much longer.
+    /// Messages from `from` to `to` are delayed by up to `by`.
     Slow { from: Members, to: Members, by: Millis, lasts: Millis },
-    /// What these send to those arrives twice.
+    /// Messages from `from` to `to` arrive twice.
     Double { from: Members, to: Members, lasts: Millis },
 }
 
 impl Disruption {
-    /// The same, but half as long; nothing, if that is no difference worth a try.
+    /// Returns this fault with half its duration, unless that would be under 20 ms.
     pub(crate) fn shorter(self) -> Vec<Disruption> {
         let mut disruption = self;
         let time = match &mut disruption {
@@ -77,7 +78,7 @@ impl Disruption {
         if time.0 >= 20 { vec![disruption] } else { Vec::new() }
     }
 
-    /// The same, but between fewer members: one half of those on one side.
+    /// Returns the variants of this fault in which one side has only half of its members.
     pub(crate) fn narrower(mut self) -> Vec<Disruption> {
         let mut narrower = Vec::new();
         for side in 0..self.sides().len() {
@@ -103,25 +104,25 @@ impl Disruption {
     }
 }
 
-/// One thing that is going to happen to the group.
+/// A scheduled action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Act<R> {
-    /// The world asks a member for something.
+    /// A member receives a request.
     Request(Id, R),
-    /// Something breaks.
+    /// A fault begins.
     Disruption(Disruption),
 }
 
-/// An act and its time.
+/// An action and its time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Timed<R> {
-    /// When.
+    /// When the action happens.
     pub at: Millis,
-    /// What.
+    /// The action.
     pub act: Act<R>,
 }
 
-/// A fault with the names of the members.
+/// Formats a fault with the names of the members.
 pub(crate) struct Described<'a>(pub(crate) &'a Disruption, pub(crate) &'a [String]);
 
 impl fmt::Display for Described<'_> {

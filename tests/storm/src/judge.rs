@@ -1,4 +1,4 @@
-//! Three stars for a design.
+//! Runs a design in many storms, and awards up to three stars.
 
 use std::cell::Cell;
 use std::ops::Range;
@@ -13,81 +13,81 @@ use crate::shrink::shrink;
 use crate::summary::summary;
 use crate::{Act, FIRST_TARGETED, Lost, Star, Timed, World};
 
-/// Something that a design may spend, on average over all runs.
+/// A cost of a design, averaged over all runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Figure {
-    /// "time without a leader".
+    /// The name of the cost, such as "time without a leader".
     pub name: &'static str,
-    /// "ms".
+    /// The unit, such as "ms".
     pub unit: &'static str,
-    /// A lean design needs no more.
+    /// The budget of a lean design.
     pub most: u64,
-    /// What the reference answer needs.
+    /// The cost of the reference answer.
     pub reference: u64,
 }
 
-/// What to judge.
+/// Which storms to run.
 #[derive(Clone, Copy, Debug)]
 pub struct Request {
-    /// So many random storms, with the seeds from 0 on. Targeted storms follow.
+    /// The number of random storms, with seeds from 0. Targeted storms follow.
     pub seeds: u64,
-    /// Only this one.
+    /// Run only the storm with this seed.
     pub only: Option<u64>,
-    /// Of that one only what comes before this call of a member: the answer did not survive it.
+    /// With `only`: stop before the member call with this number, which crashed or hung in an earlier run.
     pub until: Option<u64>,
 }
 
-/// What came of it.
+/// The verdict on a design.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
-    /// The promise has never broken.
+    /// The promise was never broken.
     pub safe: bool,
-    /// All was well in time, each time.
+    /// The group recovered in time after every storm.
     pub live: bool,
-    /// And it cost little.
+    /// The design is safe and live, and its costs are within budget.
     pub lean: bool,
-    /// What it cost, if any run came to its end.
+    /// The costs, if any run completed.
     pub figures: Vec<(Figure, u64)>,
-    /// Why the first star that is missing is missing.
+    /// The run that explains the first missing star.
     pub shown: Option<Box<Shown>>,
 }
 
-/// One run that tells why.
+/// A run that is shown to the learner.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shown {
     /// The seed of its storm.
     pub seed: u64,
-    /// The promise, and what was seen. None: the code panicked, or has not survived this run.
+    /// The broken promise and the evidence. `None` if the code panicked or did not return.
     pub broken: Option<Broken>,
-    /// What it took, in words.
+    /// Descriptions of the faults that cause the failure.
     pub faults: Vec<String>,
-    /// The run, as a story.
+    /// A summary of the run's trace.
     pub story: Trace,
 }
 
-/// After so many calls of its members a design has been seen enough, if it has been through a few storms: one that talks without end
-/// should not keep its author waiting.
+/// After this many member calls and at least `MIN_RUNS` storms, no more storms are run. This bounds the time
+/// taken by a design that sends too many messages.
 const ENOUGH_CALLS: u64 = 1_200_000;
-const A_FEW: usize = 20;
+const MIN_RUNS: usize = 20;
 
-/// There is one targeted storm for so many random ones.
+/// The number of random storms per targeted storm.
 const RANDOM_PER_TARGETED: u64 = 5;
 
-/// Designs are tried with so many stories, of which the shortest is shown.
+/// How many failing seeds are shrunk. The shortest result is shown.
 const CANDIDATES: usize = 6;
-/// Runs that may be spent on making one of them shorter.
+/// The maximum number of runs for shrinking one seed.
 const TRIES: u32 = 150;
-/// A run with more calls than this drowns in messages, and takes as long as a hundred others.
+/// A run with more calls than this is a message flood, and takes as long as a hundred normal runs.
 const FLOOD: u64 = 50_000;
-/// So many of those may be spent on shorter stories.
+/// The maximum number of such runs during shrinking.
 const FLOODS: u32 = 10;
 
-/// Plays the storms. `begin` hears the seed of each run before it is played.
+/// Runs the storms. `begin` is called with the seed before each run.
 pub fn judge<W: World>(launch: Launch<W::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
     W::judge(launch, request, begin)
 }
 
-/// What [`World::judge`] does. It is compiled, and optimised or not, with the crate that calls it.
+/// Implements [`World::judge`]. It is generic, so it gets the optimisation level of the calling crate.
 pub(crate) fn play<W: World>(
     launch: Launch<W::Task>,
     request: Request,
@@ -144,7 +144,7 @@ impl Shown {
     }
 }
 
-/// Whether a run ended with this star lost, or (None) with a panic.
+/// Whether a run lost the star `wanted` or, for `None`, panicked.
 fn fails(end: &End, wanted: Option<Star>) -> bool {
     match end {
         End::Lost(lost) => Some(lost.star) == wanted,
@@ -185,13 +185,13 @@ impl<W: World> Bench<W> {
         if seed < FIRST_TARGETED { W::schedule(&mut rng) } else { W::targeted(&mut rng) }
     }
 
-    /// Plays these seeds, or as many of them as fit into `enough_calls`.
+    /// Runs these seeds, or as many of them as fit into `enough_calls`.
     fn run_all(&self, seeds: Range<u64>, enough_calls: u64, begin: &mut dyn FnMut(u64)) -> Vec<(u64, Run)> {
         let mut runs: Vec<(u64, Run)> = Vec::new();
         let mut calls = 0;
         for seed in seeds {
             let has_failed = || runs.iter().any(|(_, run)| run.end != End::Kept);
-            if calls > enough_calls && (runs.len() >= A_FEW || has_failed()) {
+            if calls > enough_calls && (runs.len() >= MIN_RUNS || has_failed()) {
                 break;
             }
             begin(seed);
@@ -206,7 +206,7 @@ impl<W: World> Bench<W> {
         run::<W>(self.launch, seed, schedule, None, None)
     }
 
-    /// The shortest story among those of the first few seeds.
+    /// Shrinks the first few seeds, and returns the shortest failing run.
     fn shortest(&self, seeds: &[u64], star: Option<Star>, begin: &mut dyn FnMut(u64)) -> Shown {
         let floods = Cell::new(0);
         let candidates = seeds.iter().take(CANDIDATES).take_while(|_| floods.get() < FLOODS);
@@ -235,7 +235,7 @@ impl<W: World> Bench<W> {
             _ => (None, Vec::new()),
         };
         let names: Vec<String> = (0..W::MEMBERS).map(W::name).collect();
-        // What was not made shorter has more in it than it takes.
+        // A schedule that was not shrunk contains irrelevant faults, so none are listed.
         let needed = if until.is_some() { &[][..] } else { &schedule[..] };
         let faults = needed.iter().filter_map(|timed| match &timed.act {
             Act::Disruption(disruption) => Some(format!("{}: {}", timed.at, Described(disruption, &names))),
@@ -249,7 +249,7 @@ impl<W: World> Bench<W> {
         }
     }
 
-    /// What the messages were that cost too much, in the run that cost most.
+    /// Reports the exceeded budgets, and the most expensive message types in the most expensive run.
     fn waste(&self, runs: &[(u64, Run)], figures: &[(Figure, u64)]) -> Shown {
         let over = |(figure, spent): &(Figure, u64)| *spent > figure.most;
         let first = figures.iter().position(over).unwrap_or_default();

@@ -1,11 +1,11 @@
-//! The storm: what a design task is judged in.
+//! Judges design tasks in *storms*: simulated runs with random faults.
 //!
-//! A task is a [`World`]: it says how many members there are, what they are asked, what may go wrong, and which promise
-//! they must keep. [`judge`] runs a design with hundreds of seeds and gives three stars: *safe* (the promise never breaks), *live*
-//! (after the storm all is well in time) and *lean* (it costs little). For the first star that is missing it looks for the shortest
-//! story that shows why: fewer faults, shorter ones. After the random storms come a few [targeted](FIRST_TARGETED) ones.
+//! A task is a [`World`], which defines the members, their requests, the faults and the promise. [`judge`]
+//! runs a design with hundreds of seeds, then in a few [targeted](FIRST_TARGETED) storms, and awards three
+//! stars: *safe* (the promise is never broken), *live* (the group recovers in time) and *lean* (costs are
+//! low). For the first missing star, it shrinks the faults to a minimal failing run.
 //!
-//! Nothing here knows the types of a design, so that a change of it compiles in a moment; see `design::Actor`.
+//! This crate does not depend on a design's types, so a changed design compiles quickly; see `design::Actor`.
 
 pub mod answers;
 mod disruption;

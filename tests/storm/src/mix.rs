@@ -1,27 +1,28 @@
-//! Storms drawn from a seed.
+//! Generates random storms from a seed.
 
 use core_types::{Millis, Rng};
 use design::Id;
 
 use crate::{Act, Disruption, Members, Timed};
 
-/// How much of each fault there is at most. Every storm has between none and all of it.
+/// The maximum number of faults of each kind. A storm has a random number up to that.
 #[derive(Clone, Copy, Debug)]
 pub struct DisruptionMix {
-    /// Crashes, of which some hit a call in its middle.
+    /// Crashes, some of them in the middle of a call.
     pub crashes: u64,
-    /// Processes that stand still for a while.
+    /// Paused processes.
     pub pauses: u64,
-    /// Links that are cut, in one direction or both, of one member or between two groups.
+    /// Partitions, in one or both directions, of one member or between two groups.
     pub cuts: u64,
-    /// Links that are slow.
+    /// Slow links.
     pub slow: u64,
-    /// Links that double what they carry.
+    /// Links that duplicate messages.
     pub doubles: u64,
 }
 
 impl DisruptionMix {
-    /// One storm, in order of time. Its faults hit the members `0..members`, and begin before `until`.
+    /// Generates a storm, sorted by time. Its faults affect the members `0..members`, and begin before
+    /// `until`.
     pub fn draw<R>(&self, members: usize, until: Millis, rng: &mut Rng) -> Vec<Timed<R>> {
         let mut storm = Vec::new();
         for (count, make) in [
@@ -37,7 +38,7 @@ impl DisruptionMix {
             }
         }
         if self.slow > 0 && rng.chance(50) {
-            // A storm in which everything is slow: what usually comes one after the other now happens at the same time.
+            // Slow down all links, so that events that are usually sequential overlap.
             let by = Millis(rng.between(50, 500));
             let disruption = Disruption::Slow { from: Members::ALL, to: Members::ALL, by, lasts: until };
             storm.push(Timed { at: Millis::ZERO, act: Act::Disruption(disruption) });
@@ -57,7 +58,7 @@ fn member(members: usize, rng: &mut Rng) -> Id {
 
 fn crash(members: usize, rng: &mut Rng) -> Disruption {
     let steps = if rng.chance(30) { 0 } else { rng.between(1, 3) as usize };
-    // Back in a moment: whatever it has forgotten, others still remember.
+    // Prefer a quick restart, while the others still remember what the member has lost.
     let after = if rng.chance(70) { rng.between(2, 50) } else { rng.between(50, 2000) };
     Disruption::Crash { member: member(members, rng), steps, after: Millis(after) }
 }
@@ -82,7 +83,7 @@ fn double(members: usize, rng: &mut Rng) -> Disruption {
     Disruption::Double { from, to, lasts: Millis(rng.between(100, 3000)) }
 }
 
-/// One link, all that one member sends or hears, or all between two groups, in one direction.
+/// Chooses senders and receivers: one link, all links from or to one member, or all between two groups.
 fn sides(members: usize, rng: &mut Rng) -> (Members, Members) {
     let one = Members::one(member(members, rng));
     match rng.below(4) {

@@ -1,4 +1,4 @@
-//! One run of one design in one storm.
+//! Simulates one design in one storm.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -14,57 +14,57 @@ use crate::{Act, Context, Disruption, FIRST_TARGETED, Line, Lost, Timed, World};
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
 type ReportOf<W> = <<W as World>::Task as Task>::Report;
 
-/// What a run has cost.
+/// The resources that a run has used.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Meter {
     /// Messages sent.
     pub messages: u64,
-    /// Bytes sent: each message also costs the [`HEADER`] that it has on a real wire.
+    /// Bytes sent, including a [`HEADER`] for each message.
     pub bytes: u64,
     /// Writes to a disk.
     pub saves: u64,
 }
 
-/// What a message costs beside its content.
+/// The overhead of a message, in bytes.
 const HEADER: u64 = 40;
 
-/// A group that sends more than this in one run has a storm of its own making.
-const MOST_MESSAGES: u64 = 100_000;
+/// A run fails if the group sends more messages than this.
+const MAX_MESSAGES: u64 = 100_000;
 
-/// In a crash loop, so many of 100 calls end in a crash.
+/// The percentage of calls that crash during a crash loop.
 const LOOP_CRASHES: u64 = 25;
 
 /// How a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum End {
-    /// As it should.
+    /// The run completed without a violation.
     Kept,
     /// A star is lost.
     Lost(Lost),
     /// This member's code panicked.
     Panicked(Id),
-    /// It was only wanted up to there.
+    /// The run was stopped at the requested call.
     Stopped,
 }
 
-/// What came of a run.
+/// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// How it ended.
+    /// How the run ended.
     pub end: End,
-    /// As [`World::figures`] says.
+    /// The result of [`World::figures`].
     pub figures: Vec<u64>,
-    /// As [`World::costly`] says, if the run is told.
+    /// The result of [`World::costly`], if the run is traced.
     pub costly: String,
-    /// Equal runs have equal sums.
+    /// A checksum of all messages and saves, for detecting nondeterminism.
     pub sum: u64,
-    /// How often a member was called.
+    /// The number of calls to members.
     pub calls: u64,
-    /// Messages and their bytes, by the first word of their text. Only a run that is told has them.
+    /// Message and byte counts by message type (the first word of the text). Only a traced run has them.
     pub kinds: BTreeMap<String, (u64, u64)>,
 }
 
-/// Plays this schedule, up to call `until` if there is one. The same seed and schedule give the same run.
+/// Runs the schedule, up to call number `until` if given. The same seed and schedule give the same run.
 pub fn run<W: World>(
     launch: Launch<W::Task>,
     seed: u64,
@@ -91,8 +91,8 @@ pub fn run<W: World>(
         hosts: (0..W::MEMBERS).map(|member| Host::new(seed, member)).collect(),
         links: vec![0; W::MEMBERS * W::MEMBERS],
         broken: Vec::new(),
-        agenda: BTreeMap::new(),
-        turns: 0,
+        queue: BTreeMap::new(),
+        sequence: 0,
         sum: 0,
         calls: 0,
         kinds: BTreeMap::new(),
@@ -112,18 +112,18 @@ pub fn run<W: World>(
 struct Host<T: Task> {
     actor: Option<Box<dyn Actor<T>>>,
     disk: Option<Vec<u8>>,
-    /// Alarms set so far: only the last one goes off.
+    /// The number of alarms set so far. Only the last one fires.
     alarms: u64,
     calls: u64,
-    /// The next call with more steps than that is its last: so many still happen. And when it starts again.
-    doomed: Option<(usize, Millis)>,
-    /// Until when it is in a crash loop.
+    /// A pending crash: how many effects of the call still happen, and the delay until the restart.
+    crash: Option<(usize, Millis)>,
+    /// When the crash loop ends.
     loops_until: Millis,
     paused: Millis,
     is_dead: bool,
-    /// Its clock is so much ahead, and gains so many thousandths.
+    /// The clock's offset in milliseconds. `drift` is how much faster it runs, in thousandths.
     ahead: u64,
-    gain: u64,
+    drift: u64,
 }
 
 impl<T: Task> Host<T> {
@@ -134,29 +134,29 @@ impl<T: Task> Host<T> {
             disk: None,
             alarms: 0,
             calls: 0,
-            doomed: None,
+            crash: None,
             loops_until: Millis::ZERO,
             paused: Millis::ZERO,
             is_dead: false,
             ahead: rng.below(100_000),
-            gain: rng.below(10),
+            drift: rng.below(10),
         }
     }
 
     fn clock(&self, now: Millis) -> Millis {
-        Millis(self.ahead + now.0 + now.0 * self.gain / 1000)
+        Millis(self.ahead + now.0 + now.0 * self.drift / 1000)
     }
 
-    /// How long a span of its clock lasts in truth.
-    fn truly(&self, span: Millis) -> Millis {
-        Millis((u128::from(span.0) * 1000 / u128::from(1000 + self.gain)) as u64)
+    /// Converts a duration on this host's clock to simulation time.
+    fn to_real_time(&self, span: Millis) -> Millis {
+        Millis((u128::from(span.0) * 1000 / u128::from(1000 + self.drift)) as u64)
     }
 }
 
 enum Event<R> {
     Act(Act<R>),
     Start(Id),
-    /// A message, with its number in the trace.
+    /// A message, with its ID in the trace.
     Deliver {
         from: Id,
         to: Id,
@@ -176,12 +176,12 @@ struct Play<'t, W: World> {
     world: W,
     context: Context<RequestOf<W>>,
     hosts: Vec<Host<W::Task>>,
-    /// Messages sent so far from each member to each.
+    /// The number of messages sent so far for each pair of members.
     links: Vec<u64>,
-    /// Links that are not as they should be, and until when.
+    /// The active link faults, with their end times.
     broken: Vec<(Millis, Disruption)>,
-    agenda: BTreeMap<(Millis, u64), Event<RequestOf<W>>>,
-    turns: u64,
+    queue: BTreeMap<(Millis, u64), Event<RequestOf<W>>>,
+    sequence: u64,
     sum: u64,
     calls: u64,
     kinds: BTreeMap<String, (u64, u64)>,
@@ -203,14 +203,14 @@ impl<W: World> Play<'_, W> {
         for timed in schedule {
             self.plan(timed.at, Event::Act(timed.act.clone()));
         }
-        while let Some(((at, _), event)) = self.agenda.pop_first() {
+        while let Some(((at, _), event)) = self.queue.pop_first() {
             self.context.now = at;
             match event {
                 Event::Act(Act::Request(to, request)) => self.ask(to, request)?,
                 Event::Act(Act::Disruption(disruption)) => self.disrupt(disruption)?,
                 Event::Start(member) => self.start(member)?,
                 Event::Deliver { from, to, bytes, trace_id } => self.deliver(from, to, bytes, trace_id)?,
-                Event::Alarm(member, number) => self.ring(member, number)?,
+                Event::Alarm(member, number) => self.fire_alarm(member, number)?,
                 Event::Wake(token) => {
                     self.world.woken(token, &mut self.context).map_err(End::Lost)?;
                     self.perform()?;
@@ -231,11 +231,11 @@ impl<W: World> Play<'_, W> {
     }
 
     fn plan(&mut self, at: Millis, event: Event<RequestOf<W>>) {
-        self.turns += 1;
-        self.agenda.insert((at, self.turns), event);
+        self.sequence += 1;
+        self.queue.insert((at, self.sequence), event);
     }
 
-    /// Until when something lasts that lasts so long: never longer than the storm.
+    /// The end time of a fault that starts now. No fault outlasts the storm.
     fn until(&self, lasts: Millis) -> Millis {
         (self.context.now + lasts).min(W::STORM.max(self.context.now))
     }
@@ -249,7 +249,7 @@ impl<W: World> Play<'_, W> {
         }
         match disruption {
             Disruption::Crash { member, steps: 0, after } => self.crash(member, after)?,
-            Disruption::Crash { member, steps, after } => self.hosts[member].doomed = Some((steps, after)),
+            Disruption::Crash { member, steps, after } => self.hosts[member].crash = Some((steps, after)),
             Disruption::CrashLoop { member, lasts } => self.hosts[member].loops_until = self.until(lasts),
             Disruption::Pause { member, lasts } => {
                 let until = self.until(lasts);
@@ -267,10 +267,10 @@ impl<W: World> Play<'_, W> {
         Ok(())
     }
 
-    /// The storm is over. What is down starts by itself, at this moment at the latest.
+    /// Ends all faults. Crashed members need no action, because their restarts are due by now.
     fn repair(&mut self) {
         self.broken.clear();
-        self.hosts.iter_mut().for_each(|host| host.doomed = None);
+        self.hosts.iter_mut().for_each(|host| host.crash = None);
         if let Some(trace) = &mut self.trace {
             trace.fault(self.context.now, "the storm is over: nothing breaks from now on");
         }
@@ -301,7 +301,7 @@ impl<W: World> Play<'_, W> {
             return Ok(());
         }
         host.alarms += 1;
-        host.doomed = None;
+        host.crash = None;
         host.paused = Millis::ZERO;
         let is_dead = host.is_dead;
         self.context.up[member] = false;
@@ -332,7 +332,7 @@ impl<W: World> Play<'_, W> {
         if is_up { self.call(to, Call::Message(from, &bytes)) } else { Ok(()) }
     }
 
-    fn ring(&mut self, member: Id, number: u64) -> Result<(), End> {
+    fn fire_alarm(&mut self, member: Id, number: u64) -> Result<(), End> {
         let host = &self.hosts[member];
         if host.alarms != number {
             return Ok(());
@@ -361,7 +361,7 @@ impl<W: World> Play<'_, W> {
         self.call(to, Call::Request(request))
     }
 
-    /// What the world wants.
+    /// Performs the actions that the world has requested.
     fn perform(&mut self) -> Result<(), End> {
         for intent in std::mem::take(&mut self.context.intents) {
             match intent {
@@ -382,7 +382,7 @@ impl<W: World> Play<'_, W> {
                 }
                 Intent::Finish => {
                     let now = self.context.now;
-                    self.agenda.insert((now, 0), Event::End);
+                    self.queue.insert((now, 0), Event::End);
                 }
             }
         }
@@ -417,24 +417,26 @@ impl<W: World> Play<'_, W> {
             self.remark(member, &format!("{occasion} it panics"));
             return Err(End::Panicked(member));
         };
-        let mut doomed = host.doomed.take_if(|(steps, _)| effects.len() > *steps);
-        // What a member has sent outlives its crash. If it crashed while its line is busy, restarts alone would flood that.
+        let mut crash = host.crash.take_if(|(steps, _)| effects.len() > *steps);
+        // Queued messages survive a crash. If a member crashed while sending, restarts alone would flood its
+        // link.
         let is_idle = self.context.lines[member].busy <= self.context.now;
-        if doomed.is_none() && host.loops_until > self.context.now && is_idle && !effects.is_empty() {
+        if crash.is_none() && host.loops_until > self.context.now && is_idle && !effects.is_empty() {
             let mut rng = Rng::new(mix(&[self.seed, member as u64, host.calls, 2]));
-            // A request is never cut short here: a world counts it as received, so the member must be able to save it.
+            // A request is never interrupted here: the world counts it as received, so the member must get to
+            // save it.
             let steps = if is_request || rng.chance(50) {
                 effects.len()
             } else {
                 rng.below(effects.len() as u64) as usize
             };
-            doomed = rng.chance(LOOP_CRASHES).then(|| (steps, Millis(rng.between(1, 5))));
+            crash = rng.chance(LOOP_CRASHES).then(|| (steps, Millis(rng.between(1, 5))));
         }
-        let steps = doomed.map_or(usize::MAX, |(steps, _)| steps);
+        let steps = crash.map_or(usize::MAX, |(steps, _)| steps);
         for effect in effects.into_iter().take(steps) {
-            self.happen(member, effect)?;
+            self.apply(member, effect)?;
         }
-        match doomed {
+        match crash {
             Some((_, after)) => self.crash(member, after),
             None => Ok(()),
         }
@@ -446,14 +448,14 @@ impl<W: World> Play<'_, W> {
         }
     }
 
-    fn happen(&mut self, member: Id, effect: Effect<ReportOf<W>>) -> Result<(), End> {
+    fn apply(&mut self, member: Id, effect: Effect<ReportOf<W>>) -> Result<(), End> {
         match effect {
             Effect::Send { to, bytes, text } => self.send(member, to, bytes, text),
             Effect::Alarm { after } => {
                 let host = &mut self.hosts[member];
                 host.alarms += 1;
-                // A clock does not stand still: an alarm at once is an alarm in a moment.
-                let at = self.context.now + host.truly(after).max(Millis(1));
+                // An alarm takes at least 1 ms, so that time always advances.
+                let at = self.context.now + host.to_real_time(after).max(Millis(1));
                 let number = host.alarms;
                 self.plan(at, Event::Alarm(member, number));
                 Ok(())
@@ -483,19 +485,19 @@ impl<W: World> Play<'_, W> {
         self.context.meter.bytes += size;
         self.world.sent(from, to, size, self.context.now);
         if self.trace.is_some() {
-            let end = text.find(|letter: char| !letter.is_alphanumeric()).unwrap_or(text.len());
+            let end = text.find(|ch: char| !ch.is_alphanumeric()).unwrap_or(text.len());
             let (messages, bytes) = self.kinds.entry(text[..end].to_owned()).or_default();
             *messages += 1;
             *bytes += size;
         }
-        if self.context.meter.messages > MOST_MESSAGES {
-            let seen = format!("{MOST_MESSAGES} messages after {}", self.context.now);
+        if self.context.meter.messages > MAX_MESSAGES {
+            let seen = format!("{MAX_MESSAGES} messages after {}", self.context.now);
             return Err(End::Lost(Lost::live("A group does not drown in its own messages.", seen)));
         }
         self.count(&bytes);
         let link = &mut self.links[from * W::MEMBERS + to];
         *link += 1;
-        // What becomes of a message depends on its place on the link alone, so that a fault less elsewhere changes little.
+        // Seed by the message's number on its link, so that removing an unrelated fault changes little.
         let mut rng = Rng::new(mix(&[self.seed, from as u64, to as u64, *link]));
         let now = self.context.now;
         let line = &mut self.context.lines[from];
@@ -540,14 +542,14 @@ impl<W: World> Play<'_, W> {
         Ok(())
     }
 
-    /// Adds to the sum by which two runs are compared.
+    /// Adds `bytes` to the run's checksum.
     fn count(&mut self, bytes: &[u8]) {
         self.sum = add(self.sum ^ self.context.now.0, bytes);
     }
 }
 
-/// Some designs write a lot, so this takes eight bytes at a time. It is no method: those are compiled with a learner's design, which is
-/// not optimised.
+/// Hashes eight bytes at a time, because some designs write a lot. This is a free function because generic
+/// methods are compiled with the learner's design, without optimisation.
 fn add(mut sum: u64, bytes: &[u8]) -> u64 {
     let mut add = |part: u64| sum = (sum ^ part).wrapping_mul(0x0100_0000_01b3).rotate_left(29);
     let (eights, rest) = bytes.as_chunks();
@@ -556,7 +558,7 @@ fn add(mut sum: u64, bytes: &[u8]) -> u64 {
     sum
 }
 
-/// One number from several, for a generator that depends on all of them.
+/// Combines several numbers into one seed.
 fn mix(parts: &[u64]) -> u64 {
     parts.iter().fold(0, |seed, part| Rng::new(seed ^ part).next_u64())
 }

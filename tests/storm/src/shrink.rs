@@ -1,15 +1,16 @@
-//! The shortest story that still shows what is wrong.
+//! Shrinks a failing schedule to a minimal one.
 
 use crate::{Act, Disruption, Timed};
 
-/// Leaves out acts, and makes faults shorter and narrower, as long as `fails` says that what is left still fails. Asks it at most `tries` times.
+/// Removes actions, and makes faults shorter and narrower, while `fails` holds. Calls `fails` at most `tries`
+/// times.
 pub(crate) fn shrink<R: Clone>(
     schedule: Vec<Timed<R>>,
     mut tries: u32,
     fails: impl Fn(&[Timed<R>]) -> bool,
 ) -> Vec<Timed<R>> {
     let mut best = schedule;
-    let mut ask = |candidate: &[Timed<R>]| {
+    let mut still_fails = |candidate: &[Timed<R>]| {
         tries = tries.saturating_sub(1);
         tries > 0 && fails(candidate)
     };
@@ -19,7 +20,7 @@ pub(crate) fn shrink<R: Clone>(
         while from < best.len() {
             let to = (from + part).min(best.len());
             let rest: Vec<_> = best[..from].iter().chain(&best[to..]).cloned().collect();
-            if ask(&rest) {
+            if still_fails(&rest) {
                 best = rest;
             } else {
                 from = to;
@@ -33,7 +34,7 @@ pub(crate) fn shrink<R: Clone>(
                 && let Some(candidate) = smaller(disruption).into_iter().find_map(|disruption| {
                     let mut candidate = best.clone();
                     candidate[index].act = Act::Disruption(disruption);
-                    ask(&candidate).then_some(candidate)
+                    still_fails(&candidate).then_some(candidate)
                 })
             {
                 best = candidate;
@@ -51,7 +52,7 @@ mod tests {
     use crate::Members;
 
     #[test]
-    fn what_is_left_is_what_matters() {
+    fn shrinking_keeps_only_the_faults_that_cause_the_failure() {
         let pause = |member, lasts| Timed::<()> {
             at: Millis(member as u64),
             act: Act::Disruption(Disruption::Pause { member, lasts: Millis(lasts) }),
@@ -64,7 +65,7 @@ mod tests {
         };
         let left = shrink(all.clone(), 1000, |schedule| has(schedule, 7, 200) && has(schedule, 31, 0));
         assert_eq!(left, [pause(7, 250), pause(31, 31)]);
-        // Of a cut between everybody and everybody, one link is left.
+        // A cut between all members shrinks to one link.
         let cut = |from, to| Timed::<()> {
             at: Millis(1),
             act: Act::Disruption(Disruption::Cut { from, to, both: false, lasts: Millis(1) }),
@@ -77,7 +78,7 @@ mod tests {
         };
         let left = shrink(vec![cut(Members::ALL, Members::ALL)], 1000, has_link);
         assert_eq!(left, [cut(Members::one(7), Members::one(31))]);
-        // Without tries it is what it was.
+        // With no tries, the schedule is unchanged.
         assert_eq!(shrink(all.clone(), 0, |_| true), all);
         assert!(Members::ALL.has(127));
     }

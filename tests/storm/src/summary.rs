@@ -1,21 +1,21 @@
-//! The summary of a run: what is said again and again is said once, and what makes no difference is left out.
+//! Summarises the trace of a run by omitting repeated and irrelevant events.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use trace::{Event, Kind, Trace};
 
-/// A story with more events than that does not fit on a screen.
+/// The maximum number of events that fit on a screen.
 const LONG: usize = 60;
 
-/// Leaves out messages that say what the same member has just said to the same other one, and those that had not arrived when
-/// the run ended; reports of what a member has just reported; and what members save, unless one of them crashes. Of a long story, also leaves
-/// out its beginning, and what others than `about` do among themselves. With each new report stays what [its member had heard](heard_before_reports).
-/// The whole run stays with the story.
+/// Omits repeated messages and reports, messages still in flight at the end, and saves (unless a member
+/// crashes). For a long trace, also omits the beginning and the events that involve no member in `about`.
+/// Keeps the [last messages before each new report](last_before_reports), and attaches the full trace.
 ///
-/// Where any message may be lost (`is_lossy`), the part of others is left out of short stories, too, and [`repeated`] has a rule of its own.
+/// If any message may be lost (`is_lossy`), the `about` filter applies to short traces too; see also
+/// [`repeated`].
 pub(crate) fn summary(whole: Trace, about: &[String], is_lossy: bool) -> Trace {
     let mut repeated = repeated(&whole.events, about, is_lossy);
-    for id in heard_before_reports(&whole.events, is_lossy) {
+    for id in last_before_reports(&whole.events, is_lossy) {
         repeated.remove(&id);
     }
     let settled = whole.events.iter().filter_map(|event| match event.kind {
@@ -58,11 +58,11 @@ pub(crate) fn summary(whole: Trace, about: &[String], is_lossy: bool) -> Trace {
     }
 }
 
-/// Messages that say what the same member has just said to the same other one.
+/// Returns the messages that repeat the previous message between the same two members.
 ///
-/// Where any message may be lost, it matters which ones are. There, a message that was lost is worth a line, unless nobody was there to
-/// hear it, and so is the next one that comes through. Two members that have not spoken before are worth a line only if one that the story
-/// is about has not just heard or said the same to another: otherwise gossip would fill the screen.
+/// With `is_lossy`, a lost message is kept unless its receiver was down, and so is the next delivered one.
+/// The first message between two members is omitted if a member in `about` has just sent or received the same
+/// text. Otherwise gossip would fill the screen.
 fn repeated(events: &[Event], about: &[String], is_lossy: bool) -> BTreeSet<u64> {
     let lost = events.iter().filter_map(|event| match event.kind {
         Kind::Drop { id, .. } if is_lossy => Some(id),
@@ -97,25 +97,25 @@ fn repeated(events: &[Event], about: &[String], is_lossy: bool) -> BTreeSet<u64>
     repeated
 }
 
-/// What a member heard last from each other one before it reported something new: after that there was silence. Where any message may be lost,
-/// only what it heard last of all before the run's last report.
-fn heard_before_reports(events: &[Event], is_lossy: bool) -> Vec<u64> {
+/// Returns the last message that a member received from each peer before a new report. With `is_lossy`,
+/// returns only the last message received before the run's final report.
+fn last_before_reports(events: &[Event], is_lossy: bool) -> Vec<u64> {
     let mut sent: BTreeMap<u64, (&str, &str)> = BTreeMap::new();
-    let mut heard: BTreeMap<&str, BTreeMap<&str, (usize, u64)>> = BTreeMap::new();
+    let mut received: BTreeMap<&str, BTreeMap<&str, (usize, u64)>> = BTreeMap::new();
     let mut reported: BTreeMap<&str, &str> = BTreeMap::new();
     let mut found = Vec::new();
-    for (place, event) in events.iter().enumerate() {
+    for (index, event) in events.iter().enumerate() {
         match &event.kind {
             Kind::Send { id, from, to, .. } => _ = sent.insert(*id, (from, to)),
             Kind::Receive { id } => {
                 if let Some((from, to)) = sent.get(id) {
-                    heard.entry(to).or_default().insert(from, (place, *id));
+                    received.entry(to).or_default().insert(from, (index, *id));
                 }
             }
             Kind::State { host, label } => {
-                let is_last = place + 1 == events.len();
+                let is_last = index + 1 == events.len();
                 let is_new = reported.insert(host, label) != Some(label);
-                let last = heard.get(&**host).into_iter().flat_map(BTreeMap::values);
+                let last = received.get(&**host).into_iter().flat_map(BTreeMap::values);
                 match is_lossy {
                     true if is_last => found.extend(last.max().map(|(_, id)| *id)),
                     false if is_last || is_new => found.extend(last.map(|(_, id)| *id)),
@@ -128,7 +128,7 @@ fn heard_before_reports(events: &[Event], is_lossy: bool) -> Vec<u64> {
     found
 }
 
-/// The last events, as many as fit on a screen.
+/// Returns the last events that fit on a screen.
 fn end(mut events: Vec<Event>) -> Vec<Event> {
     let late = events.split_off(events.len().saturating_sub(LONG));
     let sent = events.iter().filter_map(|event| match event.kind {
@@ -149,7 +149,7 @@ mod tests {
 
     use super::*;
 
-    /// When the pings are sent that the story tells of. Two of them are lost.
+    /// Returns the send times of the pings in the summary. Two of the six pings are lost.
     fn pings_shown(is_lossy: bool) -> Vec<u64> {
         let mut run = Trace::default();
         for at in 0..6 {
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_message_before_a_silence_is_told() {
+    fn the_last_message_before_a_report_is_kept() {
         let mut run = Trace::default();
         for at in 0..4 {
             let id = run.send(Millis(at), "a", "b", "ping");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_message_matters_where_any_may_be_lost() {
+    fn lost_messages_are_kept_only_on_a_lossy_network() {
         assert_eq!(pings_shown(false), [0]);
         assert_eq!(pings_shown(true), [0, 2, 3, 4]);
     }

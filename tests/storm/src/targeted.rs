@@ -1,8 +1,8 @@
 //! Targeted storms: faults that random storms rarely or never produce.
 //!
-//! A random storm draws each fault on its own, and none lasts longer than three seconds. So a member hardly ever crashes
-//! while it recovers, members hardly ever fail together, and no outage is long. Targeted storms add these cases. They count
-//! for *safe* and *live* only: costs are measured in the random storms.
+//! A random storm draws its faults independently, and none lasts over three seconds. So crashes during
+//! recovery and simultaneous failures are rare, and no outage is long. Targeted storms add these cases. They
+//! count only for *safe* and *live*; costs are measured in the random storms.
 
 use std::ops::Range;
 
@@ -23,7 +23,7 @@ pub(crate) fn isolate<R>(member: Id, at: Millis, lasts: Millis) -> Timed<R> {
     fault(at, Disruption::Cut { from: Members::one(member), to: Members::ALL, both: true, lasts })
 }
 
-/// Adds one kind of hard fault to a storm that lasts until `until`. It hits only `members`.
+/// Adds one kind of severe fault to a storm that lasts until `until`. It affects only `members`.
 pub(crate) fn harden<R>(
     mut schedule: Vec<Timed<R>>,
     members: Range<Id>,
@@ -37,7 +37,7 @@ pub(crate) fn harden<R>(
         // A long outage.
         0 | 1 => schedule.push(isolate(victim, early, long)),
         2 => schedule.push(fault(early, Disruption::Crash { member: victim, steps: 0, after: long })),
-        // A power failure, late enough for little to happen after it.
+        // A power failure near the end of the storm.
         3 | 4 => {
             let at = Millis(rng.between(until.0 * 3 / 4, until.0 - 1));
             let crash = |member| {
@@ -45,7 +45,7 @@ pub(crate) fn harden<R>(
             };
             schedule.extend(members.map(crash));
         }
-        // Crashes during recovery, of a few members.
+        // Crash loops on a few members, which interrupt their recovery.
         _ => {
             let chance = 300 / members.len() as u64;
             let victims = members.filter(|member| *member == victim || rng.below(100) < chance);

@@ -1,4 +1,4 @@
-//! The tasks: what their worlds do, and what they promise.
+//! The worlds of the design tasks: their workloads, faults and promises.
 
 mod better_copy;
 mod catch_up;

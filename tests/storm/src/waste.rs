@@ -1,27 +1,27 @@
-//! The message that was sent most in vain, for the verdict on a design that sends too much.
+//! Finds the most wasteful message, for the verdict on a design that sends too much.
 
 use core_types::Millis;
 
-/// Remembers one message of a run.
+/// The message of a run with the most unnecessary bytes.
 #[derive(Default)]
 pub(crate) struct Waste {
-    in_vain: u64,
+    wasted: u64,
     description: String,
 }
 
 impl Waste {
-    /// A message of so many bytes to a member that lacked so many of all that the sender has.
+    /// Records a message of `bytes` bytes, whose receiver lacked `lacked` bytes of the sender's data.
     pub(crate) fn sent(&mut self, now: Millis, [from, to]: [&str; 2], bytes: u64, lacked: u64) {
-        let in_vain = bytes.saturating_sub(lacked);
-        if in_vain > self.in_vain {
-            self.in_vain = in_vain;
+        let wasted = bytes.saturating_sub(lacked);
+        if wasted > self.wasted {
+            self.wasted = wasted;
             self.description = format!(
                 "the worst message: at {now} {from} sent {bytes} bytes to {to}, which lacked {lacked}"
             );
         }
     }
 
-    /// Says it in a line.
+    /// Describes the most wasteful message in one line.
     pub(crate) fn describe(&self) -> String {
         self.description.clone()
     }

@@ -1,4 +1,4 @@
-//! A task as the storm plays it.
+//! The interface between a design task and the simulator.
 
 use std::fmt::Display;
 
@@ -12,86 +12,87 @@ use crate::{Figure, Judgement, Meter, Request, Timed};
 /// What a design can earn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Star {
-    /// The promise never breaks.
+    /// The promise is never broken.
     Safe,
-    /// After the storm all is well in time.
+    /// The group recovers in time after the storm.
     Live,
-    /// It costs little.
+    /// The costs are within budget.
     Lean,
 }
 
 /// A star that is lost, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lost {
-    /// Which.
+    /// The lost star.
     pub star: Star,
-    /// The promise, and what was seen instead.
+    /// The promise, and what was observed instead.
     pub broken: Broken,
-    /// The members that it happened to, if it did not happen to all.
+    /// The affected members. Empty if all are affected.
     pub about: Vec<Id>,
 }
 
 impl Lost {
-    /// The promise broke.
+    /// A safety violation: the promise was broken.
     pub fn safe(promise: impl Into<String>, seen: impl Display) -> Lost {
         Lost { star: Star::Safe, broken: Broken::new(promise.into(), seen.to_string()), about: Vec::new() }
     }
 
-    /// It is kept, but something that should have happened has not.
+    /// A liveness violation: something that should have happened did not happen in time.
     pub fn live(promise: impl Into<String>, seen: impl Display) -> Lost {
         Lost { star: Star::Live, broken: Broken::new(promise.into(), seen.to_string()), about: Vec::new() }
     }
 
-    /// It happened to these members: of a long story, only their part is told.
+    /// Sets the affected members. A long trace is reduced to their events.
     #[must_use]
     pub fn about(self, members: impl Into<Vec<Id>>) -> Lost {
         Lost { about: members.into(), ..self }
     }
 }
 
-/// What the members of a world are asked.
+/// The type of the requests that a world's members receive.
 type RequestOf<W> = <<W as World>::Task as Task>::Request;
 
-/// The rules of a task, and what goes on around the group. One value watches one run.
+/// The rules and the environment of a task. Each run has its own instance.
 pub trait World: Default {
-    /// What it is for.
+    /// The task that this world judges.
     type Task: Task;
 
     /// How many members the group has.
     const MEMBERS: usize;
-    /// When the storm is over: from then on nothing of the schedule is broken any more.
+    /// When the storm ends, and with it all scheduled faults.
     const STORM: Millis;
-    /// How long the run goes on after that.
+    /// How long the run continues after the storm.
     const CALM: Millis;
-    /// The same after a targeted storm.
+    /// How long the run continues after a targeted storm.
     const TARGETED_CALM: Millis = Self::CALM;
-    /// How many of 100 messages are lost with or without a storm.
+    /// The percentage of messages that are lost, during and after the storm.
     const LOSS: u64 = 0;
-    /// How many bytes a member can send in a millisecond. What it sends while its line is busy waits for its turn. None: no limit.
+    /// A member's bandwidth in bytes per millisecond, or `None` for no limit. Excess messages are queued.
     const LINE: Option<u64> = None;
-    /// What *lean* is about. [`World::figures`] has as many numbers.
+    /// The costs that decide the *lean* star. [`World::figures`] returns one value for each.
     const FIGURES: &'static [Figure];
 
-    /// What a timeline calls a member.
+    /// The name of a member in traces.
     fn name(member: Id) -> String {
         format!("node {member}")
     }
 
-    /// Everything that a run with this seed brings: faults, and what the members are asked.
+    /// Generates the faults and requests of a random storm.
     fn schedule(rng: &mut Rng) -> Vec<Timed<RequestOf<Self>>>;
 
-    /// The schedule of a targeted storm. By default a random one with a long outage, a power failure or crash loops.
+    /// The schedule of a targeted storm. By default a random one with a long outage, a power failure or crash
+    /// loops.
     fn targeted(rng: &mut Rng) -> Vec<Timed<RequestOf<Self>>> {
         harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng)
     }
 
-    /// A member is about to be asked for something, by the schedule or by the world. It is up.
+    /// Called just before a running member receives a request, from the schedule or from the world.
     fn asked(&mut self, _member: Id, _request: &RequestOf<Self>, _context: &mut Context<RequestOf<Self>>) {}
 
-    /// A member reports.
+    /// Called when a member reports.
     ///
     /// # Errors
-    /// If that breaks the promise.
+    /// If the report breaks the promise.
     fn reported(
         &mut self,
         by: Id,
@@ -99,27 +100,27 @@ pub trait World: Default {
         context: &mut Context<RequestOf<Self>>,
     ) -> Result<(), Lost>;
 
-    /// A member sends a message of so many bytes to another.
+    /// Called when a member sends a message.
     fn sent(&mut self, _from: Id, _to: Id, _bytes: u64, _now: Millis) {}
 
-    /// A member has crashed: what it reported counts no more.
+    /// Called when a member has crashed. Its earlier reports no longer count.
     fn crashed(&mut self, _member: Id, _context: &mut Context<RequestOf<Self>>) {}
 
-    /// The storm is over.
+    /// Called when the storm ends.
     fn calm(&mut self, _context: &mut Context<RequestOf<Self>>) {}
 
-    /// The time of [`Context::wake`] has come.
+    /// Called when a timer set with [`Context::wake`] fires.
     ///
     /// # Errors
-    /// If what the world sees breaks the promise.
+    /// If the current state breaks the promise.
     fn woken(&mut self, _token: u64, _context: &mut Context<RequestOf<Self>>) -> Result<(), Lost> {
         Ok(())
     }
 
-    /// The run is over.
+    /// Called at the end of the run.
     ///
     /// # Errors
-    /// If something is not as it should be by now.
+    /// If the final state is wrong.
     fn end(&self, _context: &Context<RequestOf<Self>>) -> Result<(), Lost> {
         Ok(())
     }
@@ -127,42 +128,42 @@ pub trait World: Default {
     /// What this run has cost, in the order of [`World::FIGURES`].
     fn figures(&self, meter: &Meter) -> Vec<u64>;
 
-    /// What made this run cost what it did, in words: shown when a design is not lean.
+    /// Describes the main cause of this run's cost. It is shown when a design is not lean.
     fn costly(&self) -> String {
         String::new()
     }
 
-    /// Plays the storms. A world that writes these three lines itself has them compiled here, where code is optimised, and not with each
-    /// change of a design: its storms take a third of the time.
+    /// Runs the storms. A world that overrides this with the same body has it compiled in this optimised
+    /// crate, not with each change of a design. Its storms then take a third of the time.
     fn judge(launch: Launch<Self::Task>, request: Request, begin: &mut dyn FnMut(u64)) -> Judgement {
         play::<Self>(launch, request, begin)
     }
 }
 
-/// What a member sends leaves through its line, one message after the other.
+/// A member's outgoing link, which sends one message at a time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Line {
     /// Bytes sent so far.
     pub bytes: u64,
-    /// Until when it is busy with them.
+    /// When the queued messages will have been sent.
     pub busy: Millis,
 }
 
-/// What a world can see and do.
+/// The simulation state and the actions that are available to a world.
 pub struct Context<R> {
-    /// The true time.
+    /// The simulation time.
     pub now: Millis,
-    /// Is this a targeted storm?
+    /// Whether this is a targeted storm.
     pub is_targeted: bool,
-    /// Which members run.
+    /// Which members are running.
     pub up: Vec<bool>,
-    /// Until when each member has stood still, or will. Zero if it never did.
+    /// When each member's last pause ended or will end. Zero if it was never paused.
     pub still: Vec<Millis>,
-    /// Counted so far.
+    /// The resources used so far.
     pub meter: Meter,
-    /// The line of each member.
+    /// The outgoing link of each member.
     pub lines: Vec<Line>,
-    /// Random numbers of the world's own.
+    /// The world's own random number generator.
     pub rng: Rng,
     pub(crate) intents: Vec<Intent<R>>,
 }
@@ -177,7 +178,7 @@ pub(crate) enum Intent<R> {
 }
 
 impl<R> Context<R> {
-    /// Asks a member for something, at once. One that is down does not hear it.
+    /// Sends a request to a member at once. A member that is down does not receive it.
     pub fn ask(&mut self, member: Id, request: R) {
         self.intents.push(Intent::Ask(member, request));
     }
@@ -187,22 +188,22 @@ impl<R> Context<R> {
         self.intents.push(Intent::Wake(self.now + after, token));
     }
 
-    /// A member dies for good.
+    /// Kills a member permanently.
     pub fn kill(&mut self, member: Id) {
         self.intents.push(Intent::Kill(member));
     }
 
-    /// A member crashes, and starts again at once.
+    /// Crashes a member, and restarts it at once.
     pub fn restart(&mut self, member: Id) {
         self.intents.push(Intent::Restart(member));
     }
 
-    /// A remark for the timeline.
+    /// Adds a note to the trace.
     pub fn note(&mut self, text: impl Into<String>) {
         self.intents.push(Intent::Note(text.into()));
     }
 
-    /// There is nothing more to see: the run ends now.
+    /// Ends the run now.
     pub fn finish(&mut self) {
         self.intents.push(Intent::Finish);
     }

@@ -1,8 +1,8 @@
-//! Where the chapter leaves a choice, an answer that chooses differently from the reference passes, too.
+//! Where the chapter leaves a choice, the suite must accept answers that differ from the reference.
 
 use sim::trace::Trace;
 
-/// The suite, with answers to 9.3 and 9.7 that take everything in the opposite order.
+/// The suite, with answers to 9.3 and 9.7 that check everything in reverse order.
 mod reversed {
     include!("../../../../tests/lab-9/suite.rs");
 
@@ -71,7 +71,7 @@ mod reversed {
     }
 }
 
-/// What the harness compares: the fixed scenario of an exercise, and one run for each seed.
+/// Returns the traces that the harness compares: an exercise's fixed scenario, and one run per seed.
 fn runs(suite: &[score::Check], id: &str) -> Vec<Trace> {
     let check = suite.iter().find(|check| check.id == id).expect("the suite has this exercise");
     let family = check.family.as_ref().expect("the exercise has seeds");
@@ -89,9 +89,9 @@ fn runs(suite: &[score::Check], id: &str) -> Vec<Trace> {
 }
 
 #[test]
-fn any_true_refusal_and_any_order_of_slots_pass() {
+fn any_valid_refusal_and_any_slot_order_is_accepted() {
     for id in ["9.3", "9.7"] {
-        for (other, reference) in runs(&reversed::suite(), id).iter().zip(runs(&super::ground::suite(), id)) {
+        for (other, reference) in runs(&reversed::suite(), id).iter().zip(runs(&super::suite::suite(), id)) {
             assert_eq!(*other, reference, "exercise {id}");
         }
     }

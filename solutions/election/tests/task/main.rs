@@ -1,4 +1,4 @@
-//! The design task of lab 9: answers of other shapes, mistakes, and what each comes to.
+//! Tests the design task of lab 9 with alternative answers and known mistakes.
 #![allow(missing_docs, unreachable_pub, reason = "answers are written as a learner writes them")]
 
 #[path = "../../exercises/9.11.rs"]
@@ -37,7 +37,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     let redis =
         format!("as Redis Cluster does it: in {} of 200 storms a ticket is sold twice", unsafe_storms());
     compare::<Copies>(
@@ -52,7 +52,7 @@ fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
     );
 }
 
-/// How often Redis's way breaks the promise.
+/// Counts the storms in which the model of Redis breaks the promise.
 fn unsafe_storms() -> usize {
     let breaks = |seed: &u64| {
         let schedule = Copies::schedule(&mut Rng::new(*seed));

@@ -1,6 +1,6 @@
-//! As Redis Cluster does it, with `cluster-node-timeout 600`: the owner sells at once and tells its replicas afterwards. When it has
-//! failed, a replica waits half a second, up to half a second more, and a second for each replica that has more data; then it asks for votes.
-//! Whoever votes does not compare data. An owner that has lost the majority stops.
+//! Models Redis Cluster with `cluster-node-timeout 600`: the owner sells at once and replicates afterwards.
+//! When it fails, a replica waits 0.5 to 1 s, plus 1 s per replica with more data, and then requests votes.
+//! Voters do not compare data. An owner that has lost the majority stops.
 
 use core_types::Millis;
 use design::better_copy::{Answer, BetterCopy, Incr};
@@ -9,21 +9,21 @@ use serde::{Deserialize, Serialize};
 
 const NODE_TIMEOUT: Millis = Millis(600);
 const TICK: Millis = Millis(100);
-/// After an election without a result.
+/// The time until an election without a winner is retried.
 const RETRY: Millis = Millis(4000);
 
 pub struct Process {
     disk: Disk,
     votes: Vec<Id>,
-    /// When each node was heard last, and how many tickets it had.
+    /// For each node, the time of its last message and its ticket count.
     peers: Vec<(Millis, u64)>,
-    /// When it asks for votes, if the owner has failed, and whether it has.
+    /// If the owner has failed: when to request votes, and whether that has been done.
     election: Option<(Millis, bool)>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Disk {
-    /// The greatest epoch heard of, and the last one in which this node has voted.
+    /// The greatest epoch seen. `voted` is the last epoch in which this node has voted.
     epoch: u64,
     voted: u64,
     owner: Id,
@@ -34,7 +34,7 @@ pub struct Disk {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// What each node says to each: whose the slot is, since which epoch, and how much data the sender has.
+    /// The heartbeat: the slot's owner, the epoch of that ownership, and the sender's ticket count.
     Ping {
         epoch: u64,
         owner: Id,
@@ -83,7 +83,7 @@ impl Member for Process {
                     self.disk = Disk { owner, since, ..self.disk };
                     self.election = None;
                 }
-                // A replica has what its master has: it drops what the master does not know.
+                // A replica copies its master's counter, even if its own is greater.
                 if from == self.disk.owner && since == self.disk.since && tickets != self.disk.tickets {
                     self.disk.tickets = tickets;
                     io.save(&self.disk);

@@ -1,5 +1,5 @@
-//! No epochs and no election: each ticket has a majority of its own. The first node that is alive sells, and if two believe that they are the
-//! first, they get different tickets.
+//! An answer without epochs or elections: a majority approves each ticket separately. The first live node
+//! sells, and if two nodes both consider themselves first, they get different tickets.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
 pub struct Process {
-    /// Tickets that this node has taken, or has left to another.
+    /// Tickets that this node has taken, or has granted to another node.
     gone: BTreeSet<u64>,
     heard: Vec<Millis>,
     waiting: Vec<(u64, Client)>,
@@ -18,15 +18,15 @@ pub struct Process {
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Alive,
-    /// "I want to sell this ticket."
+    /// Requests permission to sell this ticket.
     Take {
         ticket: u64,
     },
-    /// "It is yours."
+    /// Grants the ticket.
     Yours {
         ticket: u64,
     },
-    /// "It is gone, and so is this one."
+    /// Refuses the ticket. `last` is the greatest ticket known to be taken.
     Gone {
         ticket: u64,
         last: u64,

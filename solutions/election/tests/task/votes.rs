@@ -1,4 +1,5 @@
-//! The better copy is elected: a node that has more tickets refuses its vote. With one mistake at a time.
+//! Answers with an election in which a node with more tickets refuses its vote, each with at most one
+//! mistake.
 
 use core_types::Millis;
 use design::better_copy::{Answer, BetterCopy, Client, Incr};
@@ -20,7 +21,7 @@ pub struct Process<const MISTAKE: u8> {
     disk: Disk,
     owner: Option<Id>,
     votes: Vec<Id>,
-    /// What each node has written down.
+    /// The last ticket that each node has saved.
     written: Vec<u64>,
     waiting: Vec<(u64, Client)>,
 }
@@ -145,8 +146,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
 impl<const MISTAKE: u8> Process<MISTAKE> {
     fn wait(io: &mut Io<Self>) {
-        let more = io.random(0..3 * BEAT.0);
-        io.alarm(Millis(3 * BEAT.0 + more));
+        let jitter = io.random(0..3 * BEAT.0);
+        io.alarm(Millis(3 * BEAT.0 + jitter));
     }
 
     fn enter(&mut self, epoch: u64, vote: Option<Id>) {

@@ -1,4 +1,5 @@
-//! The next thing after the starter: whoever has noticed tells all others until each has answered. It needs nobody's help, and gets none.
+//! An answer with reliable broadcast: the node that notices a death notifies every other node until it
+//! acknowledges. No other node forwards the news.
 
 use core_types::Millis;
 use design::everybody_knows::{Dead, EverybodyKnows};
@@ -8,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     dead: Vec<Id>,
-    /// Whom to tell of which death.
+    /// Unacknowledged notifications, as (receiver, dead node).
     tell: Vec<(Id, Id)>,
 }
 
@@ -32,14 +33,14 @@ impl Member for Process {
 
     fn request(&mut self, Dead(node): Dead, io: &mut Io<Self>) {
         self.tell.extend(io.others().map(|other| (other, node)));
-        self.hear(node, io);
+        self.learn(node, io);
         io.alarm(Millis(1));
     }
 
     fn message(&mut self, from: Id, message: Message, io: &mut Io<Self>) {
         match message {
             Message::Died(node) => {
-                self.hear(node, io);
+                self.learn(node, io);
                 io.send(from, Message::Heard(node));
             }
             Message::Heard(node) => self.tell.retain(|entry| *entry != (from, node)),
@@ -53,7 +54,7 @@ impl Member for Process {
 }
 
 impl Process {
-    fn hear(&mut self, node: Id, io: &mut Io<Self>) {
+    fn learn(&mut self, node: Id, io: &mut Io<Self>) {
         if !self.dead.contains(&node) {
             self.dead.push(node);
         }

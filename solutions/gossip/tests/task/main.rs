@@ -1,4 +1,4 @@
-//! The design task of lab 7: answers of other shapes, mistakes, and what each comes to.
+//! Tests the design task of lab 7 with alternative answers and known mistakes.
 #![allow(missing_docs, unreachable_pub, reason = "answers are written as a learner writes them")]
 
 #[path = "../../exercises/7.10.rs"]
@@ -17,7 +17,7 @@ use storm::answers::{compare, loses, loses_when_targeted};
 use storm::tasks::Hundred;
 
 #[test]
-fn mistakes_by_which_a_death_is_forgotten() {
+fn forgetting_a_death_loses_the_safe_star() {
     loses::<Hundred>("the starter", launch::<starter::Process>, Safe, "does not say that");
     loses::<Hundred>("news are not saved", launch::<Wrong<NOT_SAVED>>, Safe, "had noticed");
     loses::<Hundred>("nobody compares", launch::<Wrong<NEVER_COMPARES>>, Safe, "had noticed");
@@ -25,7 +25,7 @@ fn mistakes_by_which_a_death_is_forgotten() {
 }
 
 #[test]
-fn mistakes_that_come_late_or_cost_too_much() {
+fn slow_or_costly_answers_lose_a_star() {
     loses::<Hundred>("compared too rarely", launch::<Wrong<RARELY>>, Live, "does not say that");
     loses::<Hundred>("everybody tells everybody", launch::<Wrong<TELLS_ALL>>, Lean, "`News`");
     loses::<Hundred>("compared without a pause", launch::<Wrong<RESTLESS>>, Lean, "`News`");
@@ -43,7 +43,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     compare::<Hundred>(
         "everybody-knows",
         "Everybody knows, four ways",

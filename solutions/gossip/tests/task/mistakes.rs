@@ -1,4 +1,4 @@
-//! Gossip with one mistake at a time.
+//! Answers that use gossip, each with one mistake.
 
 use core_types::Millis;
 use design::everybody_knows::{Dead, EverybodyKnows};
@@ -37,12 +37,12 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     }
 
     fn request(&mut self, Dead(node): Dead, io: &mut Io<Self>) {
-        self.hear(&[node], io);
+        self.learn(&[node], io);
     }
 
     fn message(&mut self, from: Id, News(nodes): News, io: &mut Io<Self>) {
         let knows_more = self.news().0.iter().any(|node| !nodes.contains(node));
-        self.hear(&nodes, io);
+        self.learn(&nodes, io);
         if knows_more {
             io.send(from, self.news());
         }
@@ -50,7 +50,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
 
     fn alarm(&mut self, io: &mut Io<Self>) {
         io.alarm(Self::PERIOD);
-        self.tell(1, io);
+        self.gossip(1, io);
     }
 }
 
@@ -70,7 +70,7 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
         News(dead)
     }
 
-    fn hear(&mut self, nodes: &[Id], io: &mut Io<Self>) {
+    fn learn(&mut self, nodes: &[Id], io: &mut Io<Self>) {
         let known = self.dead.len();
         for node in nodes {
             if !self.dead.contains(node) {
@@ -84,10 +84,10 @@ impl<const MISTAKE: u8> Process<MISTAKE> {
             io.save(&self.dead);
         }
         self.dead[known..].iter().for_each(|node| io.report(Dead(*node)));
-        self.tell(if MISTAKE == TELLS_ALL { 99 } else { 5 }, io);
+        self.gossip(if MISTAKE == TELLS_ALL { 99 } else { 5 }, io);
     }
 
-    fn tell(&self, others: usize, io: &mut Io<Self>) {
+    fn gossip(&self, others: usize, io: &mut Io<Self>) {
         for _ in 0..others {
             let other = io.random(0..io.members() as u64) as Id;
             io.send(other, self.news());

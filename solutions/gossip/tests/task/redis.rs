@@ -1,6 +1,6 @@
-//! What a node of Redis Cluster does with `cluster-node-timeout 15000`. Whoever is sure of a death tells all others. The connection repeats what
-//! is lost, and `Ack` stands for that. Beside it go heartbeats: of a hundred nodes, each pings about five others a second. All packets have a
-//! header of 2256 bytes, and a heartbeat tells of ten others, with 104 bytes for each.
+//! Models Redis Cluster with `cluster-node-timeout 15000`. A node that is sure of a death broadcasts it, and
+//! `Ack` models TCP retransmission. Each of the hundred nodes also pings about five others a second. Every
+//! packet has a 2256-byte header, and a heartbeat has ten gossip entries of 104 bytes each.
 
 use std::fmt;
 
@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 
 const HEADER: usize = 2256;
 const ENTRIES: usize = 10 * 104;
-/// A ping is due so often, and so long a connection waits before it repeats something.
-const AGAIN: Millis = Millis(200);
+/// The ping interval, and also the retransmission timeout.
+const INTERVAL: Millis = Millis(200);
 
-/// Redis would find out by itself what a crash has made it forget, but not in five seconds. So here it is on disk.
+/// This state is saved to disk. Redis would relearn it after a crash, but not within five seconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Process {
     dead: Vec<Id>,
-    /// Whom to tell of which death.
+    /// Unacknowledged `FAIL` messages, as (receiver, dead node).
     fails: Vec<(Id, Id)>,
 }
 
@@ -30,7 +30,7 @@ pub enum Message {
     Pong(Bytes),
 }
 
-/// As many as a packet of Redis Cluster has.
+/// Padding that gives a message the size of a Redis Cluster packet.
 #[derive(Serialize, Deserialize)]
 pub struct Bytes(String);
 
@@ -42,7 +42,7 @@ impl Member for Process {
     fn start(disk: Option<Process>, io: &mut Io<Self>) -> Self {
         let process = disk.unwrap_or_default();
         process.dead.iter().for_each(|node| io.report(Dead(*node)));
-        io.alarm(AGAIN);
+        io.alarm(INTERVAL);
         process
     }
 
@@ -65,10 +65,10 @@ impl Member for Process {
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        io.alarm(AGAIN);
+        io.alarm(INTERVAL);
         self.send_fails(io);
-        let further = io.random(1..io.members() as u64) as usize;
-        io.send((io.me() + further) % io.members(), Message::Ping(Bytes::new(HEADER + ENTRIES)));
+        let offset = io.random(1..io.members() as u64) as usize;
+        io.send((io.me() + offset) % io.members(), Message::Ping(Bytes::new(HEADER + ENTRIES)));
     }
 }
 

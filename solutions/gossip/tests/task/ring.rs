@@ -1,6 +1,6 @@
-//! Handing it on. The nodes stand in a ring, and each sees to it that the next one knows what it knows: it repeats itself until that one says
-//! thanks, and as long as nobody does, it also tells the one after. One stranger hears of it as well, so that the news need not walk all the
-//! way round. When all have said thanks there is silence.
+//! An answer that passes the news along a ring. A node resends its list until its successor acknowledges it,
+//! and adds further successors while none does. It also notifies one random node, as a shortcut around the
+//! ring. Once everything is acknowledged, no messages are sent.
 
 use core_types::Millis;
 use design::everybody_knows::{Dead, EverybodyKnows};
@@ -9,19 +9,19 @@ use serde::{Deserialize, Serialize};
 
 pub struct Process {
     dead: Vec<Id>,
-    /// Those who come next and have not yet said thanks for all of that.
-    owed: Vec<Id>,
-    has_thanks: bool,
+    /// The successors that have not yet acknowledged the whole list.
+    pending: Vec<Id>,
+    is_acknowledged: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Message {
     Dead(Vec<Id>),
-    /// For so many.
+    /// Acknowledges a list of this length.
     Thanks(usize),
 }
 
-const AGAIN: Millis = Millis(250);
+const RETRY: Millis = Millis(250);
 
 impl Member for Process {
     type Task = EverybodyKnows;
@@ -29,7 +29,7 @@ impl Member for Process {
     type Disk = Vec<Id>;
 
     fn start(disk: Option<Vec<Id>>, io: &mut Io<Self>) -> Self {
-        let mut process = Process { dead: Vec::new(), owed: Vec::new(), has_thanks: false };
+        let mut process = Process { dead: Vec::new(), pending: Vec::new(), is_acknowledged: false };
         process.learn(disk.unwrap_or_default(), io);
         process
     }
@@ -45,23 +45,23 @@ impl Member for Process {
                 self.learn(nodes, io);
                 io.send(from, thanks);
             }
-            Message::Thanks(number) if number == self.dead.len() && self.owed.contains(&from) => {
-                self.has_thanks = true;
-                self.owed.retain(|next| *next != from);
+            Message::Thanks(number) if number == self.dead.len() && self.pending.contains(&from) => {
+                self.is_acknowledged = true;
+                self.pending.retain(|next| *next != from);
             }
             Message::Thanks(_) => {}
         }
     }
 
     fn alarm(&mut self, io: &mut Io<Self>) {
-        if !self.has_thanks {
-            let mut next = (1..io.members()).map(|further| (io.me() + further) % io.members());
-            self.owed.extend(next.find(|next| !self.owed.contains(next) && !self.dead.contains(next)));
+        if !self.is_acknowledged {
+            let mut next = (1..io.members()).map(|offset| (io.me() + offset) % io.members());
+            self.pending.extend(next.find(|next| !self.pending.contains(next) && !self.dead.contains(next)));
         }
-        self.owed.retain(|next| !self.dead.contains(next));
-        self.owed.iter().for_each(|next| io.send(*next, Message::Dead(self.dead.clone())));
-        if !self.owed.is_empty() || !self.has_thanks {
-            io.alarm(AGAIN);
+        self.pending.retain(|next| !self.dead.contains(next));
+        self.pending.iter().for_each(|next| io.send(*next, Message::Dead(self.dead.clone())));
+        if !self.pending.is_empty() || !self.is_acknowledged {
+            io.alarm(RETRY);
         }
     }
 }
@@ -77,8 +77,8 @@ impl Process {
         news.into_iter().for_each(|node| io.report(Dead(node)));
         let stranger = io.random(0..io.members() as u64) as Id;
         io.send(stranger, Message::Dead(self.dead.clone()));
-        self.has_thanks = false;
-        self.owed.clear();
+        self.is_acknowledged = false;
+        self.pending.clear();
         self.alarm(io);
     }
 }

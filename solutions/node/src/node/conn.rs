@@ -3,7 +3,7 @@ use core_types::{Endpoint, Frame, Millis, Offset, Protocol};
 
 use crate::acl::UserId;
 use crate::effect::ConnId;
-use crate::layers::redirection::Says;
+use crate::layers::redirection::RoutingFlags;
 use crate::layers::trees::OverLimit;
 use crate::layers::wire::{CommandDecoder, Encoder, FrameDecoder};
 use crate::node::barrier::Holds;
@@ -141,7 +141,7 @@ pub(crate) struct Conn {
     /// What it said of itself by `REPLCONF` so far.
     pub(crate) hello: Hello,
     /// In a cluster: what it said by `ASKING` and `READONLY`.
-    pub(crate) says: Says,
+    pub(crate) says: RoutingFlags,
 }
 
 impl Conn {

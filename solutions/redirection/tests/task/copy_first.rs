@@ -1,5 +1,5 @@
-//! The whole slot moves at once. It is copied while clients use it, then what has changed meanwhile, until so little is left that the clients can
-//! wait for it.
+//! An answer that hands over the whole slot at once. It copies the slot while clients use it, and then copies
+//! the changes, until the rest is small enough to block the clients for.
 
 use core_types::Millis;
 use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request, Value};
@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 pub struct Process {
     slot: Slot,
-    /// What the new node has written down so far.
+    /// The values that the target has saved so far.
     copied: Vec<Option<Value>>,
-    /// The copy that is under way.
+    /// The batch that is in flight.
     copy: Vec<(Key, Value)>,
-    /// Clients who ask while the slot changes hands.
+    /// Clients that are blocked during the handover.
     waiting: Vec<(Client, Key)>,
 }
 
@@ -21,7 +21,7 @@ pub struct Slot {
     stage: Stage,
     keys: Vec<Value>,
     to: Option<Id>,
-    /// Copies have numbers, so that a late answer to an earlier one is known as such, also after a crash.
+    /// The number of the batch. It identifies late replies to earlier batches, even after a crash.
     round: u64,
 }
 
@@ -37,7 +37,7 @@ pub enum Stage {
 pub enum Message {
     Copy(u64, Vec<(Key, Value)>),
     Copied(u64),
-    /// With this the slot is complete, and yours.
+    /// The last keys, together with the ownership of the slot.
     Own(Vec<(Key, Value)>),
     Owned,
 }
@@ -126,7 +126,7 @@ impl Member for Process {
 }
 
 impl Process {
-    /// The greater value is the newer one, whichever arrives first.
+    /// Saves the keys. Messages may be reordered, so the greater value is kept: it is the newer one.
     fn write(&mut self, keys: &[(Key, Value)], io: &mut Io<Self>) {
         if self.slot.stage != Stage::Gone {
             keys.iter().for_each(|(key, value)| self.slot.keys[*key] = self.slot.keys[*key].max(*value));

@@ -1,4 +1,4 @@
-//! The design task of lab 8: answers of other shapes, mistakes, and what each comes to.
+//! Tests the design task of lab 8 with alternative answers and known mistakes.
 #![allow(missing_docs, unreachable_pub, reason = "answers are written as a learner writes them")]
 
 #[path = "../../exercises/8.11.rs"]
@@ -40,7 +40,7 @@ fn targeted_storms_catch_what_random_ones_miss() {
 }
 
 #[test]
-fn answers_of_different_shape_have_the_stars_and_costs_that_the_book_shows() {
+fn alternative_answers_have_the_stars_and_costs_shown_in_the_book() {
     compare::<Houses>(
         "moving-house",
         "Moving house, four ways",

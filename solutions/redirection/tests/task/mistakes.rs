@@ -1,4 +1,4 @@
-//! The former node sends one key after the other. With one mistake at a time.
+//! Answers in which the source sends the keys one at a time, each with at most one mistake.
 
 use core_types::Millis;
 use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request, Value};
@@ -18,18 +18,18 @@ pub const NEEDS_FORMER_NODE: u8 = 8;
 pub struct Process<const MISTAKE: u8> {
     slot: Slot,
     waiting: Vec<(Client, Key)>,
-    /// After a restart, it does nothing until the former node has answered.
+    /// After a restart, the node does nothing until the previous owner has replied.
     is_recovering: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Slot {
-    keys: Vec<Place>,
+    keys: Vec<KeyState>,
     to: Option<Id>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Place {
+pub enum KeyState {
     Before,
     Here(Value),
     Leaving(Value),
@@ -50,7 +50,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     type Disk = Slot;
 
     fn start(disk: Option<Slot>, io: &mut Io<Self>) -> Self {
-        let first = if io.me() == 0 { Place::Here(Value::default()) } else { Place::Before };
+        let first = if io.me() == 0 { KeyState::Here(Value::default()) } else { KeyState::Before };
         let is_recovering = MISTAKE == NEEDS_FORMER_NODE && io.me() > 0 && disk.is_some();
         let slot = disk.unwrap_or(Slot { keys: vec![first; KEYS], to: None });
         io.alarm(Millis(100));
@@ -61,19 +61,19 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         match request {
             Request::Incr(..) if self.is_recovering => {}
             Request::Incr(client, key) => {
-                let place = &mut self.slot.keys[key];
-                match (*place, self.slot.to) {
-                    (Place::Leaving(value), _) if MISTAKE == STILL_COUNTED => {
-                        *place = Place::Leaving(value.plus_one());
+                let state = &mut self.slot.keys[key];
+                match (*state, self.slot.to) {
+                    (KeyState::Leaving(value), _) if MISTAKE == STILL_COUNTED => {
+                        *state = KeyState::Leaving(value.plus_one());
                         io.save(&self.slot);
                         io.report(Answer::Value(client, value.plus_one()));
                     }
-                    (Place::Here(value), _) => {
-                        *place = Place::Here(value.plus_one());
+                    (KeyState::Here(value), _) => {
+                        *state = KeyState::Here(value.plus_one());
                         io.save(&self.slot);
                         io.report(Answer::Value(client, value.plus_one()));
                     }
-                    (Place::Gone, Some(to)) => io.report(Answer::Ask(client, to)),
+                    (KeyState::Gone, Some(to)) => io.report(Answer::Ask(client, to)),
                     _ => self.waiting.push((client, key)),
                 }
             }
@@ -91,9 +91,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             Message::Resume => self.is_recovering = false,
             Message::Take(keys) => {
                 for (key, value) in &keys {
-                    let is_new = self.slot.keys[*key] == Place::Before;
+                    let is_new = self.slot.keys[*key] == KeyState::Before;
                     if is_new || MISTAKE == COPIED_AGAIN {
-                        self.slot.keys[*key] = Place::Here(*value);
+                        self.slot.keys[*key] = KeyState::Here(*value);
                     }
                 }
                 if MISTAKE != NOT_SAVED {
@@ -102,9 +102,9 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
                 io.send(from, Message::Taken(keys.into_iter().map(|(key, _)| key).collect()));
             }
             Message::Taken(keys) => {
-                let is_new = |key: &Key| self.slot.keys[*key] != Place::Gone;
+                let is_new = |key: &Key| self.slot.keys[*key] != KeyState::Gone;
                 if keys.iter().any(is_new) {
-                    keys.iter().for_each(|key| self.slot.keys[*key] = Place::Gone);
+                    keys.iter().for_each(|key| self.slot.keys[*key] = KeyState::Gone);
                     io.save(&self.slot);
                     self.alarm(io);
                 }
@@ -121,22 +121,22 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             return io.alarm(Millis(100));
         }
         let Some(to) = self.slot.to else { return };
-        let leaving = self.slot.keys.iter().any(|place| matches!(place, Place::Leaving(_)));
+        let leaving = self.slot.keys.iter().any(|state| matches!(state, KeyState::Leaving(_)));
         if leaving && MISTAKE == TAKEN_BACK {
-            for place in &mut self.slot.keys {
-                if let Place::Leaving(value) = *place {
-                    *place = Place::Here(value);
+            for state in &mut self.slot.keys {
+                if let KeyState::Leaving(value) = *state {
+                    *state = KeyState::Here(value);
                 }
             }
             io.save(&self.slot);
             return io.alarm(Millis(100));
         }
         if !leaving {
-            let most = if MISTAKE == ALL_AT_ONCE { KEYS } else { 1 };
-            let here = self.slot.keys.iter_mut().filter(|place| matches!(place, Place::Here(_)));
-            for place in here.take(most) {
-                if let Place::Here(value) = *place {
-                    *place = Place::Leaving(value);
+            let limit = if MISTAKE == ALL_AT_ONCE { KEYS } else { 1 };
+            let here = self.slot.keys.iter_mut().filter(|state| matches!(state, KeyState::Here(_)));
+            for state in here.take(limit) {
+                if let KeyState::Here(value) = *state {
+                    *state = KeyState::Leaving(value);
                 }
             }
             if MISTAKE != FORGETS_THAT_IT_LEFT {
@@ -145,8 +145,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         }
         let keys = self.slot.keys.iter().enumerate();
         let keys: Vec<_> = keys
-            .filter_map(|(key, place)| match place {
-                Place::Leaving(value) => Some((key, *value)),
+            .filter_map(|(key, state)| match state {
+                KeyState::Leaving(value) => Some((key, *value)),
                 _ => None,
             })
             .collect();
@@ -154,7 +154,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
             return;
         }
         if MISTAKE == SENT_ONCE {
-            keys.iter().for_each(|(key, _)| self.slot.keys[*key] = Place::Gone);
+            keys.iter().for_each(|(key, _)| self.slot.keys[*key] = KeyState::Gone);
         }
         io.send(to, Message::Take(keys));
         io.alarm(Millis(100));

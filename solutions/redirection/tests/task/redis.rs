@@ -1,19 +1,19 @@
-//! As Redis does it: `MIGRATE` copies up to ten keys, and its node does nothing else until the other one has them. Then it deletes them. As long as a node has a
-//! key, that one counts, and what the other has is overwritten by the next attempt.
+//! Models Redis: `MIGRATE` copies up to ten keys, blocks the source until the target has them, and then
+//! deletes them. While the source has a key, its copy is authoritative, and a retry overwrites the target's.
 
 use core_types::Millis;
 use design::moving_house::{Answer, Client, KEYS, Key, MovingHouse, Request, Value};
 use design::{Id, Io, Member};
 use serde::{Deserialize, Serialize};
 
-/// What `redis-cli --cluster reshard` moves with one command.
+/// How many keys `redis-cli --cluster reshard` moves with one command.
 const PIPELINE: usize = 10;
 
 pub struct Process {
     slot: Slot,
-    /// The keys that `MIGRATE` is busy with, and since when: its connection.
+    /// The running `MIGRATE`: its start time, which identifies its connection, and its keys.
     busy: Option<(u64, Vec<(Key, Value)>)>,
-    /// What clients have sent meanwhile.
+    /// The requests that clients have sent while the node is blocked.
     buffered: Vec<(Client, Key)>,
 }
 
@@ -21,7 +21,7 @@ pub struct Process {
 pub struct Slot {
     keys: Vec<Option<Value>>,
     to: Option<Id>,
-    /// The last connection that keys have come from. What an earlier one still brings is too late.
+    /// The latest connection that delivered keys. Keys from earlier connections are ignored.
     connection: Option<u64>,
 }
 
@@ -89,7 +89,7 @@ impl Member for Process {
         }
     }
 
-    /// TCP sends again what is lost.
+    /// Models TCP retransmission.
     fn alarm(&mut self, io: &mut Io<Self>) {
         if let (Some((since, keys)), Some(to)) = (&self.busy, self.slot.to) {
             io.send(to, Message::Restore { since: *since, keys: keys.clone() });

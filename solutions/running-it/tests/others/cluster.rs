@@ -1,4 +1,4 @@
-//! Of the second half, 10.6 to 10.10.
+//! Alternative answers to exercises 10.6 to 10.10.
 
 use std::collections::BTreeMap;
 
@@ -46,9 +46,9 @@ fn a_read_is_stale_on_a_link_that_gets_slower_and_slower() {
     accepted(|seed, trace| suite::judge_stale(&schedule, true, seed, trace));
 }
 
-/// All masters are cut off from each other, and one keeps the replicas.
+/// Half of the masters, rounded up, are isolated. The others stay connected to the replicas.
 #[test]
-fn a_cluster_stops_when_each_master_is_alone() {
+fn a_cluster_stops_when_half_of_the_masters_are_isolated() {
     let partition = |map: &Map| {
         let (masters, replicas) = (map.masters(), map.replicas());
         let stay = masters.len() / 2;
@@ -63,9 +63,9 @@ fn a_cluster_stops_when_each_master_is_alone() {
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[1, 1, 1, 1, 2]), partition, seed, trace));
 }
 
-/// With an even number of masters one cable is enough: no half is a majority.
+/// With an even number of masters, one split is enough, because neither half is a majority.
 #[test]
-fn a_cluster_stops_in_two_halves() {
+fn a_cluster_stops_when_its_masters_are_split_in_half() {
     let partition = |map: &Map| {
         let masters = map.masters();
         Schedule::new()
@@ -76,9 +76,9 @@ fn a_cluster_stops_in_two_halves() {
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[1, 1, 1, 1]), partition, seed, trace));
 }
 
-/// Who hears others and is not heard is no help either.
+/// A master that can receive but not send does not count towards the majority.
 #[test]
-fn a_cluster_stops_when_masters_are_not_heard() {
+fn a_cluster_stops_when_half_of_the_masters_cannot_send() {
     let partition = |map: &Map| {
         let masters = map.masters();
         let gone = masters.iter().skip(masters.len() / 2);
@@ -87,15 +87,15 @@ fn a_cluster_stops_when_masters_are_not_heard() {
     accepted(|seed, trace| suite::judge_stop(&Map::new(&[2, 2, 2]), partition, seed, trace));
 }
 
-fn most(site: &Site) -> usize {
+fn per_rack(site: &Site) -> usize {
     site.shards.saturating_sub(1) / 2
 }
 
 fn is_possible(site: &Site) -> bool {
-    site.replicas > 0 && most(site) * site.racks >= site.shards && site.nodes() <= site.racks * site.room
+    site.replicas > 0 && per_rack(site) * site.racks >= site.shards && site.nodes() <= site.racks * site.room
 }
 
-/// Each replica goes to the emptiest rack that has nothing of its shard.
+/// Places each replica in the emptiest rack that has no node of its shard.
 fn emptiest_first(site: &Site) -> Option<Vec<Spot>> {
     if !is_possible(site) {
         return None;
@@ -118,7 +118,7 @@ fn emptiest_first(site: &Site) -> Option<Vec<Spot>> {
     Some(spots)
 }
 
-/// Replicas go backwards.
+/// Places replicas in the racks before their master's rack.
 fn backwards(site: &Site) -> Option<Vec<Spot>> {
     let rack = |shard: usize, step: usize| (shard + site.racks - step) % site.racks;
     let spot = |shard| Spot {
@@ -129,7 +129,7 @@ fn backwards(site: &Site) -> Option<Vec<Spot>> {
 }
 
 #[test]
-fn other_placements_survive() {
+fn alternative_rack_placements_are_accepted() {
     for place in [emptiest_first, backwards] {
         for (racks, shards, replicas) in [(3, 3, 1), (4, 4, 1), (5, 7, 2), (8, 12, 1), (3, 4, 1)] {
             let site = suite::site(racks, shards, replicas);
@@ -139,7 +139,7 @@ fn other_placements_survive() {
 }
 
 #[test]
-fn other_lines_fix_the_clusters() {
+fn alternative_configuration_fixes_are_accepted() {
     let fixes: [&[(&str, &str)]; 6] = [
         &[("a2", "cluster-replica-no-failover no"), ("a1", "cluster-slave-no-failover no")],
         &[("C", "cluster-node-timeout 5000"), ("B", "cluster-node-timeout 1000")],
@@ -156,8 +156,8 @@ fn other_lines_fix_the_clusters() {
     }
 }
 
-/// The heavy slots are counted by the nodes themselves; the slots of one hash tag are asked for once; and the plan takes the
-/// smallest slots first.
+/// A survey that lets the nodes count the keys of crowded slots, caches the slot of each hash tag, and moves
+/// the smallest slots first.
 fn frugal(probe: &mut dyn Probe) -> Survey {
     let keys = skew::walk(&mut Frugal { probe, known: BTreeMap::new() });
     let mut slots = skew::weights(&keys);
@@ -178,7 +178,7 @@ fn frugal(probe: &mut dyn Probe) -> Survey {
     }
 }
 
-/// A probe that does not ask twice for the slot of a hash tag.
+/// A probe that caches the slot of each hash tag.
 struct Frugal<'a> {
     probe: &'a mut dyn Probe,
     known: BTreeMap<String, core_types::Frame>,
@@ -226,18 +226,17 @@ fn smallest_first(masters: usize, slots: &BTreeMap<Slot, Weight>) -> Vec<Move> {
 }
 
 #[test]
-fn another_survey_finds_the_same() {
+fn an_alternative_survey_is_accepted() {
     accepted(|seed, trace| suite::judge_survey(frugal, seed, seed == 0, trace));
 }
 
-/// What a judge says about a wrong answer, by which it is known again.
+/// Returns the detail text with which a judge rejects a wrong answer.
 fn refused(judge: impl Fn(&mut Trace) -> Result<(), Broken>) -> String {
     judge(&mut Trace::default()).expect_err("it is wrong").detail
 }
 
-/// Mistakes that look alike are told apart.
 #[test]
-fn wrong_answers_have_names_of_their_own() {
+fn similar_mistakes_get_distinct_messages() {
     let crawling = Schedule::new()
         .at(at(5), slow(&["master"], &["replica-1"], at(29)))
         .at(at(50), fast(&["master"], &["replica-1"]));

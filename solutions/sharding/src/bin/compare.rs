@@ -1,4 +1,4 @@
-//! Prints how modulo, rings and slots distribute the same keys: `cargo run -p lab-6 --bin compare [SERVERS]`.
+//! Compares modulo, rings and slots on the same keys: `cargo run -p lab-6 --bin compare [SERVERS]`.
 
 fn main() {
     let servers = std::env::args().nth(1).map_or(Ok(5), |text| text.parse());

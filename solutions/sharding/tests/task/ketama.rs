@@ -1,4 +1,4 @@
-//! The ring of the exercises, as Twemproxy has it.
+//! An answer that uses Twemproxy's ring, from exercises 6.2 and 6.3.
 
 use design::move_little::{KEYS, MoveLittle, Server};
 use design::{Id, Io, Member};
@@ -21,9 +21,9 @@ impl Member for Process {
             .iter()
             .map(|server| solution_6::Server::new(format!("s{}", server.id), server.size as u32));
         let ring = Ring::new(&named.collect::<Vec<_>>());
-        let place =
+        let owner =
             |key: u64| servers[ring.owner(Hash::Md5.of(key.to_string().as_bytes())).unwrap_or_default()].id;
-        io.report((0..KEYS).map(place).collect());
+        io.report((0..KEYS).map(owner).collect());
     }
 
     fn message(&mut self, _from: Id, _message: (), _io: &mut Io<Self>) {}

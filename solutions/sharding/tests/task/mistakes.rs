@@ -1,4 +1,4 @@
-//! A place is computed from the key and the servers, with one mistake at a time.
+//! Answers that compute a key's server from the key and the servers, each with one mistake.
 
 use design::move_little::{KEYS, MoveLittle, Server, hash};
 use design::{Id, Io, Member};
@@ -27,7 +27,7 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     }
 
     fn request(&mut self, mut servers: Vec<Server>, io: &mut Io<Self>) {
-        // "So many servers cannot have gone at once."
+        // The mistake: it assumes that so many servers cannot have left at once.
         if MISTAKE == SHORT_LIST_IGNORED && servers.len() < 3 {
             return;
         }
@@ -35,8 +35,8 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
         if MISTAKE == REMEMBERS {
             self.places = balanced(&self.places, servers);
         } else {
-            let shelves = shelves::<MISTAKE>(&servers);
-            self.places = (0..KEYS).map(|key| place(hash(key), &shelves, io)).collect();
+            let vnodes = vnodes::<MISTAKE>(&servers);
+            self.places = (0..KEYS).map(|key| owner(hash(key), &vnodes, io)).collect();
         }
         io.report(self.places.iter().copied().collect());
     }
@@ -46,24 +46,24 @@ impl<const MISTAKE: u8> Member for Process<MISTAKE> {
     fn alarm(&mut self, _io: &mut Io<Self>) {}
 }
 
-/// One for each gigabyte: its server, and a random number of its own.
-fn shelves<const MISTAKE: u8>(servers: &[Server]) -> Vec<(u64, u64)> {
+/// Returns one virtual node per gigabyte: the server's ID and a pseudo-random number.
+fn vnodes<const MISTAKE: u8>(servers: &[Server]) -> Vec<(u64, u64)> {
     let count = |server: &Server| if MISTAKE == ALL_EQUAL { 1 } else { server.size };
     let of = |server: &Server| {
         let id = server.id;
-        (0..count(server)).map(move |shelf| (id, hash(100 * id + shelf)))
+        (0..count(server)).map(move |index| (id, hash(100 * id + index)))
     };
     servers.iter().flat_map(of).collect()
 }
 
-fn place<const MISTAKE: u8>(key: u64, shelves: &[(u64, u64)], io: &mut Io<Process<MISTAKE>>) -> u64 {
-    let count = shelves.len() as u64;
+fn owner<const MISTAKE: u8>(key: u64, vnodes: &[(u64, u64)], io: &mut Io<Process<MISTAKE>>) -> u64 {
+    let count = vnodes.len() as u64;
     let found = match MISTAKE {
-        DRAWS => shelves.get(io.random(0..count) as usize),
-        ALL_EQUAL | SHORT_LIST_IGNORED => shelves.iter().max_by_key(|(_, random)| hash(key ^ random)),
-        HALF_MIXED => shelves.iter().max_by_key(|(_, random)| key ^ random),
-        FEW_POINTS => shelves.iter().min_by_key(|(_, random)| random.wrapping_sub(key)),
-        _ => shelves.get((key % count) as usize),
+        DRAWS => vnodes.get(io.random(0..count) as usize),
+        ALL_EQUAL | SHORT_LIST_IGNORED => vnodes.iter().max_by_key(|(_, random)| hash(key ^ random)),
+        HALF_MIXED => vnodes.iter().max_by_key(|(_, random)| key ^ random),
+        FEW_POINTS => vnodes.iter().min_by_key(|(_, random)| random.wrapping_sub(key)),
+        _ => vnodes.get((key % count) as usize),
     };
     found.map_or(0, |(id, _)| *id)
 }

@@ -1,11 +1,11 @@
-//! A ring: each server has points on it, and more of them the larger it is. A key belongs to the next point.
+//! An answer with a ring: a server has points in proportion to its size, and a key belongs to the next point.
 
 use design::move_little::{KEYS, MoveLittle, Server, hash};
 use design::{Id, Io, Member};
 
 pub struct Process;
 
-/// So many for each gigabyte.
+/// Points per gigabyte.
 const POINTS: u64 = 64;
 
 impl Member for Process {
@@ -24,11 +24,11 @@ impl Member for Process {
         };
         let mut ring: Vec<(u64, u64)> = servers.iter().flat_map(points).collect();
         ring.sort_unstable();
-        let place = |key| {
+        let owner = |key| {
             let next = ring.partition_point(|(at, _)| *at < hash(key));
             ring.get(next).unwrap_or(&ring[0]).1
         };
-        io.report((0..KEYS).map(place).collect());
+        io.report((0..KEYS).map(owner).collect());
     }
 
     fn message(&mut self, _from: Id, _message: (), _io: &mut Io<Self>) {}

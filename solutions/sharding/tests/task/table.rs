@@ -1,5 +1,5 @@
-//! A table says where each key is, as Redis Cluster has one for its slots. A client that hears of a change moves the fewest keys that it can, and
-//! tells the others. Of two tables, the one of the later epoch counts.
+//! An answer with a shared table, like Redis Cluster's slot table. After a change, a client moves as few keys
+//! as possible and sends its table to the others. The table with the greater epoch wins.
 
 use std::collections::BTreeMap;
 
@@ -48,23 +48,23 @@ impl Member for Process {
     fn alarm(&mut self, _io: &mut Io<Self>) {}
 }
 
-/// Each server gets exactly its share. A key stays where it is as long as there is room for it.
+/// Gives each server exactly its share. A key stays on its server as long as that server has capacity.
 pub fn balanced(places: &[u64], mut servers: Vec<Server>) -> Vec<u64> {
     servers.sort_by_key(|server| server.id);
     let total: u64 = servers.iter().map(|server| server.size).sum();
-    let mut room = BTreeMap::new();
+    let mut capacity = BTreeMap::new();
     let mut sizes = 0;
     for server in servers {
         let before = KEYS * sizes / total;
         sizes += server.size;
-        room.insert(server.id, KEYS * sizes / total - before);
+        capacity.insert(server.id, KEYS * sizes / total - before);
     }
     let mut take = |id: u64| {
-        let left = room.get_mut(&id).filter(|left| **left > 0)?;
+        let left = capacity.get_mut(&id).filter(|left| **left > 0)?;
         *left -= 1;
         Some(id)
     };
     let stay: Vec<Option<u64>> = (0..KEYS as usize).map(|key| take(*places.get(key)?)).collect();
-    let mut free = room.into_iter().flat_map(|(id, left)| (0..left).map(move |_| id));
+    let mut free = capacity.into_iter().flat_map(|(id, left)| (0..left).map(move |_| id));
     stay.into_iter().filter_map(|stays| stays.or_else(|| free.next())).collect()
 }

@@ -1,4 +1,4 @@
-//! Task 9: no ticket is sold twice, whoever dies, and one node sells them once all is quiet.
+//! Task 9: no ticket is sold twice, whichever node dies, and one node sells tickets after the storm.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +12,15 @@ use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
 };
 
-/// Three copies of one slot, and clients who buy tickets. When the storm is over, the owner dies, and the others need another.
+/// Three replicas of one slot, and clients that buy tickets. After the storm, the owner is killed.
 #[derive(Default)]
 pub struct Copies {
     sales: BTreeMap<u64, Sale>,
     clients: BTreeMap<Client, Purchase>,
-    /// How often a ticket was asked for.
+    /// The number of ticket requests so far.
     requests: u64,
-    /// After the storm, one client for each node that is up. It asks that node until it has a ticket.
-    patient: Vec<(Id, Client)>,
+    /// After the storm, one client per live node. Each retries at its node until it has a ticket.
+    probes: Vec<(Id, Client)>,
     waited: Millis,
     killed_at: Option<Millis>,
     outage: Option<Millis>,
@@ -33,30 +33,30 @@ struct Sale {
     at: Millis,
 }
 
-/// How far a client has come.
+/// The progress of one client's purchase.
 struct Purchase {
     since: Millis,
-    /// The nodes that it has been sent to.
+    /// The nodes to which the client was redirected.
     sent_to: Vec<Id>,
     sale: Option<Sale>,
 }
 
 const SETTLES: Millis = Millis(5000);
 const NEW_OWNER: Millis = Millis(8000);
-/// So long a client waits for its ticket when nothing is broken.
+/// How long a client waits for its ticket when there are no faults.
 const TIMEOUT: Millis = Millis(200);
-/// As many redirections as a client follows.
-const MOST_HOPS: usize = 5;
+/// The maximum number of redirections that a client follows.
+const MAX_HOPS: usize = 5;
 
-/// Clients in a storm. Those who come later have greater numbers.
+/// The number of clients in a storm. Clients after the storm have greater numbers.
 const CLIENTS: u64 = 80;
-/// At most so many in a storm.
+/// The maximum numbers of power failures and of partial partitions in a storm.
 const POWER_FAILURES: u64 = 8;
-const DETOURS: u64 = 3;
+const PARTIAL_CUTS: u64 = 3;
 /// The time between two bursts of clients, in a targeted storm.
 const BURST: Millis = Millis(400);
 
-/// What the world wakes up for. Smaller numbers are nodes: it is time for a client to ask there.
+/// Wake-up tokens. A smaller token is the ID of a node to which a client should now send a request.
 const ALL_HAVE_TICKETS: u64 = Copies::MEMBERS as u64;
 const TRY_AGAIN: u64 = ALL_HAVE_TICKETS + 1;
 
@@ -66,9 +66,9 @@ impl Copies {
         context.ask(node, Incr(client));
     }
 
-    /// The node that has sold a ticket to each patient client.
+    /// The node that has sold a ticket to every probe client, if there is one.
     fn owner(&self) -> Option<Id> {
-        let mut sellers = self.patient.iter().map(|(_, client)| Some(self.clients[client].sale?.by));
+        let mut sellers = self.probes.iter().map(|(_, client)| Some(self.clients[client].sale?.by));
         let first = sellers.next()??;
         sellers.all(|seller| seller == Some(first)).then_some(first)
     }
@@ -99,22 +99,22 @@ impl Copies {
     }
 
     fn seen(&self) -> String {
-        let lines = self.patient.iter().map(|(node, client)| {
+        let lines = self.probes.iter().map(|(node, client)| {
             let Purchase { sent_to, sale, .. } = &self.clients[client];
-            let way: String = sent_to.iter().map(|to| format!(", was sent to node {to}")).collect();
+            let path: String = sent_to.iter().map(|to| format!(", was sent to node {to}")).collect();
             let end =
                 sale.map_or("got no ticket".into(), |sale| format!("got a ticket from node {}", sale.by));
-            format!("a client asked node {node}{way}, and {end}")
+            format!("a client asked node {node}{path}, and {end}")
         });
         lines.collect::<Vec<_>>().join("\n")
     }
 }
 
-/// All nodes go down in the middle of a purchase, one a moment after the other, and only their disks remember.
+/// Crashes all nodes within 10 ms of each other, during a purchase. Only their disks survive.
 fn power_failure(at: Millis, rng: &mut Rng) -> Vec<Timed<Incr>> {
     let crash = |member| {
         let steps = rng.below(3) as usize;
-        // Some need long: the others have to go on without what these know.
+        // Some nodes restart slowly, so the others must continue without their data.
         let after = if rng.chance(60) { rng.between(2, 50) } else { rng.between(500, 2500) };
         let disruption = Disruption::Crash { member, steps, after: Millis(after) };
         Timed { at: at + Millis(rng.below(10)), act: Act::Disruption(disruption) }
@@ -122,8 +122,8 @@ fn power_failure(at: Millis, rng: &mut Rng) -> Vec<Timed<Incr>> {
     (0..Copies::MEMBERS).map(crash).collect()
 }
 
-/// Two nodes do not reach each other, and both reach the third.
-fn detour(third: Id, lasts: Millis) -> Disruption {
+/// A partial partition: two nodes cannot reach each other, but both reach the third.
+fn partial_cut(third: Id, lasts: Millis) -> Disruption {
     let [from, to] = [1, 2].map(|next| Members::one((third + next) % Copies::MEMBERS));
     Disruption::Cut { from, to, both: true, lasts }
 }
@@ -152,10 +152,10 @@ impl World for Copies {
                 schedule.extend(power_failure(at, rng));
             }
         }
-        for _ in 0..rng.between(0, DETOURS) {
+        for _ in 0..rng.between(0, PARTIAL_CUTS) {
             let at = Millis(rng.below(Self::STORM.0));
             let third = rng.below(Self::MEMBERS as u64) as Id;
-            schedule.push(fault(at, detour(third, Millis(rng.between(500, 3000)))));
+            schedule.push(fault(at, partial_cut(third, Millis(rng.between(500, 3000)))));
         }
         schedule.sort_by_key(|timed| timed.at);
         schedule
@@ -174,7 +174,7 @@ impl World for Copies {
         // Two nodes compete for the third from the start, and the third keeps crashing.
         schedule.retain(|timed| matches!(timed.act, Act::Request(..)));
         let (member, lasts) = (rng.below(Self::MEMBERS as u64) as Id, Self::STORM);
-        let faults = [detour(member, lasts), Disruption::CrashLoop { member, lasts }];
+        let faults = [partial_cut(member, lasts), Disruption::CrashLoop { member, lasts }];
         faults.into_iter().map(|disruption| fault(Millis::ZERO, disruption)).chain(schedule).collect()
     }
 
@@ -195,12 +195,12 @@ impl World for Copies {
             }
             Answer::Moved(client, to) => {
                 let purchase =
-                    self.clients.get_mut(&client).filter(|purchase| purchase.sent_to.len() < MOST_HOPS);
+                    self.clients.get_mut(&client).filter(|purchase| purchase.sent_to.len() < MAX_HOPS);
                 if let Some(purchase) = purchase
                     && to < Self::MEMBERS
                 {
                     purchase.sent_to.push(to);
-                    // It is still the same request.
+                    // A redirected request does not count as a new one.
                     self.requests -= 1;
                     context.ask(to, Incr(client));
                 }
@@ -222,27 +222,27 @@ impl World for Copies {
                     let promise = "Once all is quiet, one node owns the slot, and all clients find it.";
                     return Err(Lost::live(promise, self.seen()));
                 };
-                let purchases = self.patient.iter().map(|(_, client)| &self.clients[client]);
+                let purchases = self.probes.iter().map(|(_, client)| &self.clients[client]);
                 let waits = purchases.filter_map(|purchase| Some(purchase.sale?.at.since(purchase.since).0));
-                self.waited = Millis(waits.sum::<u64>() / self.patient.len() as u64);
+                self.waited = Millis(waits.sum::<u64>() / self.probes.len() as u64);
                 context.note("now the owner dies for good");
                 context.kill(owner);
                 self.killed_at = Some(context.now);
                 let others = (0..Self::MEMBERS).filter(|node| *node != owner);
-                self.patient = others.zip(CLIENTS + TRY_AGAIN..).collect();
+                self.probes = others.zip(CLIENTS + TRY_AGAIN..).collect();
                 return self.woken(TRY_AGAIN, context);
             }
             TRY_AGAIN => {
-                for (node, client) in self.patient.clone() {
+                for (node, client) in self.probes.clone() {
                     self.ask(node, client, context);
                 }
-                // A timeline need not show hundreds of them.
+                // Back off, so that the trace does not show hundreds of retries.
                 let outage = context.now.since(self.killed_at.unwrap_or(context.now));
                 context.wake(Millis(20 + outage.0 / 8), TRY_AGAIN);
             }
             node => {
                 let (node, client) = (node as Id, CLIENTS + 1 + node);
-                self.patient.push((node, client));
+                self.probes.push((node, client));
                 self.ask(node, client, context);
             }
         }

@@ -1,4 +1,4 @@
-//! Task 2: a replica that comes back never continues a history that is not its own.
+//! Task 2: a reconnecting replica never continues from a diverged history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,46 +11,46 @@ use crate::targeted::{fault, harden, isolate};
 use crate::waste::Waste;
 use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
-/// Three members, one of them the master. Now and then an operator promotes another one, and does not reach everybody at once. Clients
-/// write to the member that they take for the master.
+/// Three members, one of them the master. An operator sometimes promotes another member, and reconfigures the
+/// rest with a delay. Clients write to the member that they consider the master.
 #[derive(Default)]
 pub struct Promotions {
     master: Id,
-    /// What the master has shown last: it may not lose it.
-    owed: Vec<Write>,
-    /// What each member has shown last, also if it is down now.
+    /// The data that the master last reported, which it must not lose.
+    committed: Vec<Write>,
+    /// The data that each member last reported, even if it is down now.
     shown: [Vec<Write>; Promotions::MEMBERS],
-    /// Whom the operator has told each member to follow.
+    /// The master that the operator has configured for each member.
     ordered: [Option<Id>; Promotions::MEMBERS],
-    /// What comes before each write, and who said so first.
+    /// For each write, the writes before it and the first member that reported it.
     before: BTreeMap<u32, (Vec<Write>, Id)>,
-    /// Which member has ever had which write.
+    /// All (write, member) pairs that were ever reported.
     had: BTreeSet<(u32, Id)>,
     quiet: Quiet,
     waste: Waste,
 }
 
-/// Writes after the storm.
+/// The writes after the storm.
 #[derive(Default)]
 struct Quiet {
-    /// How many writes there were before.
+    /// The number of writes before them.
     base: usize,
-    /// When each came.
+    /// When each write was requested.
     asked: Vec<Millis>,
-    /// How long each took to get to all members.
+    /// How long each write took to reach all members.
     took: Vec<u64>,
 }
 
-/// Most of the data come in the first second, before anything breaks.
+/// Most of the data is written in the first second, before any fault.
 const FILLED: Millis = Millis(1000);
 const EARLY: usize = 24;
 const WRITES: usize = 40;
 const SETTLES: Millis = Millis(2000);
 const QUIET_WRITES: u32 = 4;
-/// In quiet times a write should be everywhere by then, and the next one comes.
-const BETWEEN: Millis = Millis(1000);
+/// The interval between writes after the storm. Each write must reach all members within it.
+const INTERVAL: Millis = Millis(1000);
 
-/// Wakes the world for a write. Smaller tokens are members whom the operator has to tell something.
+/// The wake-up token for a write. A smaller token is the ID of a member that the operator must reconfigure.
 const WRITE: u64 = Promotions::MEMBERS as u64;
 
 impl World for Promotions {
@@ -58,7 +58,7 @@ impl World for Promotions {
 
     const MEMBERS: usize = 3;
     const STORM: Millis = Millis(8000);
-    const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * BETWEEN.0);
+    const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * INTERVAL.0);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "bytes sent for each 100 that a replica lacked", unit: "", most: 250, reference: 174 },
         Figure {
@@ -82,16 +82,17 @@ impl World for Promotions {
         with_requests(schedule, &masters, rng)
     }
 
-    /// A row of promotions. During each master's reign, one member is cut off and keeps an older history.
+    /// A series of promotions. During each master's term, one member is cut off and keeps an older history.
     fn targeted(rng: &mut Rng) -> Vec<Timed<Request>> {
         let other = |member: Id, rng: &mut Rng| (member + rng.between(1, 2) as Id) % Self::MEMBERS;
         let first = rng.below(Self::MEMBERS as u64) as Id;
         let second = other(first, rng);
         let third = (0..Self::MEMBERS).sum::<Id>() - first - second;
-        // `first` leads twice. In between, `second` undoes its first reign, of which `third` keeps a part.
+        // `first` is master twice. In between, `second` discards its first term, of which `third` keeps a
+        // part.
         let mut planned =
             if rng.chance(60) { vec![(first, third), (second, third), (first, second)] } else { Vec::new() };
-        // A reign without writes leaves no trace in the data.
+        // A term without writes is invisible in the data.
         let idle = (!planned.is_empty() && rng.chance(70)).then_some(second);
         let (mut schedule, mut masters, mut at) = (Vec::new(), vec![(Millis::ZERO, 0)], FILLED);
         while at < Self::STORM {
@@ -127,7 +128,7 @@ impl World for Promotions {
             Request::Write(_) => return,
         };
         self.ordered[member] = Some(master);
-        // A master that has stood still hears only now what the operator said a while ago.
+        // A master that was paused receives the operator's earlier command only now.
         if master != self.master && (master == member || self.master == member) {
             self.promote(master, context);
         }
@@ -136,11 +137,11 @@ impl World for Promotions {
     fn reported(&mut self, by: Id, data: Vec<Write>, context: &mut Context<Request>) -> Result<(), Lost> {
         let known = self.shown[by].iter().zip(&data).take_while(|(before, now)| before == now).count();
         for index in known..data.len() {
-            self.follows(by, data[index], &data[..index])?;
+            self.check_history(by, data[index], &data[..index])?;
         }
         self.shown[by] = data;
         if by == self.master {
-            self.keeps()?;
+            self.check_master()?;
         }
         self.measure(context.now);
         Ok(())
@@ -166,29 +167,29 @@ impl World for Promotions {
 
     fn woken(&mut self, token: u64, context: &mut Context<Request>) -> Result<(), Lost> {
         if token != WRITE {
-            self.tell(token as Id, context);
+            self.reconfigure(token as Id, context);
             return Ok(());
         }
-        self.look()?;
+        self.check_converged()?;
         if self.quiet.asked.is_empty() {
-            self.quiet.base = self.owed.len();
+            self.quiet.base = self.committed.len();
         }
         self.quiet.asked.push(context.now);
         let number = self.quiet.asked.len() as u32;
         let write = Write::new(text(&mut context.rng), WRITES as u32 + number);
         context.ask(self.master, Request::Write(write));
         if number < QUIET_WRITES {
-            context.wake(BETWEEN, WRITE);
+            context.wake(INTERVAL, WRITE);
         }
         Ok(())
     }
 
     fn end(&self, _: &Context<Request>) -> Result<(), Lost> {
-        self.look()
+        self.check_converged()
     }
 
     fn figures(&self, meter: &Meter) -> Vec<u64> {
-        // The first member that has a write has it from a client.
+        // The first member to have a write got it from a client, not through replication.
         let lacked = (self.had.len() - self.before.len()) as u64;
         let quiet = &self.quiet.took;
         vec![
@@ -209,7 +210,7 @@ impl World for Promotions {
 impl Promotions {
     fn promote(&mut self, member: Id, context: &mut Context<Request>) {
         self.master = member;
-        self.owed.clone_from(&self.shown[member]);
+        self.committed.clone_from(&self.shown[member]);
         for other in 0..Self::MEMBERS {
             let late = if context.rng.chance(40) { 2500 } else { 10 };
             let late = Millis(context.rng.between(1, late));
@@ -217,8 +218,8 @@ impl Promotions {
         }
     }
 
-    /// The operator tells a member who the master is, and tries again if it is down.
-    fn tell(&mut self, member: Id, context: &mut Context<Request>) {
+    /// Configures a member with the current master, and retries later if the member is down.
+    fn reconfigure(&mut self, member: Id, context: &mut Context<Request>) {
         if self.ordered[member] == Some(self.master) {
             return;
         }
@@ -229,8 +230,8 @@ impl Promotions {
         context.ask(member, request);
     }
 
-    /// Wherever a write is, the same writes are before it.
-    fn follows(&mut self, by: Id, write: Write, before: &[Write]) -> Result<(), Lost> {
+    /// Checks that a write has the same preceding writes on every member.
+    fn check_history(&mut self, by: Id, write: Write, before: &[Write]) -> Result<(), Lost> {
         self.had.insert((write.number(), by));
         let (known, first) = self.before.entry(write.number()).or_insert_with(|| (before.to_vec(), by));
         if known == before {
@@ -244,32 +245,32 @@ impl Promotions {
         Err(Lost::safe("No member ever mixes two histories.", seen))
     }
 
-    /// A master loses nothing that it has reported.
-    fn keeps(&mut self) -> Result<(), Lost> {
+    /// Checks that the master has lost nothing that it has reported.
+    fn check_master(&mut self) -> Result<(), Lost> {
         let now = &self.shown[self.master];
-        if !now.starts_with(&self.owed) {
+        if !now.starts_with(&self.committed) {
             let seen = format!(
                 "node {} is the master and had {}, now it has {}",
                 self.master,
-                show_writes(&self.owed),
+                show_writes(&self.committed),
                 show_writes(now)
             );
             return Err(Lost::safe("A master never loses what it has reported.", seen));
         }
-        self.owed.clone_from(now);
+        self.committed.clone_from(now);
         Ok(())
     }
 
-    /// Whether all is as it should be in quiet times.
-    fn look(&self) -> Result<(), Lost> {
+    /// Checks that the master has accepted all writes after the storm, and that all members have its data.
+    fn check_converged(&self) -> Result<(), Lost> {
         let master = self.master;
-        if self.owed.len() < self.quiet.base + self.quiet.asked.len() {
+        if self.committed.len() < self.quiet.base + self.quiet.asked.len() {
             let seen = format!(
-                "node {master} is the master; {BETWEEN} after a client's write, it has not reported that write"
+                "node {master} is the master; {INTERVAL} after a client's write, it has not reported that write"
             );
             return Err(Lost::live("A master accepts what clients write.", seen));
         }
-        if self.shown.iter().all(|data| *data == self.owed) {
+        if self.shown.iter().all(|data| *data == self.committed) {
             return Ok(());
         }
         let seen = self.shown.iter().enumerate().map(|(member, data)| {
@@ -280,7 +281,8 @@ impl Promotions {
         Err(Lost::live("Once the network is whole, all members soon have what the master has.", seen))
     }
 
-    /// In quiet times, all lists grow alike.
+    /// Records replication latency. After the storm all lists grow in the same order, so their lengths
+    /// suffice.
     fn measure(&mut self, now: Millis) {
         let everywhere =
             self.shown.iter().map(Vec::len).min().unwrap_or_default().saturating_sub(self.quiet.base);
@@ -304,7 +306,7 @@ fn with_requests(
     times.sort();
     for (number, at) in (1..).zip(times) {
         let last = masters.partition_point(|(since, _)| *since <= at) - 1;
-        // Not every client knows about the last promotion.
+        // Some clients still write to the previous master.
         let known = if rng.chance(40) { last.saturating_sub(1) } else { last };
         let write = Request::Write(Write::new(text(rng), number));
         schedule.push(Timed { at, act: Act::Request(masters[known].1, write) });
@@ -313,12 +315,12 @@ fn with_requests(
     schedule
 }
 
-/// There are few, so that different lists often end alike.
+/// A random value from a small set, so that different histories often end with the same values.
 fn text(rng: &mut Rng) -> char {
     char::from(b'a' + rng.below(5) as u8)
 }
 
-/// The end of the data is where they differ.
+/// Formats only the last writes, because histories differ at the end.
 fn show_writes(data: &[Write]) -> String {
     const SHOWN: usize = 8;
     let end: Vec<_> =

@@ -1,4 +1,4 @@
-//! Task 4: a dead master is noticed in time, a slow one is left alone.
+//! Task 4: a dead master is detected in time, and a slow one is not reported as dead.
 
 use core_types::{Millis, Rng};
 use design::dead_or_slow::{DeadOrSlow, MASTER, Master};
@@ -8,22 +8,22 @@ use crate::judge::play;
 use crate::targeted::fault;
 use crate::{Act, Context, Disruption, Figure, Judgement, Lost, Members, Meter, Request, Timed, World};
 
-/// The world asks these members for nothing.
+/// This task has no requests.
 type Nothing = <DeadOrSlow as Task>::Request;
 
-/// A master and five sentinels. In the storm two of the sentinels have trouble of their own. In the calm after it the master dies, and
-/// two sentinels with it.
+/// A master and five sentinels. During the storm, two sentinels have faults. After it, the master and two
+/// sentinels are killed.
 #[derive(Default)]
 pub struct Watchers {
-    /// Which members say that the master is dead.
+    /// Which members report the master as dead.
     down: [bool; Watchers::MEMBERS],
     false_alarms: u64,
-    /// The last one, in words.
+    /// A description of the last false alarm.
     false_alarm: String,
-    /// Sent in quiet times. Until they are over: sent before them.
+    /// The messages sent in the quiet period. Until that period ends, the messages sent before it.
     messages: u64,
     killed_at: Option<Millis>,
-    /// When the last sentinel noticed that, and which one it was.
+    /// When the last sentinel detected the master's death, and which one it was.
     noticed: Option<(Millis, Id)>,
 }
 
@@ -31,17 +31,17 @@ const SETTLES: Millis = Millis(2000);
 const SETTLED: u64 = 1;
 const QUIET: Millis = Millis(4000);
 const IN_TIME: Millis = Millis(5000);
-/// After that long the world stops waiting.
-const GIVEN_UP: Millis = Millis(10_000);
-/// A master that has been at work for so long has had time to show it.
-const AT_WORK: Millis = Millis(3000);
+/// How long the world waits for the detection before it gives up.
+const DEADLINE: Millis = Millis(10_000);
+/// A master that has been running for this long must no longer be reported as dead.
+const GRACE: Millis = Millis(3000);
 
 impl World for Watchers {
     type Task = DeadOrSlow;
 
     const MEMBERS: usize = 6;
     const STORM: Millis = Millis(20_000);
-    const CALM: Millis = Millis(SETTLES.0 + QUIET.0 + GIVEN_UP.0);
+    const CALM: Millis = Millis(SETTLES.0 + QUIET.0 + DEADLINE.0);
     const LOSS: u64 = 10;
     const FIGURES: &'static [Figure] = &[
         Figure { name: "false alarms in 100 storms", unit: "", most: 30, reference: 14 },
@@ -54,7 +54,7 @@ impl World for Watchers {
 
     fn schedule(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mut storm: Vec<Disruption> =
-            troubled(rng).into_iter().flat_map(|sentinel| troubles(sentinel, rng)).collect();
+            pick_two(rng).into_iter().flat_map(|sentinel| faults(sentinel, rng)).collect();
         storm.push(Disruption::Pause { member: MASTER, lasts: Millis(rng.between(500, 4500)) });
         if rng.chance(50) {
             let by = Millis(rng.between(300, 1200));
@@ -72,7 +72,7 @@ impl World for Watchers {
         storm
     }
 
-    /// The master stands still again and again, while two sentinels are cut off together, or keep crashing.
+    /// The master is paused repeatedly, while two sentinels are partitioned off together or keep crashing.
     fn targeted(rng: &mut Rng) -> Vec<Timed<Nothing>> {
         let mut storm = Vec::new();
         let mut at = Millis(rng.below(2000));
@@ -81,7 +81,7 @@ impl World for Watchers {
             storm.push(fault(at, Disruption::Pause { member: MASTER, lasts }));
             at += lasts + Millis(rng.between(500, 4000));
         }
-        let pair = troubled(rng);
+        let pair = pick_two(rng);
         let (at, lasts) = (Millis(rng.below(Self::STORM.0 / 2)), Self::STORM);
         if rng.chance(50) {
             let from: Members = pair.into_iter().collect();
@@ -106,8 +106,8 @@ impl World for Watchers {
         if master == Master::Up {
             return Ok(());
         }
-        if context.now.since(context.still[MASTER]) > AT_WORK {
-            return Err(working(by, "says"));
+        if context.now.since(context.still[MASTER]) > GRACE {
+            return Err(false_report(by, "says"));
         }
         if was_quiet {
             self.false_alarms += 1;
@@ -137,10 +137,10 @@ impl World for Watchers {
         }
         self.messages = context.meter.messages - self.messages;
         if let Some(sentinel) = self.down.iter().position(|down| *down) {
-            return Err(working(sentinel, "still says"));
+            return Err(false_report(sentinel, "still says"));
         }
         self.killed_at = Some(context.now);
-        let others = troubled(&mut context.rng);
+        let others = pick_two(&mut context.rng);
         context.note("now the master dies, and two sentinels with it");
         others.iter().chain([&MASTER]).for_each(|member| context.kill(*member));
         Ok(())
@@ -191,29 +191,29 @@ impl World for Watchers {
 }
 
 impl Watchers {
-    /// The sentinels that run and do not say that the master is dead.
+    /// The running sentinels that do not report the master as dead.
     fn unaware(&self, context: &Context<Nothing>) -> Vec<Id> {
         (1..Self::MEMBERS).filter(|sentinel| context.up[*sentinel] && !self.down[*sentinel]).collect()
     }
 }
 
-fn working(by: Id, says: &str) -> Lost {
-    let seen = format!("{} {says} that the master is dead, but it is at work", Watchers::name(by));
+fn false_report(by: Id, verb: &str) -> Lost {
+    let seen = format!("{} {verb} that the master is dead, but it is at work", Watchers::name(by));
     Lost::safe("No sentinel calls the master dead while it is at work.", seen).about([by])
 }
 
-/// Two sentinels.
-fn troubled(rng: &mut Rng) -> [Id; 2] {
+/// Picks two different sentinels at random.
+fn pick_two(rng: &mut Rng) -> [Id; 2] {
     let first = rng.between(1, 5) as Id;
     let other = rng.between(1, 4) as Id;
     [first, if other < first { other } else { other + 1 }]
 }
 
-/// What keeps a sentinel from its work: nothing, or up to one of each.
-fn troubles(sentinel: Id, rng: &mut Rng) -> Vec<Disruption> {
+/// Generates faults for a sentinel: at most one of each kind.
+fn faults(sentinel: Id, rng: &mut Rng) -> Vec<Disruption> {
     let (one, master) = (Members::one(sentinel), Members::one(MASTER));
     let mut lasts = || Millis(rng.between(500, 10_000));
-    let mut troubles = vec![
+    let mut faults = vec![
         Disruption::Crash { member: sentinel, steps: 2, after: Millis(lasts().0 / 4) },
         Disruption::Pause { member: sentinel, lasts: lasts() },
         Disruption::Cut { from: one, to: Members::ALL, both: true, lasts: lasts() },
@@ -221,6 +221,6 @@ fn troubles(sentinel: Id, rng: &mut Rng) -> Vec<Disruption> {
         Disruption::Slow { from: Members::ALL, to: one, by: Millis(900), lasts: lasts() },
         Disruption::Double { from: Members::ALL, to: one, lasts: lasts() },
     ];
-    troubles.retain(|_| rng.chance(40));
-    troubles
+    faults.retain(|_| rng.chance(40));
+    faults
 }

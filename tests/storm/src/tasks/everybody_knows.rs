@@ -1,4 +1,4 @@
-//! Task 7: all of a hundred nodes learn of a death, with a third of the packets lost.
+//! Task 7: a hundred nodes all learn of a death, although a third of the packets are lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,27 +12,27 @@ use crate::{
     Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Star, Timed, World,
 };
 
-/// A hundred nodes. In the storm some of them die. Each time one other notices, and when that one dies, another.
+/// A hundred nodes, some of which die in the storm. Each death has one witness, which is replaced if it dies.
 #[derive(Default)]
 pub struct Hundred {
-    /// Who has died, and who has noticed it.
+    /// The witness of each dead node.
     deaths: BTreeMap<Id, Id>,
-    /// Who says of whom that it is dead: the dead one first.
-    said: BTreeSet<(Id, Id)>,
-    /// What was missing when all should have known.
+    /// The current reports, as (dead node, reporting node).
+    reports: BTreeSet<(Id, Id)>,
+    /// The violation found at the five-second deadline, if any.
     late: Option<Lost>,
-    /// Sent by the node that has sent most.
+    /// The bytes sent by the busiest node.
     bytes: u64,
 }
 
 const IN_TIME: Millis = Millis(5000);
-/// After that long the world stops waiting.
-const GIVEN_UP: Millis = Millis(10_000);
-/// How long it takes until a death is noticed once more.
+/// How long the world waits for the news to spread before it gives up.
+const DEADLINE: Millis = Millis(10_000);
+/// The delay until a new witness notices a death.
 const NOTICED: Millis = Millis(200);
-/// So many neighbours die together in some targeted storms.
+/// The number of neighbouring nodes that die together in some targeted storms.
 const RACK: usize = 6;
-/// What [`World::woken`] is told when all should know. Otherwise it is told which death may need another witness.
+/// The wake-up token for the deadline. Any other token is a dead node that may need a new witness.
 const ALL_SHOULD_KNOW: u64 = 1000;
 
 impl World for Hundred {
@@ -40,7 +40,7 @@ impl World for Hundred {
 
     const MEMBERS: usize = 100;
     const STORM: Millis = Millis(3000);
-    const CALM: Millis = GIVEN_UP;
+    const CALM: Millis = DEADLINE;
     const LOSS: u64 = 33;
     const FIGURES: &'static [Figure] =
         &[Figure { name: "the busiest node sends", unit: "bytes/s", most: 330, reference: 167 }];
@@ -50,9 +50,9 @@ impl World for Hundred {
         let mut storm = mix.draw(Self::MEMBERS, Self::STORM, rng);
         for _ in 0..2 {
             let node = rng.below(Self::MEMBERS as u64) as Id;
-            let [witness, next] = [1, 2].map(|further| (node + further) % Self::MEMBERS);
+            let [witness, next] = [1, 2].map(|offset| (node + offset) % Self::MEMBERS);
             let at = Millis(rng.below(Self::STORM.0 - 1000));
-            // The one that notices is often in trouble itself.
+            // The witness often dies or crashes too.
             match rng.below(4) {
                 0 => {
                     let at = at + Millis(rng.between(2, 300));
@@ -85,7 +85,7 @@ impl World for Hundred {
         storm
     }
 
-    /// A death happens when it is noticed.
+    /// A node is killed at the moment when its witness is notified.
     fn asked(&mut self, by: Id, Dead(node): &Dead, context: &mut Context<Dead>) {
         if self.deaths.insert(*node, by).is_some() {
             return;
@@ -101,7 +101,7 @@ impl World for Hundred {
             let seen = format!("{} says that {} is dead", Self::name(by), Self::name(member));
             return Err(Lost::safe("No node that is alive is called dead.", seen).about([by]));
         }
-        self.said.insert((member, by));
+        self.reports.insert((member, by));
         if self.late.is_some() && self.unaware(context).is_none() {
             context.finish();
         }
@@ -109,7 +109,7 @@ impl World for Hundred {
     }
 
     fn crashed(&mut self, member: Id, _: &mut Context<Dead>) {
-        self.said.retain(|(_, by)| *by != member);
+        self.reports.retain(|(_, by)| *by != member);
     }
 
     fn calm(&mut self, context: &mut Context<Dead>) {
@@ -127,9 +127,9 @@ impl World for Hundred {
         }
         let dead = token as Id;
         if self.deaths.contains_key(&self.deaths[&dead]) {
-            let mut others = (1..Self::MEMBERS).map(|further| (dead + further) % Self::MEMBERS);
+            let mut others = (1..Self::MEMBERS).map(|offset| (dead + offset) % Self::MEMBERS);
             others.find(|other| context.up[*other]).into_iter().for_each(|by| context.ask(by, Dead(dead)));
-            // It may crash in this moment, and not hear it.
+            // Check again later, because the new witness may crash before it receives the request.
             context.wake(NOTICED, token);
         }
         Ok(())
@@ -156,11 +156,11 @@ impl World for Hundred {
 }
 
 impl Hundred {
-    /// A node that runs and does not say that another is dead.
+    /// Returns a violation if some running node does not report some dead node.
     fn unaware(&self, context: &Context<Dead>) -> Option<Lost> {
         self.deaths.iter().find_map(|(dead, witness)| {
             let up = (0..Self::MEMBERS).filter(|id| context.up[*id]);
-            let (know, do_not): (Vec<Id>, Vec<Id>) = up.partition(|id| self.said.contains(&(*dead, *id)));
+            let (know, do_not): (Vec<Id>, Vec<Id>) = up.partition(|id| self.reports.contains(&(*dead, *id)));
             let unaware = *do_not.first()?;
             let lost = |by: Id, seen: String| {
                 let since = context.now.since(Self::STORM);
@@ -171,7 +171,7 @@ impl Hundred {
                 .about([by])
             };
             let (dead, number) = (Self::name(*dead), know.len());
-            // If it has hardly begun to spread, the story is that of the node which had noticed.
+            // If the news has hardly spread, show the witness's events.
             Some(if number < 10 {
                 let by = Self::name(*witness);
                 let all = number + do_not.len();

@@ -1,4 +1,4 @@
-//! Task 3: every replica gets everything, although no node can send to more than a few.
+//! Task 3: every replica gets all writes, although each node has bandwidth for only a few replicas.
 
 use core_types::{Millis, Rng};
 use design::feed_thirty::{FeedThirty, MASTER, Write};
@@ -8,27 +8,27 @@ use crate::judge::play;
 use crate::targeted::harden;
 use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
-/// A master and thirty replicas. When the storm is over, the replica that sends the most dies, and the others still need everything.
+/// A master and thirty replicas. After the storm, the replica that sends the most is killed.
 #[derive(Default)]
 pub struct Replicas {
-    /// What the master has.
+    /// The master's writes.
     history: Vec<Written>,
-    /// How much of that each member has.
+    /// How many of those writes each member has.
     copies: [usize; Replicas::MEMBERS],
     /// Writes since the storm.
     calm_writes: u32,
-    /// When the last of them was, or the end of the storm.
+    /// The time of the last such write, or the end of the storm.
     since: Millis,
-    /// What each line had carried when the storm was over.
+    /// The bytes that each member had sent by the end of the storm.
     carried: Vec<u64>,
 }
 
 struct Written {
     write: Write,
     at: Millis,
-    /// When the last member got it so far.
+    /// When the write last reached a member.
     last: Millis,
-    /// Which member that was.
+    /// The member that it reached last.
     by: Id,
     /// How many writes there were since the storm, this one included.
     calm: u32,
@@ -62,7 +62,7 @@ impl World for Replicas {
     fn schedule(rng: &mut Rng) -> Vec<Timed<Write>> {
         let mix = DisruptionMix { crashes: 12, pauses: 4, cuts: 6, slow: 6, doubles: 4 };
         let mut storm = mix.draw(Self::MEMBERS, Self::STORM, rng);
-        // What becomes of writes when their master dies is another task.
+        // Master failures belong to other tasks.
         storm.retain(|timed| match timed.act {
             Act::Disruption(Disruption::Crash { member, .. } | Disruption::Pause { member, .. }) => {
                 member != MASTER
@@ -71,12 +71,9 @@ impl World for Replicas {
         });
         let mut times: Vec<u64> = (0..8).map(|_| rng.below(Self::STORM.0)).collect();
         times.sort_unstable();
-        storm.extend(
-            times
-                .into_iter()
-                .zip(1..)
-                .map(|(at, number)| Timed { at: Millis(at), act: Act::Request(MASTER, Write::new(number)) }),
-        );
+        for (at, number) in times.into_iter().zip(1..) {
+            storm.push(Timed { at: Millis(at), act: Act::Request(MASTER, Write::new(number)) });
+        }
         storm
     }
 
@@ -86,18 +83,18 @@ impl World for Replicas {
 
     fn reported(&mut self, by: Id, write: Write, context: &mut Context<Write>) -> Result<(), Lost> {
         let now = context.now;
-        let place = self.copies[by];
+        let index = self.copies[by];
         let known = self.history.iter().position(|written| written.write == write);
-        if known.is_some_and(|known| known < place) {
+        if known.is_some_and(|known| known < index) {
             return Err(Lost::safe(COPY, format!("{} adds {write:?} for the second time", Self::name(by)))
                 .about([by]));
         }
         if by == MASTER {
             self.history.push(Written { write, at: now, last: now, by, calm: self.calm_writes });
-        } else if known != Some(place) {
+        } else if known != Some(index) {
             return Err(Lost::safe(COPY, self.gap(by, write)).about([by]));
         }
-        (self.history[place].last, self.history[place].by) = (now, by);
+        (self.history[index].last, self.history[index].by) = (now, by);
         self.copies[by] += 1;
         Ok(())
     }
@@ -146,11 +143,8 @@ impl World for Replicas {
     }
 
     fn costly(&self) -> String {
-        let slowest = self
-            .history
-            .iter()
-            .filter(|written| written.calm > 0)
-            .max_by_key(|written| written.last.since(written.at));
+        let measured = self.history.iter().filter(|written| written.calm > 0);
+        let slowest = measured.max_by_key(|written| written.last.since(written.at));
         slowest.map_or(String::new(), |written| {
             format!(
                 "{:?} was written at {}; the last to get it was {}, at {}",
@@ -168,7 +162,7 @@ impl World for Replicas {
 }
 
 impl Replicas {
-    /// Why this write is not the next one.
+    /// Explains why this write is not the member's next one.
     fn gap(&self, member: Id, write: Write) -> String {
         let name = Self::name(member);
         match self.history.get(self.copies[member]) {
@@ -179,7 +173,7 @@ impl Replicas {
         }
     }
 
-    /// Every replica that is up has all that the master has.
+    /// Checks that every running replica has all of the master's writes.
     fn complete(&self, context: &Context<Write>) -> Result<(), Lost> {
         let promise = match self.calm_writes {
             0 => "Once the network is whole, every replica soon has everything.",

@@ -1,4 +1,4 @@
-//! Task 6: servers of different sizes come and go, and each has its share of the keys.
+//! Task 6: servers of different sizes join and leave, and each has its share of the keys.
 
 use core_types::{Millis, Rng};
 use design::move_little::{KEYS, MoveLittle, Places, Server};
@@ -7,36 +7,36 @@ use design::{Id, Launch};
 use crate::judge::play;
 use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Request, Timed, World};
 
-/// Clients that hear of a change at different times. When the storm is over, it is quiet after each change, and they must agree.
+/// Clients that learn of changes at different times. After the storm, they must agree after each change.
 #[derive(Default)]
 pub struct Clients {
-    /// Where each client sends the keys.
+    /// Each client's mapping of keys to servers.
     places: [Option<Places>; Clients::MEMBERS],
     pool: Pool,
-    /// What there was each time that it was quiet.
+    /// The settled state after each change.
     quiet: Vec<Quiet>,
 }
 
-/// The servers that are there.
+/// The current servers.
 #[derive(Default)]
 struct Pool {
     servers: Vec<Server>,
-    /// The `id` of the last one that came.
+    /// The ID of the last server that was added.
     known: u64,
 }
 
-/// All clients know the servers, and agree.
+/// A settled state: all clients know the servers, and agree on the mapping.
 struct Quiet {
     servers: Vec<Server>,
     places: Places,
 }
 
-/// Up to how many milliseconds after a change a client hears of it.
+/// The maximum delay, in milliseconds, until a client learns of a change.
 const LATE: u64 = 300;
 /// The time between two changes.
 const QUIET: Millis = Millis(1000);
 const CHANGES: usize = 2;
-/// Of the servers, in gigabytes.
+/// The sizes of the servers, in gigabytes.
 const SIZES: [u64; 8] = [2, 8, 4, 6, 2, 8, 3, 5];
 
 const SAME: &str = "Once it is quiet, all clients send a key to the same server, and that server exists.";
@@ -47,7 +47,7 @@ impl World for Clients {
     const MEMBERS: usize = 2;
     const STORM: Millis = Millis(2000);
     const CALM: Millis = Millis(QUIET.0 * (CHANGES as u64 + 1) + 1);
-    // The second figure depends on how the hashes fall: for a good design, it is between 5 and 15.
+    // The second figure depends on the hash values. For a good design, it is between 5 and 15.
     const FIGURES: &'static [Figure] = &[
         Figure {
             name: "keys moved without need, for 100 that had to move",
@@ -96,13 +96,13 @@ impl World for Clients {
     fn calm(&mut self, context: &mut Context<Vec<Server>>) {
         self.pool = Pool::new(&mut context.rng);
         if context.is_targeted {
-            // Most servers go at once, and the pool grows again from one or two.
+            // Most servers leave at once, and the pool grows again from one or two.
             self.pool.servers.truncate(context.rng.between(1, 2) as usize);
         }
         Self::spread(context);
     }
 
-    /// Token 0: it is quiet. Any other: a client hears of the servers.
+    /// Token 0 checks the settled state. Token `n` sends the server list to client `n - 1`.
     fn woken(&mut self, token: u64, context: &mut Context<Vec<Server>>) -> Result<(), Lost> {
         if let Some(client) = token.checked_sub(1) {
             let servers = self.pool.list(&mut context.rng);
@@ -110,7 +110,7 @@ impl World for Clients {
             return Ok(());
         }
         let quiet = Quiet { servers: self.pool.servers.clone(), places: self.agreed()? };
-        quiet.has_room()?;
+        quiet.check_load()?;
         self.quiet.push(quiet);
         if self.quiet.len() <= CHANGES {
             self.pool.change(&mut context.rng);
@@ -139,7 +139,7 @@ impl World for Clients {
 }
 
 impl Clients {
-    /// Each client hears of the servers sooner or later, and then it is quiet.
+    /// Sends the server list to each client after a random delay, and schedules the check.
     fn spread(context: &mut Context<Vec<Server>>) {
         for client in 1..=Self::MEMBERS as u64 {
             let late = Millis(context.rng.below(LATE));
@@ -148,7 +148,7 @@ impl Clients {
         context.wake(QUIET, 0);
     }
 
-    /// Where all clients send the keys.
+    /// Checks that all clients agree, and returns their mapping.
     fn agreed(&self) -> Result<Places, Lost> {
         let mut all = Vec::new();
         for (client, places) in self.places.iter().enumerate() {
@@ -190,7 +190,7 @@ impl Clients {
 }
 
 impl Pool {
-    /// Some of eight servers, so that lists from the storm and from afterwards have servers in common.
+    /// Picks some of eight servers, so that the lists during and after the storm overlap.
     fn new(rng: &mut Rng) -> Pool {
         let mut pool = Pool::default();
         (0..8).for_each(|_| pool.add());
@@ -204,7 +204,7 @@ impl Pool {
         self.servers.push(Server { id: self.known, size: SIZES[self.known as usize % SIZES.len()] });
     }
 
-    /// A server comes, or one goes, or one takes the place of another.
+    /// Adds, removes or replaces a server.
     fn change(&mut self, rng: &mut Rng) {
         let (comes, goes) = match (rng.below(5), self.servers.len()) {
             (0, _) => (true, true),
@@ -219,7 +219,7 @@ impl Pool {
         }
     }
 
-    /// The servers, in any order.
+    /// The servers, in random order.
     fn list(&self, rng: &mut Rng) -> Vec<Server> {
         let mut list = self.servers.clone();
         list.sort_by_cached_key(|_| rng.next_u64());
@@ -232,29 +232,24 @@ impl Quiet {
         self.servers.iter().map(|server| server.size).sum()
     }
 
-    /// How many keys a server should have; none, if it is not there.
+    /// How many keys a server should have, or 0 if it is not in the pool.
     fn share(&self, id: u64) -> u64 {
-        self.servers
-            .iter()
-            .find(|server| server.id == id)
-            .map_or(0, |server| KEYS * server.size / self.total())
+        let server = self.servers.iter().find(|server| server.id == id);
+        server.map_or(0, |server| KEYS * server.size / self.total())
     }
 
     /// How many keys a server has.
     fn has(&self, id: u64) -> u64 {
-        self.places.0.iter().filter(|place| **place == id).count() as u64
+        self.places.0.iter().filter(|owner| **owner == id).count() as u64
     }
 
-    /// How many keys the fullest server has, for 100 that it should have.
+    /// The load of the fullest server, as a percentage of its share.
     fn fullest(&self) -> u64 {
-        self.servers
-            .iter()
-            .map(|server| self.has(server.id) * 100 / self.share(server.id))
-            .max()
-            .unwrap_or_default()
+        let loads = self.servers.iter().map(|server| self.has(server.id) * 100 / self.share(server.id));
+        loads.max().unwrap_or_default()
     }
 
-    fn has_room(&self) -> Result<(), Lost> {
+    fn check_load(&self) -> Result<(), Lost> {
         let Some(full) = self.servers.iter().find(|server| self.has(server.id) > 2 * self.share(server.id))
         else {
             return Ok(());
@@ -269,24 +264,24 @@ impl Quiet {
             .about([0]))
     }
 
-    /// The keys that are somewhere else after a change: from where to where.
+    /// The keys that a change has moved, as (old server, new server).
     fn moved(&self, after: &Quiet) -> Vec<(u64, u64)> {
         let places = self.places.0.iter().copied().zip(after.places.0.iter().copied());
         places.filter(|(from, to)| from != to).collect()
     }
 
-    /// The fewest keys that can move if each server has exactly its share before and after.
+    /// The minimum number of keys that must move if each server has exactly its share before and after.
     fn needed(&self, after: &Quiet) -> u64 {
         after.servers.iter().map(|server| after.share(server.id).saturating_sub(self.share(server.id))).sum()
     }
 
-    /// How many keys moved between two servers that were there before and after.
+    /// How many keys moved between two servers that exist both before and after the change.
     fn strayed(&self, after: &Quiet) -> usize {
         let stays = |id: u64| self.share(id) > 0 && after.share(id) > 0;
         self.moved(after).iter().filter(|(from, to)| stays(*from) && stays(*to)).count()
     }
 
-    /// What a change has cost.
+    /// Describes how many keys a change has moved.
     fn describe(&self, after: &Quiet) -> String {
         let gone = |here: &Quiet, there: &Quiet, what: &str| {
             let server = here.servers.iter().find(|server| there.share(server.id) == 0)?;

@@ -1,4 +1,4 @@
-//! Task 8: a slot moves while clients use it, and no key is lost or duplicated.
+//! Task 8: a slot is migrated while clients use it, and no key is lost or duplicated.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +10,22 @@ use crate::judge::play;
 use crate::targeted::harden;
 use crate::{Act, Context, DisruptionMix, Figure, Judgement, Lost, Meter, Timed, World};
 
-/// A slot moves from node 0 to node 1 in a storm, and on to node 2 when all is quiet. Clients know its former address, and are sent on.
+/// A slot moves from node 0 to node 1 during the storm, and to node 2 after it. Clients ask the old owner
+/// first.
 #[derive(Default)]
 pub struct Houses {
-    /// Who was told each value of each key first.
+    /// The first reply for each key and value.
     first_replies: BTreeMap<(Key, u64), Reply>,
-    /// How often each key was asked for.
+    /// The number of requests for each key.
     requests: BTreeMap<Key, u64>,
     clients: BTreeMap<Client, Visit>,
-    /// Once all should have moved, clients ask for one key after the other: for so many so far.
+    /// How many keys have been probed, one at a time, since the migration should have finished.
     asked_for: usize,
-    /// When the slot began to move for the second time.
+    /// When the second migration began.
     left_at: Option<Millis>,
-    /// How long the most patient client of that time has waited, and what for.
+    /// The longest wait of a client during the second migration, with a description.
     waited: (Millis, String),
-    /// When node 1 has counted last.
+    /// When node 1 last incremented a key.
     empty_at: Millis,
 }
 
@@ -35,45 +36,45 @@ struct Reply {
     at: Millis,
 }
 
-/// How far a client has come.
+/// The progress of one client's request.
 struct Visit {
     key: Key,
     since: Millis,
-    /// The nodes that it has been sent to since it asked last.
+    /// The nodes to which the client was redirected since its last retry.
     sent_to: Vec<Id>,
     reply: Option<Reply>,
 }
 
 const MOVES_AT: Millis = Millis(300);
 const SETTLES: Millis = Millis(3000);
-/// As long as the second move may take.
+/// The time allowed for the second migration.
 const QUIET_MOVE: Millis = Millis(1500);
-/// An operator says so often where the slot should be.
+/// The interval at which the operator repeats the migration command.
 const ORDERS: Millis = Millis(500);
-/// So long a client waits when nothing is broken and nothing moves.
+/// How long a client waits when there are no faults and no migration.
 const TIMEOUT: Millis = Millis(100);
-/// A client that has no answer asks again so often.
-const AGAIN: Millis = Millis(20);
-/// As many redirections as a client follows at a time.
-const MOST_HOPS: usize = 5;
+/// The interval at which a client without a reply retries.
+const RETRY: Millis = Millis(20);
+/// The maximum number of redirections that a client follows per attempt.
+const MAX_HOPS: usize = 5;
 
-/// Clients in a storm.
+/// The number of clients in a storm.
 const CLIENTS: u64 = 300;
-/// How much time lies between two clients while the slot moves for the second time.
+/// The interval between new clients during the second migration.
 const PACE: Millis = Millis(20);
 
-/// What the world wakes up for. Greater numbers are clients who ask again.
+/// Wake-up tokens. A greater token is the number of a client that should retry.
 const ORDER: u64 = 0;
 const ASK_FOR_ALL: u64 = 1;
 const NEXT_CLIENT: u64 = 2;
 
 impl Houses {
-    /// Where the slot comes from, and where it goes.
+    /// The source and the target of the current migration.
     fn addresses(&self) -> (Id, Id) {
         if self.left_at.is_some() { (1, 2) } else { (0, 1) }
     }
 
-    /// A new client wants this key, and asks at the slot's former address.
+    /// Starts a new client, which requests this key from the source.
     fn visit(&mut self, key: Key, context: &mut Context<Request>) -> Client {
         let client = self.clients.last_key_value().map_or(0, |(last, _)| *last).max(CLIENTS) + 1;
         self.ask(client, key, context);
@@ -117,19 +118,19 @@ impl Houses {
         Ok(())
     }
 
-    /// Whether the last client has its answer from this node.
+    /// Checks that the last client got its reply from node `to`.
     fn has_moved(&self, to: Id) -> Result<(), Lost> {
         let Some((client, Visit { key, sent_to, reply, .. })) = self.clients.last_key_value() else {
             return Ok(());
         };
-        let way: String = sent_to.iter().map(|to| format!(", was sent to node {to}")).collect();
+        let path: String = sent_to.iter().map(|to| format!(", was sent to node {to}")).collect();
         let end = match reply {
             Some(Reply { by, .. }) if *by == to => return Ok(()),
             Some(Reply { by, .. }) => format!("found it at node {by}"),
             None => "got no answer".into(),
         };
         let promise = format!("Once all is quiet, all keys are soon at node {to}.");
-        Err(Lost::live(promise, format!("client {client} wanted key {key}{way}, and {end}")))
+        Err(Lost::live(promise, format!("client {client} wanted key {key}{path}, and {end}")))
     }
 }
 
@@ -178,12 +179,12 @@ impl World for Houses {
         match answer {
             Answer::Value(to, value) => self.value(value.number(), Reply { by, to, at: context.now })?,
             Answer::Ask(client, to) => {
-                let visit = self.clients.get_mut(&client).filter(|visit| visit.sent_to.len() < MOST_HOPS);
+                let visit = self.clients.get_mut(&client).filter(|visit| visit.sent_to.len() < MAX_HOPS);
                 if let Some(visit) = visit
                     && to < Self::MEMBERS
                 {
                     visit.sent_to.push(to);
-                    // It is still the same request.
+                    // A redirected request does not count as a new one.
                     *self.requests.entry(visit.key).or_default() -= 1;
                     context.ask(to, Request::Incr(client, visit.key));
                 }
@@ -217,7 +218,7 @@ impl World for Houses {
                     context.note(format!("node {former} is empty, and goes for good"));
                     context.kill(former);
                     if context.is_targeted {
-                        // The new node must recover without the former one.
+                        // The target must recover without the source.
                         context.restart(next);
                     }
                     self.left_at = Some(context.now);
@@ -230,8 +231,8 @@ impl World for Houses {
             NEXT_CLIENT => {
                 let key = context.rng.below(KEYS as u64) as Key;
                 let client = self.visit(key, context);
-                context.wake(AGAIN, client);
-                // When the former node has sent fifty of them on, there is nothing more to see.
+                context.wake(RETRY, client);
+                // Stop adding clients once the source has redirected fifty in a row.
                 let last = self.empty_at.max(self.left_at.unwrap_or_default()) + Millis(50 * PACE.0);
                 if context.now < last && self.asked_for == 0 {
                     context.wake(PACE, NEXT_CLIENT);
@@ -240,7 +241,7 @@ impl World for Houses {
             client => {
                 if let Some(Visit { key, reply: None, .. }) = self.clients.get(&client) {
                     self.ask(client, *key, context);
-                    context.wake(AGAIN, client);
+                    context.wake(RETRY, client);
                 }
             }
         }

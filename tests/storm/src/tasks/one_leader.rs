@@ -1,4 +1,4 @@
-//! Task 5: never two leaders in one epoch, and one soon after the network is whole.
+//! Task 5: no epoch has two leaders, and a leader is elected soon after the network heals.
 
 use std::collections::BTreeMap;
 
@@ -12,16 +12,16 @@ use crate::{
     Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Members, Meter, Request, Timed, World,
 };
 
-/// The world asks these members for nothing.
+/// This task has no requests.
 type Nothing = <OneLeader as Task>::Request;
 
-/// Five sentinels. When the storm is over, the one that leads dies, and the others need another. After a targeted storm,
-/// that one dies too.
+/// Five sentinels. After the storm, the leader is killed. After a targeted storm, its successor is killed
+/// too.
 #[derive(Default)]
 pub struct Sentinels {
-    /// Who was named first in each epoch, and by whom.
+    /// For each epoch, the first reported leader and the member that reported it.
     leaders: BTreeMap<u64, (Id, Id)>,
-    /// What each member that is up has said last.
+    /// The last report of each running member.
     views: [Option<Leader>; Sentinels::MEMBERS],
     killed_at: Option<Millis>,
     is_second_death: bool,
@@ -31,22 +31,22 @@ pub struct Sentinels {
 
 const SETTLES: Millis = Millis(3000);
 const NEW_LEADER: Millis = Millis(5000);
-/// Three members are left, and an election may need all of them. So they get more time.
+/// Only three members are left, and an election may need all of them, so they get more time.
 const THIRD_LEADER: Millis = Millis(15_000);
 
-/// What the world wakes up for.
+/// Wake-up tokens.
 const FIRST_DEATH: u64 = 0;
 const SECOND_DEATH: u64 = 1;
 
 impl Sentinels {
-    /// The leader that all who are up agree on, itself included.
+    /// The leader that all running members agree on, if it is running too.
     fn agreed(&self, up: &[bool]) -> Option<Leader> {
         let mut views = self.views.iter().zip(up).filter(|(_, up)| **up).map(|(view, _)| *view);
         let first = views.next()??;
         (up[first.id] && views.all(|view| view == Some(first))).then_some(first)
     }
 
-    fn look(&mut self, context: &Context<Nothing>) {
+    fn update_agreement(&mut self, context: &Context<Nothing>) {
         match (self.agreed(&context.up), self.agreed) {
             (Some(leader), Some((_, before))) if leader == before => {}
             (leader, _) => self.agreed = leader.map(|leader| (context.now, leader)),
@@ -75,7 +75,8 @@ impl World for Sentinels {
         if rng.chance(40) {
             return harden(Self::schedule(rng), 0..Self::MEMBERS, Self::STORM, rng);
         }
-        // A minority often misses an election and holds its own in the same epoch. Meanwhile the majority keeps crashing.
+        // A minority often misses an election and holds its own in the same epoch. Meanwhile the majority
+        // keeps crashing.
         let first = rng.below(Self::MEMBERS as u64) as Id;
         let members = [0, 1, 2].map(|next| (first + next) % Self::MEMBERS);
         let (majority, lasts) = (Members::from_iter(members), Self::STORM);
@@ -104,7 +105,7 @@ impl World for Sentinels {
             return Err(Lost::safe("Never two leaders in one epoch.", seen));
         }
         self.views[by] = Some(leader);
-        self.look(context);
+        self.update_agreement(context);
         if self.is_second_death && self.agreed.is_some() {
             context.finish();
         }
@@ -113,7 +114,7 @@ impl World for Sentinels {
 
     fn crashed(&mut self, member: Id, context: &mut Context<Nothing>) {
         self.views[member] = None;
-        self.look(context);
+        self.update_agreement(context);
     }
 
     fn calm(&mut self, context: &mut Context<Nothing>) {

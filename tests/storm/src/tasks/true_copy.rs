@@ -1,4 +1,4 @@
-//! Task 1: whatever the network does, once it is quiet the replica has exactly what its master has.
+//! Task 1: after any network faults, the replica ends up with exactly its master's data.
 
 use core_types::{Millis, Rng};
 use design::true_copy::{Data, MASTER, REPLICA, Request, TrueCopy, Value};
@@ -12,35 +12,35 @@ use crate::{Act, Context, Disruption, DisruptionMix, Figure, Judgement, Lost, Me
 /// A master that never crashes, and a replica that sometimes does.
 #[derive(Default)]
 pub struct Pair {
-    /// What the master has had, the newest last. It began with nothing.
+    /// Every state of the master's data, oldest first. The initial state is empty.
     had: Vec<Data>,
-    /// What the replica has reported last.
+    /// The data that the replica last reported.
     copy: Data,
-    /// Values written so far.
+    /// The number of values written so far.
     values: u64,
-    /// When the last quiet write came, if the replica does not have it yet.
+    /// The time of the last write after the storm, if the replica does not have it yet.
     waiting: Option<Millis>,
-    /// How long each quiet write took to get to the replica.
+    /// How long each write after the storm took to reach the replica.
     took: Vec<u64>,
     quiet_writes: u32,
     waste: Waste,
 }
 
-/// Most keys come in the first second, before anything breaks.
+/// Most keys are written in the first second, before any fault.
 const FILLED: Millis = Millis(1000);
 const KEYS: u32 = 24;
 const WRITES: u32 = 40;
 const SETTLES: Millis = Millis(2000);
 const QUIET_WRITES: u32 = 4;
-/// In quiet times a write should be with the replica by then, and the next one comes.
-const BETWEEN: Millis = Millis(1000);
+/// The interval between writes after the storm. Each write must reach the replica within it.
+const INTERVAL: Millis = Millis(1000);
 
 impl World for Pair {
     type Task = TrueCopy;
 
     const MEMBERS: usize = 2;
     const STORM: Millis = Millis(8000);
-    const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * BETWEEN.0);
+    const CALM: Millis = Millis(SETTLES.0 + QUIET_WRITES as u64 * INTERVAL.0);
     const FIGURES: &'static [Figure] = &[
         Figure { name: "bytes sent for each 100 that clients wrote", unit: "", most: 350, reference: 179 },
         Figure {
@@ -106,7 +106,7 @@ impl World for Pair {
                 data.remove(&key);
             }
         }
-        // To delete a key that is not there changes nothing, so there is nothing to wait for.
+        // Deleting a missing key changes nothing, so there is nothing to wait for.
         if self.quiet_writes > 0 && data != self.copy {
             self.waiting = Some(context.now);
         }
@@ -145,18 +145,18 @@ impl World for Pair {
     }
 
     fn woken(&mut self, _: u64, context: &mut Context<Request>) -> Result<(), Lost> {
-        self.look()?;
+        self.check_converged()?;
         self.quiet_writes += 1;
         let change = change(&mut context.rng, KEYS + WRITES + self.quiet_writes);
         context.ask(MASTER, change);
         if self.quiet_writes < QUIET_WRITES {
-            context.wake(BETWEEN, 0);
+            context.wake(INTERVAL, 0);
         }
         Ok(())
     }
 
     fn end(&self, _: &Context<Request>) -> Result<(), Lost> {
-        self.look()
+        self.check_converged()
     }
 
     fn figures(&self, meter: &Meter) -> Vec<u64> {
@@ -180,7 +180,7 @@ impl Pair {
         self.had.last().cloned().unwrap_or_default()
     }
 
-    fn look(&self) -> Result<(), Lost> {
+    fn check_converged(&self) -> Result<(), Lost> {
         let now = self.now();
         if self.copy == now {
             return Ok(());
@@ -190,7 +190,7 @@ impl Pair {
     }
 }
 
-/// First each key gets a value. Then one of them changes at a time, or is deleted.
+/// Generates a write. The first writes set each key once; later ones change or delete a random key.
 fn change(rng: &mut Rng, number: u32) -> Request {
     let key = if number <= KEYS { number - 1 } else { rng.below(KEYS.into()) as u32 };
     let key = char::from(b'a' + key as u8);

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use core_types::{Endpoint, Millis, Slot, SlotSet};
 use sim::Trace;
 use solution_8::{
-    Answer, Asked, Cache, Held, InFlightRequest, Moving, Next, Order, Progress, Serving, SetSlot, Shard,
+    Answer, Asked, Cache, InFlightRequest, KeyCounts, Moving, Next, Order, Progress, Serving, SetSlot, Shard,
     Share, SlotState, Told, Topology, Transfer, View, rebalance, route,
 };
 
@@ -53,7 +53,7 @@ impl Node {
         };
         let asked = Asked { asking, ..Asked::about([slot], false) };
         let here = usize::from(self.keys.contains_key(key));
-        let route = route(&asked, &view, || Held { present: here, missing: 1 - here });
+        let route = route(&asked, &view, || KeyCounts { present: here, missing: 1 - here });
         match route.error(slot, |&port| Endpoint::new("", port)) {
             None => Sent::Value(self.keys.get(key).unwrap_or(&"(nil)")),
             Some(error) => Sent::Error(error),

@@ -6,7 +6,7 @@ use keyspace::{CommandSpec, Flags};
 
 use crate::cluster::{Cluster, preferred_name};
 use crate::effect::ConnId;
-use crate::layers::redirection::{Asked, Dealt, Held, Moving, Route, Serving, View, route};
+use crate::layers::redirection::{Asked, KeyCounts, LastCommand, Moving, Route, Serving, View, route};
 use crate::layers::sharding::key_slot;
 use crate::layers::wire::parse_integer;
 use crate::node::Node;
@@ -59,7 +59,7 @@ impl Node {
         // A replica serves its master's channels to all clients: a channel has no old data that one could read there.
         asked.read_only = conn.says.read_only || channels;
         let held = || {
-            let mut held = Held::default();
+            let mut held = KeyCounts::default();
             for key in keys {
                 let there = self.keyspace.db(0).get(key).is_some_and(|entry| !entry.is_expired(self.now));
                 match there || channels {
@@ -137,12 +137,12 @@ impl Node {
         let in_transaction = conn.transaction.is_some();
         let failed = conn.out.last().is_none();
         let dealt = match () {
-            () if in_transaction || failed => Dealt::Other,
-            () if name == "asking" => Dealt::Asking,
-            () if name == "readonly" => Dealt::ReadOnly,
-            () if name == "readwrite" => Dealt::ReadWrite,
-            () if name == "reset" => Dealt::Reset,
-            () => Dealt::Other,
+            () if in_transaction || failed => LastCommand::Other,
+            () if name == "asking" => LastCommand::Asking,
+            () if name == "readonly" => LastCommand::ReadOnly,
+            () if name == "readwrite" => LastCommand::ReadWrite,
+            () if name == "reset" => LastCommand::Reset,
+            () => LastCommand::Other,
         };
         conn.says.after(dealt, in_transaction);
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use core_types::{ArgsBuf, Endpoint, Millis, Slot};
 use solution_6::{Distribution, Health, HealthSettings, Pool, Route, compare, key_slot, route};
-use solution_8::{Answer, Asked, Cache, Held, Moving, Next, Serving, Shard, Topology, View};
+use solution_8::{Answer, Asked, Cache, KeyCounts, Moving, Next, Serving, Shard, Topology, View};
 
 use chapters::data::{Table, Unit};
 
@@ -232,7 +232,7 @@ impl Cluster {
         let slot = asked.slot.expect("a command with keys");
         let owner = Some(self.owner[slot.index()]);
         let view = View { me: node, my_master: None, owner, moving: Moving::STABLE, serving: Serving::All };
-        solution_8::route(asked, &view, || Held { present: 1, missing: 0 })
+        solution_8::route(asked, &view, || KeyCounts { present: 1, missing: 0 })
     }
 
     /// A client reads a key.
