@@ -1,4 +1,4 @@
-//! A member of a cluster with nothing but its bus.
+//! A cluster member that has only a bus.
 
 use bus::Packet;
 use bytes::BytesMut;
@@ -8,8 +8,8 @@ use crate::cluster::{Cluster, ClusterView, Context, Data, LinkId, Output};
 use crate::config::Config;
 use crate::layers::election::age::MasterLink;
 
-/// The cluster's state machine without a node around it: no data, no clients, no files. What it would have on the disk
-/// counts as written at once. Hundreds of them fit into one simulation.
+/// The cluster state machine without data, clients or files. Every save counts as durable immediately.
+/// Hundreds of these fit into one simulation.
 pub struct BusNode {
     cluster: Cluster,
     config: Config,
@@ -17,21 +17,21 @@ pub struct BusNode {
     follows: Option<Endpoint>,
 }
 
-/// What a [`BusNode`] asks for. It numbers its connections itself, the accepted ones included.
+/// An effect of a [`BusNode`]. The node numbers all its connections itself, including accepted ones.
 #[derive(Debug)]
 pub enum BusEffect {
-    /// Connect to another node's bus port. The answer is [`BusNode::connected`] or [`BusNode::connect_failed`].
+    /// Connect to another node's bus port, then call [`BusNode::connected`] or [`BusNode::connect_failed`].
     Connect {
         /// The connection.
         link: u64,
-        /// Where to.
+        /// The address to connect to.
         to: Endpoint,
     },
     /// Send one packet.
     Send {
         /// The connection.
         link: u64,
-        /// Its bytes.
+        /// The encoded packet.
         packet: BytesMut,
     },
     /// Close a connection. Nothing more may arrive on it.
@@ -42,7 +42,7 @@ pub enum BusEffect {
 }
 
 impl BusNode {
-    /// A member that knows what a `nodes.conf` says.
+    /// Creates a member from the text of a `nodes.conf`.
     ///
     /// # Errors
     /// If the text is not a `nodes.conf`, or names no member.
@@ -55,17 +55,17 @@ impl BusNode {
         Ok(node)
     }
 
-    /// Another node has connected. The number of the connection.
+    /// Another node has connected. Returns the number of the connection.
     pub fn accept(&mut self, now: Millis, its_ip: &str, our_ip: &str) -> u64 {
         self.enter(now, |context| context.accept(its_ip, our_ip)).0
     }
 
-    /// A connection that was asked for is established.
+    /// A requested connection is established.
     pub fn connected(&mut self, now: Millis, link: u64, its_ip: &str, our_ip: &str) {
         self.enter(now, |context| context.connected(LinkId(link), its_ip, our_ip));
     }
 
-    /// A connection that was asked for could not be made.
+    /// A requested connection has failed.
     pub fn connect_failed(&mut self, now: Millis, link: u64) {
         self.enter(now, |context| context.connect_failed(LinkId(link), "refused"));
     }
@@ -75,7 +75,7 @@ impl BusNode {
         self.cluster.lose_link(LinkId(link));
     }
 
-    /// One packet has arrived. One that makes no sense is passed over.
+    /// A packet has arrived. An invalid packet is ignored.
     pub fn receive(&mut self, now: Millis, link: u64, packet: &[u8]) {
         let Ok(packet) = Packet::parse(packet) else { return };
         self.enter(now, |context| {
@@ -84,7 +84,7 @@ impl BusNode {
         });
     }
 
-    /// Time for the cron tick: ten times a second.
+    /// Runs the cron tick. Call this ten times a second.
     pub fn tick(&mut self, now: Millis) {
         self.enter(now, |context| {
             context.tick();
@@ -93,7 +93,7 @@ impl BusNode {
         });
     }
 
-    /// What it has asked for since the last call, in order.
+    /// Takes the effects since the last call, in order.
     pub fn effects(&mut self) -> Vec<BusEffect> {
         let mut effects = Vec::new();
         for output in std::mem::take(&mut self.cluster.outputs) {
@@ -103,7 +103,7 @@ impl BusNode {
                 Output::Close { link } => effects.push(BusEffect::Close { link: link.0 }),
                 Output::Follow(master) => self.follows = Some(master),
                 Output::Lead(_) => self.follows = None,
-                // The rest is for the data, the clients and the log.
+                // These concern the data, the clients and the log, which this node does not have.
                 Output::Log { .. }
                 | Output::DropChannels(_)
                 | Output::DeleteKeys(_)
@@ -116,7 +116,7 @@ impl BusNode {
         effects
     }
 
-    /// The cluster as it sees it.
+    /// This member's view of the cluster.
     pub fn view(&self) -> ClusterView<'_> {
         ClusterView::new(&self.cluster)
     }

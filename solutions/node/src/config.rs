@@ -1,32 +1,32 @@
-//! What can be configured: one table of directives that serves the file, the flags and `CONFIG`.
+//! Configuration: one table of directives serves the file, the command line and `CONFIG`.
 //!
-//! A directive is declared once, in [`table`](self): its names, how its value is read and printed,
-//! whether it may change while the node runs. Four ways lead to it:
+//! Each directive is declared once, in [`table`](self), with its names, its parser and printer, and whether
+//! it can change at run time. The table is used by:
 //!
 //! - a file in Redis's syntax, `ha-server node.conf`;
 //! - flags, `--replicaof 127.0.0.1 7000`, which Redis treats as lines added at the end of the file;
 //! - [`Config::set`], for `CONFIG SET`: all pairs of one call, or none of them;
 //! - [`Config::get_matching`], for `CONFIG GET`.
 //!
-//! Old names (`slaveof`, `slave-read-only`, …) are accepted and shown wherever Redis does so. A
-//! directive that we do not have gets the text that Redis gives for one that it does not have.
+//! Old names (`slaveof`, `slave-read-only`, …) are accepted and shown wherever Redis does so. An unsupported
+//! directive gets Redis's error for an unknown one.
 //!
 //! # Differences from Redis
 //!
-//! - Started without a configuration file, `bind` is `127.0.0.1 -::1`: an exercise should not be open to the network. And
-//!   `save` is empty, where Redis has `3600 1 300 100 60 10000`: a node of an exercise leaves no file behind that no one
-//!   asked for. With save points a node also saves when it is told to end. Several that were started in one directory, as
-//!   on the pages of the book, would write over each other's `dump.rdb`, and begin the next chapter with it. What a
-//!   configuration file leaves out is as in Redis.
-//! - Directives that steer what does not exist here are checked, shown and without effect (see [`inert`]); the log of the
-//!   start lists them. What would be missed is refused by name: TLS and modules.
-//! - Values are text: one that is not UTF-8 is refused. Comments and users may be anything.
-//! - Up to 20 wrong lines are named at once. Files that include each other in a loop are refused, and `databases` is at most
-//!   1,048,576; Redis crashes in both cases.
-//! - Files that Redis 8 or Valkey 9 has rewritten can be read: their new names for old directives are accepted, and so are their
-//!   new tuning directives, without effect.
-//! - After `rename-command`, a command from a master or an append-only file is understood by its own name, too. Redis writes
-//!   that name there itself, as in `DEL` for an expired key, and cannot read it again.
+//! - Without a configuration file, `bind` is `127.0.0.1 -::1`, so that an exercise is not exposed to the
+//!   network. `save` is empty, where Redis has `3600 1 300 100 60 10000`. With save points a node also saves
+//!   at shutdown, so nodes started in one directory, as in the book, would overwrite each other's `dump.rdb`
+//!   and load it in the next chapter. With a configuration file, the defaults are Redis's.
+//! - Directives for features that do not exist here are validated and shown, but have no effect (see
+//!   [`inert`]). The startup log lists them. TLS and modules cannot safely be ignored, and get a specific
+//!   error.
+//! - Values must be UTF-8. Comments and `user` lines may use any encoding.
+//! - Up to 20 invalid lines are reported at once. Include loops are rejected, and `databases` is at most
+//!   1,048,576. Redis crashes in both cases.
+//! - Files that Redis 8 or Valkey 9 has rewritten can be read: their new names for old directives are
+//!   accepted, and so are their new tuning directives, without effect.
+//! - After `rename-command`, a command from a master or an append-only file is also recognized by its
+//!   original name. Redis writes that name itself, as in `DEL` for an expired key, and then cannot read it.
 
 mod endpoints;
 mod error;
@@ -62,9 +62,9 @@ pub(crate) use values::Choice;
 
 use crate::table::Names;
 
-/// What we call ourselves where Redis says `Redis`.
+/// The server's name, used where Redis prints `Redis`.
 pub const NAME: &str = "ha-server";
-/// Our own version. (`INFO` and the snapshot header tell the Redis version we are compatible with.)
+/// Our own version. `INFO` and snapshots report the Redis version that we are compatible with.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Every directive's value. `Config::default()` is what an empty file gives.
@@ -73,192 +73,191 @@ pub struct Config {
     /// Addresses to listen on. A leading `-` means: no error if this machine does not have it.
     /// `*` is every IPv4 address and `::*` every IPv6 address.
     pub bind: Vec<String>,
-    /// The address that our own connections come from; empty for what the system chooses.
+    /// The source address of outgoing connections; empty to let the system choose.
     pub bind_source_addr: String,
-    /// The TCP port to listen on; 0 listens nowhere.
+    /// The TCP port to listen on; 0 disables TCP.
     pub port: u16,
-    /// Connections the system may hold for us before we accept them.
+    /// The length of the queue of connections that have not been accepted yet.
     pub tcp_backlog: u32,
-    /// Without a password, let in only clients on this machine.
+    /// Without a password, accept only clients on this machine.
     pub protected_mode: bool,
     /// How many databases `SELECT` can choose from.
     pub databases: usize,
     /// The password clients must give, if any.
     pub requirepass: Option<String>,
-    /// The password we give our master, if any.
+    /// The password to authenticate to our master with, if any.
     pub masterauth: Option<String>,
-    /// The user we name to our master, if not the default user.
+    /// The user to authenticate to our master as, if not the default user.
     pub masteruser: Option<String>,
     /// Our master, if we are a replica. The node keeps it up to date when `REPLICAOF` changes it.
     pub replicaof: Option<Endpoint>,
-    /// Be a node of a cluster.
+    /// Run in cluster mode.
     pub cluster_enabled: bool,
-    /// Where the node keeps what it knows of the cluster, inside `dir`.
+    /// The file that stores the cluster state, inside `dir`.
     pub cluster_config_file: String,
-    /// A node that has not answered for so long may have failed.
+    /// A node that does not reply for this long is flagged PFAIL.
     pub cluster_node_timeout: Millis,
-    /// Where other nodes connect to; 0 for 10,000 above `port`.
+    /// The port of the cluster bus; 0 for `port` plus 10,000.
     pub cluster_port: u16,
-    /// The address that others are told, if not the one they see.
+    /// The IP address to announce, instead of the one that other nodes see.
     pub cluster_announce_ip: Option<String>,
-    /// The port for clients that others are told, if not `port`.
+    /// The client port to announce; 0 for `port`.
     pub cluster_announce_port: u16,
-    /// The port for nodes that others are told, if not our own.
+    /// The bus port to announce; 0 for the one we listen on.
     pub cluster_announce_bus_port: u16,
-    /// Understood, but without effect: there is no TLS.
+    /// Accepted without effect: there is no TLS.
     pub cluster_announce_tls_port: u16,
-    /// A name that others are told beside the address.
+    /// A host name to announce in addition to the IP address.
     pub cluster_announce_hostname: Option<String>,
-    /// Serve nothing while a slot is without owner.
+    /// Stop serving keys while any slot is not covered.
     pub cluster_require_full_coverage: bool,
     /// Serve reads from our own slots while the cluster is down.
     pub cluster_allow_reads_when_down: bool,
-    /// The same for channels of our slots.
+    /// Serve the shard channels of our own slots while the cluster is down.
     pub cluster_allow_pubsubshard_when_down: bool,
-    /// A replica whose data are older than this many timeouts does not try to become master; 0 for any age.
+    /// A replica whose data is older than this many node timeouts does not fail over; 0 for no limit.
     pub cluster_replica_validity_factor: u32,
-    /// How many replicas a master keeps before one may move to a master without.
+    /// How many replicas a master must keep when one migrates to an orphaned master.
     pub cluster_migration_barrier: u32,
-    /// A replica does not become master by itself.
+    /// Disable automatic failover by this replica.
     pub cluster_replica_no_failover: bool,
-    /// A replica may move to a master without one, and a master without slots becomes a replica.
+    /// Allow replica migration, and let a master that loses all its slots become a replica.
     pub cluster_allow_replica_migration: bool,
-    /// How much may wait on a link between nodes before it is cut, in bytes; 0 for any.
+    /// The limit on a bus link's output buffer, in bytes; 0 for no limit.
     pub cluster_link_sendbuf_limit: u64,
-    /// How nodes are named to clients.
+    /// The form of node addresses in replies to clients.
     pub cluster_preferred_endpoint_type: EndpointType,
-    /// With `--sentinel`: the lines `sentinel …` of the file, without that word. `None`: a node with data.
+    /// With `--sentinel`, the arguments of the `sentinel …` lines. `None` for a data node.
     pub sentinel: Option<Vec<Vec<String>>>,
     /// A replica refuses writes from its clients.
     pub replica_read_only: bool,
-    /// A replica without its master still answers reads, from data of unknown age.
+    /// A replica that has lost its master still serves reads, which may be stale.
     pub replica_serve_stale_data: bool,
-    /// The address a replica tells its master, if not the one the master sees.
+    /// The IP address that a replica announces, instead of the one that its master sees.
     pub replica_announce_ip: Option<String>,
-    /// The port a replica tells its master; 0 for `port`.
+    /// The port that a replica announces to its master; 0 for `port`.
     pub replica_announce_port: u16,
-    /// After this long without a word from the other side a replication link counts as broken.
+    /// A replication link times out after this long without traffic.
     pub repl_timeout: Millis,
     /// How often a master sends `PING` down the stream.
     pub repl_ping_replica_period: Millis,
-    /// Send snapshots with an end mark (`$EOF:`) to replicas that understand it, not with their length.
+    /// Send snapshots with an EOF marker (`$EOF:`) instead of a length, to replicas that support it.
     pub repl_diskless_sync: bool,
-    /// How long a master waits for further replicas before it makes such a snapshot.
+    /// How long a master waits for more replicas before it starts a diskless sync.
     pub repl_diskless_sync_delay: Millis,
-    /// With so many waiting it does not wait for more; 0 for no such number.
+    /// Start the sync early once this many replicas are waiting; 0 to disable.
     pub repl_diskless_sync_max_replicas: usize,
-    /// Understood, but without effect: a snapshot is always read as it arrives, beside the old data.
+    /// Does not change loading: a snapshot is always loaded as it arrives, alongside the old data.
     pub repl_diskless_load: DisklessLoad,
-    /// Understood, but without effect: what is written is sent at once.
+    /// Accepted without effect: output is always sent immediately.
     pub repl_disable_tcp_nodelay: bool,
-    /// How much of the stream is kept for replicas that come back, in bytes.
+    /// The size of the replication backlog in bytes.
     pub repl_backlog_size: usize,
-    /// How long a master without replicas keeps it; zero for ever.
+    /// How long a master without replicas keeps its backlog; zero for no limit.
     pub repl_backlog_ttl: Millis,
-    /// A master with fewer good replicas than this refuses writes; 0 for never.
+    /// A master with fewer good replicas than this refuses writes; 0 to disable.
     pub min_replicas_to_write: usize,
-    /// A good replica acknowledged no longer ago than this.
+    /// A replica counts as good if its last acknowledgement is at most this old.
     pub min_replicas_max_lag: Millis,
-    /// How long a master that is told to stop waits for replicas that lack something.
+    /// How long a master waits for lagging replicas at shutdown.
     pub shutdown_timeout: Millis,
-    /// Understood, but without effect: a replica that cannot write its files goes on and logs it.
+    /// Accepted without effect: a replica logs disk errors and continues.
     pub replica_ignore_disk_write_errors: bool,
-    /// Understood, but without effect: old data are freed at once.
+    /// Accepted without effect: old data is always freed in the background.
     pub replica_lazy_flush: bool,
-    /// Understood, but without effect: no snapshot for a replica is ever on the disk.
+    /// Accepted without effect: snapshots for replicas are never written to disk.
     pub rdb_del_sync_files: bool,
-    /// Sentinel promotes the replica with the lowest; 0 for never.
+    /// Sentinel promotes the replica with the lowest priority; 0 means never promote.
     pub replica_priority: u32,
-    /// Sentinel tells clients of this replica.
+    /// Sentinel reports this replica to clients.
     pub replica_announced: bool,
     /// A replica leaves eviction to its master.
     pub replica_ignore_maxmemory: bool,
-    /// Close a client that is silent this long; zero for never.
+    /// Close a client that is idle for this long; zero to disable.
     pub timeout: Millis,
-    /// How often TCP asks whether a silent peer is still there; zero for never.
+    /// The TCP keepalive interval; zero to disable.
     pub tcp_keepalive: Millis,
     /// How many clients may be connected at once.
     pub maxclients: usize,
-    /// How many bytes the process may allocate before keys are evicted or writes refused; zero for any.
+    /// The memory limit in bytes, above which keys are evicted or writes refused; 0 for no limit.
     pub maxmemory: u64,
-    /// What is done at that limit.
+    /// The eviction policy at `maxmemory`.
     pub maxmemory_policy: Policy,
-    /// How many keys of each database are drawn to find one to evict.
+    /// How many keys per database are sampled to choose one for eviction.
     pub maxmemory_samples: usize,
-    /// How seldom the count of a key that is used often still grows.
+    /// How slowly the LFU counter of a frequently used key grows.
     pub lfu_log_factor: u32,
-    /// Minutes after which the count of a key that is not used falls by one.
+    /// The idle minutes after which a key's LFU counter decreases by one.
     pub lfu_decay_time: u32,
-    /// How much output may wait for a normal client, a replica and a subscriber.
+    /// The output buffer limits for normal clients, replicas and subscribers.
     pub client_output_buffer_limit: [OutputLimit; 3],
-    /// How many received bytes may wait to be executed, in bytes for each client.
+    /// The limit on each client's unprocessed input, in bytes.
     pub client_query_buffer_limit: usize,
-    /// Commands that take longer than this are kept for `SLOWLOG`, in microseconds; negative for none.
+    /// The `SLOWLOG` threshold in microseconds; negative to disable.
     pub slowlog_log_slower_than: i64,
-    /// How many of them.
+    /// The maximum number of `SLOWLOG` entries.
     pub slowlog_max_len: usize,
-    /// Count how long each command takes.
+    /// Keep a latency histogram for each command.
     pub latency_tracking: bool,
-    /// What `INFO latencystats` tells of that: percentages with spaces between them.
+    /// The percentiles that `INFO latencystats` shows, separated by spaces.
     pub latency_percentiles: String,
-    /// What takes so many milliseconds or longer is kept for `LATENCY`; 0 for nothing.
+    /// The `LATENCY` threshold in milliseconds; 0 to disable.
     pub latency_monitor_threshold: u64,
-    /// Whether the system is told how willingly to end this process when memory runs out.
+    /// Whether and how to set the process's OOM killer score.
     pub oom_score_adj: OomScoreMode,
-    /// What it is told: of a master, of a replica, and of a process that saves, which there is none of here.
+    /// The scores for a master, a replica and a background child. This server has no child processes.
     pub oom_score_adj_values: [i32; 3],
     /// Who may use `DEBUG`.
     pub enable_debug_command: Access,
     /// Who may set `dir` and `dbfilename` while the node runs.
     pub enable_protected_configs: Access,
-    /// `PARTITION` exists. Not a directive of Redis's; only the file and the flags can set it, and `CONFIG` does not show it.
+    /// Enables `PARTITION`. Redis has no such directive. It is set only at startup, and `CONFIG` hides it.
     pub enable_test_partition: bool,
-    /// How much memory the buffers of all clients may take.
+    /// The limit on the total memory of all client buffers.
     pub maxmemory_clients: ClientsLimit,
-    /// Up to where values keep their compact forms.
+    /// The size limits of the compact encodings.
     pub compact: Compact,
-    /// The configuration file we were started with, as an absolute path if the driver knows it; empty
-    /// for none.
+    /// The path of the configuration file, absolute if the driver knows it; empty for none.
     pub file: String,
     /// The longest string a client may send, in bytes.
     pub proto_max_bulk_len: usize,
-    /// Which events of keys are published, and on which of the two kinds of channels.
+    /// The classes of keyspace notifications, and the kinds of channel that they are published on.
     pub notify_keyspace_events: Classes,
     /// Lines below this level are not logged.
     pub loglevel: LogLevel,
-    /// Where the log goes; empty for standard output.
+    /// The log file; empty for standard output.
     pub logfile: String,
-    /// How often a second the node does its housekeeping.
+    /// The frequency of periodic tasks, per second.
     pub hz: u32,
     /// The working directory.
     pub dir: String,
     /// The snapshot's file name, inside `dir`.
     pub dbfilename: String,
-    /// File to write our process id to; empty for none.
+    /// The file to write the process ID to; empty for none.
     pub pidfile: String,
-    /// A socket in the file system to listen on, too; empty for none.
+    /// A Unix socket to listen on in addition; empty for none.
     pub unixsocket: String,
-    /// Its permissions; 0 for those that the system gives.
+    /// The permissions of the Unix socket; 0 for the system's default.
     pub unixsocketperm: u32,
-    /// Go on in the background.
+    /// Run as a daemon.
     pub daemonize: bool,
-    /// Who is told when the process is ready.
+    /// The supervisor to notify when the process is ready.
     pub supervised: Supervised,
-    /// Announce the start with a few lines that tell mode, port and process, wherever the log goes.
+    /// Print a startup banner with mode, port and process ID, wherever the log goes.
     pub always_show_logo: bool,
-    /// What SIGINT asks for besides the end.
+    /// The shutdown options for SIGINT.
     pub shutdown_on_sigint: ShutdownOn,
-    /// What SIGTERM asks for besides the end.
+    /// The shutdown options for SIGTERM.
     pub shutdown_on_sigterm: ShutdownOn,
-    /// For tests: microseconds to wait after each key that is loaded, or keys between two microseconds if negative.
+    /// For tests: the delay per loaded key in microseconds. A negative value gives keys per microsecond.
     pub key_load_delay: i32,
-    /// For tests: the same for each key that is written to a snapshot.
+    /// For tests: the delay per key written to a snapshot, in microseconds.
     pub rdb_key_save_delay: i32,
-    /// For tests: others have a turn after so many bytes of a file that is loaded.
+    /// For tests: while loading, handle other events after this many bytes.
     pub loading_process_events_interval_bytes: usize,
-    /// The names that clients call the commands by.
+    /// The command names, after `rename-command`.
     pub commands: Names,
-    /// What the file leaves out is as in Redis, where our own defaults differ (`bind` and `save`).
+    /// Use Redis's defaults where ours differ (`bind` and `save`).
     pub defaults_of_redis: bool,
     /// When to save snapshots: (seconds, changes).
     pub save: Vec<(u64, u64)>,
@@ -266,48 +265,48 @@ pub struct Config {
     pub stop_writes_on_bgsave_error: bool,
     /// Keep an append-only file.
     pub appendonly: bool,
-    /// The name with which the names of its parts begin.
+    /// The prefix of the file names of the append-only file's parts.
     pub appendfilename: String,
-    /// The folder of its parts, inside `dir`.
+    /// The directory of the append-only file's parts, inside `dir`.
     pub appenddirname: String,
-    /// When it is forced to the disk.
+    /// When the append-only file is fsynced.
     pub appendfsync: Fsync,
-    /// Rewrite it when it has grown by so many percent since the last time; 0 for never.
+    /// Rewrite the append-only file when it has grown by this percentage; 0 to disable.
     pub auto_aof_rewrite_percentage: u64,
-    /// Do not rewrite it by itself below this size, in bytes.
+    /// The minimum size for an automatic rewrite, in bytes.
     pub auto_aof_rewrite_min_size: u64,
-    /// Accept a file that ends in the middle of a command.
+    /// Load an append-only file that ends in the middle of a command.
     pub aof_load_truncated: bool,
     /// The lines `user name rule …`, without the first word.
     pub users: Vec<Vec<Vec<u8>>>,
-    /// What stood in the file of users at the start.
+    /// The contents of the ACL file at startup.
     pub users_file: Option<Vec<u8>>,
-    /// The file with all users, inside `dir`; empty for none.
+    /// The path of the ACL file, inside `dir`; empty for none.
     pub aclfile: String,
-    /// A new user may hear all channels.
+    /// A new user may access all channels.
     pub acl_opens_channels: bool,
-    /// How many refusals `ACL LOG` keeps.
+    /// The maximum number of `ACL LOG` entries.
     pub acllog_max_len: usize,
-    /// Its base is an RDB file, and not commands.
+    /// Write the base of the append-only file in RDB format instead of as commands.
     pub aof_use_rdb_preamble: bool,
-    /// Write into it what time it is, once a second, so that it can be cut off at a moment.
+    /// Write a timestamp to the append-only file once a second, for point-in-time recovery.
     pub aof_timestamp_enabled: bool,
     /// Keep the parts that a rewrite has replaced.
     pub aof_disable_auto_gc: bool,
-    /// Values of the directives that have no effect here, by name: they are shown as they were set.
+    /// The values of the directives that have no effect here, by name. They are shown as they were set.
     pub inert: BTreeMap<&'static str, String>,
-    /// Directives that were given, and that say nothing to a process of this [`Mode`].
+    /// Directives that were given, but do not apply in this [`Mode`].
     pub unused: Vec<&'static str>,
 }
 
-/// When an append-only file is forced to the disk.
+/// When the append-only file is fsynced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fsync {
     /// Before the reply: an acknowledged write is not lost.
     Always,
     /// Once a second.
     EverySec,
-    /// Whenever the system likes.
+    /// Never: the operating system decides when to flush.
     No,
 }
 
@@ -437,7 +436,7 @@ impl Default for Config {
 }
 
 impl Config {
-    /// What an operator should know about this configuration, one warning a line.
+    /// Warnings about this configuration, one log line each.
     pub fn notes(&self) -> Vec<String> {
         let lines = [
             ("These directives are taken and have no effect here", self.without_effect()),

@@ -1,8 +1,7 @@
-//! A fingerprint of the data set that does not depend on the order of anything: `DEBUG DIGEST`.
+//! `DEBUG DIGEST`: a fingerprint of the data set that does not depend on iteration order.
 //!
-//! It is Redis's own recipe (`computeDatasetDigest` in `debug.c`), so that one may compare two servers of
-//! either kind with one command. Where order does not matter, SHA-1 sums are combined by *exclusive or*;
-//! where it does, each sum is hashed on.
+//! The algorithm is Redis's (`computeDatasetDigest` in `debug.c`), so digests can be compared with those of
+//! Redis. Unordered items are combined by XOR of their SHA-1 hashes. Ordered items are chained.
 
 use core_types::format_double;
 use keyspace::{Digits, Entry, Keyspace, Value};
@@ -13,7 +12,7 @@ use sha1::{Digest as _, Sha1};
 pub(crate) struct Digest([u8; 20]);
 
 impl Digest {
-    /// Adds `bytes` in a way that does not depend on what was added before.
+    /// Adds `bytes` as an element of an unordered collection.
     fn add(&mut self, bytes: &[u8]) {
         let sum: [u8; 20] = Sha1::digest(bytes).into();
         for (mine, other) in self.0.iter_mut().zip(sum) {
@@ -21,7 +20,7 @@ impl Digest {
         }
     }
 
-    /// Adds `bytes` as the next of a sequence.
+    /// Adds `bytes` as the next element of a sequence.
     fn mix(&mut self, bytes: &[u8]) {
         self.add(bytes);
         self.0 = Sha1::digest(self.0).into();

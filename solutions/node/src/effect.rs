@@ -3,8 +3,8 @@ use std::fmt;
 use bytes::Bytes;
 use core_types::{Endpoint, LogLevel, Millis};
 
-/// Names one connection. Never reused in the life of a node, so that a late event of a closed
-/// connection cannot reach its successor.
+/// Identifies a connection. IDs are never reused, so a late event for a closed connection cannot reach a new
+/// one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct ConnId {
     pub(crate) slot: u32,
@@ -12,12 +12,13 @@ pub struct ConnId {
 }
 
 impl ConnId {
-    /// For a host of [`replication`](crate::replication) that numbers its connections itself, and never uses a number twice.
+    /// Creates an ID for a host of [`replication`](crate::replication) that numbers its own connections. The
+    /// host must never reuse a number.
     pub fn new(number: u32) -> ConnId {
         ConnId { slot: number, generation: 0 }
     }
 
-    /// A small number that no other open connection has: an index for the driver's own tables.
+    /// A small number, unique among open connections, that the driver can use as a table index.
     pub fn slot(self) -> usize {
         self.slot as usize
     }
@@ -35,55 +36,55 @@ impl fmt::Debug for ConnId {
     }
 }
 
-/// What the node asks its driver to do, in this order.
+/// I/O that the node requests. The driver carries out effects in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Open a connection. The answer is `Node::connected`, `Node::connect_failed` or `Node::not_connected`.
+    /// Open a connection, then call `Node::connected`, `Node::connect_failed` or `Node::not_connected`.
     Connect {
-        /// The name it will have.
+        /// The ID of the new connection.
         conn: ConnId,
-        /// Where to. A name is resolved by the driver.
+        /// The address to connect to. The driver resolves host names.
         to: Endpoint,
     },
-    /// Write what is pending as far as the socket takes it, close, then say so by `Node::closed`.
+    /// Write as much pending output as the socket accepts, close it, then call `Node::closed`.
     Close {
         /// The connection to close.
         conn: ConnId,
     },
-    /// A line for the log.
+    /// Write a line to the log.
     Log {
-        /// How much it matters.
+        /// The severity.
         level: LogLevel,
         /// `M` for a master, `S` for a replica, as Redis marks its lines.
         role: char,
-        /// The text, without time or process id.
+        /// The text, without timestamp or process ID.
         text: String,
     },
-    /// Something about files. One after the other, in order; see [`FileEffect`].
+    /// Perform a file operation. See [`FileEffect`] for the ordering rules.
     File(FileEffect),
-    /// Stand still for so long, as a process does that the system has stopped: no client is served, no timer
-    /// runs. What is pending is written afterwards. (`DEBUG SLEEP`)
+    /// Freeze like a suspended process: serve no clients and run no timers. Pending output is written
+    /// afterwards. Used by `DEBUG SLEEP`.
     Stall {
-        /// How long.
+        /// How long to freeze.
         time: Millis,
     },
-    /// Run a program of the operator's. The answer, some time, is `Node::run_ended`.
+    /// Run an operator's script, and call `Node::run_ended` when it exits.
     Run {
-        /// The name it has in the answer.
+        /// The ID to pass to `Node::run_ended`.
         id: u64,
-        /// Where it is.
+        /// The path of the program.
         path: String,
         /// Its arguments.
         args: Vec<String>,
     },
-    /// End a program that was started by `Run`, by force. Its end is told as any other.
+    /// Kill a program that was started by `Run`. Its exit is reported as usual.
     EndRun {
-        /// Which one.
+        /// The ID from `Run`.
         id: u64,
     },
-    /// Who is cut off has changed: ask `Node::is_cut` of every connection.
+    /// The test partition has changed: check `Node::is_cut` for every connection.
     Partition,
-    /// End the process.
+    /// Exit the process.
     Exit {
         /// Its exit code.
         code: i32,
@@ -93,24 +94,24 @@ pub enum Effect {
 /// How a program ended that was started by [`Effect::Run`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProgramEnd {
-    /// By itself, with this exit code.
+    /// It exited with this code.
     Code(i32),
-    /// By this signal.
+    /// It was killed by this signal.
     Signal(i32),
 }
 
-/// Who is at the other end of an accepted connection.
+/// The addresses of an accepted connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
     /// Address and port of the peer, `127.0.0.1:50000`.
     pub addr: String,
     /// Our own address and port on this connection.
     pub local_addr: String,
-    /// True if the peer is on this machine: protected mode lets it in without a password.
+    /// True if the peer is on this machine. Protected mode then accepts it without a password.
     pub loopback: bool,
 }
 
-/// Names a file while it is read or written. Never used again for another.
+/// Identifies a file while it is being read or written. IDs are never reused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FileId(pub(crate) u64);
 
@@ -120,119 +121,119 @@ impl fmt::Debug for FileId {
     }
 }
 
-/// What the node asks for about files. Names are relative to the directive `dir`; folders in them are made
-/// as needed. The driver carries these out strictly in order, and answers with `Node::file_event`.
+/// A file operation. Paths are relative to the directive `dir`, and missing directories are created. The
+/// driver performs the operations strictly in order, and reports results through `Node::file_event`.
 ///
-/// After a `Failed` for a file, everything asked for it later is passed over without an answer.
+/// After `Failed`, later operations on the same file are skipped and produce no event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileEffect {
-    /// Read it from the beginning: `Piece` for piece, then `End`; or `Missing`, or `Failed`. Between pieces
-    /// the driver serves others.
+    /// Read a file from the start. Produces `Piece`s and then `End`, or `Missing`, or `Failed`. The driver
+    /// handles other events between pieces.
     Read {
-        /// The name it has in the answers.
+        /// The ID to use in the events.
         file: FileId,
-        /// Where it is.
+        /// The path.
         name: String,
     },
-    /// Make it, empty, whatever was there. No answer if that succeeds.
+    /// Create an empty file, replacing any existing one. Produces no event on success.
     Create {
-        /// The name it has from now on.
+        /// The ID of the open file.
         file: FileId,
-        /// Where it will be.
+        /// The path.
         name: String,
     },
-    /// Open it to append to it. No answer if that succeeds. It fails if a `Truncate` of it has failed, and still does.
+    /// Open a file for appending. Produces no event on success. Fails if an earlier `Truncate` of the file
+    /// failed and fails again.
     Open {
-        /// The name it has from now on.
+        /// The ID of the open file.
         file: FileId,
-        /// Where it is.
+        /// The path.
         name: String,
     },
-    /// Write at its end, and if `sync`, have all of it on the disk itself. The answer is `Written`. If that fails, nothing of it
-    /// stays in the file.
+    /// Append to the file, and fsync it if `sync` is set. Produces `Written`. A failed write is rolled back
+    /// completely.
     Append {
-        /// Which file.
+        /// The open file.
         file: FileId,
-        /// What to write; may be empty.
+        /// The data, which may be empty.
         bytes: Bytes,
-        /// Wait for the disk.
+        /// Whether to fsync after the write.
         sync: bool,
     },
-    /// Write at its end at once, if nothing that was asked for this file before is still to be done: what is asked for
-    /// other files has no part in it. Small, and clients wait for it: once the system has it, it survives the end of
-    /// the process, though not of the machine. The answer is `Written`. If that fails, nothing of it stays in the file.
+    /// Append a small piece that clients are waiting for. It waits only for earlier operations on the same
+    /// file, not for other files. Once written, it survives a process crash but not a power failure. Produces
+    /// `Written`. A failed write is rolled back completely.
     Record {
-        /// Which file.
+        /// The open file.
         file: FileId,
-        /// What to write.
+        /// The data.
         bytes: Bytes,
     },
-    /// Have all of it on the disk that was written until now. What is written to it later may overtake this. The
-    /// answer is `Synced`.
+    /// Fsync everything written so far. Later writes to the file may overtake this. Produces `Synced`.
     Sync {
-        /// Which file.
+        /// The open file.
         file: FileId,
     },
-    /// Write over a file from its beginning, in one go and at once, as a `Record` is; what is behind it stays. The file is
-    /// made if it is not there, and not open afterwards. The answer is `Written`.
+    /// Overwrite the start of a file with a single write, as promptly as a `Record`. Later bytes are kept.
+    /// The file is created if it is missing, and closed afterwards. Produces `Written`.
     Overwrite {
-        /// The name it has in the answer.
+        /// The ID to use in the event.
         file: FileId,
-        /// Where it is.
+        /// The path.
         name: String,
-        /// What to write.
+        /// The data.
         bytes: Bytes,
     },
-    /// As `Sync`, for a file that is not open.
+    /// Like `Sync`, for a file that is not open.
     SyncNamed {
-        /// The name it has in the answer.
+        /// The ID to use in the event.
         file: FileId,
-        /// Where it is.
+        /// The path.
         name: String,
     },
-    /// Have all of it on the disk, and close it. If `to` is given, let it take that name, in place of what had
-    /// it, and have the folder on the disk too. The answer is `Committed`.
+    /// Fsync and close the file. If `to` is given, rename the file over that path and fsync the directory
+    /// too. Produces `Committed`.
     Commit {
-        /// Which file.
+        /// The open file.
         file: FileId,
-        /// Its name from now on.
+        /// The new path.
         to: Option<String>,
     },
-    /// Close it, and delete it. No answer.
+    /// Close and delete the file. Produces no event.
     Discard {
-        /// Which file.
+        /// The open file.
         file: FileId,
     },
-    /// Cut a file off behind `length` bytes, on the disk. No answer.
+    /// Truncate a file durably. Produces no event.
     Truncate {
-        /// Which file.
+        /// The path.
         name: String,
-        /// So many bytes stay.
+        /// The new length in bytes.
         length: u64,
     },
-    /// Delete it. That it is not there is no failure. No answer.
+    /// Delete a file, if it exists. Produces no event.
     Remove {
-        /// Which file.
+        /// The path.
         name: String,
     },
 }
 
-/// What became of a [`FileEffect`].
+/// The result of a [`FileEffect`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileEvent<'a> {
-    /// The next bytes of a file that is read.
+    /// The next bytes of a file that is being read.
     Piece(&'a [u8]),
-    /// That was all of it.
+    /// The end of a file that is being read.
     End,
     /// There is no such file.
     Missing,
-    /// An `Append`, a `Record` or an `Overwrite` is done: how many bytes it was.
+    /// An `Append`, `Record` or `Overwrite` has written this many bytes.
     Written(usize),
     /// A `Sync` or a `SyncNamed` is done.
     Synced,
     /// A `Commit` is done.
     Committed,
-    /// It went wrong: the system's reason. The file is closed.
+    /// The operation failed with this system error. The file is closed.
     Failed(String),
 }
 

@@ -1,38 +1,41 @@
-//! A whole Redis node as one machine without input or output.
+//! A complete Redis node as one state machine without I/O.
 //!
-//! The node owns everything that decides: connections and their parsing, the command table, the data
-//! set, replication in both directions, timers. It owns no socket, no file and no clock. A driver
-//! (`server` on tokio, `sim` in virtual time) tells it what happened and carries out what it asks for:
+//! The node contains all the logic: connections and parsing, the command table, the data set, replication in
+//! both directions, and timers. It has no sockets, files or clock. A driver (`server` on tokio, `sim` in
+//! virtual time) reports events to it and carries out its effects:
 //!
-//! - bytes in by [`Node::receive`], bytes out from [`Node::pending`], acknowledged by [`Node::sent`];
-//! - time by [`Node::tick`], not later than [`Node::next_deadline`];
-//! - everything else as an [`Effect`], in order.
+//! - Bytes arrive through [`Node::receive`], leave through [`Node::pending`], and are acknowledged by
+//!   [`Node::sent`].
+//! - The driver calls [`Node::tick`] no later than [`Node::next_deadline`].
+//! - All other I/O is requested as an ordered sequence of [`Effect`]s.
 //!
-//! # Why it does not implement `core_types::Machine` literally
+//! # Why the node does not implement `core_types::Machine`
 //!
-//! The small machines of the chapters do. Here the input is most often a slice of the driver's read
-//! buffer, parsed where it lies, and the output most often a reply appended to a buffer that is there
-//! already. Wrapping both in owned enum values would cost a copy and an allocation a command, which is
-//! a third of what a `GET` costs. The contract is the same: one event at a time, `now` as an argument,
-//! effects in order, the next deadline, invariants.
+//! The chapters' small state machines do. Here the input is usually a slice of the driver's read buffer,
+//! parsed in place, and the output is usually a reply appended to an existing buffer. Wrapping both in owned
+//! enum values would add a copy and an allocation per command, a third of the cost of a `GET`. The contract
+//! is the same: one event at a time, `now` as an argument, ordered effects, a next deadline, and invariants.
 //!
 //! # Layers
 //!
-//! What a chapter teaches lives in that chapter's crate and is named once, in [`layers`]. With the
-//! feature `lab-1` the same name means the learner's crate; nothing else in the tree knows.
+//! The code that a chapter teaches is in that chapter's crate, which is named only once, in [`layers`]. With
+//! the feature `lab-1`, the same name refers to the learner's crate. No other code has to change.
 //!
 //! # Differences from Redis
 //!
-//! - Snapshots, for replicas and for files, are made in small steps between commands; Redis forks.
-//! - A replica loads a snapshot beside its old data and swaps when the snapshot is complete and its
-//!   checksum holds (`repl-diskless-load swapdb` in Redis). A torn transfer therefore costs no data.
-//! - A snapshot is streamed to the replicas that understand an end mark, and kept whole for the others, in
-//!   one go; Redis makes one kind for all. Nothing of it goes to the disk in either case
-//!   (`repl-diskless-sync no` only makes all of them take it whole).
-//! - `repl-diskless-load` is always `swapdb` in effect. Only where it says so are `REPLICAOF` and the like refused while newer
-//!   data of the same history arrive. `repl-disable-tcp-nodelay` is accepted, and the driver never waits to fill a segment.
-//! - For tests of ours, and only if the configuration allows it, a node can be cut off from others: see `partition`.
-//! - A `+CONTINUE` that was not asked for, or with something behind it that is no id, ends the attempt.
+//! - Snapshots, for replicas and for files, are written in small steps between commands. Redis forks.
+//! - A replica loads a snapshot alongside its old data, and swaps only when the snapshot is complete and its
+//!   checksum is valid (`repl-diskless-load swapdb` in Redis). An interrupted transfer therefore loses no
+//!   data.
+//! - One snapshot serves both kinds of replica: it is streamed to those that support an EOF marker, and
+//!   buffered whole for the others. Redis uses one format for all. The snapshot is never written to disk
+//!   (`repl-diskless-sync no` only makes all replicas get the buffered form).
+//! - `repl-diskless-load` always behaves as `swapdb`. Only when it is set to `swapdb` are `REPLICAOF` and
+//!   similar commands refused while a newer snapshot of the same history is loading.
+//!   `repl-disable-tcp-nodelay` is accepted, but the driver never delays a write to fill a segment.
+//! - For tests, and only if the configuration allows it, a node can be partitioned from its peers: see
+//!   `partition`.
+//! - An unexpected `+CONTINUE`, or one followed by an invalid replication ID, ends the sync attempt.
 
 mod acl;
 mod address;
@@ -55,8 +58,8 @@ pub use effect::{ConnId, ConnectError, Effect, FileEffect, FileEvent, FileId, Pe
 pub use meters::{Host, Meters, OomScore};
 pub use node::{Node, REDIS_VERSION, Watched, WatchedReplica};
 
-/// Each layer of the node, named once: the reference answers, or the learner's under the lab's feature. With the
-/// feature `switch`, the reference comes with its known wrong answers.
+/// The layers of the node: the reference solutions, or the learner's crate under that lab's feature. With the
+/// feature `switch`, the reference solutions include their known mistakes.
 pub mod layers {
     macro_rules! layer {
         ($name:ident, $feature:literal, $lab:ident, $solution:ident) => {

@@ -1,50 +1,49 @@
 use crate::config::Config;
 
-/// What only the process can know about itself. The driver measures; the node reports it and keeps to
-/// `maxmemory`.
+/// Measurements of the process. The driver takes them, and the node reports them and enforces `maxmemory`.
 ///
-/// A node has no clock, and its decisions follow from the times it is handed. How long a command *took* is
-/// no such input: it decides nothing, and is only told (`SLOWLOG`, `INFO commandstats`). So it may be asked
-/// for in the middle of an event, of this trait. The default of every method is "not known": in the
-/// simulator no time passes within an event, and no memory limit is in force unless a test brings a meter.
-/// Paths that an operator names are checked the same way, so that the operator hears of a mistake at once.
+/// The node has no clock: its decisions depend only on the times that it is given. A command's *duration* is
+/// only reported (`SLOWLOG`, `INFO commandstats`), so the node may read it from this trait during an event.
+/// Script paths are checked the same way, so that an operator gets an error immediately. Every method
+/// defaults to "unknown". So in the simulator no time passes within an event, and no memory limit applies
+/// unless a test supplies meters.
 pub trait Meters {
-    /// A count of microseconds that only grows, from any start. Read once for each command.
+    /// A monotonic clock in microseconds, with any origin. Read once per command.
     fn micros(&self) -> u64 {
         0
     }
 
-    /// Bytes that are allocated at the moment; 0 if they are not counted.
+    /// The bytes currently allocated; 0 if they are not counted.
     fn used_memory(&self) -> u64 {
         0
     }
 
-    /// Bytes of the machine's memory that the process occupies (resident set size).
+    /// The resident set size in bytes.
     fn resident_memory(&self) -> u64 {
         0
     }
 
-    /// Whether there is a program at this path that the process may run.
+    /// Whether the file at this path exists and is executable.
     fn may_run(&self, _path: &str) -> bool {
         true
     }
 
-    /// Fills `bytes` with what cannot be guessed. False if there is no source of that.
+    /// Fills `bytes` with cryptographically secure random data. Returns false if there is no source.
     fn fill_with_secrets(&self, _bytes: &mut [u8]) -> bool {
         false
     }
 
-    /// Microseconds of processor time spent so far: in the system, and in the program.
+    /// The system and user CPU time of the process, in microseconds.
     fn cpu(&self) -> (u64, u64) {
         (0, 0)
     }
 
-    /// The same for the thread that runs the node.
+    /// The system and user CPU time of the node's thread, in microseconds.
     fn cpu_of_thread(&self) -> (u64, u64) {
         (0, 0)
     }
 
-    /// Bytes of memory that the machine has.
+    /// The machine's total memory in bytes.
     fn total_memory(&self) -> u64 {
         0
     }
@@ -54,48 +53,48 @@ pub trait Meters {
         String::new()
     }
 
-    /// Where the program is.
+    /// The path of the executable.
     fn executable(&self) -> String {
         String::new()
     }
 }
 
-/// Knows nothing.
+/// Meters that report every value as unknown.
 pub(crate) struct NoMeters;
 
 impl Meters for NoMeters {}
 
-/// What the process asks the system for, from -1000 (never this one) to 1000.
+/// An OOM killer score, from -1000 (never kill this process) to 1000.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OomScore {
-    /// Added to what the process had at the start.
+    /// Added to the score that the process started with.
     Relative(i32),
-    /// In place of it.
+    /// Replaces that score.
     Absolute(i32),
 }
 
-/// What `CONFIG SET` changes in the process around the node. It happens at once, in the middle of the command, since the
-/// client must hear whether it worked. The default, in the simulator, is that all of it does.
+/// The changes that `CONFIG SET` makes to the process. They are synchronous, because the reply must report
+/// whether they worked. By default, as in the simulator, all of them succeed.
 pub trait Host {
-    /// Goes to another working directory. Its full name, or the system's reason.
+    /// Changes the working directory. Returns its absolute path, or the system's error message.
     fn enter(&mut self, dir: &str) -> Result<String, String> {
         Ok(dir.to_owned())
     }
 
-    /// Listens for clients as `new` says. If that fails, all is as with `old` again.
+    /// Listens on the addresses in `new`. On failure, it restores those in `old`.
     fn listen(&mut self, old: &Config, new: &Config) -> Result<(), String> {
         let _ = (old, new);
         Ok(())
     }
 
-    /// Tells the system how willingly to end this process when memory runs out. `None`: as before the first call.
+    /// Sets the OOM killer score. `None` restores the original score.
     fn set_oom_score(&mut self, wanted: Option<OomScore>) -> Result<(), String> {
         let _ = wanted;
         Ok(())
     }
 }
 
-/// Has nothing that could fail.
+/// A host on which every change succeeds.
 pub(crate) struct NoHost;
 
 impl Host for NoHost {}

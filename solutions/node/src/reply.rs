@@ -1,9 +1,9 @@
-//! The shapes that many replies have, built from the single values of [`Reply`].
+//! Common reply shapes, built from the primitives of [`Reply`].
 
 use core_types::Reply;
 
 pub(crate) trait ReplyExt: Reply {
-    /// `+OK`, or the error.
+    /// Writes `+OK` or the error.
     fn done(&mut self, outcome: Result<(), impl AsRef<str>>) {
         match outcome {
             Ok(()) => self.simple("OK"),
@@ -11,31 +11,31 @@ pub(crate) trait ReplyExt: Reply {
         }
     }
 
-    /// A list of strings.
+    /// Writes an array of strings.
     fn list(&mut self, items: &[impl AsRef<[u8]>]) {
         self.array(items.len());
         items.iter().for_each(|item| self.bulk(item.as_ref()));
     }
 
-    /// A set of flags, each as a status.
+    /// Writes a set of flags, each as a simple string.
     fn flags(&mut self, flags: &[&str]) {
         self.set(flags.len());
         flags.iter().for_each(|flag| self.simple(flag));
     }
 
-    /// A map of strings.
+    /// Writes a map of strings.
     fn fields(&mut self, fields: &[(impl AsRef<str>, impl AsRef<[u8]>)]) {
         self.map(fields.len());
         fields.iter().for_each(|(name, value)| self.field(name.as_ref(), value));
     }
 
-    /// One pair of a map, with a string as its value.
+    /// Writes one map entry with a string value.
     fn field(&mut self, name: &str, value: impl AsRef<[u8]>) {
         self.bulk(name.as_bytes());
         self.bulk(value.as_ref());
     }
 
-    /// One pair of a map, with a number as its value.
+    /// Writes one map entry with an integer value.
     fn number_field(&mut self, name: &str, value: i64) {
         self.bulk(name.as_bytes());
         self.integer(value);

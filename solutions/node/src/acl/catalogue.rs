@@ -17,7 +17,7 @@ impl Entry {
     }
 }
 
-/// All of them. Those that we have come first, each at its place in [`table::specs`].
+/// All commands. The supported ones come first, in the order of [`table::specs`].
 pub(super) fn all() -> &'static [Entry] {
     static ALL: OnceLock<Vec<Entry>> = OnceLock::new();
     ALL.get_or_init(|| {
@@ -30,15 +30,15 @@ pub(super) fn all() -> &'static [Entry] {
 }
 
 fn bits<'a>(categories: impl Iterator<Item = &'a str>) -> u32 {
-    categories.filter_map(|name| category(name.as_bytes())).fold(0, |bits, place| bits | 1 << place)
+    categories.filter_map(|name| category(name.as_bytes())).fold(0, |bits, index| bits | 1 << index)
 }
 
-/// The place of a category in [`CATEGORIES`].
+/// The index of a category in [`CATEGORIES`].
 pub(super) fn category(name: &[u8]) -> Option<usize> {
     CATEGORIES.iter().position(|known| known.as_bytes().eq_ignore_ascii_case(name))
 }
 
-/// The place of a command or, by its full name, of a subcommand.
+/// The index of a command, or of a subcommand given by its full name.
 pub(super) fn find(name: &[u8]) -> Option<usize> {
     all().iter().position(|entry| entry.name.as_bytes().eq_ignore_ascii_case(name))
 }
@@ -48,15 +48,15 @@ pub(crate) fn is_command(name: &[u8]) -> bool {
     !name.contains(&b'|') && find(name).is_some()
 }
 
-/// The places of the subcommands of this command.
-pub(super) fn subcommands(place: usize) -> impl Iterator<Item = usize> {
-    let family = all()[place].name;
+/// The indexes of this command's subcommands.
+pub(super) fn subcommands(index: usize) -> impl Iterator<Item = usize> {
+    let family = all()[index].name;
     let belongs =
         move |entry: &Entry| entry.name.strip_prefix(family).is_some_and(|rest| rest.starts_with('|'));
-    (0..all().len()).filter(move |place| belongs(&all()[*place]))
+    (0..all().len()).filter(move |index| belongs(&all()[*index]))
 }
 
-/// Commands of Redis 7.0 that are not here. Users that were made for a Redis name them.
+/// Commands of Redis 7.0 that we do not support. ACL rules written for Redis may name them.
 const ABSENT: &[(&str, &str)] = &[
     ("bitfield", "write bitmap slow"),
     ("bitfield_ro", "read bitmap fast"),
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_command_is_there_twice() {
+    fn no_command_is_listed_twice() {
         let mut seen = std::collections::BTreeSet::new();
         for entry in all() {
             assert!(
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn places_are_those_of_the_table() {
+    fn indexes_match_the_command_table() {
         for name in ["get", "client|kill", "sentinel|masters", "zunionstore"] {
             let call = table::Names::default().lookup_full(name.as_bytes()).expect(name);
             assert_eq!(find(name.as_bytes()), Some(call.index));

@@ -1,4 +1,4 @@
-//! Permissions as the words that give them again: for `ACL LIST`, `ACL GETUSER` and the configuration file.
+//! Converts permissions back to rules, for `ACL LIST`, `ACL GETUSER` and the configuration file.
 
 use std::io::Write;
 
@@ -8,7 +8,7 @@ use super::user::User;
 use crate::table::CATEGORIES;
 
 impl User {
-    /// The words for how it logs in, in Redis's order.
+    /// The user's flags, in Redis's order.
     pub(crate) fn flags(&self) -> Vec<&'static str> {
         let flags = [
             (if self.enabled { "on" } else { "off" }, true),
@@ -19,15 +19,15 @@ impl User {
         flags.into_iter().filter(|(_, set)| *set).map(|(word, _)| word).collect()
     }
 
-    /// `user name …`, as it stands in a configuration file.
+    /// The line `user name …` for a configuration file.
     pub(crate) fn line(&self, name: &[u8]) -> Vec<u8> {
         let mut line = [b"user ", name, b" ", self.flags().join(" ").as_bytes()].concat();
         for password in &self.passwords {
             line.extend([b" #", password.as_bytes()].concat());
         }
-        for (place, selector) in self.selectors.iter().enumerate() {
+        for (index, selector) in self.selectors.iter().enumerate() {
             let text = selector.describe();
-            line.extend(if place == 0 { [b" ", &*text].concat() } else { [b" (", &*text, b")"].concat() });
+            line.extend(if index == 0 { [b" ", &*text].concat() } else { [b" (", &*text, b")"].concat() });
         }
         line
     }
@@ -70,8 +70,8 @@ impl Selector {
         words.collect::<Vec<_>>().join(&b' ')
     }
 
-    /// The commands: all or none, then categories as long as one describes more than it disturbs, then what is still
-    /// different. As the words are found, they are followed in `so_far`.
+    /// The command rules: `+@all` or `-@all`, then the categories that mostly match, then the remaining
+    /// single commands. Each rule is applied to `so_far` as it is chosen.
     pub(crate) fn commands_text(&self) -> Vec<u8> {
         let mut so_far = Selector::new(false);
         let mut text = b"-@all".to_vec();
@@ -85,32 +85,32 @@ impl Selector {
             let _ = write!(text, " {sign}@{}", CATEGORIES[category]);
         }
         let all = catalogue::all();
-        // A command before its subcommands, which change with it.
-        let mut places: Vec<usize> = (0..all.len()).collect();
-        places.sort_by_key(|place| all[*place].name);
-        for place in places {
-            let (name, allowed) = (all[place].name, self.commands[place]);
-            if so_far.commands[place] != allowed {
+        // Sorting puts a command before its subcommands, which its rule also changes.
+        let mut indexes: Vec<usize> = (0..all.len()).collect();
+        indexes.sort_by_key(|index| all[*index].name);
+        for index in indexes {
+            let (name, allowed) = (all[index].name, self.commands[index]);
+            if so_far.commands[index] != allowed {
                 let _ = write!(text, " {}{name}", if allowed { '+' } else { '-' });
-                so_far.allow(place, allowed);
+                so_far.allow(index, allowed);
             }
-            for word in self.words.get(&place).filter(|_| !allowed).into_iter().flatten() {
+            for word in self.words.get(&index).filter(|_| !allowed).into_iter().flatten() {
                 text.extend([b" +", name.as_bytes(), b"|", word].concat());
             }
         }
         text
     }
 
-    /// Categories that describe the permissions best, in the order in which they are found. Commands that one of them has
-    /// described do not count for the next.
+    /// Greedily chooses the categories that describe the permissions best. Commands that one category covers
+    /// do not count for the next.
     fn fitting_categories(&self) -> Vec<usize> {
         let mut rest = self.clone();
         let mut found = Vec::new();
         loop {
             let fits = |category: usize| {
-                let places = (0..rest.commands.len()).filter(|at| catalogue::all()[*at].is_in(category));
+                let indexes = (0..rest.commands.len()).filter(|at| catalogue::all()[*at].is_in(category));
                 let (same, other): (Vec<usize>, Vec<usize>) =
-                    places.partition(|place| rest.commands[*place] != self.future);
+                    indexes.partition(|index| rest.commands[*index] != self.future);
                 (same.len(), other.len())
             };
             let candidates = (0..CATEGORIES.len()).filter(|category| !found.contains(category));

@@ -1,4 +1,4 @@
-//! The lines of a file of users (`aclfile`), in whatever encoding: the start and `ACL LOAD` read them alike.
+//! Parses the ACL file (`aclfile`), in any encoding, at startup and for `ACL LOAD`.
 
 use core_types::show_bytes;
 
@@ -8,15 +8,16 @@ use super::{Acl, User, is_word, rules_of};
 /// Users by name.
 pub(crate) type Users = Vec<(Vec<u8>, User)>;
 
-/// All users of a file. A line is empty or `user name rule …`; there are no comments, since the file is written anew.
+/// Parses all users. A line is empty or `user name rule …`. There are no comments, since `ACL SAVE` rewrites
+/// the whole file.
 ///
 /// # Errors
-/// Everything that is wrong with it, each with its place, in Redis's words.
+/// Every error in the file, with its line number, in Redis's wording.
 pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<Users, String> {
     let mut users = Users::new();
     let mut wrong = String::new();
     for (index, line) in text.split(|byte| *byte == b'\n').enumerate() {
-        // To Redis a line is a C string, which ends at a NUL byte.
+        // Redis treats a line as a C string that ends at NUL.
         let line = trim(line.split(|byte| *byte == 0).next().unwrap_or_default(), b" \t\r");
         if line.is_empty() {
             continue;
@@ -37,7 +38,7 @@ pub(crate) fn read_users(file: &str, text: &[u8], all_channels: bool) -> Result<
     Err(wrong + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
 }
 
-/// The error follows the number of the line.
+/// Parses one line.
 fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), String> {
     let mut words = line.split(|byte| *byte == b' ');
     let (Some(b"user"), Some(name)) = (words.next(), words.next()) else {
@@ -50,7 +51,7 @@ fn read_user(line: &[u8], all_channels: bool) -> Result<(&[u8], User), String> {
     for rule in rules_of(words).map_err(|why| format!(": {}", why.trim_end_matches('.')))? {
         let rule = trim(&rule, b"\t\r");
         user.apply(rule, all_channels).map_err(|fault| match fault {
-            // Any other rule may hold a password.
+            // Quote only this kind of rule, because any other may contain a password.
             RuleError::Unknown => format!(": Error in applying operation '{}': {fault}", show_bytes(rule)),
             _ => format!(": {fault}"),
         })?;
@@ -73,7 +74,7 @@ fn trim<'a>(mut text: &'a [u8], blanks: &[u8]) -> &'a [u8] {
 }
 
 impl Acl {
-    /// These users and no others. If `default` is not among them, it has the password of `requirepass`.
+    /// Replaces all users. If `default` is not among them, it gets the password of `requirepass`.
     pub(crate) fn replace_all(&mut self, users: Users, requirepass: Option<&str>) {
         let journal = std::mem::take(&mut self.journal);
         *self = Acl { journal, ..Acl::with_default(User::default_with(requirepass)) };
@@ -92,9 +93,9 @@ mod tests {
         Ok(users.iter().map(|(name, user)| user.line(name)).collect())
     }
 
-    /// What `redis-server` 7.0 makes of the same files.
+    /// The expected results come from `redis-server` 7.0.
     #[test]
-    fn a_file_is_read_whatever_has_written_it() {
+    fn any_whitespace_and_encoding_is_accepted() {
         let bob = b"user bob on nopass ~a* resetchannels -@all +get".to_vec();
         for text in [
             &b"user bob on nopass ~a* +get"[..],
@@ -115,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused_in_the_words_of_redis() {
+    fn invalid_files_get_the_same_errors_as_in_redis() {
         let end = "WARNING: ACL errors detected, no change to the previously active ACL rules was performed";
         for (text, why) in [
             (&b"# users\n"[..], "users.acl:1 should start with user keyword followed by the username. "),

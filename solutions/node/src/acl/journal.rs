@@ -1,10 +1,10 @@
-//! What was refused lately, for `ACL LOG`.
+//! The log of recent denials, for `ACL LOG`.
 
 use std::collections::VecDeque;
 
 use core_types::Millis;
 
-/// What was refused.
+/// What access was denied to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
     Command,
@@ -24,7 +24,7 @@ impl Reason {
     }
 }
 
-/// Where it was tried.
+/// Whether the command was inside a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Context {
     TopLevel,
@@ -40,41 +40,41 @@ impl Context {
     }
 }
 
-/// One thing that was refused, perhaps several times.
+/// A denial, which may have happened several times.
 #[derive(Clone, Debug)]
-pub(crate) struct Refusal {
+pub(crate) struct Denial {
     pub(crate) count: u64,
     pub(crate) reason: Reason,
     pub(crate) context: Context,
     /// The command, key or channel.
     pub(crate) object: Vec<u8>,
     pub(crate) user: Vec<u8>,
-    /// When it happened last, and who it was: a line of `CLIENT LIST`.
+    /// When it last happened, and the client's line from `CLIENT LIST`.
     pub(crate) at: Millis,
     pub(crate) client: String,
 }
 
-/// The latest first.
+/// The denials, newest first.
 #[derive(Debug, Default)]
 pub(crate) struct Journal {
-    pub(crate) entries: VecDeque<Refusal>,
+    pub(crate) entries: VecDeque<Denial>,
 }
 
-/// The same refusal counts as one within this time (`ACL_LOG_GROUPING_MAX_TIME_DELTA` in Redis's `acl.c`).
-const TOGETHER: Millis = Millis(60_000);
-/// Among so many of the latest it is looked for.
-const LOOKED_AT: usize = 10;
+/// Equal denials within this time share an entry (`ACL_LOG_GROUPING_MAX_TIME_DELTA` in Redis's `acl.c`).
+const GROUPING_TIME: Millis = Millis(60_000);
+/// How many of the newest entries are searched for an equal one.
+const GROUPING_DEPTH: usize = 10;
 
 impl Journal {
-    pub(crate) fn add(&mut self, refusal: Refusal, keep: usize) {
-        let same = |known: &Refusal| {
-            (known.reason, known.context) == (refusal.reason, refusal.context)
-                && (&known.object, &known.user) == (&refusal.object, &refusal.user)
-                && refusal.at.since(known.at) <= TOGETHER
+    pub(crate) fn add(&mut self, denial: Denial, max_len: usize) {
+        let same = |known: &Denial| {
+            (known.reason, known.context) == (denial.reason, denial.context)
+                && (&known.object, &known.user) == (&denial.object, &denial.user)
+                && denial.at.since(known.at) <= GROUPING_TIME
         };
-        let known = self.entries.iter().take(LOOKED_AT).position(same);
-        let count = known.and_then(|place| self.entries.remove(place)).map_or(0, |known| known.count);
-        self.entries.push_front(Refusal { count: count + 1, ..refusal });
-        self.entries.truncate(keep);
+        let known = self.entries.iter().take(GROUPING_DEPTH).position(same);
+        let count = known.and_then(|index| self.entries.remove(index)).map_or(0, |known| known.count);
+        self.entries.push_front(Denial { count: count + 1, ..denial });
+        self.entries.truncate(max_len);
     }
 }

@@ -1,25 +1,25 @@
-//! Users and what they may do: `ACL SETUSER`, `AUTH user password`, lines `user …` of the configuration.
+//! Users and their permissions: `ACL SETUSER`, `AUTH user password`, and `user …` lines in the configuration.
 //!
-//! A connection that has logged in holds the number of its user ([`UserId`]); every command is checked against that
-//! user's rules before anything else is looked at. The user `default` is there always: a client that has not logged in is it,
-//! if it is on and needs no password.
+//! An authenticated connection holds a [`UserId`], and each command is first checked against that user's
+//! rules. The user `default` always exists. New clients are authenticated as `default` if it is enabled and
+//! needs no password.
 //!
 //! | file | |
 //! |---|---|
-//! | `catalogue` | every command of Redis 7.0 with its categories, those that we do not have included |
-//! | `selector` | what may be run, on which keys and channels |
-//! | `user` | one user: passwords, and one selector or several |
-//! | `describe` | rules back to the words that make them |
-//! | `journal` | what was refused lately: `ACL LOG` |
-//! | `file` | the lines of the file of users |
+//! | `catalogue` | every command of Redis 7.0 with its categories, including unsupported ones |
+//! | `selector` | a set of allowed commands, keys and channels |
+//! | `user` | one user: passwords and selectors |
+//! | `describe` | converts permissions back to rules |
+//! | `journal` | recent denials, for `ACL LOG` |
+//! | `file` | parses the ACL file |
 //!
-//! Rules may name any command of Redis 7.0. A permission for one that is not here has no effect, and is kept.
+//! Rules may name any command of Redis 7.0. A rule for an unsupported command is kept but has no effect.
 //!
 //! # Differences from Redis
 //!
-//! - `ACL DRYRUN` and `ACL LOG` know of the options of `SORT` that read keys which the command does not name.
-//! - `requirepass` protects `default` also if there is a file of users without it. Redis lets everybody in then.
-//! - One `ACL LOAD` or `ACL SAVE` runs at a time; a second client is told so.
+//! - `ACL DRYRUN` and `ACL LOG` cover the `SORT` options that read keys which the command does not name.
+//! - `requirepass` protects `default` even if an ACL file omits that user. Redis then accepts every client.
+//! - Only one `ACL LOAD` or `ACL SAVE` runs at a time. A second client gets an error.
 
 mod catalogue;
 mod describe;
@@ -36,30 +36,30 @@ use crate::table::Call;
 
 pub(crate) use catalogue::is_command;
 pub(crate) use file::{Users, read_users};
-pub(crate) use journal::{Context, Journal, Reason, Refusal};
+pub(crate) use journal::{Context, Denial, Journal, Reason};
 pub(crate) use selector::{Denied, Selector};
 pub(crate) use user::{User, is_word, rules_of};
 
-/// Names a user for as long as it exists. The first one is `default`, who is never deleted.
+/// Identifies a user for as long as it exists. The first ID is `default`, which is never deleted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UserId(usize);
 
 /// All users.
 #[derive(Debug)]
 pub(crate) struct Acl {
-    /// By number. The place of one who was deleted is taken by the next new one.
+    /// Indexed by `UserId`. The slot of a deleted user is reused.
     users: Vec<Option<User>>,
     /// By name, in the order in which they are listed.
     names: BTreeMap<Vec<u8>, UserId>,
     pub(crate) journal: Journal,
 }
 
-/// The name of the user that every client is at first.
+/// The name of the user that every client starts as.
 pub(crate) const DEFAULT: &[u8] = b"default";
 
 impl Acl {
-    /// The users of a configuration: `default` with the password of `requirepass`, then what the lines `user …` say, or the
-    /// text of a file of users.
+    /// Creates `default` with the password of `requirepass`, then the users of the `user …` lines or of the
+    /// ACL file.
     pub(crate) fn new(
         requirepass: Option<&str>,
         lines: &[Vec<Vec<u8>>],
@@ -67,7 +67,7 @@ impl Acl {
         all_channels: bool,
     ) -> Acl {
         let mut acl = Acl::with_default(User::default_with(requirepass));
-        // All of them have been checked when the configuration was read.
+        // They were validated when the configuration was read.
         for line in lines {
             let _ = User::from_line(line, all_channels).map(|user| acl.put(&line[0], user));
         }
@@ -83,7 +83,7 @@ impl Acl {
         acl
     }
 
-    /// Makes or replaces a user.
+    /// Creates or replaces a user.
     pub(crate) fn put(&mut self, name: &[u8], user: User) -> UserId {
         if let Some(id) = self.names.get(name) {
             self.users[id.0] = Some(user);
@@ -92,14 +92,14 @@ impl Acl {
         let free = self.users.iter().position(Option::is_none);
         let id = UserId(free.unwrap_or(self.users.len()));
         match free {
-            Some(place) => self.users[place] = Some(user),
+            Some(index) => self.users[index] = Some(user),
             None => self.users.push(Some(user)),
         }
         self.names.insert(name.to_vec(), id);
         id
     }
 
-    /// Deletes a user. The caller ends the connections of that user.
+    /// Deletes a user. The caller must close that user's connections.
     pub(crate) fn remove(&mut self, name: &[u8]) -> Option<UserId> {
         let id = self.names.remove(name)?;
         self.users[id.0] = None;
@@ -110,12 +110,12 @@ impl Acl {
         self.names.get(name).copied()
     }
 
-    /// `None` for one who was deleted.
+    /// Returns `None` for a deleted user.
     pub(crate) fn user(&self, id: UserId) -> Option<&User> {
         self.users.get(id.0)?.as_ref()
     }
 
-    /// The name of a user; of one who was deleted, nothing.
+    /// The name of a user; empty if it was deleted.
     pub(crate) fn name_of(&self, id: UserId) -> &[u8] {
         self.names.iter().find(|(_, known)| **known == id).map_or(b"", |(name, _)| name)
     }
@@ -127,12 +127,12 @@ impl Acl {
             .map(|(name, id)| (name.as_slice(), self.users[id.0].as_ref().expect("a name leads to a user")))
     }
 
-    /// The user `default` has no password.
+    /// Is the user `default` without a password?
     pub(crate) fn needs_no_password(&self) -> bool {
         self.user(UserId::default()).is_some_and(|user| user.no_password)
     }
 
-    /// Every new client is the user `default` at once.
+    /// Are new clients authenticated as `default` automatically?
     pub(crate) fn is_open(&self) -> bool {
         self.user(UserId::default()).is_some_and(|user| user.enabled && user.no_password)
     }
@@ -143,14 +143,14 @@ impl Acl {
         self.user(id)?.accepts(password).then_some(id)
     }
 
-    /// `requirepass` has changed.
+    /// Applies a new `requirepass`.
     pub(crate) fn set_default_password(&mut self, password: Option<&str>) {
         if let Some(user) = self.users[0].as_mut() {
             user.set_only_password(password);
         }
     }
 
-    /// May this user run this command? The usual case, a user who may do everything, must cost no more than this.
+    /// Checks whether the user may run this command. The common case, an unrestricted user, must stay cheap.
     #[inline]
     pub(crate) fn check(&self, id: UserId, call: Call, args: Args<'_>) -> Result<(), Denied> {
         match self.user(id) {
@@ -160,11 +160,11 @@ impl Acl {
         }
     }
 
-    /// The lines that make these users again; none if there is no user but the `default` of `requirepass`.
+    /// The configuration lines for all users. `default` is omitted if `requirepass` describes it fully.
     pub(crate) fn lines(&self, requirepass: Option<&str>) -> Vec<Vec<u8>> {
-        let said_already =
+        let is_implied =
             |name: &[u8], user: &User| name == DEFAULT && *user == User::default_with(requirepass);
-        let missing = self.all().filter(|(name, user)| !said_already(name, user));
+        let missing = self.all().filter(|(name, user)| !is_implied(name, user));
         missing.map(|(name, user)| user.line(name)).collect()
     }
 }

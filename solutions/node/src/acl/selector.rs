@@ -1,4 +1,4 @@
-//! One set of permissions: commands, keys, channels. A command needs all three from the same set.
+//! A selector: a set of allowed commands, keys and channels. A command needs all three from one selector.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,20 +9,20 @@ use keyspace::{CommandSpec, Flags};
 use super::catalogue;
 use crate::table::Call;
 
-/// Why a command is refused. The greater one is told where several sets of permissions refuse it.
+/// Why a command is denied. If several selectors deny it, the greatest value is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Denied {
     /// The command itself.
     Command,
-    /// The key at this place of its arguments.
+    /// The key at this argument index.
     Key(usize),
-    /// The channel at this place.
+    /// The channel at this argument index.
     Channel(usize),
-    /// An option of `SORT`, and the place of its pattern, which may lead to any key.
+    /// A `SORT` option, and the index of its pattern, which can refer to any key.
     Pattern(&'static str, usize),
 }
 
-/// A rule that makes no sense. [`fmt::Display`] gives Redis's words.
+/// An invalid rule. [`fmt::Display`] gives Redis's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RuleError {
     Unknown,
@@ -56,7 +56,7 @@ impl fmt::Display for RuleError {
     }
 }
 
-/// Keys that may be used, and how.
+/// A pattern of keys, and the access that it grants.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct KeyPattern {
     pub(super) pattern: Vec<u8>,
@@ -64,12 +64,12 @@ pub(super) struct KeyPattern {
     pub(super) write: bool,
 }
 
-/// What may be run, on which keys and channels.
+/// The allowed commands, keys and channels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Selector {
-    /// By place in the catalogue.
+    /// Indexed like the catalogue.
     pub(super) commands: Vec<bool>,
-    /// It began with all commands: one that is new in a later version is allowed, too.
+    /// The rules started with `+@all`, so commands added in later versions are allowed too.
     pub(super) future: bool,
     /// Commands that are allowed with certain first arguments only (`+select|0`).
     pub(super) words: BTreeMap<usize, Vec<Vec<u8>>>,
@@ -80,7 +80,7 @@ pub(crate) struct Selector {
 }
 
 impl Selector {
-    /// Nothing is allowed, but perhaps all channels (`acl-pubsub-default`).
+    /// A selector that allows nothing, except possibly all channels (`acl-pubsub-default`).
     pub(super) fn new(all_channels: bool) -> Selector {
         Selector {
             commands: vec![false; catalogue::all().len()],
@@ -97,7 +97,7 @@ impl Selector {
         self.all_keys && self.all_channels && self.commands.iter().all(|allowed| *allowed)
     }
 
-    /// Follows one rule.
+    /// Applies one rule.
     pub(super) fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
         match rule.to_ascii_lowercase().as_slice() {
             b"allkeys" | b"~*" => (self.all_keys, self.keys) = (true, Vec::new()),
@@ -136,18 +136,18 @@ impl Selector {
     }
 
     pub(super) fn allow_category(&mut self, category: usize, allowed: bool) {
-        for (place, entry) in catalogue::all().iter().enumerate() {
+        for (index, entry) in catalogue::all().iter().enumerate() {
             if entry.is_in(category) {
-                self.allow(place, allowed);
+                self.allow(index, allowed);
             }
         }
     }
 
-    /// A command with all its subcommands.
-    pub(super) fn allow(&mut self, place: usize, allowed: bool) {
-        self.commands[place] = allowed;
-        self.words.remove(&place);
-        for sub in catalogue::subcommands(place) {
+    /// Allows or denies a command with all its subcommands.
+    pub(super) fn allow(&mut self, index: usize, allowed: bool) {
+        self.commands[index] = allowed;
+        self.words.remove(&index);
+        for sub in catalogue::subcommands(index) {
             self.commands[sub] = allowed;
         }
     }
@@ -158,18 +158,18 @@ impl Selector {
             return Ok(());
         };
         let (name, word) = (&command[..bar], &command[bar + 1..]);
-        let place = catalogue::find(name).ok_or(RuleError::Unknown)?;
+        let index = catalogue::find(name).ok_or(RuleError::Unknown)?;
         if name.contains(&b'|') {
             return Err(RuleError::WordOfSubcommand);
         }
         if word.is_empty() {
             return Err(RuleError::Syntax);
         }
-        if catalogue::subcommands(place).next().is_some() {
+        if catalogue::subcommands(index).next().is_some() {
             self.allow(catalogue::find(command).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         }
-        let words = self.words.entry(place).or_default();
+        let words = self.words.entry(index).or_default();
         if !words.iter().any(|known| known.eq_ignore_ascii_case(word)) {
             words.push(word.to_vec());
         }
@@ -199,7 +199,7 @@ impl Selector {
         Ok(())
     }
 
-    /// May this be run, as far as this set of permissions goes?
+    /// Checks whether this selector allows the command.
     pub(super) fn check(&self, call: Call, args: Args<'_>) -> Result<(), Denied> {
         let spec = call.spec;
         if !self.commands[call.index] && !spec.flags.contains(Flags::NO_AUTH) {
@@ -210,20 +210,20 @@ impl Selector {
             }
         }
         if !self.all_keys && spec.group != "pubsub" {
-            let mut places = spec.key_places(args).enumerate();
+            let mut indexes = spec.key_places(args).enumerate();
             let denied =
-                places.find(|(nth, place)| !self.allows_key(&args[*place], spec.flags_of_key(args, *nth)));
-            if let Some((_, place)) = denied {
-                return Err(Denied::Key(place));
+                indexes.find(|(nth, index)| !self.allows_key(&args[*index], spec.flags_of_key(args, *nth)));
+            if let Some((_, index)) = denied {
+                return Err(Denied::Key(index));
             }
         }
         let mut channels = channels_of(spec, args.len());
         let by_pattern = spec.name == "psubscribe";
-        if let Some(place) = channels.find(|place| !self.allows_channel(&args[*place], by_pattern)) {
-            return Err(Denied::Channel(place));
+        if let Some(index) = channels.find(|index| !self.allows_channel(&args[*index], by_pattern)) {
+            return Err(Denied::Channel(index));
         }
         match pattern_of_sort(spec, args).filter(|_| !self.reads_all_keys()) {
-            Some((option, place)) => Err(Denied::Pattern(option, place)),
+            Some((option, index)) => Err(Denied::Pattern(option, index)),
             None => Ok(()),
         }
     }
@@ -239,7 +239,7 @@ impl Selector {
         self.all_keys || self.keys.iter().any(|known| fits(known) && keyspace::matches(&known.pattern, key))
     }
 
-    /// A pattern that a client subscribes to must stand in the rules just as it is.
+    /// Checks a channel. A pattern subscription must match a rule literally.
     pub(super) fn allows_channel(&self, channel: &[u8], is_pattern: bool) -> bool {
         let fits = |known: &Vec<u8>| match is_pattern {
             true => known == channel,
@@ -249,7 +249,7 @@ impl Selector {
     }
 }
 
-/// Where the channels stand that a command publishes to or wants to hear.
+/// The argument indexes of the channels that a command publishes or subscribes to.
 fn channels_of(spec: &CommandSpec, count: usize) -> std::ops::Range<usize> {
     match spec.name {
         "publish" | "spublish" => 1..2,
@@ -263,24 +263,24 @@ fn pattern_of_sort(spec: &CommandSpec, args: Args<'_>) -> Option<(&'static str, 
     if !matches!(spec.name, "sort" | "sort_ro") {
         return None;
     }
-    let mut place = 2;
-    while place + 1 < args.len() {
-        if args.is(place, "get") {
-            return Some(("GET", place + 1));
+    let mut index = 2;
+    while index + 1 < args.len() {
+        if args.is(index, "get") {
+            return Some(("GET", index + 1));
         }
-        if args.is(place, "by") && args[place + 1].contains(&b'*') {
-            return Some(("BY", place + 1));
+        if args.is(index, "by") && args[index + 1].contains(&b'*') {
+            return Some(("BY", index + 1));
         }
-        place += match () {
-            _ if args.is(place, "limit") => 3,
-            _ if args.is(place, "by") || args.is(place, "store") => 2,
+        index += match () {
+            _ if args.is(index, "limit") => 3,
+            _ if args.is(index, "by") || args.is(index, "store") => 2,
             _ => 1,
         };
     }
     None
 }
 
-/// `R~pattern`, `W~pattern` or `RW~pattern`, behind the `%`.
+/// Parses `R~pattern`, `W~pattern` or `RW~pattern`, after the `%`.
 fn split_access(rest: &[u8]) -> Result<(bool, bool, &[u8]), RuleError> {
     let tilde = rest.iter().position(|byte| *byte == b'~').ok_or(RuleError::Syntax)?;
     let (read, write) = match rest[..tilde].to_ascii_lowercase().as_slice() {
@@ -292,7 +292,7 @@ fn split_access(rest: &[u8]) -> Result<(bool, bool, &[u8]), RuleError> {
     Ok((read, write, &rest[tilde + 1..]))
 }
 
-/// Rules are shown as words between spaces, so nothing in them may be one.
+/// Rules are separated by spaces when shown, so they must not contain whitespace.
 fn check_word(text: &[u8]) -> Result<(), RuleError> {
     if super::user::is_word(text) { Ok(()) } else { Err(RuleError::Syntax) }
 }

@@ -1,4 +1,4 @@
-//! One user: whether and how it can log in, and what it may do.
+//! One user: its credentials and permissions.
 
 use core_types::Args;
 use sha2::{Digest, Sha256};
@@ -9,19 +9,19 @@ use crate::table::Call;
 /// A user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct User {
-    /// It can log in. Who is logged in already stays so.
+    /// The user can log in. Disabling it does not affect existing connections.
     pub(crate) enabled: bool,
-    /// Any password is right.
+    /// Any password is accepted.
     pub(crate) no_password: bool,
-    /// Understood, but without effect: payloads of `RESTORE` are always checked.
+    /// Accepted without effect: `RESTORE` payloads are always validated.
     pub(super) skip_sanitize: bool,
     pub(super) sanitize: bool,
     /// The SHA-256 of each password, in hexadecimal digits.
     pub(crate) passwords: Vec<String>,
-    /// The user's own permissions first, then those in parentheses. One that allows a command is enough.
+    /// The root selector, then those given in parentheses. A command needs only one of them to allow it.
     pub(crate) selectors: Vec<Selector>,
-    /// One of them allows everything.
-    free: bool,
+    /// Some selector allows everything.
+    unrestricted: bool,
 }
 
 impl User {
@@ -34,17 +34,17 @@ impl User {
             sanitize: false,
             passwords: Vec::new(),
             selectors: vec![Selector::new(all_channels)],
-            free: false,
+            unrestricted: false,
         }
     }
 
-    /// The user `default` as long as no rule has changed it, with this password or none.
+    /// The initial user `default`, with an optional password.
     pub(super) fn default_with(password: Option<&str>) -> User {
         let mut user = User { enabled: true, ..User::new(true) };
         for rule in ["allkeys", "allcommands"] {
             user.selectors[0].apply(rule.as_bytes()).expect("these rules are always right");
         }
-        user.free = true;
+        user.unrestricted = true;
         user.set_only_password(password);
         user
     }
@@ -54,12 +54,9 @@ impl User {
         self.passwords = password.map(|password| hash(password.as_bytes())).into_iter().collect();
     }
 
-    /// A user of a line `user name rule …`; `line` begins with the name.
-    ///
-    /// # Errors
-    /// Redis's words for what is wrong.
+    /// Parses a line `user name rule …`. `line` starts with the name.
     pub(crate) fn from_line(line: &[Vec<u8>], all_channels: bool) -> Result<User, String> {
-        // The one that is there already is reset.
+        // `default` already exists, so Redis resets it, which sets `sanitize-payload`.
         let mut user = User { sanitize: line[0] == super::DEFAULT, ..User::new(all_channels) };
         let rules = rules_of(line[1..].iter().map(Vec::as_slice))?;
         for rule in rules {
@@ -70,7 +67,7 @@ impl User {
         Ok(user)
     }
 
-    /// Follows one rule. `all_channels`: what a user who is reset may hear.
+    /// Applies one rule. `all_channels` is the channel access of a reset user or a new selector.
     pub(crate) fn apply(&mut self, rule: &[u8], all_channels: bool) -> Result<(), RuleError> {
         match rule.to_ascii_lowercase().as_slice() {
             b"" => {}
@@ -97,7 +94,7 @@ impl User {
                 rule => self.selectors[0].apply(rule)?,
             },
         }
-        self.free = self.selectors.iter().any(Selector::allows_all);
+        self.unrestricted = self.selectors.iter().any(Selector::allows_all);
         Ok(())
     }
 
@@ -109,19 +106,19 @@ impl User {
     }
 
     fn remove_password(&mut self, hash: &str) -> Result<(), RuleError> {
-        let place = self.passwords.iter().position(|known| known == hash).ok_or(RuleError::NoSuchPassword)?;
-        self.passwords.remove(place);
+        let index = self.passwords.iter().position(|known| known == hash).ok_or(RuleError::NoSuchPassword)?;
+        self.passwords.remove(index);
         Ok(())
     }
 
-    /// Can it log in with this password?
+    /// Can the user log in with this password?
     pub(super) fn accepts(&self, password: &[u8]) -> bool {
         let given = hash(password);
         self.enabled && (self.no_password || self.passwords.iter().any(|known| same_secret(known, &given)))
     }
 
     pub(crate) fn may_do_all(&self) -> bool {
-        self.free
+        self.unrestricted
     }
 
     pub(crate) fn check(&self, call: Call, args: Args<'_>) -> Result<(), Denied> {
@@ -135,13 +132,13 @@ impl User {
         Err(denied)
     }
 
-    /// May it hear this channel, or pattern of channels?
-    pub(crate) fn may_hear(&self, channel: &[u8], is_pattern: bool) -> bool {
+    /// May the user subscribe to this channel or pattern?
+    pub(crate) fn may_subscribe(&self, channel: &[u8], is_pattern: bool) -> bool {
         self.selectors.iter().any(|selector| selector.allows_channel(channel, is_pattern))
     }
 }
 
-/// The rules of a user, one by one: those in parentheses may have come as several words.
+/// Groups words into rules. A selector in parentheses may span several words.
 ///
 /// # Errors
 /// A parenthesis that is not closed.
@@ -169,7 +166,7 @@ pub(crate) fn rules_of<'a>(words: impl Iterator<Item = &'a [u8]>) -> Result<Vec<
     }
 }
 
-/// Names and patterns may hold no white space, and no zero byte.
+/// Names and patterns must not contain whitespace or NUL bytes.
 pub(crate) fn is_word(text: &[u8]) -> bool {
     !text.iter().any(|byte| byte.is_ascii_whitespace() || matches!(byte, 0 | 0x0b))
 }
@@ -183,7 +180,7 @@ fn check_hash(digits: &[u8]) -> Result<String, RuleError> {
     if right { Ok(String::from_utf8_lossy(digits).into_owned()) } else { Err(RuleError::Hash) }
 }
 
-/// Compares in a time that does not tell how many digits were right.
+/// Compares in constant time, so that timing does not reveal how many digits match.
 fn same_secret(ours: &str, theirs: &str) -> bool {
     ours.len() == theirs.len() && ours.bytes().zip(theirs.bytes()).fold(0, |all, (a, b)| all | (a ^ b)) == 0
 }

@@ -1,15 +1,15 @@
-//! How the nodes of a cluster are named to its clients.
+//! The form in which cluster nodes are identified to clients.
 
 use super::Choice;
 
 /// `cluster-preferred-endpoint-type`
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EndpointType {
-    /// By address.
+    /// The IP address.
     Ip,
-    /// By the name that they announce.
+    /// The announced host name.
     Hostname,
-    /// Not at all: a client goes on with the name it came by.
+    /// No address: the client reuses the host that it connected to.
     Unknown,
 }
 
@@ -18,7 +18,7 @@ impl Choice for EndpointType {
         &[("ip", Self::Ip), ("hostname", Self::Hostname), ("unknown-endpoint", Self::Unknown)];
 }
 
-/// What may be announced as a name (`isValidAnnouncedHostname` in Redis's `config.c`).
+/// Validates an announced host name (`isValidAnnouncedHostname` in Redis's `config.c`).
 pub(super) fn announced_name(name: &str) -> Result<(), String> {
     if name.len() >= 256 {
         return Err("Hostnames must be less than 256 characters".into());

@@ -1,4 +1,4 @@
-//! Why a configuration is refused.
+//! Configuration errors.
 
 use std::fmt;
 
@@ -7,32 +7,32 @@ use super::{NAME, VERSION};
 /// How many characters of a line an error quotes.
 const EXCERPT: usize = 300;
 
-/// Why a configuration is not taken. [`fmt::Display`] gives what Redis prints.
+/// Why a configuration cannot be loaded. [`fmt::Display`] gives Redis's message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum LoadError {
-    /// Lines that make no sense, one at least. Redis prints the first one on standard error.
+    /// One or more invalid lines. Redis prints the first one on standard error.
     Lines(Vec<WrongLine>),
     /// A file that cannot be read. Redis logs this one.
     File {
         /// Its path as it was given.
         path: String,
-        /// The system's reason.
+        /// The system's error message.
         why: String,
     },
-    /// What is wrong with the file of users. Redis logs this, too.
+    /// An error in the ACL file. Redis logs this one too.
     Users(String),
 }
 
-/// A line that makes no sense.
+/// An invalid line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WrongLine {
     /// The included file that it is in; empty for the configuration file itself and for the flags.
     pub file: String,
-    /// Counted from 1. The flags follow the file, each a line of its own.
+    /// The line number, from 1. Flags are numbered after the file, one line each.
     pub number: usize,
-    /// The line, without blanks at its ends.
+    /// The line, trimmed.
     pub text: String,
-    /// What is wrong with it.
+    /// The error message.
     pub why: String,
 }
 
@@ -56,7 +56,7 @@ impl fmt::Display for LoadError {
 
 impl std::error::Error for LoadError {}
 
-/// A line of a file as it can be shown in a terminal: shortened, and with its control characters escaped.
+/// Shortens a line and escapes its control characters, so that it is safe to print in a terminal.
 pub fn excerpt(line: &str) -> String {
     let mut shown = String::new();
     for (index, ch) in line.chars().enumerate() {
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn includes_that_multiply_are_refused_at_once() {
+    fn include_loops_and_too_many_includes_are_rejected() {
         assert!(error_of(|_| b"include *.conf\n".repeat(3)).contains("include each other without end"));
         let tree = |path: &str| match path.parse::<u8>().unwrap() {
             15 => Vec::new(),
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_another_kind_gets_a_short_and_printable_error() {
+    fn a_non_config_file_gets_a_short_printable_error() {
         let binary = error_of(|_| b"REDIS0010\xfa\x1b[2J\x06\n".repeat(1000));
         assert!(binary.ends_with("not a configuration file") && !binary.contains('\x1b'), "{binary}");
         assert!(error_of(|_| b"some prose\n".repeat(1000)).ends_with("the rest was not read"));

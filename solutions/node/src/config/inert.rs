@@ -1,26 +1,26 @@
-//! Directives that steer what does not exist here. A value is checked as Redis checks it, kept and shown, and changes
-//! nothing; the log of the start lists those that differ from Redis's default.
+//! Directives for features that do not exist here. Their values are validated as in Redis, stored and shown,
+//! but have no effect. The startup log lists those that differ from Redis's default.
 
 use super::Config;
 use super::table::{Change, Directive, INT_MAX, Kind, all, directive, hidden, renamed};
 use super::values::{self, WRONG_NUMBER};
 
-/// Which values a directive without effect takes.
+/// The values that an inert directive accepts.
 pub(super) enum Shape {
     YesNo,
-    /// A number from the first to the second.
+    /// An integer in this inclusive range.
     Number(i64, i64),
-    /// The same for bytes, which may be written with a unit.
+    /// A byte count in this inclusive range, with an optional unit.
     Memory(i64, i64),
     /// One of these words.
     Word(&'static [&'static str]),
     Text,
-    /// Several words, or one argument that holds them: the value as it is shown.
+    /// Several words, possibly in one argument. The function validates them and returns the value to show.
     Words(fn(&[&str]) -> Result<String, String>),
 }
 
 impl Shape {
-    /// The value as `CONFIG GET` shows it.
+    /// Validates a value, and returns it as `CONFIG GET` shows it.
     pub(super) fn read(&self, words: &[&str]) -> Result<String, String> {
         if let Shape::Words(read) = self {
             return read(words);
@@ -30,14 +30,14 @@ impl Shape {
             Shape::YesNo => values::show_yes_or_no(values::yes_or_no(word)?),
             Shape::Number(min, max) => values::in_range(values::integer(word)?, min, max)?.to_string(),
             Shape::Memory(min, max) => values::in_range(values::memory(word)?, min, max)?.to_string(),
-            Shape::Word(words) => words[values::place_among(word, words)?].to_owned(),
+            Shape::Word(words) => words[values::index_in(word, words)?].to_owned(),
             Shape::Text | Shape::Words(_) => word.to_owned(),
         })
     }
 }
 
 impl Config {
-    /// The directives without effect that are set to something else than Redis's default.
+    /// The inert directives that differ from Redis's default.
     pub(super) fn without_effect(&self) -> Vec<&'static str> {
         let silent = |name: &str| ["ignore-warnings", "enable-module-command"].contains(&name);
         let changed = |directive: &&Directive| match &directive.kind {
@@ -57,7 +57,7 @@ pub(super) const fn inert(
     directive(name, change, Kind::Inert { name, shape, default })
 }
 
-/// TLS would be missed where it is asked for, so it is refused and not ignored.
+/// Ignoring a request for TLS would be unsafe, so it is rejected.
 fn no_tls_port(words: &[&str]) -> Result<String, String> {
     let port = Shape::Number(0, 65535).read(words)?;
     if port == "0" {

@@ -1,4 +1,4 @@
-//! Limits on memory: for the data, and for what waits to be sent to a client.
+//! Memory limits for the data set and for client buffers.
 
 use std::fmt;
 
@@ -7,14 +7,14 @@ use keyspace::{Evict, Keyspace, Usage};
 
 use super::{Choice, Config, values};
 
-/// What is done when the process has reached `maxmemory`.
+/// The eviction policy (`maxmemory-policy`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Policy {
-    /// Keys are evicted, chosen in this way; only among those that expire if `volatile`.
+    /// Keys are evicted.
     Evict {
         /// How a victim is chosen.
         by: Evict,
-        /// Keys that do not expire stay.
+        /// Only keys with a TTL are evicted.
         volatile: bool,
     },
     /// Writes are refused.
@@ -34,12 +34,12 @@ impl Choice for Policy {
     ];
 }
 
-/// How much memory the buffers of all clients may take.
+/// The limit on the total memory of all client buffers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ClientsLimit {
-    /// So many bytes; 0 for any number.
+    /// A number of bytes; 0 for no limit.
     Bytes(u64),
-    /// This part of `maxmemory`, if there is one.
+    /// A percentage of `maxmemory`, if that is set.
     Percent(u8),
 }
 
@@ -73,7 +73,7 @@ pub(super) fn set_clients_limit(config: &mut Config, words: &[&str]) -> Result<(
 }
 
 impl Config {
-    /// Hands a data set what it has to know of this.
+    /// Applies the directives that concern a data set to it.
     pub(crate) fn apply_to(&self, keyspace: &mut Keyspace) {
         keyspace.compact = self.compact;
         keyspace.longest_string = self.proto_max_bulk_len;
@@ -81,24 +81,24 @@ impl Config {
             Policy::Evict { by, .. } if self.maxmemory > 0 => Some(by),
             _ => None,
         };
-        // Redis could not tell when a number was used that many keys share.
+        // Redis does not share integer objects under LRU or LFU, because each key needs its own access data.
         keyspace.numbers_are_shared =
             !matches!(by, Some(Evict::LeastRecentlyUsed | Evict::LeastFrequentlyUsed));
         keyspace.set_usage(self.usage());
     }
 
-    /// How many bytes the buffers of all clients may take, if that is limited.
+    /// The limit on the total memory of all client buffers in bytes, if there is one.
     pub(crate) fn limit_of_clients(&self) -> Option<u64> {
-        /// Below that no client could talk to the server any more (`getClientEvictionLimit` in Redis's `server.c`).
-        const LEAST: u64 = 128 * 1024;
+        /// A lower limit would evict every client (`getClientEvictionLimit` in Redis's `server.c`).
+        const MIN_LIMIT: u64 = 128 * 1024;
         let limit = match self.maxmemory_clients {
             ClientsLimit::Bytes(bytes) => bytes,
             ClientsLimit::Percent(percent) => (self.maxmemory as u128 * u128::from(percent) / 100) as u64,
         };
-        (limit > 0).then_some(limit.max(LEAST))
+        (limit > 0).then_some(limit.max(MIN_LIMIT))
     }
 
-    /// What the data set has to keep about the use of keys, for the policy and for `OBJECT`.
+    /// The access statistics that the data set must keep, for eviction and for `OBJECT`.
     pub fn usage(&self) -> Usage {
         match self.maxmemory_policy {
             Policy::Evict { by: Evict::LeastFrequentlyUsed, .. } => {
@@ -110,7 +110,7 @@ impl Config {
     }
 }
 
-/// Who may use a command that is dangerous.
+/// Which clients may use a dangerous command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Access {
     /// No client.
@@ -133,14 +133,14 @@ impl Choice for Access {
         &[("no", Self::No), ("yes", Self::Yes), ("local", Self::Local)];
 }
 
-/// Where a replica puts a snapshot that arrives (`repl-diskless-load`).
+/// How a replica loads a snapshot from its master (`repl-diskless-load`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DisklessLoad {
-    /// To the disk first, in Redis.
+    /// Redis writes it to disk first.
     Disabled,
-    /// Into memory, if there are no data to lose.
+    /// Redis loads it directly into memory if the data set is empty.
     OnEmptyDb,
-    /// Beside the old data.
+    /// It is loaded into memory alongside the old data.
     SwapDb,
 }
 
@@ -149,14 +149,14 @@ impl Choice for DisklessLoad {
         &[("disabled", Self::Disabled), ("on-empty-db", Self::OnEmptyDb), ("swapdb", Self::SwapDb)];
 }
 
-/// How much may wait to be sent to a client of one class. Zero stands for any amount.
+/// The output buffer limits of one client class. Zero means no limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct OutputLimit {
-    /// With more bytes than this waiting, the client is closed at once.
+    /// A client with more pending bytes than this is closed immediately.
     pub hard: u64,
-    /// With more bytes than this waiting for longer than `patience`, it is closed, too.
+    /// A client with more pending bytes than this for longer than `patience` is closed too.
     pub soft: u64,
-    /// How long.
+    /// How long the soft limit may be exceeded.
     pub patience: Millis,
 }
 

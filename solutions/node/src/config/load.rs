@@ -6,7 +6,7 @@ use solution_0::split_inline;
 
 use super::{Config, LoadError, Mode, WrongLine, table};
 
-/// A text that the driver must read for us: this crate opens no files.
+/// An input that the driver must read, because this crate does no I/O.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Source<'a> {
     /// The configuration file with this path.
@@ -15,14 +15,14 @@ pub enum Source<'a> {
     Stdin,
 }
 
-/// Reads a source, or says why it cannot be read. A path with wildcards stands for all files that fit, one after the
-/// other, and there need not be any.
+/// Reads a source, or returns the system's error message. A path with wildcards yields all matching files
+/// concatenated, and may match none.
 type Read<'r> = &'r mut dyn FnMut(Source<'_>) -> Result<Vec<u8>, String>;
 
-/// How deep files may include each other. Redis has no limit and ends when its stack does.
+/// The maximum depth of includes. Redis has no limit, and crashes with a stack overflow.
 const MAX_DEPTH: usize = 16;
 
-/// How many `include` lines are followed in all. Without a loop, each level can still multiply their number.
+/// The maximum total number of includes. Even without a loop, each level can multiply their number.
 const MAX_INCLUDES: usize = 10_000;
 
 /// Reading stops at this many wrong lines: the file is probably not a configuration.
@@ -31,34 +31,34 @@ const MAX_WRONG_LINES: usize = 20;
 impl Config {
     /// Reads a command line: `[file.conf] [--directive value …] [-]`, without the program's name.
     ///
-    /// `read` is called for the file, for each `include` in it, and for standard input if the first or the last
-    /// argument is `-`. What comes later wins: file, standard input, flags.
+    /// `read` is called for the file, for each `include` in it, and for standard input if the first or last
+    /// argument is `-`. Later sources override earlier ones: file, standard input, flags.
     ///
-    /// A flag takes every argument up to the next one that starts with `--`; but the argument right
-    /// behind a flag is always its value, whatever it looks like. `"--port 7000"` in one argument works
-    /// too. All this is as in Redis 7.0, the one exception of `--save` without a value included.
+    /// A flag takes all arguments up to the next one that starts with `--`, but the first argument after a
+    /// flag is always its value. `"--port 7000"` also works as one argument. This matches Redis 7.0,
+    /// including its exception for `--save` without a value.
     pub fn from_args<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
         Ok(Config::load(args, read)?.0)
     }
 
-    /// The same for a server that others rely on: what a configuration file leaves out is as in Redis, so that data are
-    /// saved and other machines can connect.
+    /// Like [`from_args`](Config::from_args), for a real server. With a configuration file, the defaults are
+    /// Redis's, so that data is saved and other machines can connect.
     pub fn for_server<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<Config, LoadError> {
-        let (mut config, said) = Config::load(args, read)?;
+        let (mut config, given) = Config::load(args, read)?;
         if !config.file.is_empty() {
             config.defaults_of_redis = true;
             let defaults = config.defaults();
-            if !said.contains(&"save") {
+            if !given.contains(&"save") {
                 config.save = defaults.save;
             }
-            if !said.contains(&"bind") {
+            if !given.contains(&"bind") {
                 config.bind = defaults.bind;
             }
         }
         Ok(config)
     }
 
-    /// What this process would have if nothing were configured.
+    /// The default configuration for this process.
     pub(super) fn defaults(&self) -> Config {
         let (defaults, save) = match self.mode() {
             Mode::Sentinel => (Config::for_sentinel(), Vec::new()),
@@ -72,7 +72,7 @@ impl Config {
         }
     }
 
-    /// A configuration, and the names of the directives that were given.
+    /// Returns the configuration, and the names of the directives that were given.
     fn load<A: AsRef<str>>(args: &[A], read: Read<'_>) -> Result<(Config, Vec<&'static str>), LoadError> {
         let args: Vec<&str> = args.iter().map(AsRef::as_ref).collect();
         let (file, rest) = match args.split_first() {
@@ -94,43 +94,43 @@ impl Config {
         if stdin {
             let more = read(Source::Stdin).map_err(|why| LoadError::File { path: "-".into(), why })?;
             text.push(b'\n');
-            text.extend_from_slice(without_mark(&more));
+            text.extend_from_slice(strip_bom(&more));
         }
         if !flags.is_empty() {
             text.push(b'\n');
             text.extend_from_slice(flags_as_lines(flags).as_bytes());
         }
         let config = if sentinel { Config::for_sentinel() } else { Config::default() };
-        let (mut config, said) = Loader::new(config, read).load(&text)?;
+        let (mut config, given) = Loader::new(config, read).load(&text)?;
         config.file = file.unwrap_or_default().to_owned();
-        Ok((config, said))
+        Ok((config, given))
     }
 
-    /// What a sentinel starts with: a port of its own, and open to others, as a sentinel alone is of no use
+    /// A sentinel's defaults: its own port, and no protected mode, because other sentinels must reach it
     /// (`initSentinelConfig` in Redis's `sentinel.c`).
     pub fn for_sentinel() -> Config {
         Config { port: 26379, protected_mode: false, sentinel: Some(Vec::new()), ..Config::default() }
     }
 
-    /// Reads a configuration from its text, without flags; `include` finds nothing.
+    /// Parses a configuration from text, without flags. `include` always fails.
     pub fn from_text(text: &str) -> Result<Config, LoadError> {
         let mut nothing = |_: Source<'_>| Err("No such file or directory".into());
         Ok(Loader::new(Config::default(), &mut nothing).load(text.as_bytes())?.0)
     }
 }
 
-/// A configuration while it is read.
+/// The state of a configuration that is being parsed.
 struct Loader<'r> {
     config: Config,
-    /// Takes the values of directives that say nothing to a process of this mode, so that they are checked all the same.
+    /// Receives the directives that do not apply in this mode, so that they are still validated.
     unused: Config,
     read: Read<'r>,
     /// The directives that were given.
-    said: Vec<&'static str>,
+    given: Vec<&'static str>,
     wrong: Vec<WrongLine>,
     /// How many `include` lines were followed.
     includes: usize,
-    /// Lines that only make sense or not once all are read: those of a sentinel, and the last `replicaof`.
+    /// Lines that can only be validated at the end: the `sentinel` lines, and the last `replicaof`.
     sentinel: Vec<WrongLine>,
     replicaof: Option<WrongLine>,
 }
@@ -141,7 +141,7 @@ impl<'r> Loader<'r> {
             config,
             unused: Config::default(),
             read,
-            said: Vec::new(),
+            given: Vec::new(),
             wrong: Vec::new(),
             includes: 0,
             sentinel: Vec::new(),
@@ -157,45 +157,48 @@ impl<'r> Loader<'r> {
         self.config.unused = table::all().filter(changed).map(|directive| directive.name).collect();
         self.check_all();
         self.take_users()?;
-        if self.wrong.is_empty() { Ok((self.config, self.said)) } else { Err(LoadError::Lines(self.wrong)) }
+        if self.wrong.is_empty() { Ok((self.config, self.given)) } else { Err(LoadError::Lines(self.wrong)) }
     }
 
     fn take_text(&mut self, text: &[u8], file: &str, depth: usize) -> Result<(), LoadError> {
-        for (index, line) in without_mark(text).split(|byte| *byte == b'\n').enumerate() {
-            // To Redis a line is a C string, which ends at a NUL byte; some editors and crashes leave them at the end.
+        for (index, line) in strip_bom(text).split(|byte| *byte == b'\n').enumerate() {
+            // Redis treats a line as a C string that ends at NUL. Some editors and crashes leave trailing
+            // NULs.
             let line = line.split(|byte| *byte == 0).next().unwrap_or_default().trim_ascii();
             // A comment may be in any encoding.
             if line.is_empty() || line[0] == b'#' {
                 continue;
             }
             let text = String::from_utf8_lossy(line).into_owned();
-            let place = WrongLine { file: file.to_owned(), number: index + 1, text, why: String::new() };
-            if let Err(why) = self.take_line(line, &place, depth)? {
+            let location = WrongLine { file: file.to_owned(), number: index + 1, text, why: String::new() };
+            if let Err(why) = self.take_line(line, &location, depth)? {
                 if line.iter().any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace()) {
-                    return Err(self.stop_at(&place, "This is binary data, not a configuration file".into()));
+                    return Err(
+                        self.stop_at(&location, "This is binary data, not a configuration file".into())
+                    );
                 }
                 if self.wrong.len() + 1 == MAX_WRONG_LINES {
                     return Err(
-                        self.stop_at(&place, format!("{why}. Too many errors: the rest was not read"))
+                        self.stop_at(&location, format!("{why}. Too many errors: the rest was not read"))
                     );
                 }
-                self.wrong.push(WrongLine { why, ..place });
+                self.wrong.push(WrongLine { why, ..location });
             }
         }
         Ok(())
     }
 
-    /// Ends the reading at this line. The error has the earlier wrong lines, too.
+    /// Stops parsing at this line. The error includes the earlier invalid lines.
     fn stop_at(&mut self, line: &WrongLine, why: String) -> LoadError {
         self.wrong.push(WrongLine { why, ..line.clone() });
         LoadError::Lines(std::mem::take(&mut self.wrong))
     }
 
-    /// The outer error ends the reading; the inner one says what is wrong with the line.
+    /// The outer error stops parsing. The inner error concerns only this line.
     fn take_line(
         &mut self,
         line: &[u8],
-        place: &WrongLine,
+        location: &WrongLine,
         depth: usize,
     ) -> Result<Result<(), String>, LoadError> {
         let Ok(words) = split_inline(line) else {
@@ -212,10 +215,10 @@ impl<'r> Loader<'r> {
         let name = name.to_ascii_lowercase();
         match (&*name, values) {
             ("include", [path]) if depth == MAX_DEPTH => {
-                Err(self.stop_at(place, format!("Files include each other without end: '{path}'")))
+                Err(self.stop_at(location, format!("Files include each other without end: '{path}'")))
             }
             ("include", [_]) if self.includes == MAX_INCLUDES => {
-                Err(self.stop_at(place, format!("More than {MAX_INCLUDES} files are included")))
+                Err(self.stop_at(location, format!("More than {MAX_INCLUDES} files are included")))
             }
             ("include", [path]) => {
                 self.includes += 1;
@@ -229,12 +232,12 @@ impl<'r> Loader<'r> {
                     return Ok(Err("sentinel directive while not in sentinel mode".into()));
                 };
                 lines.push(values.iter().map(|word| (*word).to_owned()).collect());
-                self.sentinel.push(place.clone());
+                self.sentinel.push(location.clone());
                 Ok(Ok(()))
             }
             _ => {
                 if ["replicaof", "slaveof"].contains(&&*name) {
-                    self.replicaof = Some(place.clone());
+                    self.replicaof = Some(location.clone());
                 }
                 Ok(self.take_directive(&name, values))
             }
@@ -243,8 +246,8 @@ impl<'r> Loader<'r> {
 
     fn take_directive(&mut self, name: &str, values: &[&str]) -> Result<(), String> {
         let Some(directive) = table::find(name) else { return self.config.take_other(name, values) };
-        self.said.push(directive.name);
-        // One argument may hold them all.
+        self.given.push(directive.name);
+        // A single argument may contain all the words.
         let split = match values {
             [one] if directive.takes_words() && !one.is_empty() => Some(split_inline(one.as_bytes())),
             _ => None,
@@ -256,7 +259,8 @@ impl<'r> Loader<'r> {
         let values = split.as_deref().unwrap_or(values);
         let config = if self.config.mode().has(directive) { &mut self.config } else { &mut self.unused };
         match directive.name {
-            // Unlike CONFIG SET, a further line adds to the earlier ones, and none at all adds nothing.
+            // Unlike `CONFIG SET`, each line adds to the earlier ones, and a line without values does
+            // nothing.
             "save" if values.is_empty() => {}
             "save" => {
                 let so_far = config.save.clone();
@@ -265,7 +269,7 @@ impl<'r> Loader<'r> {
                     config.save.splice(0..0, so_far);
                 }
             }
-            // It is entered at once: what follows is seen from there.
+            // Redis changes directory immediately, so later paths are relative to this one.
             "dir" => {
                 let so_far = config.dir.clone();
                 directive.set(config, values)?;
@@ -276,15 +280,15 @@ impl<'r> Loader<'r> {
         Ok(())
     }
 
-    /// What can only be said of all lines together.
+    /// Runs the checks that need all lines.
     fn check_all(&mut self) {
         if let Some(lines) = &self.config.sentinel
-            && let Err((place, why)) = crate::sentinel::Sentinel::check(lines)
-            && let Some(line) = self.sentinel.get(place)
+            && let Err((location, why)) = crate::sentinel::Sentinel::check(lines)
+            && let Some(line) = self.sentinel.get(location)
         {
             self.wrong.push(WrongLine { why, ..line.clone() });
         }
-        // In a cluster the node itself knows whom it follows.
+        // In a cluster, `nodes.conf` determines the master.
         if self.config.cluster_enabled
             && self.config.replicaof.is_some()
             && let Some(line) = self.replicaof.take()
@@ -296,7 +300,7 @@ impl<'r> Loader<'r> {
 }
 
 impl Loader<'_> {
-    /// Reads the file of users, if there is one.
+    /// Reads the ACL file, if there is one.
     fn take_users(&mut self) -> Result<(), LoadError> {
         let Config { aclfile, dir, users, users_file, acl_opens_channels, .. } = &mut self.config;
         if aclfile.is_empty() {
@@ -317,13 +321,13 @@ impl Loader<'_> {
     }
 }
 
-/// Where `path` leads from `dir`.
+/// Resolves `path` relative to `dir`.
 fn join(dir: &str, path: &str) -> String {
     Path::new(dir).join(path).to_string_lossy().into_owned()
 }
 
-/// Without the mark by which some editors say that a text is UTF-8.
-fn without_mark(text: &[u8]) -> &[u8] {
+/// Strips the UTF-8 byte order mark that some editors add.
+fn strip_bom(text: &[u8]) -> &[u8] {
     text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text)
 }
 
@@ -336,10 +340,10 @@ fn read_file(read: Read<'_>, path: &str) -> Result<Vec<u8>, LoadError> {
     Ok(text)
 }
 
-/// The flags as the lines that Redis makes of them, each value in quotes.
+/// Converts flags to configuration lines as Redis does, with each value quoted.
 fn flags_as_lines(flags: &[&str]) -> String {
     let mut text = String::new();
-    // True right behind a flag that still has no value.
+    // True directly after a flag that has no value yet.
     let mut needs_value = false;
     for (index, argument) in flags.iter().enumerate() {
         let Some(flag) = argument.strip_prefix("--").filter(|_| !needs_value) else {

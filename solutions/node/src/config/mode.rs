@@ -1,21 +1,21 @@
-//! What a process is there for. The whole of it depends on this one decision: which directives, commands and timers exist.
+//! The mode of a process, which determines its directives, commands and timers.
 
 use super::Config;
 use super::table::{Directive, Kind};
 
-/// Decided by the command line and the configuration, and the same for as long as the process runs.
+/// The mode is set by the command line and the configuration, and never changes at run time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mode {
     /// A node with data: a master or a replica.
     Standalone,
-    /// The same as a member of a cluster.
+    /// A node with data that is a member of a cluster.
     Cluster,
-    /// A sentinel has no data. It watches nodes that do, and its only file is its configuration.
+    /// A sentinel, which monitors other nodes. It has no data, and its only file is its configuration.
     Sentinel,
 }
 
-/// The directives of a sentinel: who may connect, how it is run, where it logs. Everything else is about data.
-const OF_A_SENTINEL: [&str; 28] = [
+/// The directives that apply to a sentinel: access, process and logging. All others concern data.
+const SENTINEL_DIRECTIVES: [&str; 28] = [
     "acl-pubsub-default",
     "aclfile",
     "acllog-max-len",
@@ -47,7 +47,7 @@ const OF_A_SENTINEL: [&str; 28] = [
 ];
 
 impl Mode {
-    /// As `INFO` and `HELLO` call it.
+    /// The name that `INFO` and `HELLO` show.
     pub fn word(self) -> &'static str {
         match self {
             Mode::Standalone => "standalone",
@@ -56,21 +56,21 @@ impl Mode {
         }
     }
 
-    /// The letter by which lines of the log tell what kind of process wrote them. (A replica's is `S`.)
+    /// The letter that marks this mode in log lines. A replica uses `S` instead.
     pub fn log_mark(self) -> char {
         if self == Mode::Sentinel { 'X' } else { 'M' }
     }
 
-    /// Whether the directive says something to such a process. The value of any other is checked, as in Redis, and not taken;
-    /// its line in the file stays as it is.
+    /// Does the directive apply in this mode? If not, its value is validated, as in Redis, and then ignored.
+    /// `CONFIG REWRITE` leaves its line unchanged.
     pub(super) fn has(self, directive: &Directive) -> bool {
         let inert = matches!(directive.kind, Kind::Inert { .. });
-        self != Mode::Sentinel || inert || OF_A_SENTINEL.contains(&directive.name)
+        self != Mode::Sentinel || inert || SENTINEL_DIRECTIVES.contains(&directive.name)
     }
 }
 
 impl Config {
-    /// What a process with this configuration is there for.
+    /// The mode of a process with this configuration.
     pub fn mode(&self) -> Mode {
         match (self.sentinel.is_some(), self.cluster_enabled) {
             (true, _) => Mode::Sentinel,
@@ -86,14 +86,14 @@ mod tests {
     use crate::config::table::find;
 
     #[test]
-    fn every_directive_of_a_sentinel_exists() {
-        for name in OF_A_SENTINEL {
+    fn every_sentinel_directive_exists() {
+        for name in SENTINEL_DIRECTIVES {
             assert_eq!(find(name).map(|directive| directive.name), Some(name));
         }
     }
 
     #[test]
-    fn a_sentinel_checks_what_is_said_about_data_and_leaves_it_alone() {
+    fn a_sentinel_validates_and_ignores_data_directives() {
         let load = |text: &str| {
             Config::for_server(&["redis.conf", "--sentinel"], &mut |_| Ok(text.to_owned().into_bytes()))
         };

@@ -1,7 +1,8 @@
-//! What Redis 8 and Valkey 9 write into a configuration file, and Redis 7.0 does not know.
+//! Directives that Redis 8 and Valkey 9 write to a configuration file, and that Redis 7.0 does not know.
 //!
-//! A newer directive that changes addresses, access or data (`cluster-announce-client-ipv4`, `unixsocketgroup`, `import-mode`)
-//! is not here. Ignoring it would do harm, so it is refused like any unknown directive.
+//! A newer directive that changes addresses, access or data (`cluster-announce-client-ipv4`,
+//! `unixsocketgroup`, `import-mode`) is not here. Ignoring it would do harm, so it is refused like any
+//! unknown directive.
 
 use super::inert::{Shape, inert};
 use super::table::{Change, Directive, hidden};
@@ -28,7 +29,7 @@ const fn tuning(name: &'static str, default: &'static str) -> Directive {
     hidden(inert(name, Change::AtStart, Shape::Text, default))
 }
 
-/// Accepted without effect. The log of the start names those that differ from their default.
+/// Accepted without effect. The startup log lists those that differ from their default.
 pub(super) static NEWER: &[Directive] = &[
     // `valkey-cli` 9 asks for this, because its servers can have several databases in a cluster.
     hidden(inert("cluster-databases", Change::AtStart, Shape::Number(1, 1), "1")),

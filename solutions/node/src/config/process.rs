@@ -1,18 +1,18 @@
-//! How the process is started, and what the signals that end it ask for.
+//! Directives about the process: supervision, OOM score, shutdown signals and socket permissions.
 
 use super::Config;
 use super::values::{self, Choice, WRONG_NUMBER};
 
-/// Who is told when the process is ready (`supervised`).
+/// The supervisor to notify when the process is ready (`supervised`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Supervised {
-    /// No process.
+    /// No supervisor.
     No,
-    /// Upstart, which needs to be told nothing here.
+    /// Upstart, which gets no notification here.
     Upstart,
-    /// systemd, by the socket that it names in the environment.
+    /// systemd, through the socket that it names in the environment.
     Systemd,
-    /// The supervisor that the environment names.
+    /// Detect the supervisor from the environment.
     Auto,
 }
 
@@ -21,14 +21,14 @@ impl Choice for Supervised {
         &[("upstart", Self::Upstart), ("systemd", Self::Systemd), ("auto", Self::Auto), ("no", Self::No)];
 }
 
-/// Whether the process asks the system for something when memory runs out (`oom-score-adj`).
+/// How the OOM killer score is set (`oom-score-adj`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OomScoreMode {
-    /// Nothing.
+    /// It is left unchanged.
     No,
-    /// To add to what it has.
+    /// The value is added to the initial score.
     Relative,
-    /// To take this and nothing else.
+    /// The value replaces the initial score.
     Absolute,
 }
 
@@ -41,7 +41,7 @@ impl Choice for OomScoreMode {
     ];
 }
 
-/// `oom-score-adj-values`: for a master, a replica, and a process that saves.
+/// `oom-score-adj-values`: for a master, a replica and a background child.
 pub(super) fn set_oom_scores(config: &mut Config, words: &[&str]) -> Result<(), String> {
     let &[master, replica, saving] = words else { return Err(WRONG_NUMBER.into()) };
     let mut scores = [0; 3];
@@ -56,14 +56,14 @@ pub(super) fn set_oom_scores(config: &mut Config, words: &[&str]) -> Result<(), 
     Ok(())
 }
 
-/// What a signal asks for besides the end: the options of `SHUTDOWN`.
+/// The `SHUTDOWN` options that a signal implies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ShutdownOn {
-    /// Save, or do not; by default a node saves if it has save points.
+    /// Whether to save. By default a node saves if it has save points.
     pub save: Option<bool>,
     /// Do not wait for replicas.
     pub now: bool,
-    /// End even if the save fails.
+    /// Exit even if the save fails.
     pub force: bool,
 }
 
@@ -83,9 +83,9 @@ impl ShutdownOn {
 pub(super) fn set_shutdown(of: &mut ShutdownOn, words: &[&str]) -> Result<(), String> {
     const WORDS: &[&str] = &["default", "save", "nosave", "now", "force"];
     let mut wanted = ShutdownOn::default();
-    // No word at all is none of these either.
+    // An empty list gets the same error as an unknown word.
     for word in if words.is_empty() { &[""] } else { words } {
-        let word = WORDS[values::place_among(word, WORDS)?];
+        let word = WORDS[values::index_in(word, WORDS)?];
         match word {
             "save" | "nosave" => {
                 let save = word == "save";

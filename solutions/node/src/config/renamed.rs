@@ -1,14 +1,14 @@
-//! `rename-command`, the line by which operators hide dangerous commands, and the lines that are no directives.
+//! Configuration lines that `CONFIG` does not know, such as `rename-command` and `user`.
 
 use super::{Config, values};
 use crate::acl::{self, User};
 
-/// Directives of earlier versions, which say nothing any more (`deprecated_configs` in Redis's `config.c`).
+/// Directives of earlier versions that are now ignored (`deprecated_configs` in Redis's `config.c`).
 const DEPRECATED: [&str; 3] =
     ["list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands"];
 
 impl Config {
-    /// A line of a file that is no directive of `CONFIG`. `name` is in lower case.
+    /// Applies a line that is not in the table of directives. `name` is in lower case.
     pub(super) fn take_other(&mut self, name: &str, values: &[&str]) -> Result<(), String> {
         match (name, values) {
             ("enable-test-partition", [value]) => {
@@ -25,7 +25,7 @@ impl Config {
         }
     }
 
-    /// A line `user name rule …`, which begins here with the name.
+    /// Adds a line `user name rule …`. `line` starts with the name.
     pub(super) fn add_user(&mut self, line: Vec<Vec<u8>>) -> Result<(), String> {
         if self.users.iter().any(|user| user[0] == line[0]) {
             return Err(format!(
@@ -40,9 +40,9 @@ impl Config {
 
     fn rename_command(&mut self, old: &str, new: &str) -> Result<(), String> {
         let (old, new) = (old.to_ascii_lowercase(), new.to_ascii_lowercase());
-        // One that only Redis has need not be hidden here, but the line makes sense. Any other name is a slip of the pen.
+        // Accept commands that only Redis has, so that its files load. Any other name is a typo.
         let exists = |name: &str| acl::is_command(name.as_bytes());
-        // In a second renaming the command has the name that the first one gave it.
+        // A second rename refers to the command by the name that the first one gave it.
         let own = match self.commands.own_name(&old) {
             Some(own) => own.to_owned(),
             None if exists(&old) && !self.commands.is_renamed(&old) => old,

@@ -6,25 +6,24 @@ use super::table::{Change, Directive, all, find};
 /// What a `CONFIG SET` changed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Changed {
-    /// The directives that were set, by their new names, whether or not their value differs now.
+    /// The current names of the directives that were set, even if their values did not change.
     pub names: Vec<&'static str>,
-    /// What an operator should know about the new values: lines for the log, at level warning.
+    /// Warnings about the new values, for the log.
     pub notes: Vec<String>,
 }
 
 impl Config {
-    /// Answers `CONFIG GET pattern…`: `patterns` are the arguments behind `GET`.
+    /// Answers `CONFIG GET pattern…`. `patterns` are the arguments after `GET`.
     ///
-    /// Each match is a name and its value; no name comes twice. A pattern without wildcards is
-    /// answered under the name as it was asked for, in its own upper and lower case; old names are
-    /// answered too, beside the new ones if both match.
+    /// Returns pairs of name and value, without duplicate names. A pattern without wildcards is echoed with
+    /// its original case. Old names match too, and are listed next to the new ones.
     ///
     /// ```
     /// # use core_types::ArgsBuf;
     /// # let config = node::config::Config::default();
     /// let asked = ArgsBuf::from_parts(["repl-time*", "PORT"]);
     /// let found = config.get_matching(asked.as_args());
-    /// assert_eq!(found, [("repl-timeout".to_string(), "60".to_string()), ("PORT".to_string(), "6379".to_string())]);
+    /// assert_eq!(found, [("repl-timeout".into(), "60".into()), ("PORT".into(), "6379".into())]);
     /// ```
     pub fn get_matching(&self, patterns: Args<'_>) -> Vec<(String, String)> {
         let mut found: Vec<(String, String)> = Vec::new();
@@ -54,12 +53,12 @@ impl Config {
         found
     }
 
-    /// Carries out `CONFIG SET name value [name value …]`: `pairs` are the arguments behind `SET`, from a client on this
-    /// machine or not.
+    /// Carries out `CONFIG SET name value [name value …]`. `pairs` are the arguments after `SET`, and `local`
+    /// is true for a client on this machine.
     ///
-    /// Either every pair is applied or, on an error, none. The error is the whole text for the client,
-    /// with its code. After success the caller logs [`Changed::notes`] and acts on what concerns it
-    /// among [`Changed::names`] (a new `masterauth` is read at the next handshake anyway).
+    /// Either all pairs are applied or none. The error is the complete reply, including its code. After
+    /// success, the caller logs [`Changed::notes`] and acts on [`Changed::names`] where necessary (a new
+    /// `masterauth`, for example, is simply read at the next handshake).
     ///
     /// ```
     /// # use core_types::ArgsBuf;
@@ -108,7 +107,7 @@ impl Config {
     }
 }
 
-/// The answer to a `CONFIG SET` that is refused because of this one.
+/// The error reply for a `CONFIG SET` that failed because of the directive `name`.
 pub(crate) fn failed(name: &str, why: &str) -> String {
     format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {why}")
 }

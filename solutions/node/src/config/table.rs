@@ -12,34 +12,34 @@ use super::words::{
     set_save, show_replicaof, show_save,
 };
 
-/// One directive. The table below is the only place that knows it.
+/// The declaration of one directive.
 pub(super) struct Directive {
     pub(super) name: &'static str,
     /// The name it had before Redis 5, if it had another.
     pub(super) alias: Option<&'static str>,
     pub(super) change: Change,
-    /// Patterns do not find it: it is for tests.
+    /// `CONFIG GET` patterns do not match it, because it is for tests.
     pub(super) hidden: bool,
     pub(super) kind: Kind,
 }
 
-/// Whether `CONFIG SET` may touch it.
+/// When a directive can be set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Change {
     /// At any time.
     Any,
-    /// Only the file and the flags.
+    /// Only at startup.
     AtStart,
-    /// Only the file and the flags: it could make the server write where it should not.
+    /// At run time only if `enable-protected-configs` allows it, because it controls where files are written.
     Protected,
 }
 
 pub(super) enum Kind {
     /// Takes one word.
     Word { get: fn(&Config) -> String, set: fn(&mut Config, &str) -> Result<(), String> },
-    /// A number within bounds; of bytes, which may be written with a unit, if `memory`.
+    /// An integer in a range. With `memory`, it is a byte count with an optional unit.
     Number { get: fn(&Config) -> i64, set: fn(&mut Config, i64), min: i64, max: i64, memory: bool },
-    /// Checked, remembered and shown, without effect: what it steers in Redis does not exist here.
+    /// Validated, stored and shown, but without effect, because the feature does not exist here.
     Inert { name: &'static str, shape: Shape, default: &'static str },
     /// Takes several words, or one argument that holds them.
     Words { get: fn(&Config) -> String, set: fn(&mut Config, &[&str]) -> Result<(), String> },
@@ -57,12 +57,12 @@ impl Directive {
         }
     }
 
-    /// It takes several words, or one argument that holds them.
+    /// Does it take several words, possibly in one argument?
     pub(super) fn takes_words(&self) -> bool {
         matches!(self.kind, Kind::Words { .. } | Kind::Inert { shape: Shape::Words(_), .. })
     }
 
-    /// Sets it from the one argument that `CONFIG SET` has for it. On an error nothing has changed.
+    /// Sets it from the single argument of `CONFIG SET`. After an error nothing has changed.
     pub(super) fn set_value(&self, config: &mut Config, value: &str) -> Result<(), String> {
         match self.takes_words() {
             true => self.set(config, &value.split(' ').collect::<Vec<_>>()),
@@ -70,7 +70,7 @@ impl Directive {
         }
     }
 
-    /// Sets it from the words behind its name. On an error nothing has changed.
+    /// Sets it from the words after its name. After an error nothing has changed.
     pub(super) fn set(&self, config: &mut Config, words: &[&str]) -> Result<(), String> {
         match (&self.kind, words) {
             (Kind::Words { set, .. }, _) => set(config, words)?,
@@ -78,7 +78,7 @@ impl Directive {
             (Kind::Word { set, .. }, [word]) => set(config, word)?,
             (&Kind::Number { set, min, max, memory, .. }, [word]) => {
                 let number = if memory { values::memory(word)? } else { values::integer(word)? };
-                // Redis takes a size beyond 64 bits for a number outside the range, and so do we.
+                // As in Redis, a size that overflows 64 bits is reported as out of range.
                 set(config, values::in_range(number, min, max)?);
             }
             _ => return Err(WRONG_NUMBER.into()),
@@ -87,12 +87,12 @@ impl Directive {
     }
 }
 
-/// All of them: those of the table below, and those without effect.
+/// All directives, including those without effect.
 pub(super) fn all() -> impl Iterator<Item = &'static Directive> {
     DIRECTIVES.iter().chain(INERT).chain(NEWER)
 }
 
-/// The directive that goes by `name`, in either case, older and newer names included.
+/// Finds a directive by its current, older or newer name, ignoring case.
 pub(super) fn find(name: &str) -> Option<&'static Directive> {
     let name = newer::name_in_redis_7(name);
     all().find(|directive| {
@@ -150,7 +150,7 @@ macro_rules! number {
     };
 }
 
-/// The same number as a size in bytes.
+/// Makes a number directive accept memory units.
 const fn memory(mut number: Kind) -> Kind {
     if let Kind::Number { memory, .. } = &mut number {
         *memory = true;
@@ -158,7 +158,7 @@ const fn memory(mut number: Kind) -> Kind {
     number
 }
 
-/// A span of time that is written in seconds.
+/// A duration that is written in seconds.
 macro_rules! seconds {
     ($field:ident, $min:expr) => {
         Kind::Number {
@@ -183,7 +183,7 @@ macro_rules! text {
     };
 }
 
-/// A text for which nothing and an empty value are the same.
+/// An optional string. An empty value means `None`.
 macro_rules! optional {
     ($field:ident) => {
         optional!($field, any_text)
@@ -208,8 +208,7 @@ static DIRECTIVES: &[Directive] = &[
         Kind::Word {
             get: |config| ["resetchannels", "allchannels"][usize::from(config.acl_opens_channels)].to_owned(),
             set: |config, word| {
-                config.acl_opens_channels =
-                    values::place_among(word, &["allchannels", "resetchannels"])? == 0;
+                config.acl_opens_channels = values::index_in(word, &["allchannels", "resetchannels"])? == 0;
                 Ok(())
             },
         },
@@ -286,7 +285,7 @@ static DIRECTIVES: &[Directive] = &[
         Any,
         Kind::Number {
             get: |config| config.hz.into(),
-            // Redis's CONFIG_MIN_HZ and CONFIG_MAX_HZ: it corrects the value and says nothing.
+            // Redis silently clamps the value to `CONFIG_MIN_HZ` and `CONFIG_MAX_HZ`.
             set: |config, value| config.hz = value.clamp(1, 500) as u32,
             min: 0,
             max: INT_MAX,
@@ -358,7 +357,7 @@ static DIRECTIVES: &[Directive] = &[
         Any,
         Kind::Number {
             get: |config| config.repl_backlog_size as i64,
-            // Redis's CONFIG_REPL_BACKLOG_MIN_SIZE: it raises the value and says nothing.
+            // Redis silently raises the value to `CONFIG_REPL_BACKLOG_MIN_SIZE`.
             set: |config, value| config.repl_backlog_size = value.max(16 * 1024) as usize,
             min: 1,
             max: i64::MAX,
@@ -370,7 +369,7 @@ static DIRECTIVES: &[Directive] = &[
         Any,
         Kind::Number {
             get: |config| config.repl_backlog_ttl.as_secs() as i64,
-            // Ages of the universe are as good as more of them.
+            // Saturating is harmless: the maximum is millions of years.
             set: |config, value| config.repl_backlog_ttl = Millis((value as u64).saturating_mul(1000)),
             min: 0,
             max: i64::MAX,

@@ -1,10 +1,10 @@
-//! Facts on the left of these tests were taken from redis-server 7.0.15 (its name and version aside).
+//! The expected values in these tests come from redis-server 7.0.15, except for its name and version.
 
 use core_types::{ArgsBuf, Rng};
 
 use super::*;
 
-/// The text that Redis gives for one argument of a `CONFIG SET`.
+/// Redis's error for one argument of `CONFIG SET`.
 macro_rules! failed {
     ($name:literal, $why:literal) => {
         concat!("ERR CONFIG SET failed (possibly related to argument '", $name, "') - ", $why)
@@ -27,7 +27,7 @@ fn error(args: &[&str]) -> String {
     Config::from_args(args, &mut nothing).unwrap_err().to_string()
 }
 
-/// Number, text and fault of each line that is refused.
+/// The number, text and error of each invalid line.
 fn wrong_lines(text: &str) -> Vec<(usize, String, String)> {
     match Config::from_text(text).unwrap_err() {
         LoadError::Lines(lines) => lines.into_iter().map(|line| (line.number, line.text, line.why)).collect(),
@@ -50,7 +50,7 @@ fn get(config: &Config, patterns: &[&str]) -> Vec<(String, String)> {
 }
 
 #[test]
-fn classes_of_events_are_shown_in_one_order() {
+fn keyspace_event_classes_are_shown_in_canonical_order() {
     let mut config = from(&["--notify-keyspace-events", ""]);
     for (set_to, shown) in [("gKE", "gKE"), ("EKxe$", "$xeKE"), ("KA", "AK"), ("tdghzlsxe$m", "Am"), ("", "")]
     {
@@ -77,7 +77,7 @@ fn a_fatal_error_shows_the_line_as_redis_does() {
 }
 
 #[test]
-fn bad_lines_get_the_texts_of_redis() {
+fn invalid_lines_get_the_same_errors_as_in_redis() {
     let reason = |text: &str| text_error(text).2;
     assert_eq!(reason("foo bar"), "Bad directive or wrong number of arguments");
     assert_eq!(reason("io-threads 400"), "argument must be between 1 and 128 inclusive");
@@ -136,7 +136,7 @@ fn flags_take_several_values_and_the_last_one_wins() {
 }
 
 #[test]
-fn file_then_standard_input_then_flags() {
+fn flags_override_stdin_and_stdin_overrides_the_file() {
     let mut read = |source: Source<'_>| match source {
         Source::File("node.conf") => Ok(b"port 1\nhz 20\ninclude more.conf\ntimeout 3".to_vec()),
         Source::File("more.conf") => Ok(b"timeout 2\nmaxclients 7".to_vec()),
@@ -209,7 +209,7 @@ fn config_get_finds_old_and_new_names() {
 }
 
 #[test]
-fn what_is_printed_is_read_again() {
+fn every_printed_value_can_be_parsed_again() {
     let config =
         from(&["--replicaof", "h", "1", "--save", "1 2", "--requirepass", "x", "--loglevel", "debug"]);
     let mut again = Config::default();
@@ -224,7 +224,7 @@ fn what_is_printed_is_read_again() {
 }
 
 #[test]
-fn any_text_is_a_configuration_or_an_error() {
+fn random_input_never_panics() {
     let mut rng = Rng::new(7);
     let pieces = [
         "port",
@@ -266,7 +266,7 @@ fn any_text_is_a_configuration_or_an_error() {
 }
 
 #[test]
-fn a_wrong_sentinel_line_is_named_by_its_place_in_the_file() {
+fn an_invalid_sentinel_line_is_reported_with_its_line_number() {
     let text =
         "port 26999\n\n# two masters\nsentinel monitor m 127.0.0.1 1 2\n  sentinel parallel-syncs nope 1\n";
     let error = Config::from_args(&["s.conf", "--sentinel"], &mut |_| Ok(text.into())).unwrap_err();
@@ -294,7 +294,7 @@ fn users_are_checked_when_the_file_is_read() {
 }
 
 #[test]
-fn directives_without_effect_are_checked_shown_and_named_once() {
+fn inert_directives_are_validated_shown_and_listed_once() {
     let config = Config::from_text("io-threads 4\nactivedefrag YES\nhz 20\nrdbcompression yes").unwrap();
     let note = "These directives are taken and have no effect here: activedefrag, io-threads";
     assert_eq!(config.notes(), [note]);
@@ -323,7 +323,7 @@ fn directives_without_effect_are_checked_shown_and_named_once() {
 }
 
 #[test]
-fn what_would_be_missed_is_refused_by_name() {
+fn tls_and_modules_get_specific_errors() {
     for line in [
         "tls-port 6380",
         "tls-replication yes",
@@ -337,7 +337,7 @@ fn what_would_be_missed_is_refused_by_name() {
 }
 
 #[test]
-fn every_wrong_line_is_named() {
+fn every_invalid_line_is_reported() {
     let lines = wrong_lines("port 1\nfoo 1\nhz x\nbar 2\n");
     let numbers: Vec<usize> = lines.iter().map(|(number, ..)| *number).collect();
     assert_eq!(numbers, [2, 3, 4]);
@@ -356,9 +356,9 @@ fn every_wrong_line_is_named() {
 }
 
 #[test]
-fn files_are_read_as_people_save_them() {
+fn common_file_encodings_are_accepted_or_explained() {
     let read = |text: &'static [u8]| Config::from_args(&["a.conf"], &mut |_| Ok(text.to_vec()));
-    // Comments in GBK and Latin-1, the mark of UTF-8 in front, NUL bytes at the end, line ends of Windows.
+    // Comments in GBK and Latin-1, a byte order mark, trailing NUL bytes, and Windows line endings.
     let config =
         read(b"\xef\xbb\xbf# \xd6\xd0\xce\xc4\r\nhz 20\r\n# Gr\xf6\xdfe\r\ntimeout 3\r\n\0\0\0").unwrap();
     assert_eq!((config.hz, config.timeout), (20, Millis::from_secs(3)));
@@ -369,7 +369,7 @@ fn files_are_read_as_people_save_them() {
 }
 
 #[test]
-fn what_follows_dir_is_seen_from_there() {
+fn paths_after_dir_are_relative_to_it() {
     let mut asked = Vec::new();
     let mut read = |source: Source<'_>| {
         let Source::File(path) = source else { return Ok(Vec::new()) };
@@ -386,7 +386,7 @@ fn what_follows_dir_is_seen_from_there() {
 }
 
 #[test]
-fn save_points_are_written_in_many_ways() {
+fn save_points_are_parsed_in_all_their_forms() {
     let save = |text| Config::from_text(text).unwrap().save;
     assert_eq!(save("save \"900  1\""), [(900, 1)]);
     assert_eq!(save("save"), []);
@@ -396,7 +396,7 @@ fn save_points_are_written_in_many_ways() {
 }
 
 #[test]
-fn what_a_file_leaves_out_is_as_in_redis() {
+fn a_configuration_file_enables_the_defaults_of_redis() {
     let config =
         |args: &[&str], text: &'static str| Config::for_server(args, &mut |_| Ok(text.into())).unwrap();
     let with_file = config(&["a.conf"], "hz 20");
@@ -404,13 +404,13 @@ fn what_a_file_leaves_out_is_as_in_redis() {
     assert_eq!(with_file.rewrite(b"hz 20\n"), b"hz 20\n");
     let without = config(&["--hz", "20"], "");
     assert_eq!((without.save.len(), &*without.bind.join(" ")), (0, "127.0.0.1 -::1"));
-    let said = config(&["a.conf"], "save \"\"\nbind ::1");
-    assert_eq!((said.save.len(), &*said.bind.join(" ")), (0, "::1"));
-    assert_eq!(said.rewrite(b""), b"# Generated by CONFIG REWRITE\nbind ::1\nsave \"\"\n");
+    let explicit = config(&["a.conf"], "save \"\"\nbind ::1");
+    assert_eq!((explicit.save.len(), &*explicit.bind.join(" ")), (0, "::1"));
+    assert_eq!(explicit.rewrite(b""), b"# Generated by CONFIG REWRITE\nbind ::1\nsave \"\"\n");
 }
 
 #[test]
-fn commands_get_other_names_as_in_redis() {
+fn rename_command_works_as_in_redis() {
     let config = Config::from_text(
         "rename-command FLUSHALL \"\"\nrename-command CONFIG secret\nrename-command Secret s2\nrename-command EVAL \"\"",
     );

@@ -1,4 +1,4 @@
-//! How single values are read. The texts are the ones that Redis puts behind the name of the directive.
+//! Parsers for single values.
 
 use core_types::LogLevel;
 
@@ -20,7 +20,7 @@ pub(super) fn show_yes_or_no(value: bool) -> String {
     if value { "yes" } else { "no" }.into()
 }
 
-/// Only the shortest way to write a number counts as one: no `+1`, no `01`, no blanks.
+/// Parses an integer in canonical form only: no `+1`, no `01`, no spaces.
 pub(super) fn integer(text: &str) -> Result<i64, String> {
     match text.parse::<i64>() {
         Ok(number) if number.to_string() == text => Ok(number),
@@ -28,8 +28,8 @@ pub(super) fn integer(text: &str) -> Result<i64, String> {
     }
 }
 
-/// A number of bytes with an optional unit: `k` is 1000, `kb` is 1024, and so on up to `gb`. What does
-/// not fit into 64 bits becomes the largest number that does, and then fails the check of its range.
+/// Parses a byte count with an optional unit: `k` is 1000, `kb` is 1024, and so on up to `gb`. An overflow
+/// yields -1, which then fails the range check.
 pub(super) fn memory(text: &str) -> Result<i64, String> {
     let digits = text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
     let (number, unit) = text.split_at(digits);
@@ -59,15 +59,15 @@ pub(super) fn in_range(number: i64, min: i64, max: i64) -> Result<i64, String> {
     }
 }
 
-/// Which of `words` this is, in any mixture of upper and lower case.
-pub(super) fn place_among(text: &str, words: &[&str]) -> Result<usize, String> {
+/// The index of `text` in `words`, ignoring case.
+pub(super) fn index_in(text: &str, words: &[&str]) -> Result<usize, String> {
     let found = words.iter().position(|word| text.eq_ignore_ascii_case(word));
     found.ok_or_else(|| format!("argument(s) must be one of the following: {}", words.join(", ")))
 }
 
 /// A value that is written as one of a few words.
 pub(crate) trait Choice: Copy + PartialEq + 'static {
-    /// The words in the order in which Redis lists them. A value that has two is shown by the first.
+    /// The words in Redis's order. A value with two words is shown as the first.
     const WORDS: &'static [(&'static str, Self)];
 
     fn word(self) -> &'static str {
@@ -76,7 +76,7 @@ pub(crate) trait Choice: Copy + PartialEq + 'static {
 
     fn read(text: &str) -> Result<Self, String> {
         let words: Vec<&str> = Self::WORDS.iter().map(|(word, _)| *word).collect();
-        Ok(Self::WORDS[place_among(text, &words)?].1)
+        Ok(Self::WORDS[index_in(text, &words)?].1)
     }
 }
 
@@ -89,7 +89,7 @@ impl Choice for LogLevel {
     ];
 }
 
-/// Numbers from 0 to 100, as short as they can be written; a single empty word is none.
+/// Parses numbers from 0 to 100 into their shortest form. A single empty word gives an empty list.
 pub(super) fn percentiles(words: &[&str]) -> Result<String, String> {
     let mut shown = Vec::new();
     for word in words.iter().filter(|_| words != [""]) {

@@ -1,4 +1,4 @@
-//! Directives whose values are more than one number or word: how they are checked, set and shown.
+//! Parsers and printers for directives with structured values.
 
 use core_types::Endpoint;
 use keyspace::Classes;
@@ -33,11 +33,11 @@ pub(super) fn plain_folder_name(name: &str) -> Result<(), String> {
 
 pub(super) fn set_bind(config: &mut Config, words: &[&str]) -> Result<(), String> {
     /// Redis's CONFIG_BINDADDR_MAX.
-    const MOST: usize = 16;
+    const MAX_ADDRESSES: usize = 16;
     if words.is_empty() {
         return Err(WRONG_NUMBER.into());
     }
-    if words.len() > MOST {
+    if words.len() > MAX_ADDRESSES {
         return Err("Too many bind addresses specified.".into());
     }
     config.bind = words.iter().filter(|word| !word.is_empty()).map(|word| (*word).to_owned()).collect();
@@ -60,8 +60,8 @@ pub(super) fn set_replicaof(config: &mut Config, words: &[&str]) -> Result<(), S
 }
 
 pub(super) fn set_events(config: &mut Config, words: &[&str]) -> Result<(), String> {
-    let &[letters] = words else { return Err(WRONG_NUMBER.into()) };
-    let classes = Classes::parse(letters);
+    let &[flags] = words else { return Err(WRONG_NUMBER.into()) };
+    let classes = Classes::parse(flags);
     config.notify_keyspace_events = classes.ok_or("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.")?;
     Ok(())
 }

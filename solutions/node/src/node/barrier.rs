@@ -1,17 +1,18 @@
-//! On disk before it leaves.
+//! The durability barrier: output is held until the change that it reveals is durable.
 //!
-//! A promise that a crash makes the node forget is worse than no promise: a client has heard `OK`, a replica has
-//! had the node's one vote of an epoch. So output that tells of a change waits until the change is safe in its file, and
-//! what the connection says behind it waits with it.
+//! A crash must not undo what a peer was told, such as `OK` for a write, or the node's only vote in an epoch.
+//! So output that depends on a change waits until the change is durable, and later output on the same
+//! connection waits behind it.
 //!
-//! **The invariant: no byte leaves the node that tells of a change which is not safe.** One barrier keeps it for all files:
+//! **Invariant: no byte leaves the node before the changes it depends on are durable.** One barrier serves
+//! all files:
 //!
-//! - the code that writes a file numbers its changes, and tells the barrier up to which of them it is safe ([`Node::mark_safe`]);
-//! - output that tells of a change is held until then ([`Node::hold_from`]; what tells of a write to the data set is found
-//!   by the barrier itself, in [`Node::hold_output`]);
-//! - an answer that becomes an error if the file cannot be written waits by itself ([`Node::answer_when_safe`]).
+//! - The code that writes a file numbers its changes, and reports progress with [`Node::mark_durable`].
+//! - `hold_from` holds output that depends on a change. [`Node::hold_output`] does so automatically for
+//!   writes to the data set.
+//! - [`Node::answer_when_durable`] is for a reply that becomes an error if the file cannot be written.
 //!
-//! The test below plays all that can happen, in every order, and looks after each step at what a crash would leave behind.
+//! The test below tries every order of events, and checks after each step that a crash would be safe.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -22,33 +23,33 @@ use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::Conn;
 
-/// What is written, and what it means there to be safe.
+/// A file, together with the level of durability that is required of it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Record {
-    /// The append-only file. Its changes are counted in bytes; how safe they have to be is for `appendfsync` to say.
+    /// The append-only file. Changes are counted in bytes, and `appendfsync` decides when they are durable.
     AppendOnly,
-    /// `nodes.conf` as the system has it: it survives the process.
+    /// `nodes.conf` after `write(2)`: it survives a process crash.
     Nodes,
-    /// `nodes.conf` as the disk has it: it survives the machine.
+    /// `nodes.conf` after `fsync`: it survives a power failure.
     NodesOnDisk,
-    /// The configuration file of a sentinel, on the disk.
+    /// A sentinel's configuration file after `fsync`.
     Sentinel,
 }
 
-/// A change of a record, and with it all before it.
+/// A numbered change to a record. It includes all earlier changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Change(pub(crate) Record, pub(crate) u64);
 
-/// How far each record is safe, and who waits for more.
+/// The last durable change of each record, and the output that waits for later changes.
 #[derive(Default)]
 pub(crate) struct Barrier {
-    safe: [u64; 4],
-    /// Connections with output that waits.
+    durable: [u64; 4],
+    /// Connections with held output.
     held: BTreeSet<ConnId>,
     answers: Vec<Answer>,
 }
 
-/// An answer that waits outside of its connection.
+/// A reply that is held outside its connection's buffer.
 struct Answer {
     conn: ConnId,
     text: BytesMut,
@@ -56,44 +57,44 @@ struct Answer {
 }
 
 impl Barrier {
-    /// May be told what tells of this change?
-    pub(crate) fn is_safe(&self, Change(record, number): Change) -> bool {
-        number <= self.safe[record as usize]
+    /// Is this change durable?
+    pub(crate) fn is_durable(&self, Change(record, number): Change) -> bool {
+        number <= self.durable[record as usize]
     }
 
-    /// Does some output of this connection wait?
+    /// Is any output of this connection held?
     pub(crate) fn holds(&self, conn: ConnId) -> bool {
         self.held.contains(&conn)
     }
 }
 
-/// What of a connection's output waits.
+/// The held parts of a connection's output.
 #[derive(Default, Debug)]
 pub(crate) struct Holds {
-    /// The first byte that tells of a change, counted from the connection's beginning; in order.
+    /// Each change with the position of the first byte that depends on it, ordered by position.
     list: VecDeque<(u64, Change)>,
-    /// Up to here output was looked at for writes that it tells of.
-    looked_at: u64,
+    /// Output up to this position has been checked for dependencies on data writes.
+    checked_until: u64,
 }
 
 impl Holds {
-    /// Output from this byte on tells of a change.
+    /// Records that output from position `from` depends on a change.
     fn add(&mut self, from: u64, change: Change) {
-        let place = self.list.iter().rposition(|(before, _)| *before <= from).map_or(0, |place| place + 1);
-        // Output that waits for the same change already needs no second entry.
-        if place.checked_sub(1).is_none_or(|before| self.list[before].1 != change) {
-            self.list.insert(place, (from, change));
+        let index = self.list.iter().rposition(|(before, _)| *before <= from).map_or(0, |index| index + 1);
+        // No new entry is needed if the preceding output already waits for the same change.
+        if index.checked_sub(1).is_none_or(|before| self.list[before].1 != change) {
+            self.list.insert(index, (from, change));
         }
     }
 
-    /// The first byte that must not leave yet.
+    /// The position of the first byte that must not be sent yet.
     fn first(&self, barrier: &Barrier) -> Option<u64> {
-        self.list.iter().find(|(_, change)| !barrier.is_safe(*change)).map(|(from, _)| *from)
+        self.list.iter().find(|(_, change)| !barrier.is_durable(*change)).map(|(from, _)| *from)
     }
 
-    /// Forgets what is safe by now. True if something still waits.
+    /// Drops the entries that are now durable. Returns true if any remain.
     fn release(&mut self, barrier: &Barrier) -> bool {
-        while self.list.front().is_some_and(|(_, change)| barrier.is_safe(*change)) {
+        while self.list.front().is_some_and(|(_, change)| barrier.is_durable(*change)) {
             self.list.pop_front();
         }
         !self.list.is_empty()
@@ -101,30 +102,30 @@ impl Holds {
 }
 
 impl Node {
-    /// What this connection says from now on tells of a change.
+    /// Holds the connection's output from position `from` until the change is durable.
     pub(crate) fn hold_from(&mut self, conn: &mut Conn, from: u64, change: Change) {
-        if !self.barrier.is_safe(change) {
+        if !self.barrier.is_durable(change) {
             conn.holds.add(from, change);
             self.barrier.held.insert(conn.id);
         }
     }
 
-    /// Output that a connection has got since this was called last tells of all that was written to the data set until
-    /// now: it is the reply to a write, or to a read that saw one.
+    /// Holds new output until all data writes so far are durable. It may be the reply to a write, or to a
+    /// read that saw one.
     pub(crate) fn hold_output(&mut self, conn: &mut Conn) {
         let end = conn.queued_until();
-        let from = std::mem::replace(&mut conn.holds.looked_at, end);
+        let from = std::mem::replace(&mut conn.holds.checked_until, end);
         if end > from
-            && let Some(written) = self.persistence.aof.promised()
+            && let Some(written) = self.persistence.aof.durability_target()
         {
             self.hold_from(conn, from, Change(Record::AppendOnly, written));
-            // A write is as safe as the slot that it was made in.
+            // A write is only durable if our ownership of its slot is durable too.
             let taken_over = self.cluster.as_ref().map_or(0, |cluster| cluster.taken_over());
             self.hold_from(conn, from, Change(Record::NodesOnDisk, taken_over));
         }
     }
 
-    /// How much of a connection's output may leave now.
+    /// How many bytes of a connection's output may be sent now.
     pub(crate) fn free_output(&self, conn: &Conn) -> usize {
         match conn.holds.first(&self.barrier) {
             _ if conn.connecting => 0,
@@ -133,17 +134,17 @@ impl Node {
         }
     }
 
-    /// Some of a connection's output waits for a file: it is not the end of what it has to say.
+    /// Is some of this connection's output held for a file? If so, more will follow what is pending now.
     pub fn holds_back(&self, id: ConnId) -> bool {
         self.conns.get(id).is_some_and(|conn| !conn.connecting && self.free_output(conn) < conn.out.len())
     }
 
-    /// A record is safe up to this change: lets go what has waited for that.
-    pub(crate) fn mark_safe(&mut self, Change(record, number): Change) {
-        let safe = &mut self.barrier.safe[record as usize];
-        *safe = number.max(*safe);
+    /// Marks a record as durable up to this change, and releases the output that waited for it.
+    pub(crate) fn mark_durable(&mut self, Change(record, number): Change) {
+        let durable = &mut self.barrier.durable[record as usize];
+        *durable = number.max(*durable);
         for id in std::mem::take(&mut self.barrier.held) {
-            // A connection that is gone waits for nothing; one that is taken out is looked at again when it is put back.
+            // Skip closed connections. One that is taken out is checked when it is put back.
             let Some(conn) = self.conns.get_mut(id) else { continue };
             if conn.holds.release(&self.barrier) {
                 self.barrier.held.insert(id);
@@ -152,9 +153,9 @@ impl Node {
         }
     }
 
-    /// The client hears this when the change is safe, or an error if the file cannot be written. Until then it waits, and
-    /// so does all that it sends.
-    pub(crate) fn answer_when_safe(
+    /// Blocks the client until the change is durable, then sends `text`. If the file cannot be written, the
+    /// client gets an error instead.
+    pub(crate) fn answer_when_durable(
         &mut self,
         conn: &mut Conn,
         text: BytesMut,
@@ -165,8 +166,8 @@ impl Node {
         self.barrier.answers.push(Answer { conn: conn.id, text, change });
     }
 
-    /// Gives the answers that have waited for changes up to this one; or this error, if the file could not be written.
-    pub(crate) fn give_answers(&mut self, Change(record, number): Change, error: Option<&str>) {
+    /// Sends the replies that waited for changes up to this one, or `error` if the write failed.
+    pub(crate) fn send_held_answers(&mut self, Change(record, number): Change, error: Option<&str>) {
         let is_due = |answer: &mut Answer| answer.change.0 == record && answer.change.1 <= number;
         let due: Vec<Answer> = self.barrier.answers.extract_if(.., is_due).collect();
         for answer in due {
@@ -187,67 +188,67 @@ impl Node {
 mod tests {
     use super::*;
 
-    /// What can happen to a connection and to two files of different kinds.
+    /// An event for one connection and two different files.
     #[derive(Clone, Copy, Debug)]
     enum Step {
-        /// A change is made, and told behind what was said before.
-        Tell(Record),
-        /// The same, but the two bytes said before tell of it, too: only now are they looked at.
-        TellLate(Record),
-        /// Something is said that tells of nothing.
-        Chat,
-        /// The oldest change that is not safe becomes so.
+        /// A change is made, and a byte that depends on it is appended to the output.
+        Write(Record),
+        /// Like `Write`, but the two preceding bytes turn out to depend on the change too.
+        WriteLate(Record),
+        /// A byte that depends on nothing is appended.
+        Unrelated,
+        /// The oldest pending change becomes durable.
         Save(Record),
-        /// The peer takes what may leave.
+        /// All bytes that are not held are sent.
         Send,
     }
 
     use Record::{AppendOnly, NodesOnDisk};
-    use Step::{Chat, Save, Send, Tell, TellLate};
+    use Step::{Save, Send, Unrelated, Write, WriteLate};
 
     const STEPS: [Step; 7] = [
-        Tell(AppendOnly),
-        Tell(NodesOnDisk),
-        TellLate(AppendOnly),
-        Chat,
+        Write(AppendOnly),
+        Write(NodesOnDisk),
+        WriteLate(AppendOnly),
+        Unrelated,
         Save(AppendOnly),
         Save(NodesOnDisk),
         Send,
     ];
 
     #[derive(Clone, Default)]
-    struct Play {
-        /// What each byte that was ever said tells of.
-        said: Vec<Vec<Change>>,
+    struct Model {
+        /// For each byte of output, the changes that it depends on.
+        output: Vec<Vec<Change>>,
         made: [u64; 4],
-        safe: [u64; 4],
+        durable: [u64; 4],
         holds: Vec<(u64, Change)>,
         sent: usize,
     }
 
-    impl Play {
-        /// As much of the barrier as has no connections.
+    impl Model {
+        /// Builds the barrier and the holds for the current state.
         fn barrier(&self) -> (Barrier, Holds) {
             let mut holds = Holds::default();
             self.holds.iter().for_each(|(from, change)| holds.add(*from, *change));
-            (Barrier { safe: self.safe, ..Barrier::default() }, holds)
+            (Barrier { durable: self.durable, ..Barrier::default() }, holds)
         }
 
         fn take(&mut self, step: Step) {
             match step {
-                Tell(record) | TellLate(record) => {
+                Write(record) | WriteLate(record) => {
                     self.made[record as usize] += 1;
                     let change = Change(record, self.made[record as usize]);
-                    let back = if matches!(step, TellLate(_)) { 2 } else { 0 };
-                    let from = self.said.len().saturating_sub(back).max(self.sent);
-                    self.said.push(Vec::new());
-                    self.said[from..].iter_mut().for_each(|byte| byte.push(change));
+                    let back = if matches!(step, WriteLate(_)) { 2 } else { 0 };
+                    let from = self.output.len().saturating_sub(back).max(self.sent);
+                    self.output.push(Vec::new());
+                    self.output[from..].iter_mut().for_each(|byte| byte.push(change));
                     self.holds.push((from as u64, change));
                 }
-                Chat => self.said.push(Vec::new()),
+                Unrelated => self.output.push(Vec::new()),
                 Save(record) => {
                     let record = record as usize;
-                    self.safe[record] = self.made[record].min(self.safe[record] + 1);
+                    self.durable[record] = self.made[record].min(self.durable[record] + 1);
                 }
                 Send => self.sent = self.free(),
             }
@@ -257,43 +258,44 @@ mod tests {
             let (barrier, mut holds) = self.barrier();
             let before = holds.first(&barrier);
             holds.release(&barrier);
-            assert_eq!(holds.first(&barrier), before, "what is safe is forgotten, and nothing else");
-            before.map_or(self.said.len(), |from| from as usize)
+            assert_eq!(holds.first(&barrier), before, "only durable entries may be dropped");
+            before.map_or(self.output.len(), |from| from as usize)
         }
 
-        /// A crash now forgets every change that is not safe. Has a peer heard of one? And does anything wait in vain?
+        /// Checks that no released byte depends on a change that a crash would lose, and that nothing is held
+        /// needlessly.
         fn check(&self, path: &[Step]) {
             let free = self.free();
-            assert!(free >= self.sent, "what has left is called back: {path:?}");
-            let is_safe = |Change(record, number): &Change| *number <= self.safe[*record as usize];
-            let mut changes = self.said[..free].iter().flatten();
-            assert!(changes.all(is_safe), "a crash would belie what was said: {path:?}");
-            if let Some(changes) = self.said.get(free) {
-                assert!(!changes.iter().all(is_safe), "waits for nothing: {path:?}");
+            assert!(free >= self.sent, "a byte that was sent is held again: {path:?}");
+            let is_durable = |Change(record, number): &Change| *number <= self.durable[*record as usize];
+            let mut changes = self.output[..free].iter().flatten();
+            assert!(changes.all(is_durable), "a released byte is not durable: {path:?}");
+            if let Some(changes) = self.output.get(free) {
+                assert!(!changes.iter().all(is_durable), "a byte is held needlessly: {path:?}");
             }
         }
     }
 
-    fn play_on(play: &Play, path: &mut Vec<Step>, left: u32) -> u64 {
-        play.check(path);
+    fn explore(model: &Model, path: &mut Vec<Step>, left: u32) -> u64 {
+        model.check(path);
         if left == 0 {
             return 1;
         }
         STEPS
             .iter()
             .map(|step| {
-                let mut next = play.clone();
+                let mut next = model.clone();
                 next.take(*step);
                 path.push(*step);
-                let plays = play_on(&next, path, left - 1);
+                let runs = explore(&next, path, left - 1);
                 path.pop();
-                plays
+                runs
             })
             .sum()
     }
 
     #[test]
-    fn a_crash_at_any_moment_belies_nothing_that_was_said() {
-        assert_eq!(play_on(&Play::default(), &mut Vec::new(), 6), 7u64.pow(6));
+    fn no_reply_is_sent_before_it_is_durable() {
+        assert_eq!(explore(&Model::default(), &mut Vec::new(), 6), 7u64.pow(6));
     }
 }

@@ -1,21 +1,19 @@
-//! Standing still: what a node does while a transaction of its waits for another node.
+//! Blocked transactions: the whole node waits while a `MIGRATE` inside `MULTI` waits for its target.
 //!
-//! `EXEC` runs its queue in one go, and that is all the isolation there is. One command cannot be done in one go:
-//! `MIGRATE` sends keys away and has to hear that they have arrived before what comes after it in the queue may see them
-//! gone. Redis stands still for that, as it does for every `MIGRATE`; no other client's command can come in between. So does
-//! this node, inside a transaction:
+//! `EXEC` isolates a transaction by running its commands without interruption. `MIGRATE` cannot finish at
+//! once: the target must confirm the keys before the next queued command may see them gone. Redis blocks the
+//! whole server for every `MIGRATE`. This node does so only inside a transaction:
 //!
 //! ```text
-//!        EXEC ─ command … MIGRATE ┐                   ┌ what comes after it ─ end
-//!                                 │   stands still    │                        │
-//!  others: bytes, ends, signals ──┼─▶ noted in order ─┼───────────────────────▶┴─▶ dealt with in that order
-//!                                 └─ keys ──▶ answer ─┘
+//!  EXEC ─ command … MIGRATE ┐                   ┌ remaining commands ┐
+//!                           └─ keys ──▶ reply ──┘                    │
+//!  other clients' events: ───▶ queued in order ──────────────────────┴─▶ handled in that order
 //! ```
 //!
-//! Meanwhile only the connections that carry keys are listened to, and the driver is told to leave the others' bytes in
-//! their sockets ([`Node::accepts_input`]): what is noted is at most what had been read already. No timer runs but the
-//! one that bounds `MIGRATE`; no snapshot begins in the middle of the transaction; the bus is silent, so that a node that
-//! stands still for longer than `cluster-node-timeout` is taken for dead, as Redis is. The files go on being written.
+//! Meanwhile the node handles only `MIGRATE` connections. The driver stops reading from the others
+//! ([`Node::accepts_input`]), so only input that was already read is queued. No timer runs except the
+//! `MIGRATE` timeout, and no snapshot begins. The cluster bus is silent, so a node that is blocked for longer
+//! than `cluster-node-timeout` is considered failed, as Redis would be. File writes continue.
 
 use std::collections::VecDeque;
 
@@ -26,21 +24,21 @@ use crate::node::Node;
 use crate::node::cluster::Migration;
 use crate::node::conn::{Conn, Kind, Replies};
 
-/// A transaction that waits in the middle, and all that waits for its end.
+/// A suspended transaction, and the work that is deferred until it ends.
 pub(crate) struct BlockedTransaction {
-    /// Whose transaction it is.
+    /// The client that sent `EXEC`.
     client: ConnId,
-    /// What it has not run yet.
+    /// The commands that have not run yet.
     rest: std::vec::IntoIter<ArgsBuf>,
-    /// The client wants no reply.
+    /// The client has turned replies off.
     mute: bool,
-    /// What has happened meanwhile, in order.
+    /// The deferred events, in order.
     events: VecDeque<Event>,
-    /// Other clients' keys that have arrived: what is to be deleted must not vanish within a transaction.
+    /// Other clients' finished migrations. Their keys must not be deleted in the middle of the transaction.
     arrived: Vec<Migration>,
 }
 
-/// What happened while the node stood still.
+/// An event that is deferred while a transaction is blocked.
 pub(super) enum Event {
     Received(ConnId, Box<[u8]>),
     Connected(ConnId, Box<str>),
@@ -50,20 +48,20 @@ pub(super) enum Event {
 }
 
 impl Node {
-    /// True while a transaction waits for another node: the driver should not read from connections whose input is not accepted,
-    /// and look again at all of them when this is over.
+    /// True while a transaction waits for another node. The driver should then read only from connections
+    /// that [accept input](Node::accepts_input), and check all connections again afterwards.
     pub fn has_blocked_transaction(&self) -> bool {
         self.blocked_transaction.is_some()
     }
 
-    /// Is it this connection that has to wait?
+    /// Must this connection's events be deferred?
     #[inline]
     pub(crate) fn must_wait(&self, id: ConnId) -> bool {
         self.blocked_transaction.is_some()
             && !self.conns.get(id).is_some_and(|conn| matches!(conn.kind, Kind::Migrate(_)))
     }
 
-    /// The command that runs, in the middle of a transaction, waits for another node.
+    /// Blocks the current transaction until its `MIGRATE` has finished.
     pub(crate) fn block_transaction(&mut self, conn: &Conn) {
         self.blocked_transaction = Some(Box::new(BlockedTransaction {
             client: conn.id,
@@ -74,29 +72,30 @@ impl Node {
         }));
     }
 
-    /// Puts the commands aside that a transaction has not run yet. False if it need not wait.
+    /// Saves the remaining commands if the transaction is blocked. Returns false if it is not.
     pub(crate) fn put_aside(&mut self, rest: &mut std::vec::IntoIter<ArgsBuf>) -> bool {
-        let Some(standing) = &mut self.blocked_transaction else { return false };
-        standing.rest = std::mem::take(rest);
+        let Some(blocked) = &mut self.blocked_transaction else { return false };
+        blocked.rest = std::mem::take(rest);
         true
     }
 
-    /// Keys have arrived. True if they are another client's than the one whose transaction waits: they wait, too.
+    /// Keys have arrived. True if they are another client's than the one whose transaction waits: they wait,
+    /// too.
     pub(crate) fn arrived_too_early(&self, client: ConnId) -> bool {
-        self.blocked_transaction.as_ref().is_some_and(|standing| standing.client != client)
+        self.blocked_transaction.as_ref().is_some_and(|blocked| blocked.client != client)
     }
 
     pub(crate) fn let_wait(&mut self, migration: Migration) {
-        if let Some(standing) = &mut self.blocked_transaction {
-            standing.arrived.push(migration);
+        if let Some(blocked) = &mut self.blocked_transaction {
+            blocked.arrived.push(migration);
         }
     }
 
-    /// What the transaction waited for is there: it goes on, and then all other clients do. False if none waited.
-    pub(crate) fn go_on(&mut self, answer: impl FnOnce(&mut dyn Reply)) -> bool {
-        let Some(standing) = self.blocked_transaction.take() else { return false };
-        let BlockedTransaction { client, rest, mute, events, arrived } = *standing;
-        // It is there even if its peer has gone: that is one of the events which are to come.
+    /// Resumes the blocked transaction with the reply to its `MIGRATE`, then handles the deferred events.
+    pub(crate) fn resume_transaction(&mut self, answer: impl FnOnce(&mut dyn Reply)) -> bool {
+        let Some(blocked) = self.blocked_transaction.take() else { return false };
+        let BlockedTransaction { client, rest, mute, events, arrived } = *blocked;
+        // The connection exists even if its peer has closed it, because that event is deferred too.
         let Some(mut conn) = self.conns.take(client) else { return false };
         self.unblock(&mut conn);
         let begin = conn.out.len();
@@ -110,7 +109,7 @@ impl Node {
             self.finish(conn);
             return true;
         }
-        conn.spoken_at = self.replication.offset();
+        conn.last_write_offset = self.replication.offset();
         self.watches.settle(&mut conn);
         self.finish(conn);
         self.blocking.resume(client);
@@ -118,12 +117,12 @@ impl Node {
         arrived.into_iter().for_each(|migration| self.finish_migration(migration));
         self.resume_clients();
         for event in events {
-            self.catch_up_with(event);
+            self.handle_deferred(event);
         }
         true
     }
 
-    fn catch_up_with(&mut self, event: Event) {
+    fn handle_deferred(&mut self, event: Event) {
         let now = self.now;
         match event {
             Event::Received(id, data) => self.receive(now, id, &data),
@@ -134,11 +133,11 @@ impl Node {
         }
     }
 
-    /// Keeps an event for the end of the transaction that waits.
+    /// Defers an event until the blocked transaction ends.
     #[cold]
     pub(super) fn postpone(&mut self, event: Event) {
-        if let Some(standing) = &mut self.blocked_transaction {
-            standing.events.push_back(event);
+        if let Some(blocked) = &mut self.blocked_transaction {
+            blocked.events.push_back(event);
         }
     }
 

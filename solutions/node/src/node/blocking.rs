@@ -1,11 +1,11 @@
-//! Clients that wait: for an element of a list or of a sorted set, or for replicas (`WAIT`).
+//! Blocked clients: they wait for an element of a list or sorted set, or for replicas (`WAIT`).
 //!
-//! A command that finds nothing to take says so by [`Effects::wait`](keyspace::Effects) and replies
-//! nothing. Its client is put aside with the whole command. When one of its keys gets something, the
-//! command simply runs again, for that key; clients that wait for the same key get their turn in the order
-//! in which they began to wait. That keeps the commands free of any memory of having waited.
+//! A command that finds no element sets [`Effects::wait`](keyspace::Effects) and does not reply. Its client
+//! is blocked, and the command is saved. When one of its keys gets an element, the command runs again for
+//! that key, so commands need no state of their own. Clients that wait for the same key are served in the
+//! order in which they blocked.
 //!
-//! Nothing here visits all blocked clients: they are indexed by key, by deadline and by client ID.
+//! Blocked clients are indexed by key, by deadline and by client ID, so serving them needs no scan.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -20,29 +20,29 @@ use crate::node::conn::{Conn, Kind, Replies};
 /// A key, with its database.
 type Key = (usize, Box<[u8]>);
 
-/// Numbers the waits in the order in which they began.
+/// A sequence number that orders clients by when they blocked.
 type Ticket = u64;
 
-/// All clients that wait. Each is in exactly the indexes that its [`Blocked`] names.
+/// All blocked clients. Each is indexed under exactly the keys and the deadline in its [`Blocked`].
 #[derive(Default)]
 pub(super) struct Blocking {
-    /// By the ID that `CLIENT ID` shows.
+    /// Indexed by `CLIENT ID`.
     clients: BTreeMap<u64, ConnId>,
-    /// Who waits for which key, first come first.
+    /// The clients that wait for each key, oldest first.
     waiting: BTreeMap<Key, BTreeMap<Ticket, ConnId>>,
     deadlines: BTreeMap<(Millis, Ticket), ConnId>,
     last_ticket: Ticket,
-    /// In a cluster: the slots of the keys that clients wait for. It may also hold slots that nobody waits for any more.
+    /// In a cluster, the slots of the awaited keys. It may include slots that no client waits for any more.
     pub(super) slots: SlotSet,
-    /// Keys that have got something, and no client that waits for them has had a try yet.
+    /// Keys that have received elements, and whose blocked clients have not been retried yet.
     ready: VecDeque<Key>,
-    /// Clients that waited and may go on with what they sent meanwhile.
+    /// Unblocked clients whose buffered input has not been executed yet.
     resumed: VecDeque<ConnId>,
-    /// They are being served.
+    /// `resume_clients` is running. This prevents recursion.
     resuming: bool,
 }
 
-/// A command that waits on a connection.
+/// The command that a client is blocked in.
 #[derive(Debug)]
 pub(crate) struct Blocked {
     ticket: Ticket,
@@ -52,12 +52,12 @@ pub(crate) struct Blocked {
     on_timeout: OnTimeout,
 }
 
-/// What a client that has waited in vain is told.
+/// The reply to a blocked command that times out.
 #[derive(Debug)]
 enum OnTimeout {
-    /// What its command says.
+    /// The reply that the command specified.
     Fixed(TimeoutReply),
-    /// How many replicas have acknowledged this offset.
+    /// The number of replicas that have acknowledged this offset.
     Acks(Offset),
 }
 
@@ -69,18 +69,18 @@ impl Blocked {
 }
 
 impl Blocking {
-    /// The command has nothing to take: its client waits.
+    /// Blocks a client whose command found no element.
     pub(crate) fn block(&mut self, conn: &mut Conn, wait: Wait, args: Args<'_>) {
         let keys = wait.keys.into_iter().map(|key| (conn.db, key)).collect();
         self.add(conn, args, keys, wait.deadline, OnTimeout::Fixed(wait.on_timeout));
     }
 
-    /// The client waits, without a deadline, for work that its command has begun. [`Node::answer_waiting`] ends that.
+    /// Blocks a client, without a timeout, until [`Node::answer_waiting`] delivers its command's result.
     pub(crate) fn block_until_done(&mut self, conn: &mut Conn, args: Args<'_>) {
         self.block(conn, Wait { keys: Vec::new(), deadline: None, on_timeout: TimeoutReply::Null }, args);
     }
 
-    /// The client waits for replicas to acknowledge what it has written.
+    /// Blocks a client until replicas acknowledge its writes.
     pub(crate) fn block_for_acks(&mut self, conn: &mut Conn, wait: offsets::Wait, args: Args<'_>) {
         self.add(conn, args, Vec::new(), wait.deadline, OnTimeout::Acks(wait.offset));
     }
@@ -120,60 +120,60 @@ impl Blocking {
         }
     }
 
-    /// The first client that waits for `key` and came after ticket `after`.
+    /// The first client after ticket `after` that waits for `key`.
     fn next_waiting(&self, key: &Key, after: Ticket) -> Option<(Ticket, ConnId)> {
         self.waiting.get(key)?.range(after + 1..).next().map(|(ticket, id)| (*ticket, *id))
     }
 
-    /// How many clients wait.
+    /// The number of blocked clients.
     pub(super) fn clients(&self) -> usize {
         self.clients.len()
     }
 
-    /// The connection of the client with this ID, if it waits.
+    /// The connection of the client with this ID, if it is blocked.
     pub(super) fn find(&self, client_id: u64) -> Option<ConnId> {
         self.clients.get(&client_id).copied()
     }
 
-    /// These keys have got something.
+    /// Marks keys that have received elements.
     pub(super) fn keys_ready(&mut self, keys: impl IntoIterator<Item = Key>) {
         self.ready.extend(keys);
     }
 
-    /// This client may go on with what it has sent, when the present command is over.
+    /// Schedules the client's buffered input to run after the current command.
     pub(super) fn resume(&mut self, client: ConnId) {
         self.resumed.push_back(client);
     }
 }
 
 impl Node {
-    /// Keys have got something: the clients that wait for them get a try, until none can be served any more.
+    /// Retries the clients that are blocked on ready keys, until no more can be served.
     pub(crate) fn serve_waiting(&mut self) {
         if self.blocking.ready.is_empty() || self.propagation.in_unit() {
             return;
         }
         while let Some(key) = self.blocking.ready.pop_front() {
             let mut served = 0;
-            // Once the key is empty again, the rest of its queue has nothing to try.
+            // Stop as soon as the key is empty again.
             while let Some((ticket, id)) = self.blocking.next_waiting(&key, served)
                 && self.keyspace.db(key.0).find(&key.1).is_some()
             {
-                self.try_again(id, &key);
+                self.retry_blocked(id, &key);
                 served = ticket;
             }
         }
     }
 
-    /// Databases have been exchanged: what is waited for may be there now.
+    /// Marks every awaited key that exists as ready, after whole databases were replaced.
     pub(crate) fn recheck_waiting(&mut self) {
-        let there =
+        let existing =
             self.blocking.waiting.keys().filter(|(db, key)| self.keyspace.db(*db).find(key).is_some());
-        self.blocking.ready.extend(there.cloned());
+        self.blocking.ready.extend(existing.cloned());
     }
 
-    /// Runs the command of a waiting client again, for the one key that has got something. What another of
-    /// its keys may hold by now came later, and has its own turn.
-    fn try_again(&mut self, id: ConnId, key: &Key) {
+    /// Retries a blocked command for one ready key only. Its other keys became ready later, if at all, and
+    /// are handled in their own turn.
+    fn retry_blocked(&mut self, id: ConnId, key: &Key) {
         let Some(mut conn) = self.conns.take(id) else { return };
         if let Some(blocked) = conn.blocked.take() {
             let name = self
@@ -191,10 +191,10 @@ impl Node {
             let begin = conn.out.len();
             let tried = fits.then(|| self.config.commands.resolve(attempt.as_args(), false).ok()).flatten();
             if let Some(call) = tried {
-                self.run_unseen(&mut conn, call, attempt.as_args(), true);
+                self.run_unmonitored(&mut conn, call, attempt.as_args(), true);
             }
             if tried.is_none() || conn.blocked.is_some() {
-                // In vain. It keeps its place in all queues, and its deadline.
+                // Still blocked. The client keeps its position in all queues, and its deadline.
                 if let Some(again) = conn.blocked.replace(blocked) {
                     self.blocking.dequeue(&again);
                 }
@@ -213,7 +213,7 @@ impl Node {
         }
     }
 
-    /// Takes the client out of all queues.
+    /// Removes the client from all queues.
     pub(crate) fn unblock(&mut self, conn: &mut Conn) -> Option<Blocked> {
         let blocked = conn.blocked.take()?;
         self.blocking.clients.remove(&conn.client_id);
@@ -224,27 +224,27 @@ impl Node {
         Some(blocked)
     }
 
-    /// Answers those whose deadline has come.
+    /// Times out the clients whose deadline has passed.
     pub(crate) fn end_waits(&mut self) {
         let due = self.blocking.deadlines.range(..=(self.now, Ticket::MAX));
         let due: Vec<ConnId> = due.map(|(_, id)| *id).collect();
         for id in due {
-            self.give_up(id, None);
+            self.abort_wait(id, None);
         }
     }
 
-    /// How many clients wait no longer than to some moment.
+    /// The number of blocked clients that have a timeout.
     pub(crate) fn clients_with_deadline(&self) -> usize {
         self.blocking.deadlines.len()
     }
 
-    /// When the next wait ends.
+    /// The earliest timeout.
     pub(crate) fn wait_deadline(&self) -> Option<Millis> {
         self.blocking.deadlines.first_key_value().map(|((deadline, _), _)| *deadline)
     }
 
-    /// Ends a wait: with the reply for a wait in vain, or with an error.
-    pub(crate) fn give_up(&mut self, id: ConnId, error: Option<&str>) -> bool {
+    /// Unblocks a client with its timeout reply, or with `error`. Returns false if it was not blocked.
+    pub(crate) fn abort_wait(&mut self, id: ConnId, error: Option<&str>) -> bool {
         let Some(mut conn) = self.conns.take(id) else { return false };
         let blocked = self.unblock(&mut conn);
         if let Some(blocked) = &blocked {
@@ -268,7 +268,7 @@ impl Node {
         blocked.is_some()
     }
 
-    /// Ends a wait with a reply of its own.
+    /// Unblocks a client with the given reply.
     pub(crate) fn answer_waiting(&mut self, id: ConnId, answer: impl FnOnce(&mut dyn Reply)) {
         let Some(mut conn) = self.conns.take(id) else { return };
         if self.unblock(&mut conn).is_some() {
@@ -278,23 +278,23 @@ impl Node {
         self.blocking.resume(id);
     }
 
-    /// A node that becomes a replica sends away the clients that wait for a write to happen here.
-    pub(crate) fn send_waiting_away(&mut self) {
+    /// Disconnects all blocked clients when the node becomes a replica.
+    pub(crate) fn disconnect_blocked(&mut self) {
         let waiting: Vec<ConnId> = self
             .conns
             .iter()
             .filter(|conn| conn.blocked.is_some() && matches!(conn.kind, Kind::Client))
-            // In Redis this comes after `MIGRATE`, so it has its answer.
+            // Redis finishes `MIGRATE` before it changes role, so that client gets its reply.
             .filter(|conn| !self.is_migrating(conn.id))
             .map(|conn| conn.id)
             .collect();
         for id in waiting {
-            self.give_up(id, Some("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"));
+            self.abort_wait(id, Some("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"));
             self.close(id);
         }
     }
 
-    /// Goes on with what clients sent while they waited.
+    /// Executes the input that unblocked clients sent while they were blocked.
     pub(crate) fn resume_clients(&mut self) {
         if std::mem::replace(&mut self.blocking.resuming, true) {
             return;
@@ -309,18 +309,18 @@ impl Node {
     }
 }
 
-/// The same command for one of its keys alone.
+/// Rewrites a blocking command so that it names only `key`.
 fn attempt(name: &str, command: Args<'_>, key: &[u8]) -> ArgsBuf {
-    let words: Vec<&[u8]> = command.iter().collect();
-    let last = words.len() - 1;
+    let args: Vec<&[u8]> = command.iter().collect();
+    let last = args.len() - 1;
     match name {
-        "blpop" | "brpop" | "bzpopmin" | "bzpopmax" => ArgsBuf::from_parts([words[0], key, words[last]]),
+        "blpop" | "brpop" | "bzpopmin" | "bzpopmax" => ArgsBuf::from_parts([args[0], key, args[last]]),
         "blmpop" | "bzmpop" => {
-            // The command has run before, so the number is one, and the keys are there.
+            // The command has run before, so the key count is valid.
             let count =
-                std::str::from_utf8(words[2]).ok().and_then(|count| count.parse().ok()).unwrap_or(1usize);
-            let options = &words[3 + count.min(last - 2)..];
-            ArgsBuf::from_parts([&[words[0], words[1], b"1", key], options].concat())
+                std::str::from_utf8(args[2]).ok().and_then(|count| count.parse().ok()).unwrap_or(1usize);
+            let options = &args[3 + count.min(last - 2)..];
+            ArgsBuf::from_parts([&[args[0], args[1], b"1", key], options].concat())
         }
         _ => command.to_buf(),
     }

@@ -14,40 +14,40 @@ use crate::node::sentinel::SentinelConn;
 use crate::node::transaction::Transaction;
 use crate::replication::Hello;
 
-/// What a connection is for.
+/// The purpose of a connection.
 #[derive(Debug, Default)]
 pub(crate) enum Kind {
     /// A client that sends commands.
     #[default]
     Client,
-    /// A replica that has asked for our stream. It hears that and nothing else: a reply ends the connection.
+    /// A replica that receives our replication stream. It must get nothing else, so a reply closes it.
     Replica,
-    /// Our own link to our master. We opened it.
+    /// Our outgoing link to our master.
     MasterLink,
     /// A connection that the sentinel opened.
     Sentinel(Box<SentinelConn>),
-    /// A connection between nodes of a cluster.
+    /// A link of the cluster bus.
     Bus(Box<BusConn>),
-    /// A connection by which `MIGRATE` sends keys.
+    /// A connection over which `MIGRATE` sends keys.
     Migrate(Box<crate::node::cluster::MigrateSocket>),
 }
 
-/// Bytes received and not yet executed, and how far they are understood.
+/// Input that has not been executed yet, and the state of its parser.
 #[derive(Debug, Default)]
 pub(crate) struct Input {
     pub(crate) decoder: CommandDecoder,
     pub(crate) pending: BytesMut,
 }
 
-/// What another server answers on a connection that we have opened.
+/// Decodes the replies of another server on an outgoing connection.
 #[derive(Debug, Default)]
-pub(crate) struct Answers {
+pub(crate) struct ReplyDecoder {
     decoder: FrameDecoder,
     buffer: BytesMut,
 }
 
-impl Answers {
-    /// The answers that these bytes complete, and whether something follows them that is no answer.
+impl ReplyDecoder {
+    /// Returns the replies that these bytes complete, and whether a protocol error follows them.
     pub(crate) fn receive(&mut self, data: &[u8]) -> (Vec<Frame>, bool) {
         self.buffer.extend_from_slice(data);
         let mut frames = Vec::new();
@@ -60,7 +60,7 @@ impl Answers {
     }
 }
 
-/// Which commands of a client are answered: `CLIENT REPLY`.
+/// Which of a client's commands get a reply (`CLIENT REPLY`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Replies {
     /// All of them.
@@ -68,9 +68,9 @@ pub(crate) enum Replies {
     On,
     /// None.
     Off,
-    /// All but the next one.
+    /// All except the next one.
     SkipNext,
-    /// All but this one.
+    /// All except the current one.
     Skip,
 }
 
@@ -78,75 +78,72 @@ pub(crate) enum Replies {
 #[derive(Debug, Default)]
 pub(crate) struct Conn {
     pub(crate) id: ConnId,
-    /// What `CLIENT ID` shows: grows by one with each connection.
+    /// The value of `CLIENT ID`. It increases by one with each connection.
     pub(crate) client_id: u64,
     pub(crate) kind: Kind,
     pub(crate) addr: String,
     pub(crate) local_addr: String,
-    /// Where it leads to, if we have opened it.
+    /// The address we connected to, for an outgoing connection.
     pub(crate) target: Option<Endpoint>,
-    /// Something has arrived on it.
-    pub(crate) heard: bool,
+    /// At least one byte has arrived.
+    pub(crate) has_received: bool,
     pub(crate) name: Vec<u8>,
     pub(crate) db: usize,
     pub(crate) protocol: Protocol,
     pub(crate) authenticated: bool,
-    /// Whose rules its commands are checked against.
+    /// The ACL user whose permissions apply.
     pub(crate) user: UserId,
     pub(crate) since: Millis,
     pub(crate) last_input: Millis,
     pub(crate) last_command: &'static str,
     pub(crate) input: Input,
-    /// Bytes to write. What has been written is dropped from the front.
+    /// Pending output. Written bytes are dropped from the front.
     pub(crate) out: BytesMut,
-    /// How many bytes were ever taken from the front of `out`.
+    /// The total number of bytes written so far.
     pub(crate) sent: u64,
-    /// What of the output waits for a file.
+    /// The parts of the output that wait for a change to become durable.
     pub(crate) holds: Holds,
-    /// We have asked for it, and it does not stand yet: its output waits.
+    /// Still connecting. Output is held until the connection is established.
     pub(crate) connecting: bool,
-    /// It is in the node's list of connections to write to.
+    /// The connection is in the node's queue of writers.
     pub(crate) queued: bool,
-    /// Set once `Effect::Close` is on its way: nothing more is read or executed.
+    /// `Effect::Close` has been requested. Nothing more is read or executed.
     pub(crate) closing: bool,
-    /// Its input was left where it is, since too many replies wait to be written.
+    /// Input processing is suspended because too much output is pending.
     pub(crate) throttled: bool,
     /// Commands queued since `MULTI`.
     pub(crate) transaction: Option<Transaction>,
-    /// Watched keys: database, name, and whether it was there when the watch began.
+    /// Watched keys: database, name, and whether the key existed at `WATCH`.
     pub(crate) watched: Vec<(usize, Box<[u8]>, bool)>,
-    /// A watched key was written since.
+    /// A watched key has been modified.
     pub(crate) watch_broken: bool,
-    /// A command that waits. What else the client sends waits behind it.
+    /// The command that the client is blocked in. Later input waits for it.
     pub(crate) blocked: Option<Blocked>,
-    /// Its next command waits for the end of a pause.
+    /// The next command waits for the end of a pause or of a `MIGRATE`.
     pub(crate) postponed: bool,
-    /// It gets every command that any client sends (`MONITOR`).
+    /// The client has sent `MONITOR`.
     pub(crate) is_monitor: bool,
-    /// It shall not be chosen when clients have to go (`CLIENT NO-EVICT`).
+    /// The client is exempt from client eviction (`CLIENT NO-EVICT`).
     pub(crate) no_evict: bool,
-    /// Which of its commands are answered.
     pub(crate) replies: Replies,
-    /// Where in `out` the reply to the command that runs begins, behind messages that came meanwhile.
+    /// The index in `out` at which the current command's reply begins, after any Pub/Sub messages.
     pub(crate) reply_begins: usize,
-    /// Whether its output has been over the soft limit, and since when.
+    /// Whether the output exceeds the soft limit, and since when.
     pub(crate) over_limit: OverLimit,
-    /// Where the stream stood after its last command: what `WAIT` waits for. As in Redis 7.0, a read moves
-    /// it, too. Since Redis 7.2 only a command that adds to the stream does.
-    pub(crate) spoken_at: Offset,
-    /// What it listens to.
+    /// The replication offset after the client's last command, which `WAIT` waits for. As in Redis 7.0, reads
+    /// update it too. Since Redis 7.2, only commands that add to the stream do.
+    pub(crate) last_write_offset: Offset,
     pub(crate) subscriptions: Subscriptions,
-    /// About how many bytes the names of what it watches and listens to take.
+    /// The approximate memory, in bytes, of the names of watched keys and subscribed channels.
     pub(crate) names: usize,
-    /// What it said of itself by `REPLCONF` so far.
+    /// What the client has announced with `REPLCONF`.
     pub(crate) hello: Hello,
-    /// In a cluster: what it said by `ASKING` and `READONLY`.
-    pub(crate) says: RoutingFlags,
+    /// The flags set by `ASKING` and `READONLY` in a cluster.
+    pub(crate) routing: RoutingFlags,
 }
 
 impl Conn {
-    /// One of those that `CLIENT LIST` shows. Those that the node opens for itself are none: a sentinel's questions, the bus, keys on
-    /// their way.
+    /// Does `CLIENT LIST` show this connection? It omits sentinel links, bus links and `MIGRATE` sockets.
     pub(crate) fn is_client(&self) -> bool {
         match self.kind {
             Kind::Client | Kind::Replica | Kind::MasterLink => true,
@@ -158,26 +155,26 @@ impl Conn {
         matches!(self.kind, Kind::Replica)
     }
 
-    /// Its peer is on this machine. What is no address is the path of a socket in the file system.
+    /// Is the peer on this machine? An address that does not parse is the path of a Unix socket.
     pub(crate) fn is_local(&self) -> bool {
         let addr = self.addr.parse::<std::net::SocketAddr>();
         addr.map_or(true, |addr| addr.ip().to_canonical().is_loopback())
     }
 
-    /// About how many bytes are there for it alone: its buffers, what it has queued, watches and listens to. An argument
-    /// counts from the moment at which its length is known: who announces too much need not send it first.
+    /// The approximate memory of the buffers, queued commands, watches and subscriptions. An argument counts
+    /// as soon as its length is known, so an oversized one is detected before it arrives.
     pub(crate) fn memory(&self) -> usize {
         let queued = self.transaction.as_ref().map_or(0, Transaction::size);
         let input = self.input.pending.len().max(self.input.decoder.arriving().end);
         size_of::<Conn>() + self.out.capacity() + input + queued + self.names
     }
 
-    /// Writes a reply, in the protocol that the client has chosen.
+    /// An encoder for replies in the client's protocol version.
     pub(crate) fn encoder(&mut self) -> Encoder<'_> {
         Encoder::new(&mut self.out, self.protocol)
     }
 
-    /// It executes nothing at the moment: what it sends waits.
+    /// Is the client blocked or postponed? Its input is then buffered but not executed.
     pub(crate) fn waits(&self) -> bool {
         self.blocked.is_some() || self.postponed
     }
@@ -188,8 +185,8 @@ impl Conn {
         self.out.advance(count);
         self.sent += count as u64;
         if self.out.is_empty() {
-            // The room in front, too, can be written to again. Otherwise it would stay behind, and uncounted, when
-            // the buffer has to grow.
+            // Reclaim the space at the front. Otherwise it would stay allocated, and uncounted, when the
+            // buffer grows.
             let _ = self.out.try_reclaim(self.out.capacity() + 1);
             if self.out.capacity() > KEEP_OUT {
                 // One large reply must not hold its memory for the rest of the connection's life.
@@ -198,33 +195,33 @@ impl Conn {
         }
     }
 
-    /// Position in the whole of what this connection was ever given to send.
+    /// The position of the end of the output, counted from the start of the connection.
     pub(crate) fn queued_until(&self) -> u64 {
         self.sent + self.out.len() as u64
     }
 }
 
-/// About how many bytes it takes that a connection watches a key or listens to a channel of this name: the name is in two
-/// tables, the connection's and the node's.
+/// The approximate memory for one watched key or subscribed channel. The name is stored twice: in the
+/// connection and in the node's index.
 pub(crate) fn size_of_name(name: &[u8]) -> usize {
     const BESIDE: usize = 128;
     2 * name.len() + BESIDE
 }
 
-/// How much empty output buffer a connection may keep, in bytes.
+/// The largest capacity that an empty output buffer keeps, in bytes.
 const KEEP_OUT: usize = 64 * 1024;
 
-/// All connections, by a dense index, with a generation that tells a reused index from its past.
+/// The connection table. Slots are reused, and a generation number distinguishes their occupants.
 ///
-/// While a connection's input is executed it is taken out, so that a command can change it and the
-/// node at the same time; `put_back` returns it.
+/// While a command runs, its connection is taken out of the table, so that the command can modify both the
+/// connection and the node.
 #[derive(Debug, Default)]
 pub(crate) struct Conns {
     slots: Vec<Slot>,
     free: Vec<u32>,
     open: usize,
     next_client_id: u64,
-    /// A client has come to take more than its share of `maxmemory-clients`.
+    /// A client uses more than its share of `maxmemory-clients`.
     pub(super) crowded: bool,
 }
 
@@ -258,7 +255,7 @@ impl Conns {
         id
     }
 
-    /// Forgets a connection. `None` if it was not open (or is taken out right now).
+    /// Removes a connection. Returns `None` if it is not open, or is taken out.
     pub(crate) fn remove(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let slot = self.slot_mut(id)?;
         let conn = slot.conn.take()?;
@@ -291,7 +288,7 @@ impl Conns {
         self.slots.iter().filter_map(|slot| slot.conn.as_deref())
     }
 
-    /// How many are open, one that is taken out included.
+    /// The number of open connections, including any that are taken out.
     pub(crate) fn len(&self) -> usize {
         self.open
     }

@@ -1,4 +1,4 @@
-//! From bytes to executed commands. What follows from a write is in [`propagate`](super::propagate).
+//! Parsing and executing commands. The consequences of a write are in [`propagate`](super::propagate).
 
 use core_types::{Args, ExpiredKey, LogLevel, Origin, Reply};
 use keyspace::{Ctx, Flags, Handler};
@@ -8,9 +8,9 @@ use crate::layers::wire::{Encoder, Limits};
 use crate::node::Node;
 use crate::node::commands::HANDLERS;
 use crate::node::conn::{Conn, Input, Kind, Replies};
-use crate::node::events::STOP_READING;
+use crate::node::events::OUTPUT_HIGH_WATER;
 use crate::node::http::is_http;
-use crate::node::pubsub::refused_to_subscriber;
+use crate::node::pubsub::subscriber_error;
 use crate::table::{Call, Run};
 
 impl Node {
@@ -20,7 +20,7 @@ impl Node {
         conn.throttled = false;
         self.gauges.start();
         while used < buffer.len() && !conn.closing && !conn.waits() {
-            if conn.out.len() >= STOP_READING && matches!(conn.kind, Kind::Client) {
+            if conn.out.len() >= OUTPUT_HIGH_WATER && matches!(conn.kind, Kind::Client) {
                 conn.throttled = true;
                 break;
             }
@@ -34,14 +34,14 @@ impl Node {
                 Ok(Some(length)) => {
                     let args = input.decoder.args(rest);
                     if !args.is_empty() && !self.execute(conn, args) {
-                        // It stays where it is, and is read again when its time has come.
+                        // The command stays in the buffer, and is parsed again when it may run.
                         break;
                     }
                     used += length;
                 }
                 Ok(None) => break,
                 Err(error) => {
-                    // The stream is out of step for good: answer, and hang up.
+                    // The parser cannot recover from a protocol error: reply, then close.
                     self.log(
                         LogLevel::Verbose,
                         format!("Protocol error ({error}) from client: {}", conn.addr),
@@ -55,8 +55,8 @@ impl Node {
         used
     }
 
-    /// One command of a client: the checks in Redis's order, then the command. False if it has to wait: then nothing has
-    /// happened.
+    /// Runs Redis's checks in Redis's order, then the command. Returns false, with nothing changed, if the
+    /// command must wait.
     fn execute(&mut self, conn: &mut Conn, args: Args<'_>) -> bool {
         let before = conn.out.len();
         conn.reply_begins = before;
@@ -72,8 +72,8 @@ impl Node {
         let called = resolved.as_ref().ok().copied();
         let admitted = resolved.and_then(|call| {
             self.admit(conn, call)?;
-            refused_to_subscriber(conn, call.spec.name).map_or(Ok(()), Err)?;
-            self.make_room(conn, call.spec)?;
+            subscriber_error(conn, call.spec.name).map_or(Ok(()), Err)?;
+            self.enforce_maxmemory(conn, call.spec)?;
             Ok(call)
         });
         match admitted {
@@ -84,36 +84,36 @@ impl Node {
                 }
                 if !self.queue(conn, call, args) {
                     self.run(conn, call, args, true);
-                    conn.spoken_at = self.replication.offset();
+                    conn.last_write_offset = self.replication.offset();
                     self.watches.settle(conn);
                     self.serve_waiting();
                 }
             }
             Err(_) if is_http(args) => {
-                self.hang_up_on_http(conn);
+                self.close_http_client(conn);
                 return true;
             }
             Err(_) if self.partition_command(conn, args) => {}
             Err(text) => self.refuse(conn, args, &text),
         }
         if self.cluster.is_some() {
-            Node::dealt_with(conn, called);
+            Node::update_routing_flags(conn, called);
         }
         withhold_reply(conn);
         self.publish_events(Some(conn));
         if conn.is_replica() && conn.out.len() > before {
-            self.drop_talking_replica(conn, args, before);
+            self.drop_replying_replica(conn, args, before);
         } else if conn.is_replica() && !self.replication.is_attached(conn.id) {
-            // Its own command has disconnected all replicas, while its connection was taken out.
+            // The command disconnected all replicas, but this one was taken out of the table.
             self.close_taken(conn);
         }
         true
     }
 
-    /// A replica hears its stream and nothing else: a reply in the middle of it would be read as a part of it.
-    /// Redis drops a replica that makes it reply, and so do we. The reply begins at `begin` in the connection's output.
+    /// Disconnects a replica whose command produced a reply, as Redis does. The replica would read the reply
+    /// as part of the replication stream. `begin` is the reply's index in the output.
     #[cold]
-    fn drop_talking_replica(&mut self, conn: &mut Conn, args: Args<'_>, begin: usize) {
+    fn drop_replying_replica(&mut self, conn: &mut Conn, args: Args<'_>, begin: usize) {
         let name =
             self.config.commands.resolve(args, self.sentinel.is_some()).map_or("NULL", |call| call.spec.name);
         let text = format!(
@@ -132,7 +132,7 @@ impl Node {
         self.drop_taken(conn);
     }
 
-    /// A command did not even run. A transaction it belongs to must not run without it.
+    /// Rejects a command before it runs. This also aborts the transaction that it belongs to.
     fn refuse(&mut self, conn: &mut Conn, args: Args<'_>, text: &str) {
         let is_sentinel = self.sentinel.is_some();
         let called = self.config.commands.find(args, is_sentinel).ok();
@@ -155,7 +155,7 @@ impl Node {
 
     /// Runs one command that has been admitted, counts it, and shows it to the monitors.
     pub(crate) fn run(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
-        self.run_unseen(conn, call, args, may_block);
+        self.run_unmonitored(conn, call, args, may_block);
         if !self.monitors.is_empty()
             && !call.spec.flags.contains(Flags::ADMIN)
             && !call.spec.flags.contains(Flags::SKIP_MONITOR)
@@ -164,8 +164,8 @@ impl Node {
         }
     }
 
-    /// Runs and counts a command that the monitors have seen before: its client has waited.
-    pub(crate) fn run_unseen(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
+    /// Runs and counts a command without showing it to the monitors, as when a blocked command is retried.
+    pub(crate) fn run_unmonitored(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         conn.last_command = call.spec.name;
         self.stats.commands_processed += 1;
         let (begin, begun) = (conn.out.len(), self.gauges.begun());
@@ -195,16 +195,16 @@ impl Node {
         }
     }
 
-    /// A command on data: run it, and propagate what it has changed, or let its client wait.
+    /// Runs a data command, then propagates its changes or blocks its client.
     pub(crate) fn run_data(&mut self, conn: &mut Conn, handler: Handler, args: Args<'_>, may_block: bool) {
         let expired = match expired_key(self.replication.role(), Origin::Client) {
-            // While writes are suspended nothing is added to the stream; the key is deleted later.
+            // The stream must not grow while writes are paused, so the key is deleted later.
             ExpiredKey::Delete if self.is_paused() => ExpiredKey::Hide,
             policy => policy,
         };
         self.propagation.effects.wanted = self.wanted_events(Origin::Client);
         self.propagation.effects.most_reply =
-            Some(self.config.client_output_buffer_limit[0].hard).filter(|most| *most > 0);
+            Some(self.config.client_output_buffer_limit[0].hard).filter(|limit| *limit > 0);
         let mut reply = Encoder::new(&mut conn.out, conn.protocol);
         let mut ctx = Ctx {
             keyspace: &mut self.keyspace,
@@ -225,10 +225,10 @@ impl Node {
         }
     }
 
-    /// May this client run this command now? The error is the whole text for the client.
+    /// Checks whether the node's current state allows this client to run this command.
     pub(crate) fn admit(&self, conn: &Conn, call: Call) -> Result<(), String> {
         let spec = call.spec;
-        // A transaction may run if each of its commands may: one that writes is a write.
+        // `EXEC` is admitted only if each of the queued commands would be.
         let queued = conn.transaction.as_ref().filter(|_| spec.name == "exec");
         let any = |flag| spec.flags.contains(flag) || queued.is_some_and(|queued| queued.any(flag));
         let all = |flag| spec.flags.contains(flag) && queued.is_none_or(|queued| queued.all(flag));
@@ -254,7 +254,7 @@ impl Node {
                 CommandTraits { write, while_stale: all(Flags::STALE), while_loading: all(Flags::LOADING) };
             may_run(&gate, Origin::Client, traits).map_err(|refusal| refusal.to_string())?;
         }
-        if any(Flags::NO_ASYNC_LOADING) && self.is_loading_beside() {
+        if any(Flags::NO_ASYNC_LOADING) && self.is_async_loading() {
             return Err(Refusal::Loading.to_string());
         }
         if conn.is_replica() && [Flags::WRITE, Flags::READONLY, Flags::MAY_REPLICATE].into_iter().any(any) {
@@ -264,7 +264,7 @@ impl Node {
     }
 }
 
-/// Takes back the reply to the command that has just run, if the client wants none. Messages stay.
+/// Removes the last command's reply if the client has turned replies off. Pub/Sub messages are kept.
 fn withhold_reply(conn: &mut Conn) {
     if conn.replies != Replies::On {
         conn.out.truncate(conn.reply_begins);

@@ -1,4 +1,4 @@
-//! What can happen on a node's connections: the driver calls these.
+//! Connection events, which the driver reports to the node.
 
 use core_types::Millis;
 
@@ -9,7 +9,7 @@ use crate::node::cluster::Ended;
 use crate::node::conn::Kind;
 
 impl Node {
-    /// A client has connected. If it may not stay, an error is pending and a `Close` follows.
+    /// A client has connected. If it is rejected, an error reply is pending and a `Close` follows.
     pub fn accept(&mut self, now: Millis, peer: Peer) -> ConnId {
         self.now = now;
         self.stats.connections_received += 1;
@@ -34,7 +34,7 @@ impl Node {
         id
     }
 
-    /// Bytes from a connection. All of `data` is taken.
+    /// Bytes have arrived on a connection. The node consumes all of `data`.
     pub fn receive(&mut self, now: Millis, id: ConnId, data: &[u8]) {
         self.now = now;
         if self.must_wait(id) {
@@ -44,9 +44,9 @@ impl Node {
         self.stats.reads += 1;
         let Some(mut conn) = self.conns.take(id) else { return };
         conn.last_input = now;
-        if !conn.heard {
-            conn.heard = true;
-            self.first_heard(&conn, data);
+        if !conn.has_received {
+            conn.has_received = true;
+            self.check_first_bytes(&conn, data);
         }
         if !conn.closing {
             match conn.kind {
@@ -68,7 +68,7 @@ impl Node {
             if conn.waits() || self.persistence.is_exiting() {
                 input.pending.extend_from_slice(data);
             } else if input.pending.is_empty() {
-                // The usual case: whole commands, executed where the driver read them.
+                // The usual case: complete commands are executed directly from the driver's buffer.
                 let used = self.execute_all(&mut conn, &mut input, data);
                 input.pending.extend_from_slice(&data[used..]);
             } else {
@@ -90,8 +90,8 @@ impl Node {
         self.end_event();
     }
 
-    /// Where `Effect::Connect` has led to: a driver that resolves names tells it just before it says that the
-    /// connection is there.
+    /// Records the resolved address of an `Effect::Connect`. A driver that resolves host names calls this
+    /// just before [`connected`](Node::connected).
     pub fn reached(&mut self, id: ConnId, addr: &str) {
         if let Some(conn) = self.conns.get_mut(id) {
             conn.addr = addr.to_string();
@@ -109,7 +109,7 @@ impl Node {
             conn.last_input = now;
             conn.connecting = false;
         }
-        // Output from meanwhile comes first.
+        // Output that was queued while connecting is sent first.
         self.queue_writer(id);
         self.link_connected(id);
         self.sentinel_connected(id);
@@ -123,7 +123,7 @@ impl Node {
         self.not_connected(now, id, ConnectError::Unreachable, why);
     }
 
-    /// `Effect::Connect` failed for this kind of reason. `why` is the system's text, for the log.
+    /// `Effect::Connect` failed with `error`. `why` is the system's message, for the log.
     pub fn not_connected(&mut self, now: Millis, id: ConnId, error: ConnectError, why: &str) {
         self.now = now;
         if self.must_wait(id) {
@@ -143,8 +143,8 @@ impl Node {
         self.end_event();
     }
 
-    /// A connection is gone: its peer closed it, an error struck, or the driver has carried out
-    /// `Effect::Close`. Called once for each connection; the id is dead afterwards.
+    /// A connection has ended: the peer closed it, it failed, or the driver carried out `Effect::Close`. Call
+    /// this once per connection. The ID is invalid afterwards.
     pub fn closed(&mut self, now: Millis, id: ConnId) {
         self.now = now;
         if self.must_wait(id) {
@@ -171,17 +171,19 @@ impl Node {
                     self.end_event();
                 }
                 Kind::Migrate(_) => self.migrate_sent(id),
-                // It had sent more than it cared to hear answered; go on where we stopped.
-                Kind::Client if conn.throttled && conn.out.len() < STOP_READING => self.receive(now, id, &[]),
+                // The client has read enough of its replies, so resume executing its input.
+                Kind::Client if conn.throttled && conn.out.len() < OUTPUT_HIGH_WATER => {
+                    self.receive(now, id, &[]);
+                }
                 _ => {}
             }
         }
     }
 
-    /// An event is over.
+    /// Does the work that is due at the end of every event.
     #[inline]
     pub(super) fn end_event(&mut self) {
-        self.keep_up();
+        self.run_due_upkeep();
         self.publish_events(None);
         if self.persistence.emptied_now && !self.has_blocked_transaction() {
             self.save_emptied();
@@ -192,25 +194,25 @@ impl Node {
         if self.cluster.is_some() && !self.has_blocked_transaction() {
             self.settle_cluster();
         }
-        self.end_turn_by_itself();
+        self.auto_end_turn();
     }
 
-    /// False while a client lets its replies pile up: the driver stops reading from it, and TCP makes
-    /// the client wait. Redis goes on reading and closes the client at its output-buffer limit, if one
-    /// is set; for normal clients none is by default, and memory grows.
+    /// Should the driver read from this connection? False while a client's unread replies pile up, so that
+    /// TCP applies backpressure. Redis keeps reading, and closes the client at its output buffer limit.
+    /// Normal clients have no limit by default, so memory grows.
     ///
-    /// Also false, for most connections, while the node [stands still](Node::has_blocked_transaction).
+    /// Also false for most connections while a [transaction is blocked](Node::has_blocked_transaction).
     pub fn accepts_input(&self, id: ConnId) -> bool {
         !self.must_wait(id)
             && self
                 .conns
                 .get(id)
-                .is_none_or(|conn| conn.out.len() < STOP_READING || !matches!(conn.kind, Kind::Client))
+                .is_none_or(|conn| conn.out.len() < OUTPUT_HIGH_WATER || !matches!(conn.kind, Kind::Client))
     }
 }
 
-/// A client with this many reply bytes outstanding is not served further until it has taken some.
-pub(crate) const STOP_READING: usize = 16 * 1024 * 1024;
+/// A client with this many bytes of unread replies is not served until it has read some.
+pub(crate) const OUTPUT_HIGH_WATER: usize = 16 * 1024 * 1024;
 
 const PROTECTED: &str = "-DENIED Redis is running in protected mode because protected mode is enabled and no \
 password is set for the default user. In this mode connections are only accepted from the loopback interface. \

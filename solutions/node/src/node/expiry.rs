@@ -1,4 +1,4 @@
-//! Keys whose time is up, and keys that change: who hears of them.
+//! Active expiry, and notifications about changed keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,8 +8,8 @@ use keyspace::{Classes, Deleted, Entry, Event, Keyspace};
 use crate::node::Node;
 
 impl Node {
-    /// Something has happened to a key. Transactions that watch it are called off, and clients that listen will be told.
-    pub(crate) fn happened(&mut self, event: Event) {
+    /// Handles an event on a key: aborts transactions that watch it, and queues a keyspace notification.
+    pub(crate) fn on_key_event(&mut self, event: Event) {
         if Classes::CHANGES.meets(event.class) {
             self.touch_key(event.db, &event.key);
         }
@@ -18,9 +18,9 @@ impl Node {
         }
     }
 
-    /// The keys of these databases are others now, without an event for each.
+    /// Handles the replacement of whole databases, which produces no events for single keys.
     pub(crate) fn data_replaced(&mut self, databases: &[usize]) {
-        self.leave_work();
+        self.schedule_upkeep();
         self.touch_databases(databases);
         if self.blocking.clients() > 0 {
             self.recheck_waiting();
@@ -37,7 +37,7 @@ impl Node {
         self.data_replaced(&all);
     }
 
-    /// A new round begins, if the last one is over.
+    /// Starts a new expiry cycle, if the last one has finished.
     pub(crate) fn begin_expiry(&mut self) {
         if !self.replication.is_replica() {
             self.expiry.own.clear();
@@ -45,10 +45,10 @@ impl Node {
         }
     }
 
-    /// Deletes a few keys whose time is up; false if there were few of them. A replica waits for its master's `DEL`, but for
-    /// keys that its own clients have written: the master may know nothing of them.
+    /// Deletes a few expired keys. Returns false if few were found. A replica waits for its master's `DEL`,
+    /// except for keys written by its own clients, which the master may not have.
     pub(crate) fn expire_step(&mut self) -> bool {
-        // A key that is being loaded may still get more time.
+        // While loading, a later command may still extend a key's TTL.
         if self.expiry.only_on_access || self.is_paused() || self.is_loading() {
             return false;
         }
@@ -60,14 +60,14 @@ impl Node {
         for Deleted { db, key } in deleted {
             self.stats.expired_keys += 1;
             let del = ArgsBuf::from_parts([b"DEL".as_slice(), &key]);
-            self.happened(Event { class: Classes::EXPIRED, name: "expired", db, key });
+            self.on_key_event(Event { class: Classes::EXPIRED, name: "expired", db, key });
             self.propagate(db, del.as_args());
         }
         left
     }
 }
 
-/// How keys expire.
+/// The state of active expiry.
 #[derive(Default)]
 pub(super) struct Expiry {
     /// `DEBUG SET-ACTIVE-EXPIRE 0`
@@ -76,7 +76,7 @@ pub(super) struct Expiry {
 }
 
 impl Expiry {
-    /// A client has changed these keys of a replica.
+    /// Tracks the TTLs of keys that a client has changed on a replica.
     pub(super) fn remember_own(&mut self, keyspace: &Keyspace, events: &[Event]) {
         for Event { db, key, .. } in events {
             self.own.note(keyspace, *db, key);
@@ -84,23 +84,23 @@ impl Expiry {
     }
 }
 
-/// On a replica that takes writes: keys with an expiry that our master may know nothing of.
+/// Keys with a TTL that clients have written on a writable replica. The master may not have them.
 #[derive(Default)]
 struct OwnExpiries {
     until: BTreeMap<(usize, Box<[u8]>), Millis>,
-    /// The same keys in the order in which their time ends.
+    /// The same keys, ordered by expiry time.
     order: BTreeSet<(Millis, usize, Box<[u8]>)>,
 }
 
-/// So many of these keys are looked at in one step.
-const OWN_AT_ONCE: usize = 20;
+/// How many of these keys one step examines.
+const OWN_KEYS_PER_STEP: usize = 20;
 
 impl OwnExpiries {
     fn clear(&mut self) {
         *self = OwnExpiries::default();
     }
 
-    /// Notes until when a key lives now.
+    /// Records the key's current expiry time.
     fn note(&mut self, keyspace: &Keyspace, db: usize, key: &[u8]) {
         let name = (db, Box::from(key));
         if let Some(before) = self.until.remove(&name) {
@@ -112,13 +112,13 @@ impl OwnExpiries {
         }
     }
 
-    /// Deletes some of those whose time is up. True if there may be more.
+    /// Deletes some expired keys. Returns true if there may be more.
     fn expire_some(&mut self, keyspace: &mut Keyspace, now: Millis, deleted: &mut Vec<Deleted>) -> bool {
-        for _ in 0..OWN_AT_ONCE {
+        for _ in 0..OWN_KEYS_PER_STEP {
             let Some((_, db, key)) = self.order.first().filter(|(until, ..)| now > *until).cloned() else {
                 return false;
             };
-            // The master may have given it more time.
+            // The master may have extended its TTL.
             if keyspace.db(db).get(&key).is_some_and(|entry| entry.is_expired(now)) {
                 keyspace.db_mut(db).delete(&key);
                 deleted.push(Deleted { db, key: key.clone() });

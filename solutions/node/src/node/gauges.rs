@@ -1,15 +1,15 @@
-//! What the node reads from its driver's meters, and remembers of them.
+//! Time and memory readings from the driver's meters.
 
 use crate::meters::{Meters, NoMeters};
 
 pub(super) struct Gauges {
     pub(super) meters: Box<dyn Meters>,
-    /// When the present command began, in microseconds. One reading serves as the end of one command and the begin of the next.
+    /// When the current command began, in microseconds. One reading ends a command and starts the next.
     begun: u64,
-    /// Microseconds that it has asked to stand still for.
+    /// The microseconds of `Effect::Stall` that the current command has requested.
     stalled: u64,
     peak_memory: u64,
-    /// What the process used before it had data or clients.
+    /// The memory that the process used before it had data or clients.
     startup_memory: u64,
 }
 
@@ -24,26 +24,26 @@ impl Gauges {
         Gauges { startup_memory: meters.used_memory(), meters, begun: 0, stalled: 0, peak_memory: 0 }
     }
 
-    /// The first of a row of commands begins.
+    /// Starts timing a batch of commands.
     #[inline]
     pub(super) fn start(&mut self) {
         self.begun = self.meters.micros();
     }
 
-    /// When the present command began. Commands that it runs itself move this on.
+    /// When the current command began. Nested commands, as in `EXEC`, advance this value.
     #[inline]
     pub(super) fn begun(&self) -> u64 {
         self.begun
     }
 
-    /// A command ends that began at `begun`: how many microseconds it has taken.
+    /// Returns the duration, in microseconds, of the command that began at `begun`.
     #[inline]
     pub(super) fn lap(&mut self, begun: u64) -> u64 {
         self.start();
         self.begun.saturating_sub(begun) + std::mem::take(&mut self.stalled)
     }
 
-    /// The driver will stand still for so many microseconds. They count as the present command's own.
+    /// Adds a stall of the driver to the current command's duration.
     pub(super) fn stall(&mut self, micros: u64) {
         self.stalled += micros;
     }

@@ -1,14 +1,14 @@
-//! HTTP where RESP should be: a browser that talks to this node, and a web server that answers in place of another node.
+//! Detects HTTP in place of RESP: requests from a browser, and responses from a web server.
 
 use core_types::{Args, Millis, NotRedis};
 
 use crate::node::Node;
 use crate::node::conn::Conn;
 
-/// The other side may try again each second, and once a minute is enough to read it.
-const SELDOM: Millis = Millis::from_secs(60);
+/// The minimum time between two warnings. The peer may retry every second.
+const WARNING_INTERVAL: Millis = Millis::from_secs(60);
 
-/// When the log last warned of each of the two.
+/// When each warning was last logged.
 #[derive(Default)]
 pub(super) struct HttpWarnings {
     browser: Option<Millis>,
@@ -16,23 +16,23 @@ pub(super) struct HttpWarnings {
 }
 
 fn is_due(last: &mut Option<Millis>, now: Millis) -> bool {
-    let due = last.is_none_or(|then| now.since(then) > SELDOM);
+    let due = last.is_none_or(|then| now.since(then) > WARNING_INTERVAL);
     if due {
         *last = Some(now);
     }
     due
 }
 
-/// The first or the second line of a request of HTTP.
+/// Is this the first or second line of an HTTP request?
 pub(super) fn is_http(args: Args<'_>) -> bool {
     args.is(0, "post") || args.is(0, "host:")
 }
 
 impl Node {
-    /// A page in a browser can make it send anything to this port, as the body of a request. So its first lines end the
-    /// connection, before the body is read.
+    /// Closes a connection that speaks HTTP, before the request body is read. A web page can make a browser
+    /// send any commands to this port in such a body.
     #[cold]
-    pub(super) fn hang_up_on_http(&mut self, conn: &mut Conn) {
+    pub(super) fn close_http_client(&mut self, conn: &mut Conn) {
         if is_due(&mut self.http_warnings.browser, self.now) {
             self.warn(format!(
                 "Possible SECURITY ATTACK detected: {} sends POST or Host: as a command, as a browser does that is made to \
@@ -43,10 +43,10 @@ impl Node {
         self.drop_taken(conn);
     }
 
-    /// The first bytes have come on a connection that we have opened. The log says so if they are a web server's: what else it
-    /// says of them then is hard to understand.
+    /// Warns if the first bytes on an outgoing connection come from a web server. The protocol errors that
+    /// follow would be hard to understand.
     #[cold]
-    pub(super) fn first_heard(&mut self, conn: &Conn, data: &[u8]) {
+    pub(super) fn check_first_bytes(&mut self, conn: &Conn, data: &[u8]) {
         let Some(target) = &conn.target else { return };
         let Some(found) = NotRedis::of(data, target.port) else { return };
         if is_due(&mut self.http_warnings.web_server, self.now) {

@@ -12,7 +12,7 @@ use crate::table;
 /// The Redis release whose behaviour we follow. Clients and other nodes read it.
 pub const REDIS_VERSION: &str = "7.0.15";
 
-/// Every section, in Redis's order, and one of ours.
+/// Redis's sections in Redis's order, followed by our own.
 const SECTIONS: [&str; 15] = [
     "server",
     "clients",
@@ -31,12 +31,12 @@ const SECTIONS: [&str; 15] = [
     "exercises",
 ];
 
-/// Sections that are shown only if they are asked for, or everything is.
+/// Sections that are not shown by default.
 const ON_DEMAND: [&str; 2] = ["commandstats", "latencystats"];
 
-/// What Redis tells of forks, scripts, functions, modules, its defragmentation and its I/O threads, by section. There are none
-/// here, so none of them has ever done or taken anything. Tools that watch a server expect the fields.
-const OF_WHAT_IS_ABSENT: [(&str, &[&str]); 3] = [
+/// Fields about forks, scripts, functions, modules, defragmentation and I/O threads, by section. This server
+/// has none of these, so they are always 0. Monitoring tools expect the fields.
+const ALWAYS_ZERO: [(&str, &[&str]); 3] = [
     (
         "memory",
         &[
@@ -75,24 +75,24 @@ const OF_WHAT_IS_ABSENT: [(&str, &[&str]); 3] = [
 ];
 
 impl Node {
-    /// The text of `INFO` for these sections, in lower case; none means those that Redis shows by default.
+    /// The text of `INFO` for these lower-case section names. An empty list selects the default sections.
     pub(crate) fn info(&self, wanted: &[String]) -> String {
         let asked = |words: &[&str]| wanted.iter().any(|word| words.contains(&word.as_str()));
         let all = asked(&["all", "everything"]);
         let default = wanted.is_empty() || asked(&["default"]);
-        // Grows as it must: what is reserved here would be among the memory that it tells.
+        // Do not reserve capacity: it would count towards the reported memory.
         let mut text = String::new();
         for section in SECTIONS {
-            let of_a_sentinel =
+            let on_sentinel =
                 ["server", "clients", "cpu", "stats", "sentinel", "exercises"].contains(&section);
             if (section == "exercises" && !learner::HAS_OWN_CODE)
-                || (self.sentinel.is_some() && !of_a_sentinel)
+                || (self.sentinel.is_some() && !on_sentinel)
                 || (self.sentinel.is_none() && section == "sentinel")
             {
                 continue;
             }
             let shown = all || (default && !ON_DEMAND.contains(&section)) || asked(&[section]);
-            // Redis counts the modules among everything, not among all.
+            // Redis includes the modules section in `everything`, but not in `all`.
             if !shown || (section == "modules" && asked(&["all"]) && !asked(&["everything", "modules"])) {
                 continue;
             }
@@ -107,7 +107,7 @@ impl Node {
             for (name, value) in self.section(section) {
                 let _ = write!(text, "{name}:{value}\r\n");
             }
-            let absent = OF_WHAT_IS_ABSENT.iter().filter(|(of, _)| *of == section);
+            let absent = ALWAYS_ZERO.iter().filter(|(of, _)| *of == section);
             for name in absent.flat_map(|(_, names)| names.iter()) {
                 let _ = write!(text, "{name}:0\r\n");
             }
@@ -161,7 +161,7 @@ impl Node {
         let resident = self.gauges.meters.resident_memory();
         let peak = self.gauges.peak_memory().max(used);
         let on_connections = self.replica_buffers();
-        // As in Redis: the log up to its size is the backlog, and what it holds beyond is the replicas'.
+        // As in Redis, the log counts as backlog up to the configured size, and as replica buffers beyond.
         let log = self.replication.log().map_or(0, |log| log.len());
         let for_replicas = self.replication.replicas().len() > 0;
         let backlog = if for_replicas { log.min(self.config.repl_backlog_size) } else { log };
@@ -252,7 +252,7 @@ impl Node {
         let leaving = leaving.map(|left| ("shutdown_in_milliseconds".to_string(), left));
         let mut list = fields([
             ("redis_version", REDIS_VERSION.into()),
-            // Of the release that we follow; ours are none of Redis's.
+            // These identify a build of Redis, so we report zeros.
             ("redis_git_sha1", "00000000".into()),
             ("redis_git_dirty", "0".into()),
             ("redis_build_id", "0".into()),
@@ -303,10 +303,10 @@ impl Node {
             ("evicted_clients", self.stats.evicted_clients.to_string()),
             ("keyspace_hits", stats.keyspace_hits.to_string()),
             ("keyspace_misses", stats.keyspace_misses.to_string()),
-            ("pubsub_channels", self.listened(Space::Channel).to_string()),
-            ("pubsub_patterns", self.listened(Space::Pattern).to_string()),
-            ("pubsubshard_channels", self.listened(Space::Shard).to_string()),
-            // A snapshot is made in small steps, where Redis has a forked child.
+            ("pubsub_channels", self.subscribed_channels(Space::Channel).to_string()),
+            ("pubsub_patterns", self.subscribed_channels(Space::Pattern).to_string()),
+            ("pubsubshard_channels", self.subscribed_channels(Space::Shard).to_string()),
+            // We write snapshots in small steps and never fork.
             ("latest_fork_usec", "0".into()),
             ("total_forks", stats.snapshots.to_string()),
             ("migrate_cached_sockets", self.cluster_host.migrations.cached().to_string()),
@@ -315,7 +315,7 @@ impl Node {
             ("tracking_total_items", "0".into()),
             ("tracking_total_prefixes", "0".into()),
             ("total_error_replies", stats.error_replies.to_string()),
-            // All payloads are checked, and at once: there is no second, deeper check that could be counted.
+            // Every payload is fully validated on arrival, so there is no separate deep check to count.
             ("dump_payload_sanitizations", "0".into()),
             ("total_reads_processed", stats.reads.to_string()),
             ("total_writes_processed", stats.writes.to_string()),
@@ -339,7 +339,7 @@ fn fields<const N: usize>(list: [(&str, String); N]) -> Vec<(String, String)> {
     list.into_iter().map(|(name, value)| (name.to_string(), value)).collect()
 }
 
-/// A number of bytes as a person reads it (`bytesToHuman` in Redis's `server.c`).
+/// Formats a byte count with a unit (`bytesToHuman` in Redis's `server.c`).
 fn human(bytes: u64) -> String {
     const UNITS: [&str; 5] = ["K", "M", "G", "T", "P"];
     if bytes < 1024 {

@@ -1,4 +1,4 @@
-//! How long each command took, as counts by time: for `INFO latencystats` and `LATENCY HISTOGRAM`.
+//! Histograms of command latency, for `INFO latencystats` and `LATENCY HISTOGRAM`.
 
 use core_types::{Args, Reply};
 
@@ -7,23 +7,23 @@ use crate::node::conn::Conn;
 use crate::node::stats::CommandStats;
 use crate::table;
 
-/// Counts by time in microseconds. A bucket is as wide as a 32nd of the times in it, so that a time is told to within 3 %.
+/// A histogram of durations in microseconds. A bucket spans 1/32 of its value, for an error of about 3 %.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Latency {
-    /// As far as there was something to count.
+    /// Grows up to the highest bucket in use.
     buckets: Vec<u32>,
 }
 
-/// Each doubling of the time has so many buckets; below it each microsecond has its own.
+/// The number of buckets per power of two. Below this value, each microsecond has its own bucket.
 const STEPS: u64 = 32;
 
-/// Longer than this is counted as this: about a quarter of an hour.
-const LONGEST: u64 = 1 << 30;
+/// Longer durations are clamped to this value, about 18 minutes.
+const MAX_MICROS: u64 = 1 << 30;
 
 impl Latency {
     #[inline]
     pub(crate) fn count(&mut self, micros: u64) {
-        let bucket = bucket_of(micros.min(LONGEST));
+        let bucket = bucket_of(micros.min(MAX_MICROS));
         if bucket >= self.buckets.len() {
             self.buckets.resize(bucket + 1, 0);
         }
@@ -34,7 +34,7 @@ impl Latency {
         self.buckets.iter().map(|count| u64::from(*count)).sum()
     }
 
-    /// So many microseconds or less did this part of the calls take.
+    /// The duration, in microseconds, that `percent` of the calls did not exceed.
     pub(crate) fn percentile(&self, percent: f64) -> u64 {
         let wanted = ((percent / 100.0 * self.total() as f64).ceil() as u64).max(1);
         let mut seen = 0;
@@ -45,12 +45,11 @@ impl Latency {
         reached.map_or(0, |bucket| end_of(bucket) - 1)
     }
 
-    /// For each doubling of the time, beginning at a microsecond, how many calls took no longer; only where it is more than
-    /// for the one before.
+    /// Cumulative counts for each power of two, starting at 1 µs. Limits that add no calls are omitted.
     fn doublings(&self) -> Vec<(u64, u64)> {
         let mut list = Vec::new();
         let mut shown = 0;
-        // Redis measures in nanoseconds: the first limit is 1024 of them.
+        // Redis measures in nanoseconds, and its first limit is 1024 ns.
         for limit in (0..).map(|power| (1024 << power) / 1000) {
             let within =
                 self.buckets.iter().enumerate().take_while(|(bucket, _)| end_of(*bucket) <= limit + 1);
@@ -75,7 +74,7 @@ fn bucket_of(micros: u64) -> usize {
     (doublings * STEPS + (micros >> doublings)) as usize
 }
 
-/// The first time behind this bucket.
+/// The smallest duration that is above this bucket.
 fn end_of(bucket: usize) -> u64 {
     let next = bucket as u64 + 1;
     if next <= STEPS {
@@ -101,7 +100,7 @@ impl Node {
             .collect()
     }
 
-    /// Those that have been called since their times are taken.
+    /// The commands that have at least one latency sample.
     fn timed_commands(&self) -> impl Iterator<Item = (&'static str, &CommandStats)> {
         let counted = table::specs().zip(&self.stats.commands);
         counted.filter(|(_, stats)| !stats.latency.buckets.is_empty()).map(|(spec, stats)| (spec.name, stats))
@@ -144,9 +143,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buckets_follow_each_other_without_a_gap() {
+    fn buckets_are_contiguous() {
         let mut begin = 0;
-        for bucket in 0..bucket_of(LONGEST) {
+        for bucket in 0..bucket_of(MAX_MICROS) {
             let end = end_of(bucket);
             assert_eq!((bucket_of(begin), bucket_of(end - 1), bucket_of(end)), (bucket, bucket, bucket + 1));
             begin = end;
@@ -154,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn percentiles_and_doublings_tell_how_long_most_calls_took() {
+    fn percentiles_and_cumulative_counts_match_the_samples() {
         let mut latency = Latency::default();
         (1..=99).for_each(|_| latency.count(7));
         latency.count(50_000);

@@ -1,17 +1,17 @@
-//! A node that runs bodies of a learner's says which of its decisions were theirs, in its log and in `INFO exercises`.
+//! Reports which decisions the learner's code made, in the log and in `INFO exercises`.
 //!
-//! `cargo workbook cluster up --mine` builds such a node, with the feature `mine`. In every other nothing is counted, and
-//! the compiler drops what is here.
+//! `cargo workbook cluster up --mine` builds the node with the feature `mine`. Without that feature nothing
+//! is counted, and the compiler removes this code.
 
 use core_types::LogLevel;
 use core_types::learner::{self, Exercise};
 
 use crate::node::Node;
 
-/// Whether this is such a node.
+/// Whether this node runs the learner's code.
 pub(crate) const HAS_OWN_CODE: bool = cfg!(feature = "mine");
 
-/// A log line, with whose decision it tells: `+vote-for-leader … 1, voted by your code (5.1)`.
+/// Adds the exercise to a log line: `+vote-for-leader … 1, voted by your code (5.1)`.
 pub(crate) fn with_credit(line: String) -> String {
     let add =
         |line: String, exercise: &Exercise| format!("{}, {}", line.trim_end_matches('.'), credit(exercise));
@@ -24,7 +24,7 @@ fn credit(exercise: &Exercise) -> String {
 }
 
 impl Node {
-    /// Of what has no log line of its own, the first time is worth one.
+    /// Logs the first run of each exercise that has no log line of its own.
     pub(crate) fn log_first_runs(&mut self) {
         for exercise in learner::new() {
             self.log(LogLevel::Notice, format!("{}, for the first time", credit(exercise)));
@@ -32,7 +32,7 @@ impl Node {
     }
 }
 
-/// `INFO exercises`: how often each of them has run.
+/// `INFO exercises`: how often each exercise has run.
 pub(crate) fn info() -> Vec<(String, String)> {
     let field =
         |((lab, number), times): ((u32, u32), u64)| (format!("exercise_{lab}.{number}"), times.to_string());
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_names_whose_decision_it_tells() {
+    fn log_line_names_the_exercise_that_made_the_decision() {
         static VOTE: Exercise = Exercise { id: (5, 1), phrase: "voted", log: &["+vote-for-leader "] };
         learner::ran(&VOTE);
         assert_eq!(

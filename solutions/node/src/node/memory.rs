@@ -1,12 +1,11 @@
-//! Limits: on the memory of the process, and on what may wait in a client's buffers.
+//! Limits on the memory of the process and on the size of client buffers.
 //!
 //! # What counts
 //!
-//! `maxmemory` is compared with what the allocator has handed out, told by the driver's
-//! [`Meters`](crate::meters::Meters), less what waits to be sent to replicas: a slow replica must not cost keys, and
-//! the deletions would only make its stream longer. The figure of the allocator is the truth. A count of
-//! the data set's own would be deterministic, but it would have to follow every change of every value, and
-//! would still know nothing of tables that are half empty.
+//! `maxmemory` is compared with the allocator's total, from the driver's [`Meters`](crate::meters::Meters),
+//! minus the output pending for replicas. A slow replica must not cause evictions, which would only make its
+//! stream longer. Counting the data set's size ourselves would be deterministic, but the count would have to
+//! follow every change of every value, and would still miss the unused space in tables.
 
 use core_types::{ArgsBuf, LogLevel};
 use keyspace::{Classes, CommandSpec, Event, Flags};
@@ -21,32 +20,32 @@ use crate::node::upkeep::PARTS;
 
 pub(crate) const OUT_OF_MEMORY: &str = "OOM command not allowed when used memory > 'maxmemory'.";
 
-/// How many keys, and how many microseconds, one command may have to wait for: the time is Redis's with the usual
-/// `maxmemory-eviction-tenacity` (`evictionTimeLimitUs` in its `evict.c`).
-const EVICT_AT_ONCE: usize = 256;
+/// The most keys and microseconds that one command spends on eviction. The time matches Redis's default
+/// `maxmemory-eviction-tenacity` (`evictionTimeLimitUs` in `evict.c`).
+const EVICT_KEYS: usize = 256;
 const EVICT_MICROS: u64 = 500;
 
-/// About how many bytes a block of the log takes beside its own and its place in the list: its count of references.
-const BESIDE_A_BLOCK: usize = 32;
+/// The approximate size of the reference count of a block in the replication log, in bytes.
+const BLOCK_OVERHEAD: usize = 32;
 
-/// Commands that are let through although a transaction is open and memory is short.
+/// Commands that are allowed inside a transaction even when memory is full.
 const NEVER_QUEUED: [&str; 5] = ["discard", "multi", "watch", "quit", "reset"];
 
-/// What came of an attempt to make room.
+/// The result of one eviction step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Room {
-    /// There is enough.
+enum Eviction {
+    /// Memory use is within the limit.
     Enough,
-    /// Something has gone, which may be enough.
-    MayCome,
-    /// Too much is used, and nothing can go.
+    /// Some memory was freed, which may be enough.
+    Freed,
+    /// Memory use is over the limit, and nothing can be evicted.
     None,
 }
 
 impl Node {
-    /// Keeps to `maxmemory`: evicts, and if that does not help, refuses what would need more.
+    /// Enforces `maxmemory`: evicts keys, and if that fails, rejects commands that need more memory.
     #[inline]
-    pub(crate) fn make_room(&mut self, conn: &Conn, spec: &CommandSpec) -> Result<(), String> {
+    pub(crate) fn enforce_maxmemory(&mut self, conn: &Conn, spec: &CommandSpec) -> Result<(), String> {
         if self.config.maxmemory == 0 || self.evict() {
             return Ok(());
         }
@@ -59,41 +58,41 @@ impl Node {
         if refused { Err(OUT_OF_MEMORY.into()) } else { Ok(()) }
     }
 
-    /// The same for a command of our master's stream: a replica with a limit of its own keeps to it.
-    pub(crate) fn has_room_for(&mut self, spec: &CommandSpec) -> bool {
+    /// Like `enforce_maxmemory`, for a command from our master. Returns false if it must be rejected.
+    pub(crate) fn enforce_maxmemory_for_master(&mut self, spec: &CommandSpec) -> bool {
         self.config.maxmemory == 0 || self.evict() || !spec.flags.contains(Flags::DENYOOM)
     }
 
-    /// Evicts keys while too much memory is used, for a moment at most: the rest is done between commands. False if too
-    /// much is used and nothing is left to evict.
+    /// Evicts keys for a limited time. Any remaining work is done between commands. Returns false if memory
+    /// is over the limit and nothing is left to evict.
     pub(crate) fn evict(&mut self) -> bool {
         if !self.is_over_limit() {
             return true;
         }
         let begun = self.gauges.meters.micros();
         let mut took = 0;
-        let mut room = Room::MayCome;
-        for _ in 0..EVICT_AT_ONCE {
-            room = self.evict_one();
+        let mut result = Eviction::Freed;
+        for _ in 0..EVICT_KEYS {
+            result = self.evict_one();
             took = self.gauges.meters.micros().saturating_sub(begun);
-            if room != Room::MayCome || took >= EVICT_MICROS {
+            if result != Eviction::Freed || took >= EVICT_MICROS {
                 break;
             }
         }
-        if room == Room::MayCome {
-            self.leave_work();
+        if result == Eviction::Freed {
+            self.schedule_upkeep();
         }
         self.note_latency("eviction-cycle", took);
-        room != Room::None
+        result != Eviction::None
     }
 
-    /// The same as one step of the work that is left.
+    /// One step of background eviction. Returns true if there may be more to do.
     pub(crate) fn evict_step(&mut self) -> bool {
-        self.evict_one() == Room::MayCome
+        self.evict_one() == Eviction::Freed
     }
 
-    /// More memory is used than `maxmemory`, and this node has to see to that now. A replica leaves it to its master, unless
-    /// `replica-ignore-maxmemory` is `no`. Within a transaction, no key goes.
+    /// Is memory over `maxmemory`, and may this node evict now? A replica leaves eviction to its master
+    /// unless `replica-ignore-maxmemory` is `no`. No key is evicted during a transaction.
     fn is_over_limit(&self) -> bool {
         let limit = self.config.maxmemory;
         let left_to_master = self.replication.is_replica() && self.config.replica_ignore_maxmemory;
@@ -101,26 +100,26 @@ impl Node {
         limit != 0 && !left_to_master && !unsafe_now && self.counted_memory() > limit
     }
 
-    fn evict_one(&mut self) -> Room {
+    fn evict_one(&mut self) -> Eviction {
         if !self.is_over_limit() {
-            return Room::Enough;
+            return Eviction::Enough;
         }
-        // What was deleted already comes first: its memory may be all that is needed.
+        // Free deleted values first. That may be enough.
         if self.keyspace.free_some(PARTS) > 0 {
-            return Room::MayCome;
+            return Eviction::Freed;
         }
-        let Policy::Evict { by, volatile } = self.config.maxmemory_policy else { return Room::None };
+        let Policy::Evict { by, volatile } = self.config.maxmemory_policy else { return Eviction::None };
         let victim = self.keyspace.draw_victim(by, volatile, self.config.maxmemory_samples, self.now);
-        let Some((db, key)) = victim else { return Room::None };
+        let Some((db, key)) = victim else { return Eviction::None };
         self.keyspace.db_mut(db).delete(&key);
         self.stats.evicted_keys += 1;
         let del = ArgsBuf::from_parts([b"DEL".as_slice(), &key]);
-        self.happened(Event { class: Classes::EVICTED, name: "evicted", db, key });
+        self.on_key_event(Event { class: Classes::EVICTED, name: "evicted", db, key });
         self.propagate(db, del.as_args());
-        Room::MayCome
+        Eviction::Freed
     }
 
-    /// Closes clients while all of them take more than `maxmemory-clients`: those that take most first.
+    /// Closes clients, largest first, until their total memory is within `maxmemory-clients`.
     pub(crate) fn evict_clients(&mut self) {
         self.conns.crowded = false;
         let Some(limit) = self.config.limit_of_clients() else { return };
@@ -141,8 +140,8 @@ impl Node {
         }
     }
 
-    /// Notes if a connection takes more than an equal share of what all may take: if all together take too much, one
-    /// of them does.
+    /// Flags a connection that uses more than an equal share of `maxmemory-clients`. If the total is over the
+    /// limit, at least one connection is over its share.
     #[inline]
     pub(crate) fn check_share(&mut self, conn: &Conn) {
         let limit = self.config.limit_of_clients();
@@ -153,21 +152,21 @@ impl Node {
         self.gauges.meters.used_memory().saturating_sub(self.memory_for_slow_replicas())
     }
 
-    /// What is kept only because replicas have not taken it yet: on their connections, and in the log beyond
-    /// the backlog.
+    /// The memory that is used only because replicas lag: their output buffers, and the log beyond the
+    /// backlog.
     pub(crate) fn memory_for_slow_replicas(&self) -> u64 {
         let log = self.replication.log();
         let beyond = log.map_or(0, |log| log.len().saturating_sub(log.size()));
         let list = log.map_or(0, |log| log.list_size());
-        (self.replica_buffers() + beyond + beyond / BLOCK * BESIDE_A_BLOCK + list) as u64
+        (self.replica_buffers() + beyond + beyond / BLOCK * BLOCK_OVERHEAD + list) as u64
     }
 
-    /// Closes a client for which more waits than it may. What waits is dropped: it would take memory for as
-    /// long as the client does not read.
+    /// Closes a client that exceeds its output buffer limit. The output is discarded, because it would use
+    /// memory for as long as the client does not read.
     #[inline]
     pub(crate) fn check_output(&mut self, conn: &mut Conn) {
         let class = match conn.kind {
-            // Replication knows what waits for a replica.
+            // Replication enforces the limit for replicas.
             Kind::Replica | Kind::MasterLink | Kind::Sentinel(_) | Kind::Migrate(_) | Kind::Bus(_) => return,
             Kind::Client if conn.subscriptions.is_empty() => 0,
             Kind::Client => 2,
@@ -184,7 +183,7 @@ impl Node {
         }
     }
 
-    /// Once a second: the limits that only time breaks.
+    /// Checks the soft output limits, which a client can exceed just by waiting. Runs once a second.
     pub(crate) fn check_all_outputs(&mut self) {
         let late: Vec<ConnId> = self
             .conns
@@ -199,7 +198,7 @@ impl Node {
         }
     }
 
-    /// Closes a client that sends more than it may without a whole command in it.
+    /// Closes a client whose unprocessed input exceeds the query buffer limit, and then returns false.
     pub(crate) fn check_input(&mut self, conn: &mut Conn, waiting: usize) -> bool {
         if waiting <= self.config.client_query_buffer_limit || !matches!(conn.kind, Kind::Client) {
             return true;
@@ -213,13 +212,13 @@ impl Node {
         false
     }
 
-    /// Closes a connection that is taken out, without its last words.
+    /// Closes a connection that is taken out, and discards its pending output.
     pub(crate) fn drop_taken(&mut self, conn: &mut Conn) {
         self.close_taken(conn);
         conn.out = bytes::BytesMut::new();
     }
 
-    /// The same for one that is in its place.
+    /// Like `drop_taken`, for a connection that is in the table.
     pub(crate) fn drop_now(&mut self, id: ConnId) {
         if let Some(mut conn) = self.conns.take(id) {
             self.drop_taken(&mut conn);

@@ -1,21 +1,22 @@
-//! The node: connections, the commands on them, and the host of three state machines.
+//! The node: client connections, command execution, and the host of the state machines.
 //!
-//! [`replication`](crate::replication), [`cluster`](crate::cluster) and [`sentinel`](crate::sentinel) are next to this folder, with
-//! the users ([`acl`](crate::acl)), the configuration and the table of commands. They know nothing of what is here.
+//! The state machines ([`replication`](crate::replication), [`cluster`](crate::cluster),
+//! [`sentinel`](crate::sentinel)), the users, the configuration and the command table are outside this
+//! module, and do not depend on it.
 //!
-//! | | |
+//! | modules | purpose |
 //! |---|---|
-//! | `events`, `timers`, `conn`, `output` | an event in, what follows from it, bytes out |
-//! | `dispatch`, `permit`, `commands`, `propagate` | a command, from its bytes to its reply and to the replicas |
-//! | `propagated` | a command from our master or from the append-only file: it is applied, or the node stops |
-//! | `transaction`, `watch`, `blocking`, `blocked_transaction`, `pause` | commands that run together, or that wait |
-//! | `replication`, `cluster`, `sentinel` | the events of the three state machines, and what they ask for |
-//! | `persistence`, `users_file`, `barrier` | files, and what must wait for them |
-//! | `pubsub`, `monitor`, `learner` | what happens beside commands |
-//! | `upkeep`, `expiry`, `memory` | work that is done in small steps between commands |
-//! | `info`, `latency`, `observe`, `slowlog`, `spikes`, `stats`, `gauges` | how the node is doing |
-//! | `process`, `shutdown` | the process around it, and its end |
-//! | `http`, `partition` | peers that are no Redis; peers that a test cuts off |
+//! | `events`, `timers`, `conn`, `output` | the interface to the driver |
+//! | `dispatch`, `permit`, `commands`, `propagate` | a command, from its bytes to its reply and replicas |
+//! | `transaction`, `watch`, `blocked_transaction` | transactions |
+//! | `blocking`, `pause` | clients that wait |
+//! | `replication`, `cluster`, `sentinel`, `persistence` | the hosts of the state machines |
+//! | `users_file`, `barrier` | the ACL file; output that waits for a file |
+//! | `pubsub`, `monitor` | messages to clients |
+//! | `upkeep`, `expiry`, `memory` | background work between commands |
+//! | `info`, `stats`, `gauges`, `latency`, `spikes`, `slowlog` | statistics |
+//! | `observe`, `learner`, `partition` | support for tests and exercises |
+//! | `process`, `shutdown`, `http` | the process and its end; peers that speak HTTP |
 
 mod barrier;
 mod blocked_transaction;
@@ -70,7 +71,7 @@ use crate::replication::Replication;
 pub use info::REDIS_VERSION;
 pub use sentinel::{Watched, WatchedReplica};
 
-/// A Redis node without its sockets and its clock. See the crate's documentation for how it is driven.
+/// A Redis node without sockets or a clock. The crate's documentation explains how to drive it.
 pub struct Node {
     config: Config,
     rng: Rng,
@@ -86,7 +87,7 @@ pub struct Node {
     acl: Acl,
     watches: watch::Watches,
     blocking: blocking::Blocking,
-    /// A transaction waits for another node, and all clients wait for it.
+    /// A transaction that waits for another node, and blocks all other clients.
     blocked_transaction: Option<Box<blocked_transaction::BlockedTransaction>>,
     paused: Option<pause::Pause>,
     listeners: pubsub::Listeners,
@@ -113,7 +114,7 @@ pub struct Node {
     cluster_host: cluster::ClusterHost,
     sentinel: Option<Box<sentinel::SentinelHost>>,
 
-    // How it is doing.
+    // Statistics and diagnostics.
     stats: stats::Stats,
     gauges: gauges::Gauges,
     slowlog: slowlog::Slowlog,
@@ -122,8 +123,8 @@ pub struct Node {
 }
 
 impl Node {
-    /// A master with an empty data set, or a replica of what `config` names; files of an earlier run are not
-    /// looked at. All its random choices follow from `seed`.
+    /// Creates an empty master, or a replica if `config` names a master. It loads no files. All random
+    /// choices are derived from `seed`.
     pub fn new(config: Config, seed: u64, now: Millis) -> Node {
         let mut node = Node::build(config, seed, now);
         match node.config.mode() {
@@ -141,8 +142,8 @@ impl Node {
         node
     }
 
-    /// As [`new`](Node::new), but first it loads the files that an earlier run has left. It asks for them by
-    /// effects, and until it has them, clients are told that it is loading.
+    /// Like [`new`](Node::new), but first loads the files of an earlier run through effects. Clients get
+    /// `-LOADING` until that is done.
     pub fn with_files(config: Config, seed: u64, now: Millis) -> Node {
         if config.mode() == Mode::Sentinel {
             // A sentinel's only file is its configuration.
@@ -210,32 +211,31 @@ impl Node {
         node
     }
 
-    /// Takes the number by which the operating system knows this process, for `INFO`.
+    /// Sets the process ID, for `INFO`.
     pub fn set_process_id(&mut self, id: u32) {
         self.process.id = id;
     }
 
-    /// Takes the driver's meters. Without them times and memory are reported as zero.
+    /// Sets the driver's meters. Without them, durations and memory are reported as zero.
     pub fn set_meters(&mut self, meters: Box<dyn Meters>) {
         self.gauges = gauges::Gauges::new(meters);
     }
 
-    /// Takes what changes the process for `CONFIG SET`. Without it only the configuration changes.
+    /// Sets the interface through which `CONFIG SET` changes the process. Without it, only `Config` changes.
     pub fn set_host(&mut self, host: Box<dyn Host>) {
         self.process.host = host;
     }
 
-    /// It has no data, and only does what a sentinel does.
     fn is_sentinel(&self) -> bool {
         self.config.mode() == Mode::Sentinel
     }
 
-    /// The letter by which lines of the log tell what kind of process wrote them.
+    /// The letter that marks this node's role in log lines.
     pub fn log_mark(&self) -> char {
         log_mark(&self.config, self.replication.is_replica())
     }
 
-    /// Everything is done that had to be done before the end.
+    /// Exits the process after a clean shutdown.
     fn exit(&mut self) {
         let who = if self.is_sentinel() { "Sentinel" } else { "Redis" };
         self.log(LogLevel::Warning, format!("{who} is now ready to exit, bye bye..."));
@@ -265,7 +265,7 @@ impl Node {
         self.outbox.push(effect);
     }
 
-    /// Has the driver open a connection of the node's own. Its output waits until it is established.
+    /// Asks the driver to open a connection. Output is held until it is established.
     fn connect(&mut self, to: Endpoint, kind: conn::Kind) -> ConnId {
         let id = self.conns.open(to.to_string(), String::new(), self.now);
         if let Some(conn) = self.conns.get_mut(id) {

@@ -1,4 +1,4 @@
-//! `MONITOR`: a client that is shown every command as it runs.
+//! `MONITOR`: streams every executed command to a client.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -12,7 +12,7 @@ use crate::node::conn::{Conn, Kind};
 /// `MONITOR`
 pub(crate) fn monitor(monitors: &mut BTreeSet<ConnId>, conn: &mut Conn) {
     if !matches!(conn.kind, Kind::Client) || conn.is_monitor {
-        // Asked for twice, it is not answered, as in Redis.
+        // As in Redis, a second `MONITOR` gets no reply.
         return;
     }
     conn.is_monitor = true;
@@ -21,13 +21,13 @@ pub(crate) fn monitor(monitors: &mut BTreeSet<ConnId>, conn: &mut Conn) {
 }
 
 impl Node {
-    /// Shows a command that has run to all monitors. `name` is its own, whatever it was called by.
+    /// Sends an executed command to all monitors. `name` is its original name, even if it was renamed.
     pub(crate) fn show_to_monitors(&mut self, conn: &mut Conn, name: &str, args: Args<'_>) {
         let db = conn.db;
         let now = self.now;
         let mut line = format!("+{}.{:03}000 [{db} {}]", now.as_secs(), now.0 % 1000, conn.addr);
-        for (place, arg) in args.iter().enumerate() {
-            let arg = if is_secret(name, args, place) { REDACTED } else { arg };
+        for (index, arg) in args.iter().enumerate() {
+            let arg = if is_secret(name, args, index) { REDACTED } else { arg };
             let _ = write!(line, " \"{}\"", show_bytes(arg));
         }
         line.push_str("\r\n");
@@ -41,25 +41,25 @@ impl Node {
     }
 }
 
-/// What is shown in the place of a password.
+/// The text that replaces a password.
 pub(crate) const REDACTED: &[u8] = b"(redacted)";
 
-/// True for an argument of the command `name` that only its sender should see.
-pub(crate) fn is_secret(name: &str, args: Args<'_>, place: usize) -> bool {
+/// Is this argument of the command `name` a credential that must be redacted?
+pub(crate) fn is_secret(name: &str, args: Args<'_>, index: usize) -> bool {
     if name == "auth" {
-        return place > 0;
+        return index > 0;
     }
     if name == "hello" {
-        return (place > 1 && args.is(place - 1, "auth")) || (place > 2 && args.is(place - 2, "auth"));
+        return (index > 1 && args.is(index - 1, "auth")) || (index > 2 && args.is(index - 2, "auth"));
     }
     if name == "migrate" {
         // `… timeout AUTH password` or `AUTH2 user password`
-        return place > 6
-            && (args.is(place - 1, "auth") || args.is(place - 1, "auth2") || args.is(place - 2, "auth2"));
+        return index > 6
+            && (args.is(index - 1, "auth") || args.is(index - 1, "auth2") || args.is(index - 2, "auth2"));
     }
     if name == "acl|setuser" {
-        return place > 1;
+        return index > 1;
     }
     let secret = ["requirepass", "masterauth", "masteruser"];
-    name == "config|set" && place > 2 && secret.iter().any(|name| args.is(place - 1, name))
+    name == "config|set" && index > 2 && secret.iter().any(|name| args.is(index - 1, name))
 }

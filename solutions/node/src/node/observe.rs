@@ -1,4 +1,4 @@
-//! What can be seen of a node from outside. Nothing here changes it.
+//! Read-only access to the node's state.
 
 use core_types::{Broken, History, Offset, ReplId, Role};
 use keyspace::Keyspace;
@@ -11,7 +11,7 @@ use crate::node::Node;
 use crate::node::conn::Conn;
 
 impl Node {
-    /// What must hold after every event. Checked by the simulator.
+    /// Checks the invariants that must hold after every event. The simulator calls this.
     pub fn check_invariants(&self) -> Result<(), Broken> {
         self.keyspace.check_invariants()?;
         self.replication.check_invariants()?;
@@ -35,10 +35,10 @@ impl Node {
             ("a key", self.keyspace.iter().next().is_some()),
             ("a master", self.replication.is_replica()),
             ("a replica", self.attached_replicas() > 0),
-            ("a file of data", self.persistence.is_at_work()),
+            ("a file of data", self.persistence.is_active()),
             ("a place in a cluster", self.cluster.is_some()),
         ];
-        match parts.into_iter().find(|(_, there)| *there) {
+        match parts.into_iter().find(|(_, exists)| *exists) {
             Some((part, _)) => Err(Broken::new("a sentinel has no data", format!("it has {part}"))),
             None => Ok(()),
         }
@@ -49,54 +49,54 @@ impl Node {
         &self.keyspace
     }
 
-    /// What this process calls itself in `INFO`; another one after each restart.
+    /// The run ID shown in `INFO`. It changes with each restart.
     pub fn run_id(&self) -> &str {
         self.process.run_id.as_str()
     }
 
-    /// Master, or replica of whom.
+    /// Whether the node is a master or a replica, and of which master.
     pub fn role(&self) -> &Role {
         self.replication.role()
     }
 
-    /// The history this node's data belong to.
+    /// The current replication ID.
     pub fn replication_id(&self) -> ReplId {
         self.replication.history().id
     }
 
-    /// How far in that history it is.
+    /// The current replication offset.
     pub fn replication_offset(&self) -> Offset {
         self.replication.offset()
     }
 
-    /// How far the link to the master is; `None` on a master.
+    /// The state of the link to the master; `None` on a master.
     pub fn link_state(&self) -> Option<LinkState> {
         self.replication.link_state()
     }
 
-    /// The configuration in force.
+    /// The current configuration.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
-    /// All names of that history.
+    /// The current and the secondary replication ID.
     pub fn history(&self) -> History {
         self.replication.history()
     }
 
-    /// What the log holds of the stream, as it was at the end of the last event: every byte behind the first
-    /// offset, up to the second. `None`: there is none.
+    /// The offsets between which the replication log held the stream at the end of the last event. `None` if
+    /// there is no log.
     pub fn log_window(&self) -> Option<(Offset, Offset)> {
         self.replication.log().map(|log| (log.start(), log.end()))
     }
 
-    /// How many bytes it keeps at least (`repl-backlog-size`).
+    /// The minimum number of bytes that the log retains (`repl-backlog-size`).
     pub fn log_size(&self) -> Option<usize> {
         self.replication.log().map(|log| log.size())
     }
 
-    /// True if the offset tells how far the data are: on a replica, and on a master that keeps a backlog. A
-    /// master without one does not count its writes.
+    /// Does the replication offset track the data? It does on a replica, and on a master with a backlog. A
+    /// master without a backlog does not count its writes.
     pub fn offset_tells(&self) -> bool {
         self.replication.is_replica() || self.replication.log().is_some()
     }
@@ -106,17 +106,17 @@ impl Node {
         self.replication.replicas().len()
     }
 
-    /// The attached replicas, in the order in which they came.
+    /// The attached replicas, in the order in which they attached.
     pub fn replicas(&self) -> Vec<ConnId> {
         self.replication.replicas().collect()
     }
 
-    /// Up to where this replica has been handed the stream; `None` while it waits for a snapshot.
+    /// The offset up to which this replica has been sent the stream; `None` while it waits for a snapshot.
     pub fn replica_cursor(&self, id: ConnId) -> Option<Offset> {
         self.replication.cursor(id)
     }
 
-    /// Full synchronisations, and partial ones that were given and refused, since the start.
+    /// The numbers of full resyncs, accepted partial resyncs and refused partial resyncs since the start.
     pub fn sync_counts(&self) -> (u64, u64, u64) {
         let counts = self.replication.sync_counts();
         (counts.full, counts.partial, counts.refused)
@@ -127,7 +127,7 @@ impl Node {
         self.replication.failover_state()
     }
 
-    /// What this node knows of its cluster; `None` before it has read its file, and outside of a cluster.
+    /// This node's view of its cluster; `None` before `nodes.conf` is read, and outside a cluster.
     pub fn cluster_view(&self) -> Option<ClusterView<'_>> {
         self.cluster.as_deref().map(ClusterView::new)
     }

@@ -1,4 +1,4 @@
-//! What leaves the node: effects, the output of connections, and their end.
+//! The node's output: effects, bytes to write, and closing connections.
 
 use std::collections::VecDeque;
 
@@ -7,11 +7,11 @@ use crate::node::cluster::Ended;
 use crate::node::conn::{Conn, Input, Kind};
 use crate::node::{Node, learner};
 
-/// What the driver has to do.
+/// Work that is queued for the driver.
 #[derive(Default)]
 pub(super) struct Outbox {
     effects: VecDeque<Effect>,
-    /// Connections with bytes to write, each once: exactly those that are marked as `queued`.
+    /// The connections with pending output: exactly those whose `queued` flag is set, each once.
     writers: VecDeque<ConnId>,
 }
 
@@ -30,7 +30,7 @@ impl Outbox {
 }
 
 impl Node {
-    /// The next thing to do for the node, in order.
+    /// The next effect that the driver must carry out.
     pub fn poll_effect(&mut self) -> Option<Effect> {
         if self.outbox.effects.is_empty() {
             self.flush_files_by_itself();
@@ -41,7 +41,7 @@ impl Node {
         self.outbox.effects.pop_front()
     }
 
-    /// The next connection that has bytes to write and had none when it was last named here.
+    /// The next connection that has got pending output since this method last returned it.
     pub fn wants_write(&mut self) -> Option<ConnId> {
         while let Some(id) = self.outbox.writers.pop_front() {
             if let Some(conn) = self.conns.get_mut(id) {
@@ -54,7 +54,7 @@ impl Node {
         None
     }
 
-    /// Bytes that wait to be written to this connection.
+    /// The bytes that are ready to be written to this connection.
     pub fn pending(&self, id: ConnId) -> &[u8] {
         self.conns.get(id).map_or(&[], |conn| &conn.out[..self.free_output(conn)])
     }
@@ -68,7 +68,7 @@ impl Node {
         self.conns.put_back(conn);
     }
 
-    /// Appends bytes to what a connection has to say.
+    /// Appends bytes to a connection's output.
     pub(crate) fn send_raw(&mut self, id: ConnId, bytes: &[u8]) {
         if let Some(mut conn) = self.conns.take(id) {
             conn.out.extend_from_slice(bytes);
@@ -76,14 +76,14 @@ impl Node {
         }
     }
 
-    /// Something a connection has to say may leave now.
+    /// Queues a connection for writing, after its held output was released.
     pub(crate) fn queue_writer(&mut self, id: ConnId) {
         if let Some(conn) = self.conns.get_mut(id) {
             self.outbox.add_writer(conn);
         }
     }
 
-    /// Closes a connection after what is pending on it.
+    /// Closes a connection after its pending output is written.
     pub(crate) fn close(&mut self, id: ConnId) {
         if let Some(mut conn) = self.conns.take(id) {
             self.close_taken(&mut conn);
@@ -91,7 +91,7 @@ impl Node {
         }
     }
 
-    /// The same for a connection that is taken out.
+    /// Like `close`, for a connection that is taken out.
     pub(crate) fn close_taken(&mut self, conn: &mut Conn) {
         if !conn.closing {
             conn.closing = true;
@@ -101,7 +101,7 @@ impl Node {
         }
     }
 
-    /// What a connection was for ends here.
+    /// Releases everything that refers to a connection that is closing.
     pub(crate) fn detach(&mut self, conn: &mut Conn) {
         self.unblock(conn);
         conn.postponed = false;

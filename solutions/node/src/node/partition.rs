@@ -1,32 +1,32 @@
-//! A partition for tests: nothing passes on the connections with chosen peers, as if a cable had been cut.
+//! Simulated network partitions for tests: no traffic passes to or from the chosen peers.
 //!
-//! **Redis has nothing like this.** It is off unless the configuration says `enable-test-partition yes`, which only the
-//! file and the command line can; otherwise `PARTITION` is a command that does not exist. Neither the command nor the
-//! directive shows in `COMMAND`, `CONFIG GET` or `INFO`.
+//! **Redis has no such feature.** It requires `enable-test-partition yes` in the configuration file or on the
+//! command line. Otherwise `PARTITION` is an unknown command. Neither the command nor the directive appears
+//! in `COMMAND`, `CONFIG GET` or `INFO`.
 //!
 //! ```text
-//! PARTITION CUT <peer> [<peer> …]   these peers are cut off from now on, and no others
-//! PARTITION HEAL                    none is
-//! PARTITION LIST                    who is
+//! PARTITION CUT <peer> [<peer> …]   cut off exactly these peers
+//! PARTITION HEAL                    reconnect all peers
+//! PARTITION LIST                    list the peers that are cut off
 //! ```
 //!
-//! A peer is
-//! - `7001` or `127.0.0.1:7001`: where a node listens. This is about the connections that we have opened to it, about
-//!   replicas that have told us that this is their port (`REPLCONF listening-port`), and, if a member of our cluster
-//!   serves clients there, about the connections of the bus with it, opened by either side;
-//! - `name:<text>`: all clients whose `CLIENT SETNAME` begins with that text. A sentinel calls itself
-//!   `sentinel-<8 digits of its id>-cmd`.
+//! A peer is one of:
+//! - `7001` or `127.0.0.1:7001`: the address that a node listens on. This matches our outgoing connections to
+//!   it, replicas that announced this port (`REPLCONF listening-port`), and the bus links in both directions
+//!   of a cluster member that serves clients there.
+//! - `name:<text>`: all clients whose `CLIENT SETNAME` starts with that text. A sentinel's name is
+//!   `sentinel-<8 digits of its ID>-cmd`.
 //!
-//! Other peers that connect to us cannot be recognised. So a partition between two of ours is complete only if both of them
-//! are told: each cuts the connections that it has opened itself. A member of the cluster that connects to our bus is
-//! recognised by its first packet, which is thrown away, and the connection with it.
+//! Other incoming connections cannot be identified. So a partition between two of our nodes is complete only
+//! if both get the command: each cuts its own outgoing connections. A cluster member that connects to our bus
+//! is identified by its first packet. The packet is then dropped and the connection closed.
 //!
 //! # What a cut does
 //!
-//! The node decides who is cut off, and its driver does the rest. Connections that are there stay, and neither reads nor
-//! writes reach their sockets; what either side says is kept by itself or by the system, and passes after the cut is
-//! healed. New connections are neither made nor refused. If the node closes a connection that is cut, the other end does
-//! not hear of it before the cut is healed.
+//! The node decides which connections are cut, and the driver enforces it. Existing connections stay open,
+//! but their sockets are neither read nor written. Data is buffered, and is delivered when the partition
+//! heals. New connections are neither established nor refused. If the node closes a connection that is cut,
+//! the peer notices only after the partition heals.
 
 use core_types::{Args, Endpoint, Reply, show_bytes};
 
@@ -38,13 +38,13 @@ use crate::reply::ReplyExt;
 /// A peer that is cut off.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Peer {
-    /// Who listens on this port, at this address or at any.
+    /// The node that listens on this port, at this host or at any.
     At { host: Option<String>, port: u16 },
-    /// Whose connections have a name that begins so.
+    /// The clients whose names start with this prefix.
     Named(Vec<u8>),
 }
 
-/// Who is cut off at the moment.
+/// The peers that are currently cut off.
 #[derive(Debug, Default)]
 pub(crate) struct Partition {
     peers: Vec<Peer>,
@@ -68,7 +68,7 @@ impl Peer {
             if *port == its_port && host.as_ref().is_none_or(|host| host == its_host))
     }
 
-    fn is_behind(&self, conn: &Conn) -> bool {
+    fn matches(&self, conn: &Conn) -> bool {
         match self {
             Peer::Named(prefix) => conn.name.starts_with(prefix),
             Peer::At { port, .. } => match &conn.target {
@@ -93,10 +93,10 @@ impl Node {
         let peers = &self.partition.peers;
         let Some(conn) = self.conns.get(id).filter(|_| !peers.is_empty()) else { return false };
         let member = self.bus_member(id);
-        let is_it = |peer: &Peer| {
-            peer.is_behind(conn) || member.is_some_and(|member| peer.is_at(&member.ip, member.port))
+        let is_match = |peer: &Peer| {
+            peer.matches(conn) || member.is_some_and(|member| peer.is_at(&member.ip, member.port))
         };
-        peers.iter().any(is_it)
+        peers.iter().any(is_match)
     }
 
     /// Is any peer cut off?
@@ -104,7 +104,7 @@ impl Node {
         !self.partition.peers.is_empty()
     }
 
-    /// `PARTITION …`, if it exists here. False if it does not.
+    /// Runs the command if it is `PARTITION` and is enabled. Returns false otherwise.
     pub(crate) fn partition_command(&mut self, conn: &mut Conn, args: Args<'_>) -> bool {
         if !self.config.enable_test_partition || !conn.authenticated || !args.is(0, "partition") {
             return false;
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn peers_are_read_and_shown_alike() {
+    fn peers_round_trip_and_invalid_ones_are_rejected() {
         for good in ["7001", "127.0.0.1:7001", "::1:7001", "name:sentinel-0123"] {
             assert_eq!(Peer::parse(good.as_bytes()).expect(good).show(), good);
         }

@@ -1,8 +1,8 @@
-//! `CLIENT PAUSE`: for a while, clients are not served.
+//! `CLIENT PAUSE`: suspends clients for a limited time.
 //!
-//! A command that may not run now stays where it is, in its connection's input, and the connection is
-//! *postponed*. When the pause ends, all clients go on as if the bytes had just arrived. Replicas are never
-//! paused: a pause is there so that they can catch up. The stream of our own master waits like any client.
+//! A paused command stays in its connection's input, and the connection is *postponed*. When the pause ends,
+//! the input is processed as if it had just arrived. Replicas are never paused, because the purpose of a
+//! pause is to let them catch up. The stream from our own master is paused like any client.
 
 use core_types::{Args, Millis};
 use keyspace::{CommandSpec, Flags};
@@ -11,16 +11,16 @@ use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
 
-/// Who is not served, and until when.
+/// The scope and the deadline of a pause.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pause {
     pub(crate) until: Millis,
-    /// Every command, not only those that may write.
+    /// All commands are paused, not only writes.
     pub(crate) all: bool,
 }
 
 impl Node {
-    /// Starts a pause. One that is on already is neither shortened nor made milder.
+    /// Starts a pause. An existing pause is never shortened or weakened.
     pub(crate) fn pause(&mut self, until: Millis, all: bool) {
         let (until, all) = match self.paused {
             Some(before) => (before.until.max(until), before.all || all),
@@ -29,13 +29,13 @@ impl Node {
         self.paused = Some(Pause { until, all });
     }
 
-    /// Ends the pause that a client has asked for, if there is one.
+    /// Ends a `CLIENT PAUSE`, if there is one.
     pub(crate) fn unpause(&mut self) {
         self.paused = None;
         self.release_postponed();
     }
 
-    /// A pause is over: every client goes on, and is postponed again if another one lasts.
+    /// Resumes all postponed clients. They are postponed again if another pause is still active.
     pub(crate) fn release_postponed(&mut self) {
         self.replication.pause_ended();
         let waiting: Vec<ConnId> =
@@ -54,8 +54,7 @@ impl Node {
         }
     }
 
-    /// Writes wait, or everything does: because a client wants it, or so that replicas can catch up before
-    /// this node hands over its place or ends.
+    /// Are writes paused? The cause is `CLIENT PAUSE`, or a failover or shutdown that waits for replicas.
     #[inline]
     pub(crate) fn is_paused(&self) -> bool {
         self.paused.is_some()
@@ -90,7 +89,7 @@ impl Node {
         pause.all || command.is_none_or(|command| writes(command.spec) || command.spec.name == "cluster")
     }
 
-    /// How many clients wait for its end.
+    /// The number of clients that wait for the pause to end.
     pub(crate) fn postponed_clients(&self) -> usize {
         if !self.is_paused() { 0 } else { self.conns.iter().filter(|conn| conn.postponed).count() }
     }

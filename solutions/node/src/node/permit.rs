@@ -1,16 +1,15 @@
-//! Every command is checked against its user's rules before anything else is looked at.
+//! Authentication and ACL checks, which come before all other checks of a command.
 
 use core_types::Args;
 use keyspace::Flags;
 
-use crate::acl::{Context, Denied, Reason, Refusal};
+use crate::acl::{Context, Denial, Denied, Reason};
 use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::table::Call;
 
 impl Node {
-    /// May this client run this command? It must have logged in, unless no password is needed, and its user must be allowed
-    /// to. The error is the whole text for the client.
+    /// Checks that the client is authenticated, if required, and that its user may run this command.
     #[inline]
     pub(crate) fn permit(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), String> {
         if !conn.authenticated && !call.spec.flags.contains(Flags::NO_AUTH) && !self.acl.is_open() {
@@ -36,7 +35,7 @@ impl Node {
         })
     }
 
-    /// The same for a command that was queued when it was still allowed.
+    /// Checks a queued command again at `EXEC`, because the ACL rules may have changed.
     pub(crate) fn permit_queued(&mut self, conn: &Conn, call: Call, args: Args<'_>) -> Result<(), String> {
         self.acl.check(conn.user, call, args).map_err(|denied| {
             self.note_denied(conn, call, args, denied, Context::Transaction);
@@ -56,23 +55,23 @@ impl Node {
     fn note_denied(&mut self, conn: &Conn, call: Call, args: Args<'_>, denied: Denied, context: Context) {
         let (reason, object) = match denied {
             Denied::Command => (Reason::Command, call.spec.name.as_bytes()),
-            Denied::Key(place) | Denied::Pattern(_, place) => (Reason::Key, &args[place]),
-            Denied::Channel(place) => (Reason::Channel, &args[place]),
+            Denied::Key(index) | Denied::Pattern(_, index) => (Reason::Key, &args[index]),
+            Denied::Channel(index) => (Reason::Channel, &args[index]),
         };
         let user = self.acl.name_of(conn.user).to_vec();
-        self.note_refusal(conn, reason, context, object, user);
+        self.log_denial(conn, reason, context, object, user);
     }
 
-    /// A login was refused.
+    /// Adds a failed login to the ACL log.
     pub(crate) fn note_failed_login(&mut self, conn: &Conn, command: &[u8], user: &[u8]) {
-        self.note_refusal(conn, Reason::Login, context_of(conn), command, user.to_vec());
+        self.log_denial(conn, Reason::Login, context_of(conn), command, user.to_vec());
     }
 
-    fn note_refusal(&mut self, conn: &Conn, reason: Reason, context: Context, object: &[u8], user: Vec<u8>) {
+    fn log_denial(&mut self, conn: &Conn, reason: Reason, context: Context, object: &[u8], user: Vec<u8>) {
         let client = crate::node::commands::describe_client(self, conn).trim_end().to_owned();
-        let refusal =
-            Refusal { count: 0, reason, context, object: object.to_vec(), user, at: self.now, client };
-        self.acl.journal.add(refusal, self.config.acllog_max_len);
+        let denial =
+            Denial { count: 0, reason, context, object: object.to_vec(), user, at: self.now, client };
+        self.acl.journal.add(denial, self.config.acllog_max_len);
     }
 }
 

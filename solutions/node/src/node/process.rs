@@ -1,4 +1,4 @@
-//! The process around the node.
+//! The operating system process that runs the node.
 
 use core_types::{LogLevel, Millis, ReplId};
 
@@ -7,13 +7,13 @@ use crate::meters::{Host, NoHost, OomScore};
 use crate::node::Node;
 
 pub(super) struct Process {
-    /// Its name in `INFO`; another one after each restart.
+    /// The run ID shown in `INFO`. It changes with each restart.
     pub(super) run_id: ReplId,
-    /// Its number in the operating system; the driver tells.
+    /// The process ID, set by the driver.
     pub(super) id: u32,
     pub(super) started: Millis,
     pub(super) host: Box<dyn Host>,
-    /// What the system was last asked for.
+    /// The score that was last requested.
     oom_score: Option<OomScore>,
 }
 
@@ -24,11 +24,10 @@ impl Process {
 }
 
 impl Node {
-    /// `oom-score-adj`: which process the system ends first when its memory runs out. A replica is less of a loss than a master.
+    /// Applies `oom-score-adj` for the current role, so that the OOM killer prefers a replica to a master.
     ///
-    /// Asks for what the configuration says of a node in this role. False if the system refuses; it is not asked again before
-    /// something else is wanted.
-    pub(crate) fn keep_oom_score(&mut self) -> bool {
+    /// Returns false if the system refuses. The request is not repeated until the wanted score changes.
+    pub(crate) fn update_oom_score(&mut self) -> bool {
         let score = self.config.oom_score_adj_values[usize::from(self.replication.is_replica())];
         let wanted = match self.config.oom_score_adj {
             OomScoreMode::No => None,

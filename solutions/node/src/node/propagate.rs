@@ -1,5 +1,5 @@
-//! What follows from a write, in this order: it is counted, clients that watch its keys hear of it, it goes to the replicas and
-//! to the append-only file, and clients that wait for its keys get their turn.
+//! The consequences of a write, in order: it is counted, watches on its keys are broken, it is propagated to
+//! replicas and the append-only file, and clients blocked on its keys are served.
 
 use core_types::{Args, ArgsBuf, Origin};
 use keyspace::{Classes, Effects};
@@ -7,31 +7,31 @@ use keyspace::{Classes, Effects};
 use crate::node::Node;
 use crate::node::conn::Conn;
 
-/// Commands on their way to the replicas and the append-only file.
+/// The state of propagation to replicas and the append-only file.
 #[derive(Default)]
 pub(super) struct Propagation {
-    /// What the command that runs right now has changed. Empty between commands, and kept to reuse its memory.
+    /// The changes made by the current command. Empty between commands, and reused to avoid allocations.
     pub(super) effects: Effects,
-    /// While commands run as one: what is propagated at their end, together.
+    /// The commands of an atomic unit, such as a transaction. They are propagated together at its end.
     unit: Option<Vec<(usize, ArgsBuf, Target)>>,
 }
 
-/// Who gets a command that has run.
+/// Where a command is propagated to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Target {
-    /// The replicas, and the append-only file.
+    /// The replicas and the append-only file.
     All,
-    /// The replicas alone: it has changed no data.
+    /// Only the replicas, because the command changes no data.
     Replicas,
 }
 
 impl Propagation {
-    /// From here to [`Node::end_unit`] commands are one to the replicas.
+    /// Starts an atomic unit, which lasts until [`Node::end_unit`].
     pub(super) fn begin_unit(&mut self) {
         self.unit = Some(Vec::new());
     }
 
-    /// Ends the unit, and propagates none of it.
+    /// Ends the unit without propagating it.
     pub(super) fn discard_unit(&mut self) {
         self.unit = None;
     }
@@ -42,8 +42,8 @@ impl Propagation {
 }
 
 impl Node {
-    /// Which events a command has to note: those to be published, and all changes if a client watches a key. A replica
-    /// has to know what its clients write beside its master.
+    /// The event classes that a command must record: those that are published, and all changes if any key is
+    /// watched. A replica also tracks all writes by its own clients.
     #[inline]
     pub(super) fn wanted_events(&self, origin: Origin) -> Classes {
         let published = self.config.notify_keyspace_events;
@@ -51,7 +51,7 @@ impl Node {
         if own || !self.watches.is_empty() { published.with(Classes::CHANGES) } else { published }
     }
 
-    /// A client's command on data has run.
+    /// Handles the effects of a client's data command.
     pub(super) fn after_data(&mut self, conn: &Conn, args: Args<'_>) {
         let effects = &mut self.propagation.effects;
         self.stats.keyspace_hits += effects.hits;
@@ -76,17 +76,17 @@ impl Node {
         self.propagation.effects.clear();
     }
 
-    /// Counts what a command has changed, and informs the clients that watch those keys.
+    /// Counts a command's changes, and notifies watchers and subscribers.
     #[inline]
     pub(super) fn note_changes(&mut self, db: usize) {
         self.persistence.changes += self.propagation.effects.dirty;
         self.persistence.emptied_now |= self.propagation.effects.emptied;
         if self.keyspace.db(db).has_leftovers() {
-            self.leave_work();
+            self.schedule_upkeep();
         }
         if !self.propagation.effects.events.is_empty() {
             let mut events = std::mem::take(&mut self.propagation.effects.events);
-            events.drain(..).for_each(|event| self.happened(event));
+            events.drain(..).for_each(|event| self.on_key_event(event));
             self.propagation.effects.events = events;
         }
         if !self.propagation.effects.replaced.is_empty() {
@@ -94,10 +94,10 @@ impl Node {
         }
     }
 
-    /// Propagates what a command has done: itself, or the commands that stand for it, as one unit.
+    /// Propagates a command, or its rewritten form, as one atomic unit.
     fn propagate_effects(&mut self, conn: &Conn, args: Args<'_>, effects: &Effects) {
         let commands = effects.elsewhere.len() + effects.propagated(args).take(2).count();
-        // Expired keys that these two meet by chance need not go together.
+        // The expired keys that these two commands happen to find need not be deleted atomically.
         let by_chance = ["scan", "randomkey"].contains(&conn.last_command);
         let alone = self.propagation.in_unit() || commands < 2 || by_chance;
         if !alone {
@@ -114,7 +114,7 @@ impl Node {
         }
     }
 
-    /// Writes have a reader: replicas, or the append-only file.
+    /// Does a replica or the append-only file need the writes?
     fn is_propagating(&self) -> bool {
         self.replication.is_feeding() || self.persistence.aof.is_recording()
     }
@@ -126,14 +126,14 @@ impl Node {
         }
     }
 
-    /// The same for a message, which is no business of the append-only file.
+    /// Propagates a command that changes no data, such as `PUBLISH`, to the replicas only.
     pub(super) fn propagate_message(&mut self, db: usize, command: Args<'_>) {
         if self.replication.is_feeding() {
             self.propagate_to(Target::Replicas, db, command);
         }
     }
 
-    /// A replica's own replicas get nothing from here: they get its master's bytes.
+    /// On a replica this adds nothing to the stream, because sub-replicas get the master's bytes unchanged.
     fn propagate_to(&mut self, target: Target, db: usize, command: Args<'_>) {
         if let Some(unit) = &mut self.propagation.unit {
             return unit.push((db, command.to_buf(), target));
@@ -144,13 +144,13 @@ impl Node {
         }
     }
 
-    /// Propagates what ran since `begin_unit`: one command as it is, several between `MULTI` and
-    /// `EXEC`, so that a replica applies all of them or none.
+    /// Propagates the commands since `begin_unit`. Several commands are wrapped in `MULTI` and `EXEC`, so
+    /// that a replica applies all of them or none.
     pub(super) fn end_unit(&mut self) {
         let mut commands = self.propagation.unit.take().unwrap_or_default();
         if let [(first, ..), .., (last, ..)] = commands[..] {
             commands.insert(0, (first, ArgsBuf::from_parts(["MULTI"]), Target::All));
-            // In the database that is selected by then, so that no SELECT comes before it.
+            // Use the last command's database, so that no `SELECT` precedes `EXEC`.
             commands.push((last, ArgsBuf::from_parts(["EXEC"]), Target::All));
         }
         for (db, command, target) in commands {

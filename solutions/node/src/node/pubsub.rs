@@ -1,8 +1,8 @@
-//! Publish and subscribe: messages to the clients that listen right now. Nothing is kept.
+//! Pub/Sub: messages are delivered to the current subscribers and are not stored.
 //!
-//! Three kinds of subscription: to a channel, to all channels that match a pattern, and to a shard
-//! channel, which in a cluster belongs to the slot of its name. A subscriber on RESP2 may send only a few
-//! commands, since a message could not be told from a reply; on RESP3 messages are pushes of their own.
+//! A client can subscribe to a channel, to a pattern, or to a shard channel, which in a cluster belongs to
+//! the slot of its name. A RESP2 subscriber may send only a few commands, because it could not tell messages
+//! from replies. In RESP3, messages have their own push type.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use crate::node::conn::{Conn, Replies, size_of_name};
 use crate::reply::ReplyExt;
 use crate::table::help;
 
-/// Which of the three a subscription is.
+/// The kind of a subscription.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Space {
     Channel,
@@ -35,27 +35,27 @@ impl Space {
     }
 }
 
-/// Who listens to what.
+/// The subscribers of each channel and pattern.
 #[derive(Debug, Default)]
 pub(crate) struct Listeners {
     by_name: BTreeMap<Subscription, BTreeSet<ConnId>>,
-    /// Shard channels that were lost while a listener's own command ran.
+    /// Shard subscriptions that were lost while the subscriber's own command was running.
     lost: Vec<(ConnId, Subscription)>,
-    /// What has happened to keys, and is still to be published.
+    /// Keyspace events that have not been published yet.
     pub(super) events: Vec<Event>,
 }
 
 impl Listeners {
-    /// This is published when the present command is over.
+    /// Queues a keyspace event, to be published after the current command.
     pub(super) fn announce(&mut self, event: Event) {
         self.events.push(event);
     }
 }
 
-/// To what, by name.
+/// The kind and the name of a channel or pattern.
 pub(crate) type Subscription = (Space, Box<[u8]>);
 
-/// What one connection listens to.
+/// The subscriptions of one connection.
 pub(crate) type Subscriptions = BTreeSet<Subscription>;
 
 impl Node {
@@ -103,15 +103,15 @@ impl Node {
         }
     }
 
-    /// A connection ends, or is reset: it listens to nothing any more.
+    /// Removes all subscriptions of a connection that is closed or reset.
     pub(crate) fn unsubscribe_all(&mut self, conn: &mut Conn) {
         for key in conn.subscriptions.clone() {
             self.remove_listener(conn, &key);
         }
     }
 
-    /// Sends a message to all subscribers; returns how many that are. `publisher` is taken out of
-    /// the connections while its command runs, and may listen, too.
+    /// Delivers a message and returns the number of receivers. `publisher` is passed separately because it is
+    /// taken out of the connection table, and may be a subscriber too.
     pub(crate) fn publish(
         &mut self,
         space: Space,
@@ -132,7 +132,7 @@ impl Node {
             }
         }
         let mut publisher = publisher;
-        let heard = deliveries.len();
+        let receivers = deliveries.len();
         for (id, pattern) in deliveries {
             let word = if pattern.is_some() { Space::Pattern.words().2 } else { space.words().2 };
             let own = publisher.as_deref_mut().filter(|conn| conn.id == id);
@@ -143,10 +143,10 @@ impl Node {
                 self.finish(conn);
             }
         }
-        heard
+        receivers
     }
 
-    /// Publishes what has happened to keys since this was last called. `own` is the connection whose command runs.
+    /// Publishes the queued keyspace events. `own` is the connection whose command is running.
     #[inline]
     pub(crate) fn publish_events(&mut self, own: Option<&mut Conn>) {
         if !self.listeners.events.is_empty() {
@@ -169,29 +169,29 @@ impl Node {
         }
     }
 
-    /// Shard channels of these slots are not served here any more: who listens to them is told that it does not.
+    /// Unsubscribes all clients from the shard channels of slots that this node no longer serves.
     pub(crate) fn drop_channels(&mut self, gone: impl Fn(Slot) -> bool) {
         let shard = (Space::Shard, Box::default())..;
         let names = self.listeners.by_name.range(shard);
-        let mut listening: Vec<_> = names
+        let mut subscribers: Vec<_> = names
             .filter(|((_, name), _)| gone(key_slot(name)))
             .flat_map(|(key, ids)| ids.iter().map(|id| (*id, key.clone())))
             .collect();
         // Slot by slot, as Redis does.
-        listening.sort_by_key(|(_, (_, name))| key_slot(name));
-        for (id, key) in listening {
+        subscribers.sort_by_key(|(_, (_, name))| key_slot(name));
+        for (id, key) in subscribers {
             match self.conns.take(id) {
                 Some(mut conn) => {
                     self.drop_channel(&mut conn, &key);
                     self.finish(conn);
                 }
-                // The client whose command it is gets it together with the answer.
+                // The client whose command is running is notified together with its reply.
                 None => self.listeners.lost.push((id, key)),
             }
         }
     }
 
-    /// The same for the connection whose command has just lost them.
+    /// Completes `drop_channels` for the connection whose command caused it.
     pub(crate) fn drop_own_channels(&mut self, conn: &mut Conn) {
         for (id, key) in std::mem::take(&mut self.listeners.lost) {
             debug_assert_eq!(id, conn.id, "only one connection is away at a time");
@@ -215,18 +215,18 @@ impl Node {
         self.listeners.by_name.contains_key(&(Space::Channel, channel.into()))
     }
 
-    /// How many channels, patterns and shard channels have subscribers (`INFO stats`).
-    pub(crate) fn listened(&self, space: Space) -> usize {
+    /// The number of channels of this kind that have subscribers (`INFO stats`).
+    pub(crate) fn subscribed_channels(&self, space: Space) -> usize {
         self.channels(space).count()
     }
 }
 
-/// Shard channels are counted apart, as in Redis.
+/// The connection's subscription count. As in Redis, shard channels are counted separately.
 fn count(conn: &Conn, space: Space) -> usize {
     conn.subscriptions.iter().filter(|(of, _)| (*of == Space::Shard) == (space == Space::Shard)).count()
 }
 
-/// Writes a message of so many parts. A client that wants no replies gets it all the same.
+/// Writes a push message with `parts` elements. It is sent even if the client has turned replies off.
 fn message(conn: &mut Conn, parts: usize, write: impl FnOnce(&mut Encoder<'_>)) {
     if conn.replies != Replies::On {
         conn.out.truncate(conn.reply_begins);
@@ -261,8 +261,8 @@ fn deliver(conn: &mut Conn, word: &str, pattern: Option<&[u8]>, channel: &[u8], 
     });
 }
 
-/// What a subscriber on RESP2 may send; anything else is refused with Redis's text.
-pub(crate) fn refused_to_subscriber(conn: &Conn, name: &str) -> Option<String> {
+/// Redis's error for a command that a RESP2 subscriber may not send.
+pub(crate) fn subscriber_error(conn: &Conn, name: &str) -> Option<String> {
     const ALLOWED: [&str; 9] = [
         "ping",
         "subscribe",
@@ -297,14 +297,14 @@ pub(crate) fn spublish(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 
 fn publish_in(node: &mut Node, conn: &mut Conn, args: Args<'_>, space: Space) {
     node.publish_events(Some(conn));
-    let heard = node.publish(space, &args[1], &args[2], Some(conn));
+    let receivers = node.publish(space, &args[1], &args[2], Some(conn));
     if node.cluster.is_some() {
         node.in_cluster(|context| context.publish(space == Space::Shard, &args[1], &args[2]));
     } else {
-        // A replica's subscribers hear what is published at its master.
+        // Subscribers on replicas also receive what is published on the master.
         node.propagate_message(conn.db, args);
     }
-    conn.encoder().integer(heard as i64);
+    conn.encoder().integer(receivers as i64);
 }
 
 /// `PUBSUB CHANNELS | NUMSUB | NUMPAT | SHARDCHANNELS | SHARDNUMSUB`
@@ -326,12 +326,12 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             let mut reply = conn.encoder();
             reply.array((args.len() - 2) * 2);
             for name in args.iter().skip(2) {
-                let listening = node.listeners.by_name.get(&(space, Box::from(name)));
+                let subscribers = node.listeners.by_name.get(&(space, Box::from(name)));
                 reply.bulk(name);
-                reply.integer(listening.map_or(0, BTreeSet::len) as i64);
+                reply.integer(subscribers.map_or(0, BTreeSet::len) as i64);
             }
         }
-        (b"numpat", _) => conn.encoder().integer(node.listened(Space::Pattern) as i64),
+        (b"numpat", _) => conn.encoder().integer(node.subscribed_channels(Space::Pattern) as i64),
         _ => help::answer(&mut conn.encoder(), "PUBSUB", help::PUBSUB),
     }
 }

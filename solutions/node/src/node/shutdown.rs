@@ -1,7 +1,7 @@
-//! The way to the end of the process: a signal or `SHUTDOWN`, the wait for replicas, and then the last save.
+//! Shutdown: a signal or `SHUTDOWN`, then the wait for replicas, then the final save.
 //!
-//! Clients may not write while the replicas catch up, so what those lack gets less and less. The wait ends when they all have
-//! everything, or when `shutdown-timeout` is over.
+//! Writes are paused so that the replicas can catch up. The wait ends when all of them have, or after
+//! `shutdown-timeout`.
 
 use core_types::Millis;
 
@@ -9,11 +9,11 @@ use super::blocked_transaction::Event;
 use crate::effect::ConnId;
 use crate::node::Node;
 
-/// A shutdown that has been asked for, and has to wait.
+/// The state of a requested shutdown that cannot proceed yet.
 #[derive(Default)]
 pub(super) struct Shutdown {
     for_replicas: Option<Request>,
-    /// Signals wait (`DEBUG PAUSE-CRON`), and the one that does.
+    /// `DEBUG PAUSE-CRON` is active, so `signal` stays pending.
     cron_paused: bool,
     signal: Option<String>,
 }
@@ -21,13 +21,13 @@ pub(super) struct Shutdown {
 struct Request {
     save: Option<bool>,
     force: bool,
-    /// Who asked.
+    /// The clients that sent `SHUTDOWN`.
     clients: Vec<ConnId>,
     deadline: Millis,
 }
 
 impl Shutdown {
-    /// When the node stops waiting for its replicas. `None`: it does not wait for them.
+    /// When the node stops waiting for its replicas; `None` if it is not waiting.
     #[inline]
     pub(super) fn deadline(&self) -> Option<Millis> {
         self.for_replicas.as_ref().map(|request| request.deadline)
@@ -35,7 +35,7 @@ impl Shutdown {
 }
 
 impl Node {
-    /// The driver was told to stop (`signal` is `SIGTERM` or `SIGINT`).
+    /// The process has received `signal`, which is `SIGTERM` or `SIGINT`.
     pub fn terminate(&mut self, now: Millis, signal: &str) {
         self.now = now;
         if self.has_blocked_transaction() {
@@ -53,14 +53,13 @@ impl Node {
         self.end_event();
     }
 
-    /// The process is about to end: it writes its last file, or waits for replicas. It may have refused to, if its first
-    /// append-only file is not complete.
+    /// Is the node shutting down, that is, waiting for replicas or writing its final files? A shutdown is
+    /// refused while the first append-only file is incomplete.
     pub fn is_leaving(&self) -> bool {
         self.shutdown.for_replicas.is_some() || self.persistence.is_exiting()
     }
 
-    /// `DEBUG PAUSE-CRON`: as in Redis, where the cron looks for signals, they wait meanwhile. The rest of what is done
-    /// regularly goes on.
+    /// `DEBUG PAUSE-CRON` defers signals, which Redis handles in its cron. Other periodic work continues.
     pub(super) fn pause_cron(&mut self, pause: bool) {
         self.shutdown.cron_paused = pause;
         self.handle_signal();
@@ -76,8 +75,7 @@ impl Node {
         self.begin_shutdown(save, wanted.force, wanted.now, None);
     }
 
-    /// Ends the process, after the replicas have caught up unless `at_once`, and after a last save (see
-    /// `shut_down_with`).
+    /// Starts a shutdown. Unless `at_once` is set, it first waits for the replicas to catch up.
     pub(super) fn begin_shutdown(
         &mut self,
         save: Option<bool>,
@@ -86,35 +84,35 @@ impl Node {
         client: Option<ConnId>,
     ) {
         if let Some(request) = &mut self.shutdown.for_replicas {
-            // It is on its way already; this one waits with the other.
+            // A shutdown is already in progress, and this client joins it.
             return request.clients.extend(client);
         }
         self.warn("User requested shutdown...");
         if self.is_sentinel() {
-            // Without data there is nothing to wait for and nothing to save, whatever was asked for.
+            // A sentinel has no replicas to wait for and no data to save.
             return self.exit();
         }
-        let (clients, patience) = (client.into_iter().collect(), self.config.shutdown_timeout);
-        if at_once || patience == Millis::ZERO || !self.replication.has_lagging_replicas() {
+        let (clients, timeout) = (client.into_iter().collect(), self.config.shutdown_timeout);
+        if at_once || timeout == Millis::ZERO || !self.replication.has_lagging_replicas() {
             return self.shut_down_with(save, force, clients);
         }
         self.notice("Waiting for replicas before shutting down.");
-        self.shutdown.for_replicas = Some(Request { save, force, clients, deadline: self.now + patience });
+        self.shutdown.for_replicas = Some(Request { save, force, clients, deadline: self.now + timeout });
     }
 
-    /// Time has passed, or a replica has acknowledged.
+    /// Continues the shutdown if the replicas have caught up or the timeout has passed.
     pub(super) fn advance_shutdown(&mut self) {
         let is_over =
             |request: &mut Request| self.now >= request.deadline || !self.replication.has_lagging_replicas();
         if let Some(request) = self.shutdown.for_replicas.take_if(is_over) {
             self.in_replication(|context| context.report_lagging_replicas());
             self.shut_down_with(request.save, request.force, request.clients);
-            // If that failed, the node goes on.
+            // If the shutdown failed, the node keeps serving.
             self.release_postponed();
         }
     }
 
-    /// `SHUTDOWN ABORT`. False if there is nothing to abort.
+    /// `SHUTDOWN ABORT`. Returns false if there is nothing to abort.
     pub(super) fn abort_shutdown(&mut self) -> bool {
         let (signal, request) = (self.shutdown.signal.take(), self.shutdown.for_replicas.take());
         if signal.is_none() && request.is_none() {

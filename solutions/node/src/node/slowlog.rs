@@ -1,8 +1,7 @@
-//! Commands that took long, for `SLOWLOG`.
+//! The log of slow commands, for `SLOWLOG`.
 //!
-//! The node has no clock: how long a command ran is told by the driver's [`Meters`](crate::meters::Meters), read
-//! between commands. So the figure is the time in the command itself, as in Redis, and not what the client
-//! waited for.
+//! The node has no clock, so durations come from the driver's [`Meters`](crate::meters::Meters), read between
+//! commands. As in Redis, they measure execution time, not the latency that the client saw.
 
 use std::collections::VecDeque;
 
@@ -22,19 +21,19 @@ pub(crate) struct Slow {
     pub(crate) name: Vec<u8>,
 }
 
-/// The slow commands, the latest first.
+/// The slow commands, newest first.
 #[derive(Debug, Default)]
 pub(crate) struct Slowlog {
     pub(crate) entries: VecDeque<Slow>,
     next_id: u64,
 }
 
-/// Redis keeps so many arguments of a command and so many bytes of an argument (`slowlog.h`).
-const MOST_ARGS: usize = 32;
-const MOST_BYTES: usize = 128;
+/// Redis's limits on the arguments per entry and the bytes per argument (`slowlog.h`).
+const MAX_ARGS: usize = 32;
+const MAX_BYTES: usize = 128;
 
 impl Slowlog {
-    /// `command` is the own name of what was called.
+    /// Adds an entry. `command` is the command's original name, even if it was renamed.
     pub(crate) fn add(
         &mut self,
         now: Millis,
@@ -42,30 +41,30 @@ impl Slowlog {
         command: &str,
         args: Args<'_>,
         conn: &Conn,
-        keep: usize,
+        max_len: usize,
     ) {
-        let mut kept: Vec<Vec<u8>> = args
+        let mut shortened: Vec<Vec<u8>> = args
             .iter()
-            .take(MOST_ARGS)
+            .take(MAX_ARGS)
             .enumerate()
-            .map(|(place, arg)| shorten(if is_secret(command, args, place) { REDACTED } else { arg }))
+            .map(|(index, arg)| shorten(if is_secret(command, args, index) { REDACTED } else { arg }))
             .collect();
-        if args.len() > MOST_ARGS {
-            let more = args.len() - MOST_ARGS + 1;
-            kept[MOST_ARGS - 1] = format!("... ({more} more arguments)").into_bytes();
+        if args.len() > MAX_ARGS {
+            let more = args.len() - MAX_ARGS + 1;
+            shortened[MAX_ARGS - 1] = format!("... ({more} more arguments)").into_bytes();
         }
         let (addr, name) = (conn.addr.clone(), conn.name.clone());
-        self.entries.push_front(Slow { id: self.next_id, at: now, micros, args: kept, addr, name });
+        self.entries.push_front(Slow { id: self.next_id, at: now, micros, args: shortened, addr, name });
         self.next_id += 1;
-        self.entries.truncate(keep);
+        self.entries.truncate(max_len);
     }
 }
 
 fn shorten(arg: &[u8]) -> Vec<u8> {
-    if arg.len() <= MOST_BYTES {
+    if arg.len() <= MAX_BYTES {
         return arg.to_vec();
     }
-    let mut kept = arg[..MOST_BYTES].to_vec();
-    kept.extend_from_slice(format!("... ({} more bytes)", arg.len() - MOST_BYTES).as_bytes());
-    kept
+    let mut shortened = arg[..MAX_BYTES].to_vec();
+    shortened.extend_from_slice(format!("... ({} more bytes)", arg.len() - MAX_BYTES).as_bytes());
+    shortened
 }

@@ -1,4 +1,4 @@
-//! The latency monitor: what has kept the node busy for `latency-monitor-threshold` milliseconds or longer, and when.
+//! The latency monitor: events that blocked the node for at least `latency-monitor-threshold` milliseconds.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write;
@@ -8,8 +8,8 @@ use core_types::{Args, Millis, Reply};
 use crate::node::Node;
 use crate::node::conn::Conn;
 
-/// Of one event, so many samples are kept (`LATENCY_TS_LEN` in Redis's `latency.h`).
-const KEPT: usize = 160;
+/// The number of samples kept per event (`LATENCY_TS_LEN` in Redis's `latency.h`).
+const MAX_SAMPLES: usize = 160;
 
 /// Samples by event: `command`, `fast-command`, `expire-cycle`, `eviction-cycle`.
 #[derive(Debug, Default)]
@@ -18,11 +18,11 @@ pub(crate) struct Spikes(BTreeMap<&'static str, Series>);
 #[derive(Debug, Default)]
 struct Series {
     samples: VecDeque<Sample>,
-    /// Of all that ever were, and not only of those that are kept.
+    /// The all-time maximum, including samples that were dropped.
     worst: u64,
 }
 
-/// The longest time within one second.
+/// The highest latency within one second.
 #[derive(Clone, Copy, Debug)]
 struct Sample {
     second: u64,
@@ -37,7 +37,7 @@ impl Spikes {
             Some(last) if last.second == second => last.millis = last.millis.max(millis),
             _ => series.samples.push_back(Sample { second, millis }),
         }
-        if series.samples.len() > KEPT {
+        if series.samples.len() > MAX_SAMPLES {
             series.samples.pop_front();
         }
     }
@@ -49,7 +49,7 @@ impl Spikes {
 }
 
 impl Node {
-    /// Something took so many microseconds, in which no other client was served.
+    /// Records that an event blocked the node for `micros` microseconds.
     #[inline]
     pub(crate) fn note_latency(&mut self, event: &'static str, micros: u64) {
         let threshold = self.config.latency_monitor_threshold;
@@ -111,7 +111,7 @@ pub(crate) fn graph(spikes: &Spikes, now: Millis, conn: &mut Conn, args: Args<'_
     conn.encoder().verbatim("txt", text.as_bytes());
 }
 
-/// `LATENCY DOCTOR`: the same figures for a human, and where to look next.
+/// `LATENCY DOCTOR`: a readable summary with advice.
 pub(crate) fn doctor(spikes: &Spikes, threshold: u64, conn: &mut Conn) {
     let mut text = String::new();
     for (event, series) in &spikes.0 {

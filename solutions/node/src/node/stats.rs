@@ -11,7 +11,7 @@ pub(crate) struct Stats {
     pub(crate) commands_processed: u64,
     pub(crate) net_input_bytes: u64,
     pub(crate) net_output_bytes: u64,
-    /// How much of that came from our master or went to replicas.
+    /// The part of the traffic that came from our master or went to replicas.
     pub(crate) repl_input_bytes: u64,
     pub(crate) repl_output_bytes: u64,
     pub(crate) reads: u64,
@@ -21,32 +21,32 @@ pub(crate) struct Stats {
     pub(crate) expired_keys: u64,
     pub(crate) evicted_keys: u64,
     pub(crate) evicted_clients: u64,
-    /// Snapshots that were begun. Redis forks for each of them.
+    /// The number of snapshots started. Redis forks for each one.
     pub(crate) snapshots: u64,
     pub(crate) keyspace_hits: u64,
     pub(crate) keyspace_misses: u64,
-    /// By [`Call::index`](crate::table::Call).
+    /// Indexed by [`Call::index`](crate::table::Call).
     pub(crate) commands: Vec<CommandStats>,
-    /// How many error replies began with this word.
+    /// The number of error replies for each error code.
     pub(crate) errors: BTreeMap<String, u64>,
     pub(crate) rates: Rates,
 }
 
-/// What `INFO commandstats` tells about one command.
+/// The counters of one command in `INFO commandstats`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandStats {
     pub(crate) calls: u64,
     pub(crate) micros: u64,
-    /// Refused before they ran.
+    /// Calls that were rejected before they ran.
     pub(crate) rejected: u64,
-    /// Ran and replied with an error.
+    /// Calls that ran and replied with an error.
     pub(crate) failed: u64,
     /// How long each call took, unless `latency-tracking` is off.
     pub(crate) latency: Latency,
 }
 
 impl CommandStats {
-    /// One more call, which took so many microseconds.
+    /// Counts a call that took `took` microseconds.
     #[inline]
     pub(crate) fn count(&mut self, took: u64, track_latency: bool) {
         self.calls += 1;
@@ -57,8 +57,8 @@ impl CommandStats {
     }
 }
 
-/// No more different errors than this are told apart: a client could make up any number.
-const MOST_ERRORS: usize = 128;
+/// The limit on distinct error codes. A client could otherwise create any number of them.
+const MAX_ERROR_CODES: usize = 128;
 
 impl Stats {
     #[inline]
@@ -69,19 +69,19 @@ impl Stats {
         &mut self.commands[index]
     }
 
-    /// Counts an error reply, given as its bytes behind the `-`.
+    /// Counts an error reply, given without its leading `-`.
     pub(crate) fn count_error(&mut self, reply: &[u8]) {
         self.error_replies += 1;
-        let word = reply.split(|byte| matches!(byte, b' ' | b'\r' | b'\n')).next().unwrap_or_default();
-        let word = String::from_utf8_lossy(word);
-        if let Some(count) = self.errors.get_mut(&*word) {
+        let code = reply.split(|byte| matches!(byte, b' ' | b'\r' | b'\n')).next().unwrap_or_default();
+        let code = String::from_utf8_lossy(code);
+        if let Some(count) = self.errors.get_mut(&*code) {
             *count += 1;
-        } else if self.errors.len() < MOST_ERRORS {
-            self.errors.insert(word.into_owned(), 1);
+        } else if self.errors.len() < MAX_ERROR_CODES {
+            self.errors.insert(code.into_owned(), 1);
         }
     }
 
-    /// Ten times a second: how much there has been of what is told per second.
+    /// Samples the counters for the per-second rates. Runs ten times a second.
     pub(crate) fn sample(&mut self, now: Millis) {
         let counts = [
             self.commands_processed,
@@ -94,7 +94,7 @@ impl Stats {
     }
 }
 
-/// Commands, bytes in, bytes out, and how much of both belongs to replication.
+/// Commands, bytes in, bytes out, replication bytes in, and replication bytes out.
 type Counts = [u64; 5];
 
 /// Commands and bytes per second, as the mean of the last samples.

@@ -1,4 +1,4 @@
-//! What a node does because time passes.
+//! The node's timers and periodic work.
 
 use core_types::{LogLevel, Millis};
 
@@ -21,7 +21,7 @@ impl Timers {
         Timers { cron: now + CRON, second: now + SECOND }
     }
 
-    /// Whether it is time for what is done every [`CRON`], and for what is done every [`SECOND`].
+    /// Returns whether the [`CRON`] timer and the [`SECOND`] timer are due, and restarts those that are.
     fn take_due(&mut self, now: Millis) -> (bool, bool) {
         // A clock that jumped back must not stop the timers until it has caught up.
         if now + CRON < self.cron {
@@ -39,11 +39,11 @@ impl Timers {
 }
 
 impl Node {
-    /// Lets time pass. A tick too many does no harm.
+    /// Runs the timers that are due. Extra calls are harmless.
     pub fn tick(&mut self, now: Millis) {
         self.now = now;
         if self.has_blocked_transaction() {
-            // Its end makes up for all the rest at the next tick.
+            // All other timers catch up at the first tick after the transaction.
             self.migrate_tick();
             return self.end_event();
         }
@@ -55,7 +55,7 @@ impl Node {
             self.look_for_work();
             self.persistence_cron();
             self.evict_clients();
-            self.keep_oom_score();
+            self.update_oom_score();
             self.cluster_cron();
             self.close_idle_migrate_sockets();
             self.stats.sample(now);
@@ -78,12 +78,12 @@ impl Node {
         self.end_event();
     }
 
-    /// What a sentinel does by time, and all of it. It has no data, so nothing expires, is saved or is replicated.
+    /// The tick of a sentinel. It has no data, so there is nothing to expire, save or replicate.
     fn tick_as_sentinel(&mut self) {
         let (cron, second) = self.timers.take_due(self.now);
         if cron {
             self.evict_clients();
-            self.keep_oom_score();
+            self.update_oom_score();
             self.stats.sample(self.now);
             self.gauges.sample_memory();
         }
@@ -97,7 +97,7 @@ impl Node {
         self.end_event();
     }
 
-    /// When `tick` is wanted next.
+    /// When `tick` must be called next.
     pub fn next_deadline(&self) -> Option<Millis> {
         if self.has_blocked_transaction() {
             return self.blocked_transaction_deadline();
@@ -129,7 +129,7 @@ impl Node {
             .conns
             .iter()
             .filter(|conn| {
-                // Who waits, or listens, is silent for a reason.
+                // Blocked clients and subscribers are expected to be silent.
                 let idle = conn.blocked.is_none() && conn.subscriptions.is_empty();
                 matches!(conn.kind, Kind::Client)
                     && idle

@@ -1,7 +1,7 @@
 //! `MULTI` and `EXEC`: commands that run together, or not at all.
 //!
-//! A transaction is a queue on the connection. Since the node runs one command at a time, running the
-//! queue in one go is all the isolation there is to give. [`watch`](super::watch) adds the other half.
+//! A transaction is a queue on the connection. The node runs one command at a time, so running the queue
+//! without interruption isolates it. [`watch`](super::watch) adds optimistic locking.
 
 use core_types::{Args, ArgsBuf, Reply};
 use keyspace::Flags;
@@ -14,13 +14,13 @@ use crate::table::Call;
 #[derive(Debug)]
 pub(crate) struct Transaction {
     commands: Vec<ArgsBuf>,
-    /// About how many bytes they take.
+    /// The approximate size of the commands in bytes.
     size: usize,
-    /// What any of them is.
+    /// The union of the commands' flags.
     any: Flags,
-    /// What all of them are.
+    /// The intersection of the commands' flags.
     all: Flags,
-    /// A command could not even be queued; `EXEC` will refuse the rest.
+    /// A command was rejected while queueing, so `EXEC` will abort.
     refused: bool,
 }
 
@@ -35,30 +35,30 @@ impl Transaction {
         self.commands.len()
     }
 
-    /// About how many bytes they take.
+    /// The approximate size of the queued commands in bytes.
     pub(crate) fn size(&self) -> usize {
         self.size
     }
 
-    /// True if one of the commands is this.
+    /// Does any queued command have this flag?
     pub(crate) fn any(&self, flag: Flags) -> bool {
         self.any.contains(flag)
     }
 
-    /// True if none of the commands is anything but this.
+    /// Do all queued commands have this flag?
     pub(crate) fn all(&self, flag: Flags) -> bool {
         self.all.contains(flag)
     }
 }
 
-/// About how many bytes a queued argument takes beside its own.
-const BESIDE: usize = 16;
+/// The approximate overhead of a queued argument in bytes.
+const ARG_OVERHEAD: usize = 16;
 
-/// Commands that run at once although a transaction is open.
+/// Commands that run immediately even inside a transaction.
 const NEVER_QUEUED: [&str; 6] = ["exec", "discard", "multi", "watch", "quit", "reset"];
 
 impl Node {
-    /// True if the command was queued, and answered so.
+    /// Queues the command and replies, if a transaction is open. Returns false if the command must run now.
     pub(crate) fn queue(&mut self, conn: &mut Conn, call: Call, args: Args<'_>) -> bool {
         let Some(transaction) = &mut conn.transaction else { return false };
         let spec = call.spec;
@@ -71,14 +71,15 @@ impl Node {
             return true;
         }
         transaction.commands.push(args.to_buf());
-        transaction.size += size_of::<ArgsBuf>() + args.iter().map(|arg| arg.len() + BESIDE).sum::<usize>();
+        transaction.size +=
+            size_of::<ArgsBuf>() + args.iter().map(|arg| arg.len() + ARG_OVERHEAD).sum::<usize>();
         transaction.any = transaction.any.with(spec.flags);
         transaction.all = Flags(transaction.all.0 & spec.flags.0);
         conn.encoder().simple("QUEUED");
         true
     }
 
-    /// A command was refused; a transaction it belongs to must not run without it.
+    /// Makes the open transaction fail at `EXEC`, because one of its commands was rejected.
     pub(crate) fn refuse_transaction(conn: &mut Conn) {
         if let Some(transaction) = &mut conn.transaction {
             transaction.refused = true;
@@ -124,12 +125,12 @@ pub(crate) fn exec(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
 }
 
 impl Node {
-    /// Runs what is left of a transaction, up to its end, or to a command that waits for another node.
+    /// Runs the remaining commands of a transaction, until it ends or blocks in `MIGRATE`.
     pub(crate) fn run_queue(&mut self, conn: &mut Conn, mut commands: std::vec::IntoIter<ArgsBuf>) {
         while let Some(command) = commands.next() {
             let args = command.as_args();
-            // `EXEC` was admitted for all of them: what one of them changes (the role, a limit) is not held against the
-            // others. The user's rules may have changed.
+            // `EXEC` was admitted for all commands together, so a change of role or limit by one of them does
+            // not affect the others. Only the ACL rules are checked again.
             let resolved = self.config.commands.resolve(args, self.sentinel.is_some());
             let allowed = resolved.and_then(|call| self.permit_queued(conn, call, args).map(|()| call));
             match allowed {

@@ -1,24 +1,24 @@
-//! Work that is left: whatever would take longer than clients should wait.
+//! Background work: tasks that would block clients for too long if they were done at once.
 //!
-//! A hundred thousand keys expire in the same second, a limit on memory is lowered, a data set is given up, ten thousand
-//! clients are closed. None of this may keep other clients waiting, and none of it may pile up. One rule serves all:
+//! Examples: 100,000 keys expire in the same second, `maxmemory` is lowered, a data set is dropped, or 10,000
+//! clients are closed. Such work must neither block other clients nor pile up. One rule covers all of it:
 //!
-//! - The work is done in *steps*. A step deals with a few keys, elements or connections.
-//! - A *slice* is a row of steps. It ends when nothing is left, when its time is up, or when it has dealt with as much as a
-//!   slice may. Then others have their turn.
-//! - While work is left, the next slice follows a millisecond later, and may take a larger share of the time: first an
-//!   eighth of what the others have had since the last one, and in the end as much as they.
+//! - The work is done in *steps*. A step handles a few keys, elements or connections.
+//! - A *slice* is a sequence of steps. It ends when the work is done, or at its limit of time or cost.
+//!   Clients are served between slices.
+//! - While work remains, the next slice follows a millisecond later, with a growing time budget. It starts at
+//!   an eighth of the time since the last slice, and grows to all of that time.
 //!
-//! Ten times a second each kind of work is looked for. Code that leaves some in the meantime calls [`Node::leave_work`].
+//! The node looks for work ten times a second. Code that creates work calls [`Node::schedule_upkeep`].
 //!
-//! In the simulator no time passes within an event. There only the amount of work ends a slice, and a run can be replayed.
+//! In the simulator no time passes within an event. Only cost ends a slice there, so runs are reproducible.
 //!
 //! # Differences from Redis
 //!
-//! Redis has a rule for each kind. Expired keys get up to 25 ms in one go ten times a second, and one millisecond more often
-//! (`activeExpireCycle`). Eviction gets half a millisecond for each command, and goes on by a timer (`performEvictions`).
-//! Large values have a thread (`lazyfree.c`). The directives that tune these, such as `active-expire-effort`, have no
-//! effect here.
+//! Redis has a separate rule for each kind of work. Expiry gets up to 25 ms ten times a second, and 1 ms more
+//! often (`activeExpireCycle`). Eviction gets 0.5 ms per command, and continues on a timer
+//! (`performEvictions`). A thread frees large values (`lazyfree.c`). The directives that tune these, such as
+//! `active-expire-effort`, have no effect here.
 
 use std::collections::VecDeque;
 
@@ -29,11 +29,11 @@ use crate::node::Node;
 
 /// A kind of work.
 struct Kind {
-    /// The name by which the latency monitor knows it, if Redis has one for it.
+    /// Its event in the latency monitor, if Redis has one.
     event: Option<&'static str>,
-    /// Makes one step. False if nothing of this kind is left for now.
+    /// Does one step. Returns false if no work of this kind remains.
     step: fn(&mut Node) -> bool,
-    /// About how many keys could be deleted in the time that a step takes.
+    /// The approximate cost of a step, in key deletions.
     cost: usize,
 }
 
@@ -41,38 +41,38 @@ const KINDS: [Kind; 4] = [
     Kind { event: Some("expire-cycle"), step: Node::expire_step, cost: 20 },
     Kind { event: Some("eviction-cycle"), step: Node::evict_step, cost: 5 },
     Kind { event: None, step: Node::free_step, cost: PARTS },
-    // Closing a socket is a call of the system's.
+    // Closing a socket needs a system call.
     Kind { event: None, step: Node::close_step, cost: 30 },
 ];
 
-/// The sum of all costs at which a slice ends, if its time is not up before.
+/// The total cost at which a slice ends, unless its time runs out first.
 const SLICE: usize = 2_000;
 
-/// The shortest and the longest time of a slice, in microseconds.
+/// The minimum and maximum time budget of a slice, in microseconds.
 const SHORTEST: u64 = 100;
 const LONGEST: u64 = 1_000;
 
-/// After so many slices in a row that were not enough, the next gets as much time as all others have had.
+/// After this many consecutive slices that left work undone, a slice gets its full time budget.
 const FULL_SHARE: u64 = 8;
 
 /// How many elements of deleted values one step frees.
 pub(super) const PARTS: usize = 20;
 
-/// So many connections one event may close at once.
+/// How many connections one event may close immediately.
 const CLOSED_AT_ONCE: usize = 64;
 
-/// When the work goes on.
+/// The schedule of background work.
 #[derive(Default)]
 pub(crate) struct Upkeep {
-    /// When the next slice is due. `None`: nothing is known to be left.
+    /// When the next slice is due; `None` if no work is known.
     due: Option<Millis>,
-    /// How many slices in a row have not been enough.
+    /// The number of consecutive slices that left work undone.
     behind: u64,
-    /// When the last one ended, by the driver's meter.
+    /// When the last slice ended, in the microseconds of the driver's meter.
     ended: u64,
-    /// Connections that were closed in the present event.
+    /// The number of connections closed in the current event.
     closed: usize,
-    /// Connections that are over for the node, and that the driver still has to close.
+    /// Connections that the node has closed, but whose `Effect::Close` has not been issued yet.
     closing: VecDeque<ConnId>,
 }
 
@@ -90,34 +90,34 @@ impl Upkeep {
 }
 
 impl Node {
-    /// Something is left to do that should not wait for the next look at everything.
+    /// Schedules a slice now, without waiting for the next cron tick.
     #[inline]
-    pub(crate) fn leave_work(&mut self) {
+    pub(crate) fn schedule_upkeep(&mut self) {
         self.upkeep.due.get_or_insert(self.now);
     }
 
-    /// Ten times a second: looks for work of every kind.
+    /// Starts an expiry cycle and schedules a slice. Runs ten times a second.
     pub(crate) fn look_for_work(&mut self) {
         self.begin_expiry();
-        self.leave_work();
+        self.schedule_upkeep();
     }
 
-    /// At the end of an event: goes on if it is time.
+    /// Runs a slice if one is due. Called at the end of each event.
     #[inline]
-    pub(crate) fn keep_up(&mut self) {
+    pub(crate) fn run_due_upkeep(&mut self) {
         self.upkeep.closed = 0;
         if self.upkeep.due.is_some_and(|due| due <= self.now) && !self.has_blocked_transaction() {
-            self.make_slice();
+            self.run_slice();
         }
     }
 
-    fn make_slice(&mut self) {
+    fn run_slice(&mut self) {
         let begun = self.gauges.meters.micros();
         let allowance = self.upkeep.allowance(begun);
         let (mut micros, mut cost) = (begun, 0);
         let (mut left, mut took) = (KINDS.map(|_| true), KINDS.map(|_| 0));
         while left.contains(&true) && cost < SLICE && micros.saturating_sub(begun) < allowance {
-            // One step of each kind in turn: none waits for the end of another.
+            // Alternate between the kinds, so that none starves.
             for (at, kind) in KINDS.iter().enumerate() {
                 if left[at] {
                     left[at] = (kind.step)(self);
@@ -138,26 +138,26 @@ impl Node {
         self.upkeep.ended = micros;
     }
 
-    /// Frees some of what was deleted.
+    /// Frees part of the deleted values.
     fn free_step(&mut self) -> bool {
         self.keyspace.free_some(PARTS) == PARTS
     }
 
-    /// Has the driver close a connection: at once, unless the same event closes many. Each costs the driver some time, in
-    /// which it serves nobody.
+    /// Asks the driver to close a connection. If one event closes many, the rest are closed in the
+    /// background, because each close blocks the driver briefly.
     pub(crate) fn ask_to_close(&mut self, conn: ConnId) {
         self.upkeep.closed += 1;
         if self.upkeep.closed <= CLOSED_AT_ONCE {
             self.outbox.push(Effect::Close { conn });
         } else {
             self.upkeep.closing.push_back(conn);
-            self.leave_work();
+            self.schedule_upkeep();
         }
     }
 
     fn close_step(&mut self) -> bool {
         if let Some(conn) = self.upkeep.closing.pop_front()
-            // Its peer may have been faster.
+            // The peer may have closed it already.
             && self.conns.get(conn).is_some()
         {
             self.outbox.push(Effect::Close { conn });

@@ -1,5 +1,4 @@
-//! When the file of users is read and written, if the configuration names one (`aclfile`): at the start, by `ACL LOAD` and by
-//! `ACL SAVE`.
+//! `ACL LOAD` and `ACL SAVE`: reading and writing the ACL file (`aclfile`).
 
 use core_types::{Args, LogLevel, Reply};
 
@@ -9,16 +8,16 @@ use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::reply::ReplyExt;
 
-/// The file on its way in or out, and who waits for it.
+/// A read or write of the ACL file, and the client that waits for it.
 pub(crate) struct FileJob {
     client: ConnId,
     file: FileId,
-    /// What was read so far; `None` if the file is written.
+    /// The bytes read so far; `None` for a write.
     read: Option<Vec<u8>>,
 }
 
 impl Node {
-    /// `ACL LOAD` and `ACL SAVE`. The client waits until the file is read, or on the disk.
+    /// Starts `ACL LOAD` or `ACL SAVE`. The client is blocked until the file is read, or is durable.
     pub(crate) fn begin_users_file(&mut self, conn: &mut Conn, args: Args<'_>) {
         let name = self.config.aclfile.clone();
         if name.is_empty() {
@@ -38,12 +37,12 @@ impl Node {
                 text.extend(user.line(name));
                 text.push(b'\n');
             }
-            self.write_whole(file, &name, text.into());
+            self.replace_file(file, &name, text.into());
         }
         self.blocking.block_until_done(conn, args);
     }
 
-    /// True if the event was about the file of users.
+    /// Handles an event of the ACL file. Returns false if the event is for another file.
     pub(crate) fn users_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
         let Some(job) = self.users_file.as_mut().filter(|job| job.file == file) else { return false };
         let name = &self.config.aclfile;
@@ -74,7 +73,7 @@ impl Node {
         true
     }
 
-    /// The new users are there. Who was logged in as an old one, other than `default`, has to come again.
+    /// Installs the loaded users, and disconnects all clients of users other than `default`.
     fn users_loaded(&mut self, users: Result<Users, String>) {
         match users {
             Err(why) => self.users_file_ended(Some(&why)),

@@ -1,4 +1,4 @@
-//! `WATCH`: a transaction is called off if a watched key was written since.
+//! `WATCH`: a transaction is aborted if a watched key has been modified.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -10,26 +10,26 @@ use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::{Conn, Conns, size_of_name};
 
-/// Who watches a key, and whether it was there when the watch began.
+/// The clients that watch a key, each with whether the key existed at its `WATCH`.
 type Watchers = BTreeMap<ConnId, bool>;
 
-/// Who watches which key. A connection is here exactly for the keys in its own list.
+/// The watchers of each key. This is the inverse of the connections' `watched` lists.
 #[derive(Default)]
 pub(super) struct Watches {
-    /// By database and name.
+    /// Indexed by database and key.
     keys: BTreeMap<(usize, Box<[u8]>), Watchers>,
-    /// The connection whose command runs has written a key that it watches itself. It is taken out meanwhile.
+    /// The current command has modified a key that its own connection, which is taken out, watches.
     broke_own: bool,
 }
 
-/// Whether clients see such a key.
+/// Does the key exist and has it not expired?
 fn is_alive(keyspace: &Keyspace, now: Millis, db: usize, key: &[u8]) -> bool {
     keyspace.db(db).get(key).is_some_and(|entry| !entry.is_expired(now))
 }
 
-/// Calls off the transactions of those who watch a key. One that was not there when the watch began and is not there
-/// now has not changed: a write in between would have called it off.
-fn call_off(conns: &mut Conns, own: &mut bool, watching: &Watchers, alive: bool) {
+/// Aborts the transactions of a key's watchers. A key that was missing at `WATCH` and is missing now counts
+/// as unchanged: any write in between would already have aborted the transaction.
+fn abort_watchers(conns: &mut Conns, own: &mut bool, watching: &Watchers, alive: bool) {
     for (id, _) in watching.iter().filter(|(_, existed)| **existed || alive) {
         match conns.get_mut(*id) {
             Some(conn) => conn.watch_broken = true,
@@ -38,8 +38,8 @@ fn call_off(conns: &mut Conns, own: &mut bool, watching: &Watchers, alive: bool)
     }
 }
 
-/// Has a key changed that this connection watches? One that was alive when the watch began and has expired since has changed,
-/// even if no command has looked.
+/// Has a key that this connection watches changed? A key that has expired since `WATCH` counts as changed,
+/// even if it has not been deleted yet.
 pub(super) fn is_broken(conn: &Conn, keyspace: &Keyspace, now: Millis) -> bool {
     conn.watch_broken
         || conn.watched.iter().any(|(db, key, existed)| *existed && !is_alive(keyspace, now, *db, key))
@@ -51,7 +51,7 @@ impl Watches {
         self.keys.is_empty()
     }
 
-    /// This connection's command is over.
+    /// Applies `broke_own` to the connection after its command has run.
     #[inline]
     pub(super) fn settle(&mut self, conn: &mut Conn) {
         conn.watch_broken |= std::mem::take(&mut self.broke_own);
@@ -73,22 +73,22 @@ impl Watches {
 }
 
 impl Node {
-    /// This key has changed: transactions that watch it are called off.
+    /// Aborts the transactions that watch this modified key.
     pub(super) fn touch_key(&mut self, db: usize, key: &[u8]) {
         if self.watches.is_empty() {
             return;
         }
         if let Some(watching) = self.watches.keys.get(&(db, Box::from(key))) {
             let alive = is_alive(&self.keyspace, self.now, db, key);
-            call_off(&mut self.conns, &mut self.watches.broke_own, watching, alive);
+            abort_watchers(&mut self.conns, &mut self.watches.broke_own, watching, alive);
         }
     }
 
-    /// The keys of these databases are others now.
+    /// Aborts the transactions that watch keys of these replaced databases.
     pub(super) fn touch_databases(&mut self, databases: &[usize]) {
         for ((db, key), watching) in self.watches.keys.iter().filter(|((db, _), _)| databases.contains(db)) {
             let alive = is_alive(&self.keyspace, self.now, *db, key);
-            call_off(&mut self.conns, &mut self.watches.broke_own, watching, alive);
+            abort_watchers(&mut self.conns, &mut self.watches.broke_own, watching, alive);
         }
     }
 }
@@ -100,8 +100,8 @@ pub(super) fn watch(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     for key in args.iter().skip(1) {
         let watching = node.watches.keys.entry((conn.db, key.into())).or_default();
-        if let Entry::Vacant(place) = watching.entry(conn.id) {
-            let alive = *place.insert(is_alive(&node.keyspace, node.now, conn.db, key));
+        if let Entry::Vacant(entry) = watching.entry(conn.id) {
+            let alive = *entry.insert(is_alive(&node.keyspace, node.now, conn.db, key));
             conn.names += size_of_name(key);
             conn.watched.push((conn.db, key.into(), alive));
         }

@@ -1,5 +1,4 @@
-//! The categories of commands, by which users are given permissions. Redis derives most of them from a command's flags and
-//! its group, and so does this.
+//! The ACL categories of commands. As in Redis, most are derived from a command's flags and group.
 
 use keyspace::{CommandSpec, Flags};
 

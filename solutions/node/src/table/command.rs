@@ -1,4 +1,4 @@
-//! `COMMAND`: the table for clients, which route by it, check by it and complete what is typed.
+//! `COMMAND`: describes the table to clients, which use it for routing, validation and completion.
 
 use core_types::{Args, Reply};
 use keyspace::CommandSpec;
@@ -64,7 +64,7 @@ fn list(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is_sentinel: boo
     found.iter().for_each(|name| reply.bulk(name.as_bytes()));
 }
 
-/// `COMMAND GETKEYS command …`, and with `flags` what is done to each key.
+/// `COMMAND GETKEYS command …`, or `GETKEYSANDFLAGS` if `flags` is set.
 fn getkeys(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, flags: bool) {
     let called = args.from(2);
     let Some(call) = names.lookup(called.name()) else {
@@ -80,7 +80,7 @@ fn getkeys(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, flags: bool) 
         return reply.error("ERR Invalid command specified");
     }
     let spec = sub.unwrap_or(call.spec);
-    // Channels are routed as keys are, and are none.
+    // Shard channels are routed like keys, but are not keys.
     let on_channels = spec.group == "pubsub";
     let movable = spec.flags.contains(keyspace::Flags::MOVABLE_KEYS);
     if on_channels || (spec.keys.first == 0 && !movable) {
@@ -89,18 +89,18 @@ fn getkeys(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, flags: bool) 
     if !spec.accepts(called.len()) {
         return reply.error("ERR Invalid number of arguments specified for command");
     }
-    let places: Vec<usize> = spec.key_places(called).collect();
-    if places.is_empty() {
+    let indexes: Vec<usize> = spec.key_places(called).collect();
+    if indexes.is_empty() {
         return reply.error("ERR Invalid arguments specified for command");
     }
-    reply.array(places.len());
-    for (nth, place) in places.into_iter().enumerate() {
+    reply.array(indexes.len());
+    for (nth, index) in indexes.into_iter().enumerate() {
         if !flags {
-            reply.bulk(&called[place]);
+            reply.bulk(&called[index]);
             continue;
         }
         reply.array(2);
-        reply.bulk(&called[place]);
+        reply.bulk(&called[index]);
         reply.flags(spec.flags_of_key(called, nth));
     }
 }

@@ -1,4 +1,4 @@
-//! What `COMMAND` tells beyond names and flags: what a command is for, and what it does to its keys.
+//! `COMMAND DOCS`, and the key specifications in `COMMAND INFO`.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use super::{Call, Names};
 use crate::layers::wire::Encoder;
 use crate::reply::ReplyExt;
 
-/// Where the keys of a command are, for clients that route by them. Told for keys at fixed places; where
-/// the call itself says how many there are, `COMMAND GETKEYS` finds them. Those of `MIGRATE` stand at one of two places.
+/// Writes the key specifications, which clients use for routing. They cover keys at fixed positions, and both
+/// forms of `MIGRATE`. For commands with a key count, clients need `COMMAND GETKEYS`.
 pub(super) fn key_specs(reply: &mut Encoder<'_>, spec: &CommandSpec) {
     if spec.keys.first == 0 {
         return reply.set(0);
@@ -37,7 +37,7 @@ pub(super) fn key_specs(reply: &mut Encoder<'_>, spec: &CommandSpec) {
     }
 }
 
-/// What is done to these keys, and where the first of them is.
+/// Writes the flags and the `begin_search` part of a key specification.
 fn key_spec(reply: &mut Encoder<'_>, flags: &[&str], kind: &str, begin: impl FnOnce(&mut Encoder<'_>)) {
     reply.map(3);
     reply.bulk(b"flags");
@@ -49,7 +49,7 @@ fn key_spec(reply: &mut Encoder<'_>, flags: &[&str], kind: &str, begin: impl FnO
     begin(reply);
 }
 
-/// Where the others are.
+/// Writes the `find_keys` part of a key specification.
 fn key_range(reply: &mut Encoder<'_>, last: i64, step: i64) {
     reply.bulk(b"find_keys");
     reply.map(2);
@@ -75,7 +75,7 @@ pub(super) fn docs(reply: &mut Encoder<'_>, args: Args<'_>, names: &Names, is_se
     }
 }
 
-/// The name of a command, and what there is to say about it, in Redis's order (`addReplyCommandDocs`).
+/// Writes a command's name and documentation, in Redis's order (`addReplyCommandDocs`).
 fn explain(reply: &mut Encoder<'_>, spec: &CommandSpec, subs: &[CommandSpec]) {
     reply.bulk(spec.name.as_bytes());
     let Some(facts) = facts::all().get(spec.name) else { return reply.map(0) };
@@ -88,7 +88,7 @@ fn explain(reply: &mut Encoder<'_>, spec: &CommandSpec, subs: &[CommandSpec]) {
     let history = history(&facts.arguments);
     let lists = [!flags.is_empty(), !history.is_empty(), !facts.arguments.is_empty(), !subs.is_empty()];
     let deprecated = if facts.deprecated.is_some() { 2 } else { 0 };
-    reply.map(text.len() + deprecated + lists.into_iter().filter(|is_there| *is_there).count());
+    reply.map(text.len() + deprecated + lists.into_iter().filter(|is_present| *is_present).count());
     text.into_iter().for_each(|(name, value)| reply.field(name, value));
     if !flags.is_empty() {
         reply.bulk(b"doc_flags");
@@ -127,7 +127,7 @@ fn describe(reply: &mut Encoder<'_>, arguments: &[Argument]) {
         let text = || text.iter().filter_map(|(name, value)| Some((*name, (*value)?)));
         let (has_flags, has_parts) = (!argument.flags.is_empty(), !argument.parts.is_empty());
         let others = [argument.key_spec.is_some(), has_flags, has_parts];
-        reply.map(2 + text().count() + others.into_iter().filter(|is_there| *is_there).count());
+        reply.map(2 + text().count() + others.into_iter().filter(|is_present| *is_present).count());
         reply.field("name", &argument.name);
         reply.field("type", argument.kind);
         if let Some(index) = argument.key_spec {
@@ -145,10 +145,10 @@ fn describe(reply: &mut Encoder<'_>, arguments: &[Argument]) {
     }
 }
 
-/// By the numbers of a version: its text, and what is new in it.
+/// Maps a parsed version to its text and to the arguments that it added.
 type History<'a> = BTreeMap<Vec<u32>, (&'a str, Vec<&'a str>)>;
 
-/// The versions in which a command got arguments, the oldest first, and what clients type for them.
+/// The versions that added arguments to a command, oldest first.
 fn history(arguments: &[Argument]) -> History<'_> {
     fn add<'a>(arguments: &'a [Argument], history: &mut History<'a>) {
         for argument in arguments {

@@ -1,17 +1,17 @@
-//! The facts in `docs.txt`, whose first lines explain the notation.
+//! Parses the command documentation in `docs.txt`, whose first lines explain the notation.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
-/// What is known of one command or subcommand.
+/// The documentation of one command or subcommand.
 #[derive(Debug, Default)]
 pub(super) struct Facts {
     pub(super) summary: &'static str,
     pub(super) since: &'static str,
     pub(super) complexity: Option<&'static str>,
-    /// It is for other servers and for tests.
+    /// The command is meant for other servers and for tests.
     pub(super) is_internal: bool,
-    /// Since when it is out of use, and what to call instead.
+    /// The version that deprecated it, and its replacement.
     pub(super) deprecated: Option<(&'static str, &'static str)>,
     pub(super) arguments: Vec<Argument>,
 }
@@ -21,18 +21,18 @@ pub(super) struct Facts {
 pub(super) struct Argument {
     pub(super) name: String,
     pub(super) kind: &'static str,
-    /// The word in front of it, or the word that it is.
+    /// The keyword that precedes the value, or the keyword itself for a pure token.
     pub(super) token: Option<&'static str>,
     /// Which key specification it belongs to.
     pub(super) key_spec: Option<u8>,
     pub(super) since: Option<&'static str>,
     pub(super) deprecated_since: Option<&'static str>,
     pub(super) flags: Vec<&'static str>,
-    /// What a group is made of.
+    /// The members of a group.
     pub(super) parts: Vec<Argument>,
 }
 
-/// All facts by the full names of the commands.
+/// The documentation of all commands, by full name.
 pub(super) fn all() -> &'static BTreeMap<&'static str, Facts> {
     static FACTS: OnceLock<BTreeMap<&'static str, Facts>> = OnceLock::new();
     FACTS.get_or_init(|| {
@@ -71,7 +71,7 @@ impl Facts {
     }
 }
 
-/// Reads arguments up to the end of the line or of the group, with what separates them.
+/// Parses arguments and their separators up to the end of the line or group.
 fn arguments(rest: &mut &'static str) -> Vec<Argument> {
     let mut found = Vec::new();
     while !rest.is_empty() {
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_command_has_its_facts_and_every_fact_its_command() {
+    fn documented_commands_match_the_command_table() {
         let commands: std::collections::BTreeSet<&str> =
             super::super::specs().map(|spec| spec.name).collect();
         assert_eq!(commands, all().keys().copied().collect());
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn the_notation_is_read() {
+    fn the_arguments_of_set_are_parsed() {
         let arguments = &all()["set"].arguments;
         let names: Vec<&str> = arguments.iter().map(|argument| &*argument.name).collect();
         assert_eq!(names, ["key", "value", "condition", "get", "expiration"]);

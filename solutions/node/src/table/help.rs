@@ -1,4 +1,4 @@
-//! What `HELP` answers, for the families of commands that are the node's.
+//! The replies to the `HELP` subcommands of the node's own commands.
 
 use core_types::Reply;
 

@@ -1,4 +1,4 @@
-//! The one table of commands: those on data come from `keyspace`, the rest are the node's own.
+//! The command table: the data commands from `keyspace`, and the node's own commands.
 
 use std::sync::OnceLock;
 
@@ -26,7 +26,7 @@ use own::SUBCOMMANDS;
 pub(crate) enum Run {
     /// It reads or writes the data set and nothing else.
     Data(Handler),
-    /// It needs the node or the connection: its place in [`OWN`].
+    /// It needs the node or the connection. Holds its index in [`OWN`].
     Node(usize),
 }
 
@@ -34,18 +34,18 @@ pub(crate) enum Run {
 pub(crate) struct Command {
     pub(crate) spec: &'static CommandSpec,
     pub(crate) run: Run,
-    /// Its place in what is counted for each command; its subcommands follow.
+    /// Its index in the per-command statistics. Its subcommands have the following indexes.
     pub(crate) index: usize,
-    /// What it is the family name of; empty for most.
+    /// Its subcommands, if any.
     pub(crate) subs: &'static [CommandSpec],
 }
 
-/// A command as it was called: for a subcommand, the row of its family and its own properties.
+/// A resolved command. For a subcommand, `command` is the parent's row and `spec` is its own.
 #[derive(Clone, Copy)]
 pub(crate) struct Call {
     pub(crate) command: &'static Command,
     pub(crate) spec: &'static CommandSpec,
-    /// Its place in what is counted for each command.
+    /// Its index in the per-command statistics.
     pub(crate) index: usize,
 }
 
@@ -56,7 +56,7 @@ impl Call {
     }
 }
 
-/// The longest name we know has fewer bytes than this.
+/// All command names are shorter than this.
 const LONGEST_NAME: usize = 32;
 
 type Table = IndexMap<&'static [u8], Command, FixedState>;
@@ -66,9 +66,9 @@ pub(crate) fn all() -> &'static Table {
     static TABLE: OnceLock<Table> = OnceLock::new();
     TABLE.get_or_init(|| {
         let mut rows: Vec<(&'static CommandSpec, Run)> =
-            OWN.iter().enumerate().map(|(place, spec)| (spec, Run::Node(place))).collect();
+            OWN.iter().enumerate().map(|(position, spec)| (spec, Run::Node(position))).collect();
         for (spec, run) in keyspace::COMMANDS {
-            // Where both have a row, ours stands in front of the other.
+            // The node's row overrides the keyspace's row of the same name.
             if !OWN.iter().any(|own| own.name == spec.name) {
                 rows.push((spec, Run::Data(*run)));
             }
@@ -85,7 +85,7 @@ pub(crate) fn all() -> &'static Table {
     })
 }
 
-/// All properties in the order of `Call::index`: every command, and behind it its subcommands.
+/// All specifications in the order of `Call::index`: each command, followed by its subcommands.
 pub(crate) fn specs() -> impl Iterator<Item = &'static CommandSpec> {
     all().values().flat_map(|command| std::iter::once(command.spec).chain(command.subs))
 }
@@ -98,7 +98,7 @@ fn subcommands_of(family: &str) -> &'static [CommandSpec] {
     &all[first..first + count]
 }
 
-/// Finds a command by its own name in any mixture of upper and lower case.
+/// Finds a command by its original name, ignoring case.
 #[inline]
 pub(crate) fn lookup(name: &[u8]) -> Option<&'static Command> {
     let mut lower = [0u8; LONGEST_NAME];
@@ -108,8 +108,8 @@ pub(crate) fn lookup(name: &[u8]) -> Option<&'static Command> {
     all().get(&*lower)
 }
 
-/// What a sentinel answers to; it has no data, and is not configured by `CONFIG`.
-const OF_A_SENTINEL: [&str; 15] = [
+/// The commands that a sentinel accepts. It has no data commands and no `CONFIG`.
+const SENTINEL_COMMANDS: [&str; 15] = [
     "acl",
     "auth",
     "client",
@@ -130,16 +130,19 @@ const OF_A_SENTINEL: [&str; 15] = [
 /// True if there is such a command on this kind of node.
 fn exists(name: &str, sentinel: bool) -> bool {
     match sentinel {
-        true => OF_A_SENTINEL.contains(&name),
+        true => SENTINEL_COMMANDS.contains(&name),
         false => name != "sentinel",
     }
 }
 
 fn find_sub(command: &'static Command, sub: &[u8]) -> Result<Call, String> {
     let family = command.spec.name.len() + 1;
-    let place = command.subs.iter().position(|spec| spec.name.as_bytes()[family..].eq_ignore_ascii_case(sub));
-    match place {
-        Some(place) => Ok(Call { command, spec: &command.subs[place], index: command.index + 1 + place }),
+    let position =
+        command.subs.iter().position(|spec| spec.name.as_bytes()[family..].eq_ignore_ascii_case(sub));
+    match position {
+        Some(position) => {
+            Ok(Call { command, spec: &command.subs[position], index: command.index + 1 + position })
+        }
         None => {
             let family = command.spec.name.to_ascii_uppercase();
             Err(format!("ERR unknown subcommand '{}'. Try {family} HELP.", shown(sub, 128)))
@@ -148,24 +151,24 @@ fn find_sub(command: &'static Command, sub: &[u8]) -> Result<Call, String> {
 }
 
 pub(crate) fn unknown_command(args: Args<'_>) -> String {
-    // `processCommand` in Redis's server.c: the name up to 128 bytes, then arguments until the list of
-    // them, quotes and blanks included, has 128.
-    const MOST: usize = 128;
+    // As in Redis's `processCommand`: up to 128 bytes of the name, then arguments until their list, with
+    // quotes and spaces, reaches 128 bytes.
+    const MAX_BYTES: usize = 128;
     let mut list = String::new();
     for arg in args.iter().skip(1) {
-        if list.len() >= MOST {
+        if list.len() >= MAX_BYTES {
             break;
         }
-        let piece = shown(arg, MOST - list.len());
+        let piece = shown(arg, MAX_BYTES - list.len());
         list.push_str(&format!("'{piece}' "));
     }
-    format!("ERR unknown command '{}', with args beginning with: {list}", shown(args.name(), MOST))
+    format!("ERR unknown command '{}', with args beginning with: {list}", shown(args.name(), MAX_BYTES))
 }
 
-fn shown(bytes: &[u8], most: usize) -> String {
-    // To Redis these are C strings, which end at a NUL byte.
+fn shown(bytes: &[u8], limit: usize) -> String {
+    // Redis treats arguments as C strings that end at NUL.
     let end = bytes.iter().position(|byte| *byte == 0).unwrap_or(bytes.len());
-    String::from_utf8_lossy(&bytes[..end.min(most)]).into_owned()
+    String::from_utf8_lossy(&bytes[..end.min(limit)]).into_owned()
 }
 
 #[cfg(test)]
@@ -173,7 +176,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_is_lower_case_short_and_there_once() {
+    fn command_names_are_lower_case_short_and_unique() {
         for rows in [
             keyspace::COMMANDS.iter().map(|(spec, _)| spec.name).collect::<Vec<_>>(),
             OWN.iter().map(|spec| spec.name).collect(),

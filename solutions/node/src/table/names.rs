@@ -1,8 +1,8 @@
-//! What a name means: `rename-command` gives commands other names, or none.
+//! Resolves command names, which `rename-command` can change or disable.
 //!
-//! A name that is typed stays as it is wherever the command goes: to the replicas, the append-only file, `MONITOR` and
-//! `SLOWLOG`. What the server itself writes there (`DEL` for an expired key, `SET … PXAT` for `SET … EX`) has the command's
-//! own name. `INFO`, `ACL` and `COMMAND` always speak of a command by its own name.
+//! The name that a client typed is kept in the replication stream, the append-only file, `MONITOR` and
+//! `SLOWLOG`. Commands that the server generates (`DEL` for an expired key, `SET … PXAT` for `SET … EX`) use
+//! the original name. So do `INFO`, `ACL` and `COMMAND`.
 
 use std::collections::BTreeMap;
 
@@ -13,28 +13,28 @@ use super::{Call, Command, exists, find_sub, unknown_command};
 /// The names under which this node's commands are called.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
-    /// Commands by their own names, with the name that each is called by; it is empty for a command that is not to be had.
+    /// Maps the original name of each renamed command to its new name, which is empty if it is disabled.
     others: BTreeMap<String, String>,
 }
 
 impl Names {
-    /// The own name of the command that is called by this other name.
+    /// The original name of the command that was renamed to `called`.
     pub(crate) fn own_name(&self, called: &str) -> Option<&str> {
         let mut named = self.others.iter().filter(|(_, other)| !other.is_empty());
         named.find(|(_, other)| other.eq_ignore_ascii_case(called)).map(|(own, _)| &**own)
     }
 
-    /// Does this command have another name, or none?
+    /// Has this command been renamed or disabled?
     pub(crate) fn is_renamed(&self, own: &str) -> bool {
         self.others.contains_key(own)
     }
 
-    /// From now on the command with this own name is called by the other one.
+    /// Renames the command with the original name `own` to `other`.
     pub(crate) fn rename(&mut self, own: String, other: String) {
         self.others.insert(own, other);
     }
 
-    /// Finds a command by the name that clients call it by.
+    /// Finds a command by the name that clients use.
     #[inline]
     pub(crate) fn lookup(&self, name: &[u8]) -> Option<&'static Command> {
         if self.others.is_empty() { super::lookup(name) } else { self.lookup_renamed(name) }
@@ -48,8 +48,8 @@ impl Names {
         }
     }
 
-    /// Finds a command from a master or an append-only file: by the name that a client of it has typed, or by the own name, which
-    /// the server has written.
+    /// Finds a command from a master or an append-only file. It may have the name that a client typed, or the
+    /// original name if the server generated it.
     #[inline]
     pub(crate) fn lookup_propagated(&self, name: &[u8]) -> Option<&'static Command> {
         self.lookup(name).or_else(|| super::lookup(name))
@@ -71,7 +71,7 @@ impl Names {
             .filter(move |command| exists(command.spec.name, sentinel) && !hidden(command.spec.name))
     }
 
-    /// Finds what is called, and checks the number of arguments. The error is the whole text for the client.
+    /// Finds the command or subcommand, and checks its arity.
     #[inline]
     pub(crate) fn resolve(&self, args: Args<'_>, sentinel: bool) -> Result<Call, String> {
         let call = self.find(args, sentinel)?;
@@ -81,11 +81,11 @@ impl Names {
         Ok(call)
     }
 
-    /// The same with any number of arguments.
+    /// Like `resolve`, without the arity check.
     #[inline]
     pub(crate) fn find(&self, args: Args<'_>, sentinel: bool) -> Result<Call, String> {
         let command = self.lookup(args.name()).filter(|command| {
-            // The first comparison is all that a node with data spends on it.
+            // On a data node, only the first condition is normally evaluated.
             !(sentinel || command.spec.group == "sentinel") || exists(command.spec.name, sentinel)
         });
         let Some(command) = command else { return Err(unknown_command(args)) };
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_that_is_taken_over_means_the_new_command_everywhere() {
+    fn a_reassigned_name_always_resolves_to_its_new_command() {
         let mut names = Names::default();
         names.rename("set".into(), "write".into());
         names.rename("del".into(), "set".into());

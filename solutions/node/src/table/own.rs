@@ -3,7 +3,7 @@
 
 use keyspace::{CommandSpec, command_table};
 
-/// The commands that need a connection, the server or replication, in the order in which the node lists their handlers.
+/// The commands that need a connection, the server or replication, in the same order as their handlers.
 pub(crate) static OWN: &[CommandSpec] = command_table! {
     "auth"         -2 "connection"   [NOSCRIPT LOADING STALE FAST NO_AUTH ALLOW_BUSY];
     "acl"          -2 "server"       [];
@@ -62,8 +62,8 @@ pub(crate) static OWN: &[CommandSpec] = command_table! {
     "watch"        -2 "transactions" [NOSCRIPT LOADING STALE FAST ALLOW_BUSY] keys(ALL [RO]);
 };
 
-/// Every subcommand, by its full name. Redis checks, counts and lists `CLIENT KILL` as a command of its own, apart from
-/// `CLIENT`. The rows of one family stand together.
+/// Every subcommand, by its full name. Redis checks, counts and lists `CLIENT KILL` separately from `CLIENT`.
+/// The subcommands of one command must be adjacent.
 pub(super) static SUBCOMMANDS: &[CommandSpec] = command_table! {
     "client|caching"       3 "connection" [NOSCRIPT LOADING STALE];
     "client|getname"       2 "connection" [NOSCRIPT LOADING STALE];

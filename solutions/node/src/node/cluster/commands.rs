@@ -1,4 +1,4 @@
-//! `CLUSTER`: what it is asked, and who answers.
+//! The `CLUSTER` command: dispatches its subcommands.
 
 use core_types::{Args, Reply};
 
@@ -39,7 +39,7 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"flushslots" => act(node, conn, slots::flush),
         b"setslot" => {
             act(node, conn, |context| slots::set(context, args));
-            // Now, so that this client's next `WAIT` covers it.
+            // Propagate now, so that this client's next `WAIT` covers the change.
             node.replicate_migrations();
         }
         b"meet" if args.len() <= 5 => act(node, conn, |context| membership::meet(context, args)),
@@ -70,20 +70,20 @@ pub(crate) fn cluster(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     node.answer_when_saved(conn, begin, args);
 }
 
-/// The cluster of a node that has one.
+/// The cluster state. The node must be in cluster mode.
 pub(super) fn known(node: &mut Node) -> &mut Cluster {
     node.cluster.as_mut().expect("CLUSTER was refused before")
 }
 
-/// `+OK`, or why not.
+/// Runs a subcommand, and replies with `+OK` or its error.
 fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> Result<(), Refusal>) {
     let done = node.in_cluster(act).unwrap_or(Ok(()));
-    // The client that gives away slots may listen to their channels itself.
+    // The client that gives up slots may itself subscribe to their shard channels.
     node.drop_own_channels(conn);
     conn.encoder().done(done);
 }
 
-/// A number, or why not.
+/// Replies with a number or an error.
 fn answer(conn: &mut Conn, count: Result<i64, Refusal>) {
     match count {
         Ok(number) => conn.encoder().integer(number),

@@ -1,4 +1,4 @@
-//! The cluster's place in the node: its connections among the others, and all that it asks for.
+//! The host of the cluster state machine: manages the bus connections and carries out the outputs.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +16,13 @@ use crate::node::conn::{Conn, Kind};
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
 
-/// A node that does not read our answers, and is no member, is cut off when so many bytes of them wait. Redis keeps all of
-/// them.
-const MOST_FOR_A_STRANGER: usize = 1 << 20;
+/// A peer that is not a member is disconnected when this much output is pending for it. Redis has no limit.
+const NON_MEMBER_OUTPUT_LIMIT: usize = 1 << 20;
 
-/// What a connection of the bus is besides a connection.
+/// The bus state of a connection.
 #[derive(Debug)]
 pub(crate) struct BusConn {
-    /// `None`: it was not accepted.
+    /// `None` if the cluster did not accept the connection.
     link: Option<LinkId>,
     decoder: Decoder,
 }
@@ -32,16 +31,16 @@ pub(crate) struct BusConn {
 #[derive(Debug, Default)]
 pub(crate) struct BusConns {
     by_link: BTreeMap<LinkId, ConnId>,
-    /// How many there are, those included that are being closed.
+    /// The number of bus connections, including those that are closing.
     open: usize,
-    /// The cluster's outputs are being carried out. New ones come after those.
+    /// The cluster's outputs are being carried out. Nested events append theirs to the queue.
     serving: bool,
-    /// Packets of this kind are lost, for a test.
+    /// Incoming packets of this type are dropped, for tests.
     pub(super) dropped: Option<u16>,
 }
 
 impl Node {
-    /// Lets the cluster deal with an event, and does what it asks for. `None`: this is no node of a cluster.
+    /// Runs an event on the cluster state machine, and carries out its outputs. `None` outside a cluster.
     pub(crate) fn in_cluster<T>(&mut self, act: impl FnOnce(&mut Context<'_>) -> T) -> Option<T> {
         self.cluster.as_ref()?;
         let data = Data {
@@ -92,7 +91,7 @@ impl Node {
                 let Some(mut conn) = self.conns.take(id) else { return };
                 let is_member =
                     self.cluster.as_ref().is_some_and(|cluster| cluster.member_of_link(link).is_some());
-                if !is_member && conn.out.len() > MOST_FOR_A_STRANGER {
+                if !is_member && conn.out.len() > NON_MEMBER_OUTPUT_LIMIT {
                     self.close_taken(&mut conn);
                 } else {
                     let from = conn.queued_until();
@@ -124,8 +123,7 @@ impl Node {
     }
 
     fn new_bus_conn(&mut self, link: Option<LinkId>) -> Kind {
-        // The longest message of `PUBLISH` that another node may send: a channel and a message, each as long as a client
-        // may send it.
+        // The largest `PUBLISH` packet holds a channel and a message, each of the maximum bulk length.
         let longest = (self.config.proto_max_bulk_len as u64).saturating_mul(2);
         self.cluster_host.bus.open += 1;
         Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }))
@@ -135,7 +133,7 @@ impl Node {
     pub fn accept_bus(&mut self, now: Millis, peer: Peer) -> ConnId {
         self.now = now;
         let id = self.conns.open(peer.addr.clone(), peer.local_addr.clone(), now);
-        // Its packets may change the data set: not while that is being loaded.
+        // Bus packets can change the data set, so refuse connections while it is loading.
         let ready = !self.persistence.is_loading();
         let accept = |context: &mut Context<'_>| context.accept(ip_of(&peer.addr), ip_of(&peer.local_addr));
         let link = if ready { self.in_cluster(accept) } else { None };
@@ -161,7 +159,7 @@ impl Node {
         self.cluster_host.bus.open
     }
 
-    /// Takes a connection that is gone out of the table.
+    /// Removes a closed connection from the table.
     pub(crate) fn forget_conn(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let conn = self.conns.remove(id)?;
         self.cluster_host.bus.open -= usize::from(matches!(conn.kind, Kind::Bus(_)));
@@ -173,14 +171,14 @@ impl Node {
         self.cluster.as_ref()?.member_of_link(self.conns.get(id)?.link()?)
     }
 
-    /// Bytes on a connection of the bus.
+    /// Handles bytes on a bus connection.
     pub(crate) fn receive_for_bus(&mut self, mut conn: Box<Conn>, data: &[u8]) {
         let id = conn.id;
         if let Kind::Bus(bus) = &mut conn.kind {
             bus.decoder.feed(data);
         }
         self.conns.put_back(conn);
-        // A packet may end the connection it came on.
+        // Handling a packet may close its connection.
         while let Some(Conn { kind: Kind::Bus(bus), closing: false, addr, .. }) = self.conns.get_mut(id) {
             let Some(link) = bus.link else { break };
             match bus.decoder.next() {
@@ -214,8 +212,8 @@ impl Node {
 
     fn receive_packet(&mut self, id: ConnId, link: LinkId, packet: &Packet<'_>) {
         let sender = self.in_cluster(|context| context.sender_of(link, packet)).flatten();
-        // In a test: now that we know the sender, it may be cut off from us. A connection on which something is lost cannot
-        // live on: the other end would wait for our answer for ever.
+        // A test partition applies as soon as we know the sender. Close the connection after dropping the
+        // packet, or the sender would wait for our reply forever.
         if sender.is_some() && self.is_cut(id) {
             return self.close(id);
         }
@@ -232,7 +230,7 @@ impl Node {
         self.log(LogLevel::Warning, text);
     }
 
-    /// A node counts every packet, good or bad, if only its kind exists.
+    /// Counts a packet of a known type, whether or not it is valid.
     fn count_received(&mut self, kind: u16) {
         if let Some(cluster) = &mut self.cluster
             && let Some(count) = cluster.received.get_mut(usize::from(kind))
@@ -241,7 +239,7 @@ impl Node {
         }
     }
 
-    /// A connection that the cluster asked for is established.
+    /// Handles an established connection, if it belongs to the bus.
     pub(crate) fn bus_connected(&mut self, id: ConnId) {
         let Some(conn) = self.conns.get(id) else { return };
         let Some(link) = conn.link() else { return };
@@ -249,7 +247,7 @@ impl Node {
         self.in_cluster(|context| context.connected(link, &its_ip, &our_ip));
     }
 
-    /// A connection that was asked for could not be made.
+    /// Handles a failed connection attempt, if it belongs to the bus.
     pub(crate) fn bus_connect_failed(&mut self, conn: &Conn, why: &str) {
         if let Some(link) = conn.link() {
             self.cluster_host.bus.by_link.remove(&link);
@@ -257,7 +255,7 @@ impl Node {
         }
     }
 
-    /// A connection of the bus ends.
+    /// Handles the end of a bus connection.
     pub(crate) fn bus_lost(&mut self, conn: &Conn) {
         if let Some(link) = conn.link() {
             self.cluster_host.bus.by_link.remove(&link);
@@ -267,7 +265,7 @@ impl Node {
         }
     }
 
-    /// Time passes.
+    /// Runs the bus timer, if it is due.
     pub(crate) fn bus_tick(&mut self) {
         let is_due = self.cluster.as_ref().is_some_and(|cluster| cluster.is_tick_due(self.now));
         if !is_due || self.persistence.is_exiting() {
@@ -279,8 +277,8 @@ impl Node {
         self.in_cluster(|context| context.tick_bus());
     }
 
-    /// Ten times a second, once the data set is loaded: a replica that followed its master before that would lose what it
-    /// has received to its own files. Redis serves no timers while it loads.
+    /// The cluster's cron, ten times a second. As in Redis, it does not run while loading: the loaded files
+    /// would overwrite what a replica had received from its master.
     pub(crate) fn cluster_cron(&mut self) {
         if !self.persistence.is_loading() && self.in_cluster(|context| context.tick()).is_some() {
             self.redirect_waiting();
@@ -297,7 +295,7 @@ impl Node {
         }
     }
 
-    /// Tells our replicas which slots are being migrated. Not during a pause, in which the offset must stand still.
+    /// Sends the slot migration states to our replicas. Not during a pause, when the offset must not change.
     pub(crate) fn replicate_migrations(&mut self) {
         let is_paused = self.is_paused();
         if let Some(cluster) = self.cluster.as_mut().filter(|_| !is_paused) {
@@ -305,7 +303,7 @@ impl Node {
         }
     }
 
-    /// A replica begins to read our stream, and has missed what it said about migrations.
+    /// Schedules all migration states to be sent again, for a replica that has missed them.
     pub(crate) fn repeat_migrations(&mut self) {
         if let Some(cluster) = &mut self.cluster {
             cluster.replicated.repeat();
@@ -317,7 +315,7 @@ impl Node {
         self.in_cluster(|context| context.receive_pause_request(link, replica));
     }
 
-    /// How much memory the connections of the bus take, with their buffers, which may be empty (`mem_cluster_links`).
+    /// The memory of the bus connections, including unused buffer capacity (`mem_cluster_links`).
     pub(crate) fn bus_memory(&self) -> usize {
         let of = |conn: &Conn| match &conn.kind {
             Kind::Bus(bus) => size_of_val(&**bus) + conn.memory() + bus.decoder.allocated(),
@@ -329,7 +327,7 @@ impl Node {
         }
     }
 
-    /// How many bytes wait on a connection, and how much memory they take (`CLUSTER LINKS`).
+    /// The length and the capacity of a link's output buffer (`CLUSTER LINKS`).
     pub(super) fn bus_waiting(&self, link: LinkId) -> (usize, usize) {
         let conn = self.cluster_host.bus.by_link.get(&link).and_then(|id| self.conns.get(*id));
         conn.map_or((0, 0), |conn| (conn.out.len(), conn.out.capacity()))
@@ -358,7 +356,7 @@ impl Node {
         }
     }
 
-    /// Closes connections on which too much waits: the other node does not read.
+    /// Closes links that exceed `cluster-link-sendbuf-limit` because their peer does not read.
     fn enforce_link_limit(&mut self) {
         let limit = self.config.cluster_link_sendbuf_limit;
         if limit == 0 {
@@ -367,7 +365,7 @@ impl Node {
         let is_full = |link: &LinkId| self.bus_waiting(*link).1 as u64 > limit;
         let full: Vec<LinkId> = self.cluster_host.bus.by_link.keys().copied().filter(is_full).collect();
         for link in full {
-            // The output that waits is not worth waiting for.
+            // Discard the pending output, so that the close does not wait for it.
             if let Some(conn) =
                 self.cluster_host.bus.by_link.get(&link).and_then(|id| self.conns.get_mut(*id))
             {

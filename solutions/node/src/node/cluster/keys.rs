@@ -1,4 +1,4 @@
-//! The keys of a slot: told to an operator, and deleted when the slot has gone.
+//! Counting, listing and deleting the keys of a slot.
 
 use core_types::{Args, ArgsBuf, Reply, Slot};
 use keyspace::Keyspace;
@@ -17,15 +17,15 @@ pub(super) fn count(keyspace: &Keyspace, args: Args<'_>) -> Result<i64, Refusal>
 /// `CLUSTER GETKEYSINSLOT slot count`
 pub(super) fn list(keyspace: &Keyspace, reply: &mut Encoder<'_>, args: Args<'_>) {
     let asked = integer_at(args, 2).and_then(|slot| {
-        let most = integer_at(args, 3)?;
+        let limit = integer_at(args, 3)?;
         let slot = u16::try_from(slot).ok().and_then(Slot::new);
-        let most = usize::try_from(most).ok();
-        slot.zip(most).ok_or_else(|| "ERR Invalid slot or number of keys".into())
+        let limit = usize::try_from(limit).ok();
+        slot.zip(limit).ok_or_else(|| "ERR Invalid slot or number of keys".into())
     });
     match asked {
-        Ok((slot, most)) => {
+        Ok((slot, limit)) => {
             let db = keyspace.db(0);
-            let count = db.count_in_slot(slot).min(most);
+            let count = db.count_in_slot(slot).min(limit);
             reply.array(count);
             db.keys_in_slot(slot).take(count).for_each(|key| reply.bulk(key));
         }
@@ -34,7 +34,7 @@ pub(super) fn list(keyspace: &Keyspace, reply: &mut Encoder<'_>, args: Args<'_>)
 }
 
 impl Node {
-    /// Deletes the keys of slots that are not ours any more, and tells the replicas. How many keys there were.
+    /// Deletes the keys of a slot that we no longer own, and propagates that. Returns the number of keys.
     pub(crate) fn delete_keys_in_slot(&mut self, slot: Slot) -> usize {
         let keys: Vec<Box<[u8]>> = self.keyspace.db(0).keys_in_slot(slot).map(Box::from).collect();
         for key in &keys {

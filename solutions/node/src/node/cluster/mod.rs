@@ -4,8 +4,8 @@
 //! - `storage`: when `nodes.conf` is read and written.
 //! - `commands`, `steering`: `CLUSTER`, and how tests disturb it.
 //! - `routing`: every command on its way in. The decision is chapter 8's.
-//! - `keys`: the keys of a slot; `migrate`: keys on their way to another node, which does not stop this one, but inside a
-//!   transaction.
+//! - `keys`: the keys of a slot; `migrate`: keys on their way to another node, which does not stop this one,
+//!   but inside a transaction.
 
 mod commands;
 mod host;
@@ -18,7 +18,7 @@ mod storage;
 pub(super) use commands::cluster;
 pub(crate) use host::BusConn;
 pub(crate) use migrate::{Ended, MigrateSocket, Migration, migrate};
-pub(super) use routing::says;
+pub(super) use routing::set_routing_flag;
 
 /// What the node keeps for its cluster, besides the state machine.
 #[derive(Default)]

@@ -1,5 +1,5 @@
-//! Every command on its way in: served here, or sent elsewhere. The decision is chapter 8's
-//! ([`route`](crate::layers::redirection::route)); this is where its questions are answered.
+//! Routing: decides whether a command is served here or redirected. The decision is chapter 8's
+//! [`route`](crate::layers::redirection::route), and this module supplies its inputs.
 
 use core_types::{Args, Endpoint, NodeId, Reply, Slot, SlotSet};
 use keyspace::{CommandSpec, Flags};
@@ -13,11 +13,11 @@ use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
 use crate::table::Call;
 
-/// Commands whose "keys" are channels: nothing has to exist for them, and a slot on the move serves them.
+/// Commands whose "keys" are shard channels. Channels always count as present, even in a migrating slot.
 const ON_CHANNELS: [&str; 3] = ["spublish", "ssubscribe", "sunsubscribe"];
 
 impl Node {
-    /// Why this command is not served here: the whole text for the client. Only for a node of a cluster.
+    /// The redirection or error for a command that cannot be served here.
     pub(crate) fn redirection(&self, conn: &Conn, call: Call, args: Args<'_>) -> Option<String> {
         let cluster = self.cluster.as_ref()?;
         let spec = call.spec;
@@ -29,7 +29,7 @@ impl Node {
             };
             let keys = || {
                 commands()
-                    .flat_map(|(spec, args)| spec.key_places(args).filter_map(move |place| args.get(place)))
+                    .flat_map(|(spec, args)| spec.key_places(args).filter_map(move |index| args.get(index)))
             };
             let mut asked = asked_about(keys())?;
             asked.write = transaction.any(Flags::WRITE);
@@ -38,7 +38,7 @@ impl Node {
         if spec.keys.first == 0 && !spec.flags.contains(Flags::MOVABLE_KEYS) {
             return None;
         }
-        let keys = || spec.key_places(args).filter_map(|place| args.get(place));
+        let keys = || spec.key_places(args).filter_map(|index| args.get(index));
         let mut asked = asked_about(keys())?;
         asked.write = spec.flags.contains(Flags::WRITE);
         asked.migrate = spec.name == "migrate";
@@ -55,14 +55,14 @@ impl Node {
         keys: impl Iterator<Item = &'a [u8]>,
     ) -> Option<String> {
         let slot = asked.slot?;
-        asked.asking |= conn.says.asking;
-        // A replica serves its master's channels to all clients: a channel has no old data that one could read there.
-        asked.read_only = conn.says.read_only || channels;
+        asked.asking |= conn.routing.asking;
+        // A replica serves its master's channels without `READONLY`, because channels have no stale data.
+        asked.read_only = conn.routing.read_only || channels;
         let held = || {
             let mut held = KeyCounts::default();
             for key in keys {
-                let there = self.keyspace.db(0).get(key).is_some_and(|entry| !entry.is_expired(self.now));
-                match there || channels {
+                let exists = self.keyspace.db(0).get(key).is_some_and(|entry| !entry.is_expired(self.now));
+                match exists || channels {
                     true => held.present += 1,
                     false => held.missing += 1,
                 }
@@ -70,9 +70,9 @@ impl Node {
             held
         };
         let view = self.view(cluster, slot, channels);
-        // The usual case must cost no more than this.
-        let way = route(&asked, &view, held);
-        if way == Route::Serve { None } else { way.error(slot, |id| self.place_of(cluster, id)) }
+        // Keep the common case cheap: only an error needs the member's address.
+        let decision = route(&asked, &view, held);
+        if decision == Route::Serve { None } else { decision.error(slot, |id| self.endpoint_of(cluster, id)) }
     }
 
     fn view(&self, cluster: &Cluster, slot: Slot, channels: bool) -> View<NodeId> {
@@ -98,8 +98,8 @@ impl Node {
         }
     }
 
-    /// Where clients reach a member, as it is told to them.
-    fn place_of(&self, cluster: &Cluster, id: &NodeId) -> Endpoint {
+    /// The client address of a member, as it appears in redirections.
+    fn endpoint_of(&self, cluster: &Cluster, id: &NodeId) -> Endpoint {
         let member = cluster.member(id);
         Endpoint::new(
             member.map_or("", |member| preferred_name(&self.config, member)),
@@ -107,18 +107,17 @@ impl Node {
         )
     }
 
-    /// Answers with a redirection, if there is one.
+    /// Replies with a redirection, if the command needs one. Returns true if it did.
     pub(crate) fn redirect(&mut self, conn: &mut Conn, call: Call, args: Args<'_>) -> bool {
         let Some(text) = self.redirection(conn, call, args) else { return false };
-        self.send_away(conn, call, &text);
-        Node::dealt_with(conn, Some(call));
+        self.reject_redirected(conn, call, &text);
+        Node::update_routing_flags(conn, Some(call));
         true
     }
 
-    /// The command was sent away. A transaction it belongs to cannot run without it; one that was sent away itself is
-    /// over.
+    /// Rejects a redirected command. This aborts its transaction, and a redirected `EXEC` discards it.
     #[cold]
-    pub(crate) fn send_away(&mut self, conn: &mut Conn, call: Call, text: &str) {
+    pub(crate) fn reject_redirected(&mut self, conn: &mut Conn, call: Call, text: &str) {
         self.stats.command(call.index).rejected += 1;
         if call.spec.name == "exec" {
             conn.transaction = None;
@@ -131,8 +130,8 @@ impl Node {
         self.stats.count_error(&conn.out[begin + 1..]);
     }
 
-    /// A client of a cluster's node has got its answer: what it had said for one command is over.
-    pub(crate) fn dealt_with(conn: &mut Conn, call: Option<Call>) {
+    /// Updates the `ASKING` and `READONLY` flags after a command has been answered.
+    pub(crate) fn update_routing_flags(conn: &mut Conn, call: Option<Call>) {
         let name = call.map_or("", |call| call.spec.name);
         let in_transaction = conn.transaction.is_some();
         let failed = conn.out.last().is_none();
@@ -144,10 +143,10 @@ impl Node {
             () if name == "reset" => LastCommand::Reset,
             () => LastCommand::Other,
         };
-        conn.says.after(dealt, in_transaction);
+        conn.routing.after(dealt, in_transaction);
     }
 
-    /// A client begins to wait for these keys.
+    /// Records the slots of the keys that a client blocks on.
     pub(crate) fn note_awaited_slots(&mut self, keys: &[Box<[u8]>]) {
         if self.cluster.is_some() {
             for key in keys {
@@ -156,8 +155,8 @@ impl Node {
         }
     }
 
-    /// Clients that wait for keys of slots which are not ours any more are sent after them, as are all while the cluster
-    /// is down. (`clusterRedirectBlockedClientIfNeeded`)
+    /// Redirects clients that are blocked on slots we no longer serve, or all of them if the cluster is down
+    /// (`clusterRedirectBlockedClientIfNeeded`).
     pub(super) fn redirect_waiting(&mut self) {
         if self.blocking.clients() == 0 {
             return;
@@ -165,7 +164,7 @@ impl Node {
         let Some(cluster) = &self.cluster else { return };
         let is_served =
             |slot| cluster.owner(slot) == Some(cluster.me()) || cluster.importing.contains_key(&slot);
-        // Clients are only visited after a slot was lost.
+        // Scan the clients only if a slot was lost.
         let lost: SlotSet =
             self.blocking.slots.iter().filter(|slot| !cluster.health.ok || !is_served(*slot)).collect();
         if lost.is_empty() {
@@ -175,12 +174,12 @@ impl Node {
             let mut keys = conn.blocked.as_ref()?.keys();
             let first = keys.next().filter(|_| matches!(conn.kind, Kind::Client))?;
             if !cluster.health.ok {
-                return Route::Down.error(key_slot(first), |id| self.place_of(cluster, id));
+                return Route::Down.error(key_slot(first), |id| self.endpoint_of(cluster, id));
             }
             std::iter::once(first).chain(keys).map(key_slot).find_map(|slot| {
-                let way =
+                let decision =
                     lost.contains(slot).then(|| cluster.owner(slot).map_or(Route::Unbound, Route::Moved))?;
-                way.error(slot, |id| self.place_of(cluster, id))
+                decision.error(slot, |id| self.endpoint_of(cluster, id))
             })
         };
         let leave: Vec<(ConnId, String)> =
@@ -189,11 +188,11 @@ impl Node {
             self.blocking.slots.remove(slot);
         }
         for (id, text) in leave {
-            self.give_up(id, Some(&text));
+            self.abort_wait(id, Some(&text));
         }
     }
 
-    /// What a node of a cluster refuses because it has one database only.
+    /// The error for a command that needs other databases or arbitrary keys, which a cluster does not allow.
     pub(crate) fn refused_in_cluster(&self, spec: &CommandSpec, args: Args<'_>) -> Option<&'static str> {
         self.cluster.as_ref()?;
         match spec.name {
@@ -206,27 +205,27 @@ impl Node {
     }
 
     fn refused_copy(&self, args: Args<'_>) -> Option<&'static str> {
-        let chosen = (3..args.len().saturating_sub(1)).find(|place| args.is(*place, "db"))?;
+        let chosen = (3..args.len().saturating_sub(1)).find(|index| args.is(*index, "db"))?;
         let db = usize::try_from(parse_integer(&args[chosen + 1])?).ok()?;
         let elsewhere = db > 0 && db < self.keyspace.databases();
         elsewhere.then_some("ERR Copying to another database is not allowed in cluster mode")
     }
 }
 
-/// The keys that a pattern names may be in any slot.
+/// Rejects the `SORT` patterns, because the keys that they name may be in any slot.
 fn refused_sort(args: Args<'_>) -> Option<&'static str> {
-    for place in 2..args.len().saturating_sub(1) {
-        if args.is(place, "by") && args[place + 1].contains(&b'*') {
+    for index in 2..args.len().saturating_sub(1) {
+        if args.is(index, "by") && args[index + 1].contains(&b'*') {
             return Some("ERR BY option of SORT denied in Cluster mode.");
         }
-        if args.is(place, "get") {
+        if args.is(index, "get") {
             return Some("ERR GET option of SORT denied in Cluster mode.");
         }
     }
     None
 }
 
-/// A command by its keys; `None`: it has none.
+/// The routing request for these keys; `None` if there are none.
 fn asked_about<'a>(mut keys: impl Iterator<Item = &'a [u8]>) -> Option<Asked> {
     let first = keys.next()?;
     let mut asked = Asked::about([key_slot(first)], false);
@@ -237,12 +236,12 @@ fn asked_about<'a>(mut keys: impl Iterator<Item = &'a [u8]>) -> Option<Asked> {
     Some(asked)
 }
 
-/// What `ASKING`, `READONLY` and `CLUSTER` say where there is no cluster.
+/// The error for cluster commands outside a cluster.
 pub(crate) const DISABLED: &str = "ERR This instance has cluster support disabled";
 
-/// `ASKING`, `READONLY` and `READWRITE`. The connection remembers what it has said when the command has been dealt with: an
-/// `ASKING` is meant for the next one.
-pub(crate) fn says(in_cluster: bool, conn: &mut Conn) {
+/// `ASKING`, `READONLY` and `READWRITE`. The flags are set only after the command, because `ASKING` applies
+/// to the next one.
+pub(crate) fn set_routing_flag(in_cluster: bool, conn: &mut Conn) {
     match in_cluster {
         true => conn.encoder().simple("OK"),
         false => conn.encoder().error(DISABLED),

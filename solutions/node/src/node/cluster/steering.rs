@@ -1,4 +1,4 @@
-//! How tests disturb the bus: `DEBUG DROP-CLUSTER-PACKET-FILTER` and `DEBUG CLUSTERLINK KILL`.
+//! Fault injection on the bus: `DEBUG DROP-CLUSTER-PACKET-FILTER` and `DEBUG CLUSTERLINK KILL`.
 
 use core_types::Args;
 
@@ -6,7 +6,7 @@ use crate::cluster::{Flag, Refusal, integer_at, known_at, text_at};
 use crate::node::Node;
 
 impl Node {
-    /// From now on packets of this kind are passed over when they arrive; -1: none are.
+    /// Drops incoming packets of the given type from now on. The type -1 turns the filter off.
     pub(crate) fn drop_packets(&mut self, args: Args<'_>) -> Result<(), Refusal> {
         self.cluster_host.bus.dropped = u16::try_from(integer_at(args, 2)?).ok();
         Ok(())

@@ -1,31 +1,30 @@
-//! When `nodes.conf` is read and written.
+//! Reading and writing `nodes.conf`.
 //!
-//! # What is promised
+//! # Durability
 //!
-//! As in Redis 7.0 there are two kinds of changes, and neither is told before it is as safe as it should be:
+//! As in Redis 7.0, there are two levels of durability. No change is announced before it reaches its level:
 //!
-//! - **Saved** ([`must_save`](Cluster::must_save)): the system has it, so that it survives the process, whatever kills
-//!   it. Slots that an operator gives, takes or moves; members that come and go. If the machine dies right after, the
-//!   operator asks again, or `fix` does.
-//! - **Synced** ([`must_sync`](Cluster::must_sync)): the disk has it. Epochs and votes, a change of roles, slots that
-//!   another node claims: what was told to others and then forgotten could be used twice.
+//! - **Saved** ([`must_save`](Cluster::must_save)): written to the operating system, so it survives a process
+//!   crash. This covers slots that an operator assigns, removes or moves, and membership changes. After a
+//!   power failure, the operator repeats the command or runs `fix`.
+//! - **Synced** ([`must_sync`](Cluster::must_sync)): fsynced to disk. This covers epochs, votes, role changes
+//!   and other nodes' slot claims. An epoch or vote that was announced and then lost could be used twice.
 //!
 //! # How it is written
 //!
-//! The file is filled up with blanks to one block of the disk. As long as it stays that small (some thirty members), the
-//! block is written over in place: a disk writes it whole or not at all, and its length never changes, so that what was
-//! synced before is not at risk while it is written, and a save costs no more than a `write(2)`. A client that waits for that
-//! alone waits for a sync that is under way. A file of several blocks is written beside the old one, synced, and takes
-//! its name.
+//! The file is padded with spaces to one disk block. While it fits (about 30 members), the block is
+//! overwritten in place. A disk writes a block atomically and the length never changes, so synced data is
+//! never at risk, and a save costs one `write(2)`. That write does wait for an fsync in progress. A larger
+//! file is written to a temporary file, fsynced and renamed.
 //!
-//! Changes that come while the disk is at work are written, or synced, together afterwards.
+//! Changes made during a write or an fsync are batched into the next one.
 //!
-//! # Who waits
+//! # What waits for the file
 //!
-//! The client that has asked for the change, what it has sent behind that, and packets to other nodes; nothing else. Redis
-//! stands still while it writes. Here, who only asks ([`ASKS`]) hears at once how it is now, be the disk ever so slow:
-//! that is when an operator wants to look. What is heard so may be forgotten, if the node dies before the disk has it.
-//! `FORGET` and `SET-CONFIG-EPOCH` wait for the disk itself, which Redis leaves to a later sync.
+//! Only the reply to the command that made the change, that client's later replies, and bus packets. Redis
+//! blocks the whole server. Here, queries ([`QUERIES`]) are answered immediately, so an operator can inspect
+//! a node with a slow disk. What they show may be lost if the node crashes before the write. `FORGET` and
+//! `SET-CONFIG-EPOCH` wait for an fsync, which Redis leaves until later.
 
 use bytes::Bytes;
 use core_types::{Args, LogLevel, NodeId};
@@ -39,7 +38,7 @@ use crate::node::barrier::{Change, Record};
 use crate::node::conn::Conn;
 
 /// Subcommands of `CLUSTER` that change nothing.
-const ASKS: [&[u8]; 12] = [
+const QUERIES: [&[u8]; 12] = [
     b"count-failure-reports",
     b"countkeysinslot",
     b"getkeysinslot",
@@ -54,20 +53,20 @@ const ASKS: [&[u8]; 12] = [
     b"slots",
 ];
 
-/// The file, and what is being done with it.
+/// The state of `nodes.conf`.
 #[derive(Default)]
 pub(crate) struct Storage {
     state: State,
-    /// The file is there, we have written it, and it is one block.
+    /// We have written the file, and it is one block long.
     is_block: bool,
     texts: SlotTexts,
-    /// The system has all changes up to this one.
+    /// The last change that has been written.
     written: u64,
-    /// A sync is under way, with all changes up to this one.
+    /// The fsync in flight, and the last change that it covers.
     syncing: Option<(FileId, u64)>,
-    /// Another one is wanted behind it.
+    /// Another fsync is needed.
     to_sync: bool,
-    /// Changes up to here were asked for by `CLUSTER SAVECONFIG` alone: a failure is no reason to end.
+    /// The last change that only `CLUSTER SAVECONFIG` requested. Failing to save it is not fatal.
     on_request: u64,
 }
 
@@ -75,14 +74,14 @@ pub(crate) struct Storage {
 enum State {
     #[default]
     Idle,
-    /// At the start.
+    /// Reading the file at startup.
     Reading { file: FileId, bytes: Vec<u8> },
-    /// With all changes up to this one: in place, or so that another file takes the place of this one.
+    /// Writing all changes up to `change`, in place or through a temporary file.
     Writing { file: FileId, change: u64, in_place: bool },
 }
 
 impl Node {
-    /// At the start: asks for the file. The data set is loaded when it is known. False: this is no node of a cluster.
+    /// Starts reading `nodes.conf`. The data set is loaded afterwards. Returns false outside a cluster.
     pub(crate) fn begin_cluster_load(&mut self) -> bool {
         if !self.config.cluster_enabled {
             return false;
@@ -95,7 +94,7 @@ impl Node {
         true
     }
 
-    /// A node without files of an earlier run begins as a cluster of its own.
+    /// Starts the cluster state machine. Without a saved state, the node forms a new cluster of one.
     pub(crate) fn begin_cluster(&mut self, cluster: Option<Cluster>) {
         let fresh = cluster.is_none();
         let cluster = cluster.unwrap_or_else(|| Cluster::alone(NodeId::random(&mut self.rng), self.now));
@@ -116,7 +115,7 @@ impl Node {
         self.in_cluster(|context| context.start_bus());
     }
 
-    /// True if the event was about the cluster's file.
+    /// Handles an event of `nodes.conf`. Returns false if the event is for another file.
     pub(crate) fn cluster_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
         match &mut self.cluster_host.storage.state {
             State::Reading { file: reading, bytes } if *reading == file => {
@@ -130,7 +129,7 @@ impl Node {
                     FileEvent::Failed(why) => {
                         let name = &self.config.cluster_config_file;
                         let text = format!("Loading the cluster node config from {name}: {why}");
-                        self.give_up_cluster(text);
+                        self.exit_with_error(text);
                     }
                     FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => {}
                 }
@@ -173,17 +172,17 @@ impl Node {
             }
             Err(corrupt) => {
                 self.log(LogLevel::Verbose, format!("nodes file: {}", corrupt.0));
-                self.give_up_cluster("Unrecoverable error: corrupted cluster config file.".into());
+                self.exit_with_error("Unrecoverable error: corrupted cluster config file.".into());
             }
         }
     }
 
-    fn give_up_cluster(&mut self, text: String) {
+    fn exit_with_error(&mut self, text: String) {
         self.warn(text);
         self.ask(Effect::Exit { code: 1 });
     }
 
-    /// Begins to write what has changed, if nothing is being written.
+    /// Starts writing the file, unless a write is in flight.
     pub(super) fn save_cluster(&mut self) {
         let Some(cluster) = &mut self.cluster else { return };
         let storage = &mut self.cluster_host.storage;
@@ -193,7 +192,7 @@ impl Node {
         cluster.todo.save = false;
         let bytes: Bytes = cluster.to_file(&mut storage.texts).into();
         let in_place = storage.is_block && bytes.len() == BLOCK;
-        // A file that takes the other's place is on the disk when it does.
+        // A replaced file needs no extra fsync: it is synced before the rename.
         storage.to_sync |= std::mem::take(&mut cluster.todo.sync) && in_place;
         let change = cluster.change();
         let file = self.persistence.new_file();
@@ -203,13 +202,13 @@ impl Node {
         if in_place {
             return self.file(FileEffect::Overwrite { file, name, bytes });
         }
-        self.write_whole(file, &name, bytes);
+        self.replace_file(file, &name, bytes);
     }
 
-    /// Has what was written in place on the disk, if a change has to be on the disk, and no other sync is under way.
+    /// Starts an fsync after an in-place write, if a change needs one and none is in flight.
     fn sync_cluster(&mut self) {
         let storage = &mut self.cluster_host.storage;
-        // The change to be synced may be in the write that is under way: then the end of that write comes here again.
+        // The write in flight may contain the change. This method is called again when it ends.
         let writing = !matches!(storage.state, State::Idle);
         if !storage.to_sync || storage.syncing.is_some() || writing {
             return;
@@ -221,33 +220,33 @@ impl Node {
         self.file(FileEffect::SyncNamed { file, name });
     }
 
-    /// The file has all changes up to this one: the disk's, or at least the system's.
+    /// Handles the end of a write, or of an fsync if `disk` is set, that covers all changes up to `change`.
     fn cluster_file_reached(&mut self, change: u64, disk: bool, failure: Option<&str>) {
         if let Some(why) = failure {
             self.cluster_host.storage.is_block = false;
             if change > self.cluster_host.storage.on_request {
                 self.log(LogLevel::Verbose, format!("nodes file: {why}"));
-                return self.give_up_cluster("Fatal: can't update cluster config file.".into());
+                return self.exit_with_error("Fatal: can't update cluster config file.".into());
             }
         } else {
             self.cluster_host.storage.written = self.cluster_host.storage.written.max(change);
-            self.mark_safe(Change(Record::Nodes, self.cluster_host.storage.written));
+            self.mark_durable(Change(Record::Nodes, self.cluster_host.storage.written));
             if disk {
-                self.mark_safe(Change(Record::NodesOnDisk, change));
+                self.mark_durable(Change(Record::NodesOnDisk, change));
             }
             self.sync_cluster();
         }
         if disk || failure.is_some() {
             let error = failure.map(|why| format!("ERR error saving the cluster node config: {why}"));
-            self.give_answers(Change(Record::NodesOnDisk, change), error.as_deref());
+            self.send_held_answers(Change(Record::NodesOnDisk, change), error.as_deref());
         }
         self.resume_clients();
     }
 
-    /// Holds the command's answer, which begins at `begin`, until its changes are safe.
+    /// Holds the command's reply, which starts at index `begin`, until its changes are durable.
     pub(super) fn answer_when_saved(&mut self, conn: &mut Conn, begin: usize, args: Args<'_>) {
         let Some(cluster) = &self.cluster else { return };
-        if !cluster.todo.save || ASKS.iter().any(|word| args[1].eq_ignore_ascii_case(word)) {
+        if !cluster.todo.save || QUERIES.iter().any(|word| args[1].eq_ignore_ascii_case(word)) {
             return;
         }
         let change = cluster.change();
@@ -256,9 +255,9 @@ impl Node {
             let record = if cluster.todo.sync { Record::NodesOnDisk } else { Record::Nodes };
             return self.hold_from(conn, conn.sent + begin as u64, Change(record, change));
         }
-        // This one has an answer of its own if the file cannot be written.
+        // `SAVECONFIG` replies with an error if the file cannot be written.
         let answer = conn.out.split_off(begin);
-        self.answer_when_safe(conn, answer, Change(Record::NodesOnDisk, change), args);
+        self.answer_when_durable(conn, answer, Change(Record::NodesOnDisk, change), args);
     }
 
     /// `CLUSTER SAVECONFIG`

@@ -1,7 +1,7 @@
-//! `MODULE`, `SCRIPT` and `FUNCTION` on a server that runs neither modules nor scripts nor functions.
+//! `MODULE`, `SCRIPT` and `FUNCTION`, on a server that supports none of them.
 //!
-//! A question is answered as Redis answers it where there are none: tools ask before they do anything else. Creating one is
-//! refused by name.
+//! Queries get the reply of a Redis with nothing loaded, because tools send them at startup. Attempts to load
+//! something get a specific error.
 
 use core_types::{Args, Reply};
 use keyspace::rdb;
@@ -80,27 +80,27 @@ fn restore(conn: &mut Conn, args: Args<'_>) {
     }
 }
 
-/// `… FLUSH [ASYNC|SYNC]`
+/// Are the arguments of `… FLUSH [ASYNC|SYNC]` valid?
 fn may_flush(args: Args<'_>) -> bool {
     args.len() == 2 || (args.len() == 3 && (args.is(2, "async") || args.is(2, "sync")))
 }
 
-/// What is wrong with `FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]`.
+/// The error in the options of `FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]`, if any.
 fn wrong_option(args: Args<'_>) -> Option<String> {
-    let (mut place, mut named, mut with_code) = (2, false, false);
-    while let Some(option) = args.get(place) {
-        if !with_code && args.is(place, "withcode") {
+    let (mut index, mut named, mut with_code) = (2, false, false);
+    while let Some(option) = args.get(index) {
+        if !with_code && args.is(index, "withcode") {
             with_code = true;
-        } else if !named && args.is(place, "libraryname") {
+        } else if !named && args.is(index, "libraryname") {
             named = true;
-            place += 1;
-            if place == args.len() {
+            index += 1;
+            if index == args.len() {
                 return Some("ERR library name argument was not given".into());
             }
         } else {
             return Some(format!("ERR Unknown argument {}", String::from_utf8_lossy(option)));
         }
-        place += 1;
+        index += 1;
     }
     None
 }

@@ -1,4 +1,4 @@
-//! `ACL`: who may do what.
+//! The `ACL` command: users and their permissions.
 
 use core_types::{Args, Millis, Reply};
 
@@ -46,13 +46,13 @@ pub(crate) fn acl(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         b"genpass" => make_password(node, conn, args),
         b"log" if args.len() > 3 => super::wrong_arguments(conn, &args[1], "ACL"),
         b"log" => show_log(&mut node.acl, node.now, conn, args),
-        b"dryrun" => try_out(node, conn, args),
+        b"dryrun" => dry_run(node, conn, args),
         b"load" | b"save" => node.begin_users_file(conn, args),
         _ => help::answer(&mut conn.encoder(), "ACL", help::ACL),
     }
 }
 
-/// `ACL SETUSER name rule …`: all rules, or none of them.
+/// `ACL SETUSER name rule …`: applies all rules or none.
 fn set_user(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let name = &args[2];
     if !is_word(name) {
@@ -66,20 +66,21 @@ fn set_user(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let known = node.acl.find(name).and_then(|id| node.acl.user(id)).cloned();
     let mut user = known.unwrap_or_else(|| User::new(all_channels));
     for rule in rules {
-        if let Err(fault) = user.apply(&rule, all_channels) {
+        if let Err(error) = user.apply(&rule, all_channels) {
             let rule = String::from_utf8_lossy(&rule).into_owned();
-            let text = format!("ERR Error in ACL SETUSER modifier '{rule}': {fault}");
+            let text = format!("ERR Error in ACL SETUSER modifier '{rule}': {error}");
             return conn.encoder().error(&text);
         }
     }
     let id = node.acl.put(name, user.clone());
     conn.encoder().simple("OK");
-    // Clients that listen to what they may not hear any more are disconnected.
-    let hears_too_much = |other: &Conn| {
-        let heard = |(space, channel): &(Space, Box<[u8]>)| !user.may_hear(channel, *space == Space::Pattern);
-        other.user == id && other.subscriptions.iter().any(heard)
+    // Disconnect clients that subscribe to channels they may no longer access.
+    let has_forbidden_channel = |other: &Conn| {
+        let is_forbidden =
+            |(space, channel): &(Space, Box<[u8]>)| !user.may_subscribe(channel, *space == Space::Pattern);
+        other.user == id && other.subscriptions.iter().any(is_forbidden)
     };
-    end_connections(node, conn, hears_too_much);
+    end_connections(node, conn, has_forbidden_channel);
 }
 
 /// `ACL DELUSER name …`
@@ -92,7 +93,7 @@ fn delete_users(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     end_connections(node, conn, |other| gone.contains(&other.user));
 }
 
-/// Ends the connections of clients and replicas that fit. Ours still hears the reply.
+/// Closes the matching clients and replicas. The calling client still gets its reply.
 fn end_connections(node: &mut Node, conn: &mut Conn, fits: impl Fn(&Conn) -> bool) {
     let others = node.conns.iter().filter(|other| other.is_client() && fits(other));
     for id in others.map(|other| other.id).collect::<Vec<_>>() {
@@ -134,21 +135,22 @@ fn show_selector(reply: &mut dyn Reply, selector: &Selector) {
 
 /// `ACL GENPASS [bits]`
 fn make_password(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    const MOST_BITS: i64 = 4096;
+    const MAX_BITS: i64 = 4096;
     let bits = args.get(2).map_or(Some(256), parse_integer);
     let Some(bits) = bits else {
         return conn.encoder().error("ERR value is not an integer or out of range");
     };
-    if !(1..=MOST_BITS).contains(&bits) {
+    if !(1..=MAX_BITS).contains(&bits) {
         let text = format!(
-            "ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to {MOST_BITS}"
+            "ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to {MAX_BITS}"
         );
         return conn.encoder().error(&text);
     }
     let digits = (bits as usize).div_ceil(4);
     let mut bytes = vec![0; digits.div_ceil(2)];
     if !node.gauges.meters.fill_with_secrets(&mut bytes) {
-        // The node's own generator is seeded: other values that it has produced, such as the run ID, would reveal the password.
+        // Never fall back to the node's seeded generator: values such as the run ID would reveal the
+        // password.
         return conn.encoder().error("ERR the system has no source of random numbers");
     }
     let password: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -181,10 +183,10 @@ fn show_log(acl: &mut Acl, now: Millis, conn: &mut Conn, args: Args<'_>) {
     }
 }
 
-/// `ACL DRYRUN name command …`: would this be allowed?
-fn try_out(node: &Node, conn: &mut Conn, args: Args<'_>) {
+/// `ACL DRYRUN name command …`: checks the permissions without running the command.
+fn dry_run(node: &Node, conn: &mut Conn, args: Args<'_>) {
     let acl = &node.acl;
-    let text = |place: usize| String::from_utf8_lossy(&args[place]).into_owned();
+    let text = |index: usize| String::from_utf8_lossy(&args[index]).into_owned();
     let Some(id) = acl.find(&args[2]) else {
         return conn.encoder().error(&format!("ERR User '{}' not found", text(2)));
     };
@@ -199,8 +201,8 @@ fn try_out(node: &Node, conn: &mut Conn, args: Args<'_>) {
     let why = match acl.check(id, call, called) {
         Ok(()) => return conn.encoder().simple("OK"),
         Err(Denied::Command) => format!("run the '{}' command", call.spec.name),
-        Err(Denied::Key(place)) => format!("access the '{}' key", text(3 + place)),
-        Err(Denied::Channel(place)) => format!("access the '{}' channel", text(3 + place)),
+        Err(Denied::Key(index)) => format!("access the '{}' key", text(3 + index)),
+        Err(Denied::Channel(index)) => format!("access the '{}' channel", text(3 + index)),
         Err(Denied::Pattern(option, _)) => format!("use the {option} option of SORT"),
     };
     conn.encoder().bulk(format!("This user has no permissions to {why}").as_bytes());

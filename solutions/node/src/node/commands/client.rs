@@ -1,4 +1,4 @@
-//! `CLIENT`: what a connection can ask about itself and the others, and do to them.
+//! The `CLIENT` command: inspecting and controlling connections.
 
 use core_types::{Args, Millis, Protocol, Reply};
 
@@ -11,7 +11,7 @@ use crate::node::conn::{Conn, Kind, Replies};
 use crate::node::transaction::Transaction;
 use crate::table::help;
 
-/// `CLIENT subcommand`. The table has seen to it that there is such a subcommand, with so many arguments.
+/// `CLIENT subcommand`. The command table has already checked the subcommand and its arity.
 pub(crate) fn client(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match args[1].to_ascii_lowercase().as_slice() {
         b"id" => {
@@ -69,7 +69,7 @@ pub(crate) fn client(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled",
         ),
         b"tracking" if args.is(2, "off") => conn.encoder().simple("OK"),
-        // This server does not remember what a client has read, so it cannot tell the client of changes.
+        // This server does not track what clients read, so it cannot send invalidations.
         b"tracking" => conn.encoder().error("ERR Client tracking is not supported by this server"),
         _ => help::answer(&mut conn.encoder(), "CLIENT", help::CLIENT),
     }
@@ -99,7 +99,7 @@ fn list(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     } else {
         return conn.encoder().error(SYNTAX);
     };
-    // Our own connection is taken out while it is served, so it joins the others here.
+    // The calling connection is taken out of the table, so add it here.
     let others = node.conns.iter().filter(|conn| conn.is_client()).map(|conn| (conn, 0));
     let everybody = others.chain(std::iter::once((&*conn, length_of(args))));
     let everybody = everybody.filter(|(conn, _)| wanted(conn));
@@ -110,7 +110,7 @@ fn list(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     conn.encoder().verbatim("txt", text.as_bytes());
 }
 
-/// The classes by which clients are chosen.
+/// The client types that `CLIENT LIST` and `CLIENT KILL` filter by.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
     Normal,
@@ -132,7 +132,7 @@ impl Class {
 
     fn of_conn(conn: &Conn) -> Class {
         match conn.kind {
-            // The last three are never asked: see `Conn::is_client`.
+            // Only `MasterLink` occurs here: see `Conn::is_client`.
             Kind::MasterLink | Kind::Sentinel(_) | Kind::Migrate(_) | Kind::Bus(_) => Class::Master,
             Kind::Replica => Class::Replica,
             Kind::Client if !conn.subscriptions.is_empty() => Class::Pubsub,
@@ -141,20 +141,20 @@ impl Class {
     }
 }
 
-/// Whom `CLIENT KILL` is about; what is not asked for fits every client.
+/// The filter of `CLIENT KILL`. An unset field matches every client.
 #[derive(Default)]
-struct Victims {
+struct KillFilter {
     id: Option<u64>,
     addr: Option<String>,
     laddr: Option<String>,
     class: Option<Class>,
     user: Option<UserId>,
-    spare_me: bool,
+    skip_me: bool,
 }
 
-impl Victims {
-    fn parse(args: Args<'_>, acl: &Acl) -> Result<Victims, String> {
-        let mut chosen = Victims { spare_me: true, ..Victims::default() };
+impl KillFilter {
+    fn parse(args: Args<'_>, acl: &Acl) -> Result<KillFilter, String> {
+        let mut chosen = KillFilter { skip_me: true, ..KillFilter::default() };
         for at in (2..args.len()).step_by(2) {
             let Some(value) = args.get(at + 1) else { return Err(SYNTAX.into()) };
             let text = || String::from_utf8_lossy(value).into_owned();
@@ -170,7 +170,7 @@ impl Victims {
             } else if args.is(at, "user") {
                 chosen.user = Some(acl.find(value).ok_or_else(|| format!("ERR No such user '{}'", text()))?);
             } else if args.is(at, "skipme") {
-                chosen.spare_me = yes_no(args, at + 1, "yes", "no").ok_or(SYNTAX)?;
+                chosen.skip_me = yes_no(args, at + 1, "yes", "no").ok_or(SYNTAX)?;
             } else {
                 return Err(SYNTAX.into());
             }
@@ -178,25 +178,26 @@ impl Victims {
         Ok(chosen)
     }
 
-    fn contain(&self, conn: &Conn) -> bool {
+    fn matches(&self, conn: &Conn) -> bool {
         !conn.closing
             && self.id.is_none_or(|id| id == conn.client_id)
             && self.addr.as_ref().is_none_or(|addr| *addr == conn.addr)
             && self.laddr.as_ref().is_none_or(|addr| *addr == conn.local_addr)
             && self.class.is_none_or(|class| class == Class::of_conn(conn))
-            // Our master is no user.
+            // The link to our master has no ACL user.
             && self.user.is_none_or(|user| user == conn.user && !matches!(conn.kind, Kind::MasterLink))
     }
 }
 
-/// `CLIENT KILL addr`, and `CLIENT KILL [ID id] [TYPE type] [ADDR addr] [LADDR addr] [USER user] [SKIPME yes|no]`
+/// `CLIENT KILL addr`, and `CLIENT KILL [ID id] [TYPE type] [ADDR addr] [LADDR addr] [USER user] [SKIPME
+/// yes|no]`
 fn kill(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let old_form = args.len() == 3;
     let chosen = if old_form {
         let addr = Some(String::from_utf8_lossy(&args[2]).into_owned());
-        Ok(Victims { addr, ..Victims::default() })
+        Ok(KillFilter { addr, ..KillFilter::default() })
     } else {
-        Victims::parse(args, &node.acl)
+        KillFilter::parse(args, &node.acl)
     };
     let chosen = match chosen {
         Ok(chosen) => chosen,
@@ -205,10 +206,10 @@ fn kill(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let others: Vec<ConnId> = node
         .conns
         .iter()
-        .filter(|other| other.is_client() && chosen.contain(other))
+        .filter(|other| other.is_client() && chosen.matches(other))
         .map(|other| other.id)
         .collect();
-    let me = !chosen.spare_me && chosen.contain(conn);
+    let me = !chosen.skip_me && chosen.matches(conn);
     let killed = others.len() + usize::from(me);
     for id in others {
         node.drop_now(id);
@@ -219,7 +220,7 @@ fn kill(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         (false, _) => conn.encoder().integer(killed as i64),
     }
     if me {
-        // It still hears what it has done.
+        // The client still gets its reply.
         node.close_taken(conn);
     }
 }
@@ -259,7 +260,7 @@ fn unblock(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     };
     let found = u64::try_from(id).ok().and_then(|id| node.blocking.find(id));
     let error = with_error.then_some("UNBLOCKED client unblocked via CLIENT UNBLOCK");
-    let unblocked = found.is_some_and(|id| node.give_up(id, error));
+    let unblocked = found.is_some_and(|id| node.abort_wait(id, error));
     conn.encoder().integer(i64::from(unblocked));
 }
 
@@ -279,32 +280,31 @@ fn reply(conn: &mut Conn, args: Args<'_>) {
     }
 }
 
-/// One line of `CLIENT LIST`: Redis's fields in Redis's order. What belongs to its way of buffering (the
-/// free part of the query buffer, the list of reply blocks) is told as far as there is such a thing here.
+/// One line of `CLIENT LIST`, with Redis's fields in Redis's order. Fields about Redis's buffer layout show
+/// the closest equivalent.
 pub(crate) fn describe(node: &Node, conn: &Conn) -> String {
     describe_with(node, conn, 0)
 }
 
-/// How many bytes a command takes on its way here.
+/// The length of a command in RESP, in bytes.
 fn length_of(args: Args<'_>) -> usize {
     let line = |number: usize| number.to_string().len() + 3;
     line(args.len()) + args.iter().map(|arg| line(arg.len()) + arg.len() + 2).sum::<usize>()
 }
 
-/// Each client of Redis has a buffer of this size for its replies, which does not count as waiting output
-/// (`PROTO_REPLY_CHUNK_BYTES` in `server.h`).
+/// The size of Redis's static reply buffer, which `omem` does not include (`PROTO_REPLY_CHUNK_BYTES`).
 const FIXED: usize = 16 * 1024;
 
-/// `query`: so many bytes of its input belong to the command that runs.
+/// Like `describe`. `query` is the length of the running command, which counts as query buffer.
 fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
     let now = node.now;
     use crate::node::pubsub::Space::{Channel, Pattern, Shard};
     let listens = |space| conn.subscriptions.iter().filter(|(of, _)| *of == space).count();
     let multi = conn.transaction.as_ref().map_or(-1, |queued| queued.len() as i64);
     let out = conn.out.len();
-    // As in Redis, what has been read of a command that is still arriving is none of the query buffer's.
-    let understood = conn.input.decoder.arriving().start.min(conn.input.pending.len());
-    // The part of the log that a replica has not taken yet counts as its output.
+    // As in Redis, the parsed arguments of an incomplete command do not count as query buffer.
+    let parsed = conn.input.decoder.arriving().start.min(conn.input.pending.len());
+    // The part of the log that a replica has not received yet counts as its output.
     let behind = if conn.is_replica() { node.replication.waiting_for(conn.id) as usize } else { 0 };
     let user = match conn.kind {
         Kind::MasterLink => "(superuser)".into(),
@@ -312,7 +312,7 @@ fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
     };
     format!(
         "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={multi} \
-         qbuf={} qbuf-free={} argv-mem={understood} multi-mem={} rbs={} rbp={} obl={out} oll=0 omem={} tot-mem={} events={} \
+         qbuf={} qbuf-free={} argv-mem={parsed} multi-mem={} rbs={} rbp={} obl={out} oll=0 omem={} tot-mem={} events={} \
          cmd={} user={user} redir=-1 resp={}\n",
         conn.client_id,
         conn.addr,
@@ -326,7 +326,7 @@ fn describe_with(node: &Node, conn: &Conn, query: usize) -> String {
         listens(Channel),
         listens(Pattern),
         listens(Shard),
-        conn.input.pending.len() - understood + query,
+        conn.input.pending.len() - parsed + query,
         conn.input.pending.capacity() - conn.input.pending.len(),
         conn.transaction.as_ref().map_or(0, Transaction::size),
         conn.out.capacity(),

@@ -1,4 +1,4 @@
-//! Commands about the connection they arrive on.
+//! Commands that affect only their own connection.
 
 use core_types::{Args, Protocol, Reply};
 
@@ -11,7 +11,7 @@ use crate::reply::ReplyExt;
 
 /// `PING [message]`
 pub(crate) fn ping(conn: &mut Conn, args: Args<'_>) {
-    // To a subscriber on RESP2 everything looks like a message, so that it knows what it reads.
+    // A RESP2 subscriber gets the reply in the form of a message, so that it can parse it.
     if conn.protocol == Protocol::Resp2 && !conn.subscriptions.is_empty() && args.len() <= 2 {
         return conn.encoder().list(&[b"pong".as_slice(), args.get(1).unwrap_or_default()]);
     }
@@ -128,7 +128,7 @@ pub(crate) fn hello(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     reply.array(0);
 }
 
-/// A client's name may hold what can be printed and is no space, so that `CLIENT LIST` stays readable.
+/// A client name must be printable ASCII without spaces, so that `CLIENT LIST` can be parsed.
 pub(crate) fn check_name(name: &[u8]) -> Result<(), &'static str> {
     if name.iter().all(u8::is_ascii_graphic) {
         Ok(())
@@ -137,7 +137,7 @@ pub(crate) fn check_name(name: &[u8]) -> Result<(), &'static str> {
     }
 }
 
-/// `RESET`: the connection is as new, but for the password, which has to be given again.
+/// `RESET`: restores the initial state of the connection. The client must authenticate again.
 pub(crate) fn reset(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
     if !matches!(conn.kind, Kind::Client) {
         return conn.encoder().error("ERR can only reset normal client connections");

@@ -1,4 +1,4 @@
-//! `DEBUG`: what tests need and operators should not. Refused unless `enable-debug-command` allows it.
+//! `DEBUG`: commands for tests. They are rejected unless `enable-debug-command` allows them.
 
 use core_types::{Args, LogLevel, Millis, Reply};
 use keyspace::{Keyspace, Str, Value, rdb};
@@ -26,8 +26,8 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         (b"sleep", 3) => {
             let seconds: f64 = String::from_utf8_lossy(&args[2]).parse().unwrap_or(0.0);
             let time = Millis((seconds.clamp(0.0, 1e9) * 1000.0) as u64);
-            // It happens after the command, and counts as the command's own time. For the rest of a transaction, and for
-            // those whom it serves, the time has passed already.
+            // The driver stalls after this event, but the time counts towards this command. The rest of a
+            // transaction, and any clients that it unblocks, already see the later time.
             node.gauges.stall(time.0 * 1000);
             node.now += time;
             node.ask(Effect::Stall { time });
@@ -96,7 +96,7 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.keyspace.checks_sums = &args[2] == b"0";
             conn.encoder().simple("OK");
         }
-        // Our lists have no such bound, and buffers for replies no fixed size: nothing to change.
+        // We have no such threshold and no fixed-size reply buffers, so these do nothing.
         (b"quicklist-packed-threshold", 3) => conn.encoder().simple("OK"),
         (b"replybuffer", 4) if args.is(2, "resizing") => conn.encoder().simple("OK"),
         _ => {
@@ -145,14 +145,14 @@ fn populate(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     conn.encoder().simple("OK");
 }
 
-/// `DEBUG RELOAD [NOSAVE] [NOFLUSH | MERGE]`: the data set goes through its file.
+/// `DEBUG RELOAD [NOSAVE] [NOFLUSH | MERGE]`: saves the data set and loads it back.
 fn reload(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    let says = |word: &str| (2..args.len()).any(|index| args.is(index, word));
+    let has_option = |word: &str| (2..args.len()).any(|index| args.is(index, word));
     let known = |index| ["merge", "noflush", "nosave"].iter().any(|known| args.is(index, known));
     if !(2..args.len()).all(known) {
         return conn.encoder().error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.");
     }
-    match node.begin_reload(conn.id, !says("nosave"), says("noflush") || says("merge")) {
+    match node.begin_reload(conn.id, !has_option("nosave"), has_option("noflush") || has_option("merge")) {
         None => node.blocking.block_until_done(conn, args),
         Some(Ok(())) => conn.encoder().simple("OK"),
         Some(Err(_)) => conn.encoder().error("ERR Error trying to load the RDB dump"),
@@ -164,7 +164,7 @@ fn protocol(conn: &mut Conn, args: Args<'_>) {
     let three = |reply: &mut dyn Reply| (0..3).for_each(|number| reply.integer(number));
     let resp3 = conn.protocol == core_types::Protocol::Resp3;
     if resp3 && args.is(2, "attrib") {
-        // An attribute stands in front of a reply, and RESP2 has none.
+        // An attribute precedes a reply. RESP2 has no attributes.
         conn.out.extend_from_slice(b"|1\r\n$14\r\nkey-popularity\r\n*2\r\n$7\r\nkey:123\r\n:90\r\n");
     }
     let mut reply = conn.encoder();

@@ -20,14 +20,14 @@ use super::{Node, monitor, persistence, pubsub, sentinel, transaction, watch};
 use crate::node::conn::Conn;
 use crate::table;
 
-/// How a command is run that needs more than the data set.
+/// A handler for a command that needs more than the data set.
 pub(crate) type Handler = fn(&mut Node, &mut Conn, Args<'_>);
 
-/// Each of [`OWN`](crate::table::OWN), in the same order, with no more of the node than it needs.
+/// The handlers for [`OWN`](crate::table::OWN), in the same order. Each gets only the state that it needs.
 pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("auth", connection::auth),
     ("acl", acl::acl),
-    ("asking", |node, conn, _| cluster::says(node.cluster.is_some(), conn)),
+    ("asking", |node, conn, _| cluster::set_routing_flag(node.cluster.is_some(), conn)),
     ("cluster", cluster::cluster),
     ("debug", debug::debug),
     ("function", |_, conn, args| absent::function(conn, args)),
@@ -55,8 +55,8 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("punsubscribe", |node, conn, args| node.unsubscribe(conn, pubsub::Space::Pattern, args)),
     ("ping", |_, conn, args| connection::ping(conn, args)),
     ("psync", replication::psync),
-    ("readonly", |node, conn, _| cluster::says(node.cluster.is_some(), conn)),
-    ("readwrite", |node, conn, _| cluster::says(node.cluster.is_some(), conn)),
+    ("readonly", |node, conn, _| cluster::set_routing_flag(node.cluster.is_some(), conn)),
+    ("readwrite", |node, conn, _| cluster::set_routing_flag(node.cluster.is_some(), conn)),
     ("migrate", cluster::migrate),
     ("quit", connection::quit),
     ("failover", replication::failover),
@@ -84,7 +84,7 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("watch", watch::watch),
 ];
 
-/// Redis's answer where a subcommand exists and its options make no sense (`addReplySubcommandSyntaxError`).
+/// Redis's error for a known subcommand with invalid arguments (`addReplySubcommandSyntaxError`).
 pub(crate) fn wrong_arguments(conn: &mut Conn, sub: &[u8], family: &str) {
     let sub = String::from_utf8_lossy(&sub[..sub.len().min(128)]).into_owned();
     let text = format!("ERR unknown subcommand or wrong number of arguments for '{sub}'. Try {family} HELP.");
@@ -97,7 +97,7 @@ mod tests {
     use crate::table::OWN;
 
     #[test]
-    fn every_command_has_its_own_handler() {
+    fn handlers_match_the_command_table() {
         let names: Vec<&str> = OWN.iter().map(|spec| spec.name).collect();
         assert_eq!(HANDLERS.iter().map(|(name, _)| *name).collect::<Vec<_>>(), names);
     }

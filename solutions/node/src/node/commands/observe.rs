@@ -1,4 +1,4 @@
-//! Commands that tell how the server is doing: `SLOWLOG`, `LATENCY`, `MEMORY`; and `ACL`, `LOLWUT`.
+//! Diagnostic commands: `SLOWLOG`, `LATENCY`, `MEMORY` and `LOLWUT`.
 
 use core_types::{Args, Reply};
 use keyspace::Handler;
@@ -106,7 +106,7 @@ fn memory_stats(node: &mut Node, conn: &mut Conn) {
     }
 }
 
-/// `LOLWUT`: Redis draws a picture; we only say which Redis we follow.
+/// `LOLWUT`: Redis draws a picture. We only print the Redis version that we are compatible with.
 pub(crate) fn lolwut(conn: &mut Conn, _: Args<'_>) {
     let text = format!("Redis ver. {}\n", crate::node::info::REDIS_VERSION);
     conn.encoder().verbatim("txt", text.as_bytes());

@@ -1,4 +1,4 @@
-//! `CONFIG REWRITE`: the node says what is to be in the file, and the driver reads and writes it.
+//! `CONFIG REWRITE`: the node produces the new text, and the driver reads and writes the file.
 
 use bytes::Bytes;
 use core_types::{LogLevel, Reply};
@@ -8,41 +8,41 @@ use crate::node::Node;
 use crate::node::conn::Conn;
 use crate::reply::ReplyExt;
 
-/// Who wants the file to be written anew.
+/// Who requested the rewrite.
 pub(crate) enum RewriteFor {
-    /// A client, who waits.
+    /// A client, which is blocked until the end.
     Client(ConnId),
-    /// The sentinel, with these lines of its own.
+    /// The sentinel, which adds these lines.
     Sentinel(Vec<String>),
 }
 
 /// A rewrite in progress.
 pub(crate) struct Rewrite {
     wanted_by: RewriteFor,
-    /// Every directive gets a line, not only those that are in the file or differ from the default.
+    /// Write every directive, not only those that are in the file or differ from the default.
     everything: bool,
-    /// The file that is read, and then the one that is written.
+    /// The file that is being read, and later the one that is being written.
     file: FileId,
     old: Vec<u8>,
-    /// What is to be in the file, and how long it was.
+    /// The new contents, and the length of the old ones.
     new: Bytes,
     old_length: usize,
-    way: Way,
+    method: Method,
 }
 
 /// How the new text gets into the file.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Way {
-    /// A new file takes the place of the old one, whole or not at all.
+enum Method {
+    /// Replace the file atomically with a new one.
     Replace,
-    /// The folder takes no new file, or the old one is mounted by itself, as into a container. A sentinel may not vote without its
-    /// file, so it writes over the old text. First the file is made long enough, by blank lines: then a full disk cannot
-    /// end it in the middle.
+    /// The fallback if the directory is read-only or the file is a bind mount, as in a container. A sentinel
+    /// must not vote without its file, so it overwrites the file in place. It first pads the file with blank
+    /// lines, so that a full disk cannot interrupt the overwrite.
     Lengthen,
     Overwrite,
 }
 
-/// `CONFIG REWRITE`, and with `everything` `DEBUG CONFIG-REWRITE-FORCE-ALL`. The client waits until the file is on the disk.
+/// `CONFIG REWRITE`, or `DEBUG CONFIG-REWRITE-FORCE-ALL` with `everything`. Blocks until the file is durable.
 pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'_>, everything: bool) {
     if node.config.file.is_empty() {
         return conn.encoder().error("ERR The server is running without a config file");
@@ -58,7 +58,7 @@ pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'
 }
 
 impl Node {
-    /// Begins to write the file anew. False if there is none.
+    /// Starts rewriting the configuration file. Returns false if there is none.
     pub(crate) fn rewrite_file(&mut self, wanted_by: RewriteFor) -> bool {
         if self.config.file.is_empty() {
             return false;
@@ -71,21 +71,21 @@ impl Node {
             old: Vec::new(),
             new: Bytes::new(),
             old_length: 0,
-            way: Way::Replace,
+            method: Method::Replace,
         });
         let name = self.config.file.clone();
         self.file(FileEffect::Read { file, name });
         true
     }
 
-    /// True if the event was about the configuration file.
+    /// Handles an event of the configuration file. Returns false if the event is for another file.
     pub(crate) fn rewrite_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
         let Some(rewrite) = self.rewrite.as_mut().filter(|rewrite| rewrite.file == file) else {
             return false;
         };
         match event {
             FileEvent::Piece(bytes) => rewrite.old.extend_from_slice(bytes),
-            // A file that is not there any more is made anew.
+            // A missing file is created again.
             FileEvent::End | FileEvent::Missing => {
                 let (old, everything) = (std::mem::take(&mut rewrite.old), rewrite.everything);
                 let mut lines = match &rewrite.wanted_by {
@@ -94,7 +94,7 @@ impl Node {
                         lines.iter().map(|line| line.as_bytes().to_vec()).collect()
                     }
                 };
-                // Users of a file of their own are written there, by `ACL SAVE`.
+                // With an ACL file, users are written there by `ACL SAVE` instead.
                 if self.config.aclfile.is_empty() {
                     lines.extend(self.acl.lines(self.config.requirepass.as_deref()));
                 }
@@ -104,17 +104,17 @@ impl Node {
                     (rewrite.file, rewrite.new, rewrite.old_length) = (file, new.clone(), old.len());
                 }
                 let name = self.config.file.clone();
-                self.write_whole(file, &name, new);
+                self.replace_file(file, &name, new);
             }
-            FileEvent::Written(_) if rewrite.way == Way::Overwrite => {
+            FileEvent::Written(_) if rewrite.method == Method::Overwrite => {
                 let name = self.config.file.clone();
                 self.file(FileEffect::SyncNamed { file, name });
             }
             FileEvent::Written(_) => {}
-            FileEvent::Committed if rewrite.way == Way::Lengthen => self.overwrite_file(),
+            FileEvent::Committed if rewrite.method == Method::Lengthen => self.overwrite_file(),
             FileEvent::Committed | FileEvent::Synced => self.rewrite_ended(None),
             FileEvent::Failed(_)
-                if rewrite.way == Way::Replace
+                if rewrite.method == Method::Replace
                     && !rewrite.new.is_empty()
                     && matches!(rewrite.wanted_by, RewriteFor::Sentinel(_)) =>
             {
@@ -131,7 +131,7 @@ impl Node {
     fn lengthen_file(&mut self) {
         let file = self.persistence.new_file();
         let Some(rewrite) = &mut self.rewrite else { return };
-        (rewrite.file, rewrite.way) = (file, Way::Lengthen);
+        (rewrite.file, rewrite.method) = (file, Method::Lengthen);
         let blank = vec![b'\n'; rewrite.new.len().saturating_sub(rewrite.old_length)];
         let name = self.config.file.clone();
         self.file(FileEffect::Open { file, name });
@@ -142,7 +142,7 @@ impl Node {
     fn overwrite_file(&mut self) {
         let file = self.persistence.new_file();
         let Some(rewrite) = &mut self.rewrite else { return };
-        (rewrite.file, rewrite.way) = (file, Way::Overwrite);
+        (rewrite.file, rewrite.method) = (file, Method::Overwrite);
         let mut bytes = rewrite.new.to_vec();
         bytes.resize(bytes.len().max(rewrite.old_length), b'\n');
         let name = self.config.file.clone();

@@ -37,10 +37,10 @@ pub(crate) fn config(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 }
 
 fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
-    /// Files of these are being read while the node loads.
+    /// Directives that loading depends on.
     const NOT_WHILE_LOADING: [&str; 3] = ["appendonly", "dir", "repl-diskless-load"];
     let names = (2..args.len()).step_by(2);
-    let loading = node.is_loading() || node.is_loading_beside();
+    let loading = node.is_loading() || node.is_async_loading();
     if loading && names.into_iter().any(|at| NOT_WHILE_LOADING.iter().any(|name| args.is(at, name))) {
         return conn.encoder().error("LOADING Redis is loading the dataset in memory");
     }
@@ -67,7 +67,7 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             node.config.apply_to(&mut node.keyspace);
             node.slowlog.entries.truncate(node.config.slowlog_max_len);
             node.evict();
-            // Clients that have to go for a lower `maxmemory-clients` do so after the reply.
+            // A lower `maxmemory-clients` evicts clients only after this reply.
             node.conns.crowded = true;
             conn.encoder().simple("OK");
         }
@@ -76,8 +76,7 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
 }
 
 impl Node {
-    /// Brings the process around the node in line with the configuration, which was `old`. The error is the whole text for
-    /// the client.
+    /// Applies the changed directives that affect the process. `old` is the previous configuration.
     fn change_host(&mut self, old: &Config, changed: &[&str]) -> Result<(), String> {
         let listens = [
             ("port", old.port != self.config.port, "Unable to listen on this port. Check server logs."),
@@ -93,7 +92,7 @@ impl Node {
             let entered = self.process.host.enter(&self.config.dir);
             self.config.dir = entered.map_err(|why| config::failed("dir", &why))?;
         }
-        match self.keep_oom_score() {
+        match self.update_oom_score() {
             true => Ok(()),
             false => Err(config::failed(
                 "oom-score-adj",

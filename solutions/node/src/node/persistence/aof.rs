@@ -1,14 +1,14 @@
-//! The append-only file: its parts, and when they are replaced.
+//! The append-only file (AOF): its parts, and how a rewrite replaces them.
 //!
-//! It is a base, which is a snapshot, and increments, which are the commands since. A rewrite begins a new
-//! increment and at the same moment a snapshot; when the snapshot is on the disk, a new manifest puts the
-//! two in place of everything before. Until then the old manifest, with the new increment at its end, is as
-//! good: at no moment would a crash find nothing to load.
+//! The AOF consists of a base, which is a snapshot, and increments, which hold the later commands. A rewrite
+//! starts a new increment and a snapshot at the same moment. When the snapshot is durable, a new manifest
+//! replaces all earlier parts with these two. Until then the old manifest, extended by the new increment, is
+//! valid. So a crash at any moment leaves a complete AOF.
 //!
-//! Parts that are replaced stay in the manifest as history until they are deleted, so that a crash leaves none behind.
+//! Replaced parts stay in the manifest as history until they are deleted, so a crash leaves no orphans.
 //!
-//! When the file begins anew (`CONFIG SET appendonly yes`, or a replica that got another data set), the old
-//! parts are no part of it. Then the new increment stands in no manifest until its base is ready.
+//! When the AOF starts from scratch (`CONFIG SET appendonly yes`, or a full sync on a replica), the old parts
+//! are obsolete. The new increment is then in no manifest until its base is ready.
 
 use std::collections::VecDeque;
 
@@ -16,19 +16,19 @@ use bytes::BytesMut;
 use core_types::Millis;
 use keyspace::Snapshot;
 
-use super::feed::{Piece, time_line};
+use super::feed::{Piece, timestamp_line};
 use super::job::Purpose;
 use super::manifest::{Manifest, Part};
-use super::outcome::Trouble;
+use super::outcome::WriteFailure;
 use crate::config::Config;
 use crate::effect::{FileEffect, FileId};
 use crate::node::Node;
 
-/// After a failure it is tried again so often.
+/// The interval between attempts to write the first base.
 const RETRY: Millis = Millis(5000);
 
-/// After so many failed rewrites in a row the next one waits a minute, then two, four and more, up to an hour: each leaves
-/// an increment behind (`aofRewriteLimited` in Redis's `aof.c`).
+/// After this many consecutive failures, automatic rewrites back off exponentially from a minute to an hour,
+/// because each failure leaves an increment behind (`aofRewriteLimited` in Redis's `aof.c`).
 const FAILURES: u32 = 3;
 const FIRST_WAIT: Millis = Millis::from_secs(60);
 const LONGEST_WAIT: Millis = Millis::from_secs(3600);
@@ -36,26 +36,26 @@ const LONGEST_WAIT: Millis = Millis::from_secs(3600);
 #[derive(Default)]
 pub(crate) struct Aof {
     pub(super) on: bool,
-    /// Its base is not ready: what is written now would not be found after a crash.
+    /// The first base is not ready, so new writes would not survive a crash.
     pub(super) starting: bool,
     pub(super) manifest: Manifest,
-    /// The increment that is written.
+    /// The open increment.
     pub(super) file: Option<FileId>,
     pub(super) increment: Option<Part>,
-    /// Something was written to it, or found in it.
-    pub(super) is_there: bool,
-    /// The database that the increment has selected at its end, and where the buffer begins.
+    /// The increment exists on disk.
+    pub(super) exists: bool,
+    /// The selected database at the end of the buffer, and at its start.
     pub(super) selected: Option<usize>,
     pub(super) selected_before: Option<usize>,
-    /// Commands that are not on their way yet.
+    /// Commands that have not been passed to the driver yet.
     pub(super) buffer: BytesMut,
-    /// How many bytes were ever appended, how many of those the system has, and how many are on the disk.
+    /// The total numbers of bytes appended, written to the operating system, and fsynced.
     pub(super) position: u64,
     pub(super) written: u64,
     pub(super) synced: u64,
-    /// The piece that is on its way.
+    /// The write in flight.
     pub(super) in_flight: Option<Piece>,
-    /// Writes up to this position are on their way to the disk.
+    /// An fsync up to this position is in flight.
     pub(super) syncing: Option<u64>,
     pub(super) last_sync: Millis,
     /// Increments that are being closed.
@@ -65,25 +65,25 @@ pub(crate) struct Aof {
     /// The base that is being written.
     new_base: Option<Part>,
     pub(super) rewrite_scheduled: bool,
-    /// How many rewrites have failed since the last that did not.
+    /// The number of consecutive failed rewrites.
     pub(super) failures: u32,
-    /// How many rewrites have not failed, and how long the last of them took.
+    /// The number of successful rewrites, and the duration of the last one.
     pub(super) rewrites: u64,
     pub(super) last_duration: Option<Millis>,
-    /// How long rewrites wait after too many failures, and until when.
+    /// The current backoff after repeated failures, and when it ends.
     wait: Millis,
     wait_until: Option<Millis>,
-    /// The second that was last told in the file.
+    /// The last timestamp written to the file, in seconds.
     pub(super) time_written: u64,
-    /// `DEBUG AOF-FLUSH-SLEEP`: all clients wait so long before each write.
+    /// `DEBUG AOF-FLUSH-SLEEP`: how long the node stalls before each write.
     pub(crate) flush_sleep: Millis,
     pub(super) base_size: u64,
     pub(super) increment_size: u64,
-    /// The position at which the present increment begins.
+    /// The position at which the current increment begins.
     increment_begins: u64,
     /// The size right after the last rewrite, or at the start.
     pub(super) size_at_rewrite: u64,
-    pub(super) trouble: Option<Trouble>,
+    pub(super) failure: Option<WriteFailure>,
     tried_at: Millis,
 }
 
@@ -92,33 +92,33 @@ pub(super) struct Closing {
     pub(super) file: FileId,
     /// The position at which it ends.
     pub(super) end: u64,
-    /// Pieces of it that are still to be written.
+    /// Its writes that are still in flight.
     pub(super) pieces: VecDeque<Piece>,
 }
 
 impl Aof {
-    /// Commands are written to it.
+    /// Are commands being appended?
     pub(crate) fn is_recording(&self) -> bool {
         self.file.is_some()
     }
 
-    /// Commands in the file survive a crash.
-    pub(super) fn is_promised(&self) -> bool {
-        self.on && !self.starting && self.file.is_some() && self.trouble.is_none()
+    /// Will appended commands survive a crash once they are written?
+    pub(super) fn is_durable(&self) -> bool {
+        self.on && !self.starting && self.file.is_some() && self.failure.is_none()
     }
 
-    /// A new base can be begun: what the disk has refused belongs before it.
+    /// May a rewrite start? Data from a failed write must be written first, because it precedes the new base.
     pub(super) fn may_rewrite(&self) -> bool {
-        self.trouble.is_none() || self.starting
+        self.failure.is_none() || self.starting
     }
 
-    /// The end of what was written, if clients may count on finding it after a crash.
-    pub(crate) fn promised(&self) -> Option<u64> {
-        self.is_promised().then_some(self.position)
+    /// The current end position, if clients may rely on the file being durable.
+    pub(crate) fn durability_target(&self) -> Option<u64> {
+        self.is_durable().then_some(self.position)
     }
 
-    /// A manifest is on its way to the disk.
-    pub(super) fn names_are_written(&self) -> bool {
+    /// Is a write of the manifest in flight?
+    pub(super) fn is_writing_manifest(&self) -> bool {
         self.writing.is_some()
     }
 
@@ -145,18 +145,18 @@ impl Node {
         self.persistence.aof.manifest.next_base(appendfilename, *aof_use_rdb_preamble)
     }
 
-    /// Begins a base of the data as they are now.
+    /// Starts a snapshot of the current data in the format of a base.
     pub(super) fn base_snapshot(&mut self) -> Snapshot {
         if self.config.aof_use_rdb_preamble {
             let aux = self.aux(true);
             return Snapshot::begin(&mut self.keyspace, &aux);
         }
-        let header = if self.config.aof_timestamp_enabled { time_line(self.now) } else { String::new() };
+        let header = if self.config.aof_timestamp_enabled { timestamp_line(self.now) } else { String::new() };
         Snapshot::begin_commands(&mut self.keyspace, header.into())
     }
 
-    /// The parts have been loaded, or there were none: from here on commands are recorded. `old_style`: what was loaded is
-    /// the one file of Redis 6 or older.
+    /// Opens the AOF for appending after it was loaded, or was found missing. `old_style` means that the
+    /// single file of Redis 6 or older was loaded.
     pub(super) fn open_aof_after_load(&mut self, manifest: Manifest, sizes: (u64, u64), old_style: bool) {
         let aof = &mut self.persistence.aof;
         aof.on = true;
@@ -177,7 +177,7 @@ impl Node {
             Some(last) => {
                 let file = self.persistence.new_file();
                 self.persistence.aof.file = Some(file);
-                self.persistence.aof.is_there = true;
+                self.persistence.aof.exists = true;
                 self.notice(format!("Opening AOF incr file {} on server start", last.name));
                 let name = self.aof_path(&last.name);
                 self.persistence.aof.increment = Some(last);
@@ -197,8 +197,8 @@ impl Node {
         self.persistence.aof.size_at_rewrite = self.persistence.aof.size();
     }
 
-    /// The one file of Redis 6 or older becomes the base, in the order that Redis keeps: first a manifest that names it,
-    /// then its move into the folder. After a crash between the two it is looked for in its old place.
+    /// Turns the single file of Redis 6 or older into the base. As in Redis, the manifest is written first,
+    /// and then the file is moved. After a crash in between, loading finds the file at its old path.
     fn adopt_old_style(&mut self) {
         let name = self.config.appendfilename.clone();
         let manifest = &mut self.persistence.aof.manifest;
@@ -206,7 +206,7 @@ impl Node {
         manifest.base = Some(Part { name: name.clone(), number: 1 });
         let text = manifest.to_text();
         let file = self.persistence.new_file();
-        self.write_whole(file, &self.manifest_path(), text.into());
+        self.replace_file(file, &self.manifest_path(), text.into());
         let file = self.persistence.new_file();
         self.file(FileEffect::Open { file, name: name.clone() });
         self.file(FileEffect::Commit { file, to: Some(self.aof_path(&name)) });
@@ -216,7 +216,7 @@ impl Node {
         ));
     }
 
-    /// The append-only file was switched on, and its first base is not complete yet.
+    /// Has the AOF been enabled, with its first base still incomplete?
     pub(super) fn writes_first_aof(&self) -> bool {
         let Aof { manifest, starting, .. } = &self.persistence.aof;
         let is_written = self.persistence.writes(Purpose::Base);
@@ -233,7 +233,7 @@ impl Node {
         self.persistence.aof.base_size = bytes.len() as u64;
         let path = self.aof_path(&part.name);
         let file = self.persistence.new_file();
-        self.write_whole(file, &path, bytes.into());
+        self.replace_file(file, &path, bytes.into());
         let manifest = &mut self.persistence.aof.manifest;
         manifest.last_base = part.number;
         manifest.base = Some(part);
@@ -243,17 +243,18 @@ impl Node {
         let file = self.persistence.new_file();
         let aof = &mut self.persistence.aof;
         aof.writing = Some(file);
-        if let Some(trouble) = &mut aof.trouble {
-            trouble.is_unnamed = false;
+        if let Some(failure) = &mut aof.failure {
+            failure.manifest_is_stale = false;
         }
         let text = aof.manifest.to_text();
-        self.write_whole(file, &self.manifest_path(), text.into());
+        self.replace_file(file, &self.manifest_path(), text.into());
     }
 
-    /// Deletes the parts that were replaced, once the manifest on the disk calls them history.
+    /// Deletes the replaced parts, once the manifest on disk lists them as history.
     pub(super) fn remove_history(&mut self) {
         let aof = &mut self.persistence.aof;
-        let is_old = aof.writing.is_some() || aof.trouble.as_ref().is_some_and(|trouble| trouble.is_unnamed);
+        let is_old =
+            aof.writing.is_some() || aof.failure.as_ref().is_some_and(|failure| failure.manifest_is_stale);
         if is_old || self.config.aof_disable_auto_gc || aof.manifest.history.is_empty() {
             return;
         }
@@ -265,7 +266,7 @@ impl Node {
         self.write_manifest();
     }
 
-    /// Deletes the increment of a file whose first base was never finished: no manifest has it.
+    /// Deletes an increment that is in no manifest because its first base was never finished.
     fn remove_orphan(&mut self) {
         let aof = &mut self.persistence.aof;
         let Some(part) = aof.increment.take_if(|part| !aof.manifest.increments.contains(part)) else {
@@ -277,7 +278,7 @@ impl Node {
         self.file(FileEffect::Remove { name });
     }
 
-    /// Commands go to a new increment from here on. It is in no manifest yet.
+    /// Switches to a new increment, which is not in the manifest yet. Returns its name.
     fn begin_increment(&mut self) -> String {
         self.close_increment();
         self.remove_orphan();
@@ -285,25 +286,25 @@ impl Node {
         let part = aof.manifest.next_increment(&self.config.appendfilename);
         let name = part.name.clone();
         aof.increment = Some(part);
-        (aof.selected, aof.selected_before, aof.is_there) = (None, None, false);
+        (aof.selected, aof.selected_before, aof.exists) = (None, None, false);
         aof.increment_begins = aof.position;
         let file = self.persistence.new_file();
         self.persistence.aof.file = Some(file);
         let path = self.aof_path(&name);
         self.file(FileEffect::Create { file, name: path });
-        // A manifest that names it must not be on the disk before it.
+        // The increment must be durable before any manifest that lists it.
         self.write_piece(true);
         name
     }
 
-    /// Writes the rest of the present increment, has it on the disk, and closes it.
+    /// Flushes, fsyncs and closes the current increment.
     fn close_increment(&mut self) {
-        if self.persistence.aof.trouble.as_ref().is_some_and(|trouble| trouble.is_closed) {
-            // Perhaps there is room by now.
-            self.open_again();
+        if self.persistence.aof.failure.as_ref().is_some_and(|failure| failure.is_closed) {
+            // The disk may have free space by now.
+            self.reopen_increment();
         }
         let aof = &mut self.persistence.aof;
-        aof.trouble = None;
+        aof.failure = None;
         let Some(file) = aof.file.take() else { return };
         let rest = aof.take_piece(false);
         let bytes = rest.bytes.clone();
@@ -319,9 +320,9 @@ impl Node {
         aof.manifest.increments.extend(aof.increment.clone());
     }
 
-    /// Begins a rewrite, or the file itself.
+    /// Starts a rewrite or the first base, or schedules it if it cannot start now.
     pub(super) fn begin_rewrite(&mut self) {
-        // Within a transaction, part of it would be in the base and all of it in the increment.
+        // Inside a transaction, the base would hold part of it and the increment all of it.
         if self.persistence.job.is_some() || self.propagation.in_unit() || !self.persistence.aof.may_rewrite()
         {
             self.persistence.aof.rewrite_scheduled = true;
@@ -343,7 +344,7 @@ impl Node {
         self.begin_file_job(self.aof_path(&format!("temp-rewriteaof-bg-{pid}.aof")), Purpose::Base);
     }
 
-    /// The new base is on the disk under its name: a manifest puts it in the place of what was before.
+    /// Writes a manifest in which the new base, which is now durable, replaces the earlier parts.
     pub(super) fn base_is_ready(&mut self, size: u64) {
         let aof = &mut self.persistence.aof;
         let Some(part) = aof.new_base.take() else { return };
@@ -370,7 +371,7 @@ impl Node {
         self.warn("Background AOF rewrite terminated with error");
     }
 
-    /// `CONFIG SET appendonly` may have changed.
+    /// Applies the AOF directives after `CONFIG SET`.
     pub(crate) fn refresh_appendonly(&mut self) {
         match (self.config.appendonly, self.persistence.aof.on) {
             (true, false) => self.start_aof(),
@@ -378,8 +379,8 @@ impl Node {
             _ => {}
         }
         self.remove_history();
-        // A client that waits for the disk may have to wait for less from now on.
-        self.release_what_is_safe();
+        // A weaker `appendfsync` may release replies that are being held.
+        self.report_durable();
     }
 
     pub(super) fn start_aof(&mut self) {
@@ -392,7 +393,7 @@ impl Node {
             );
         }
         if self.persistence.writes(Purpose::Base) {
-            // What was written since it began is in no file.
+            // The writes since that rewrite began are in no file.
             self.warn(
                 "AOF was enabled but there is already an AOF rewriting in background. Stopping background AOF and starting \
                  a rewrite now.",
@@ -418,7 +419,7 @@ impl Node {
         aof.rewrite_scheduled = false;
     }
 
-    /// The data set is another one: what is in the file has nothing to do with it.
+    /// Starts the AOF from scratch, because the data set has been replaced.
     pub(crate) fn restart_aof(&mut self) {
         if self.persistence.aof.on {
             self.close_aof();
@@ -427,8 +428,8 @@ impl Node {
     }
 
     pub(super) fn aof_cron(&mut self) {
-        self.write_again();
-        // Writes of the last second may be due for a sync.
+        self.retry_write();
+        // The writes of the last second may be due for an fsync.
         self.pump_aof();
         let aof = &self.persistence.aof;
         let idle = self.persistence.job.is_none() && !aof.rewrite_scheduled;

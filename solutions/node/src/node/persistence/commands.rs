@@ -1,4 +1,4 @@
-//! Commands about files.
+//! `SAVE`, `BGSAVE` and `BGREWRITEAOF`.
 
 use core_types::{Args, Reply};
 
@@ -19,7 +19,7 @@ enum Child {
 }
 
 fn child(node: &Node) -> Option<Child> {
-    // Redis has no child process for a client's SAVE, and serves nobody until it is over.
+    // Redis has no child process for `SAVE`, and serves no other client until it ends.
     let job = node.persistence.job.as_ref().filter(|_| node.persistence.savers.is_empty())?;
     Some(if job.purpose() == Some(Purpose::Base) { Child::Aof } else { Child::Rdb })
 }
@@ -46,7 +46,7 @@ pub(crate) fn bgsave(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     }
     match child(node) {
         Some(Child::Rdb) => conn.encoder().error(IN_PROGRESS),
-        // A part of a transaction is nothing to keep.
+        // A snapshot must not contain half a transaction.
         child if (child.is_some() && schedule) || node.propagation.in_unit() => {
             node.persistence.save_scheduled = true;
             conn.encoder().simple("Background saving scheduled");
@@ -115,7 +115,7 @@ pub(crate) fn shutdown(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         node.warn(FIRST_AOF);
         return conn.encoder().error(NO_SHUTDOWN);
     }
-    // While files are loaded there is nothing worth saving, and half a data set must not replace a whole one.
+    // Never save while loading: a partial data set must not replace a complete one.
     let save = if node.persistence.is_loading() { Some(false) } else { save };
     node.blocking.block_until_done(conn, args);
     node.begin_shutdown(save, force, at_once, Some(conn.id));

@@ -1,20 +1,20 @@
-//! What is written to the append-only file, and how much of it is safe.
+//! Appending commands to the append-only file, and deciding when they are durable.
 //!
-//! Commands gather in a buffer. One piece of it is on its way to the disk at a time; what gathers meanwhile
-//! is the next piece. With `appendfsync always` that makes a group commit by itself: under load, one
-//! `fsync` serves all clients whose commands came during the one before.
+//! Commands are collected in a buffer. One write is in flight at a time, and the commands that arrive
+//! meanwhile form the next one. With `appendfsync always` this gives group commit: under load, one `fsync`
+//! serves all clients whose commands arrived during the previous one.
 //!
-//! # What is safe
+//! # Durability
 //!
-//! Replies and the stream to the replicas wait until the writes that they tell of are safe; see [`crate::node::barrier`]. When
-//! that is depends on `appendfsync`:
+//! The host holds replies and the replication stream until the writes that they depend on are durable.
+//! `appendfsync` decides when that is:
 //!
-//! - `always`: what is on the disk. It survives the machine.
-//! - `everysec` and `no`: what the system has (`write(2)` is done). It survives the process, whatever kills it. With
-//!   `everysec` the disk has it a second later at most, or when it gets to it.
+//! - `always`: after `fsync`. The write survives a power failure.
+//! - `everysec` and `no`: after `write(2)`. The write survives a process crash. With `everysec`, an `fsync`
+//!   starts within a second, or as soon as the previous one ends.
 //!
-//! The second is what Redis does before it sleeps (`flushAppendOnlyFile`), but for one case: while an `fsync` runs,
-//! Redis puts the write off for up to two seconds, and answers meanwhile. We write all the same.
+//! The second rule matches Redis's `flushAppendOnlyFile`, with one exception. During an `fsync`, Redis delays
+//! the write for up to two seconds and still replies. We do not delay the write.
 
 use bytes::{Bytes, BytesMut};
 use core_types::{Args, ArgsBuf, Millis, write_command};
@@ -25,25 +25,25 @@ use crate::effect::{Effect, FileEffect};
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
 
-/// A piece of the file on its way to the disk.
+/// A write to the file that is in flight.
 pub(super) struct Piece {
-    /// They are kept until they are written.
+    /// Kept until the write succeeds, so that it can be retried.
     pub(super) bytes: Bytes,
     /// The position of its end.
     pub(super) end: u64,
-    /// The disk has it when it is written.
+    /// The write includes an fsync.
     pub(super) sync: bool,
-    /// The database that is selected before it.
+    /// The database that is selected at its start.
     pub(super) db: Option<usize>,
 }
 
-/// A line of the file that tells when it was written.
-pub(super) fn time_line(now: Millis) -> String {
+/// A timestamp annotation for the file.
+pub(super) fn timestamp_line(now: Millis) -> String {
     format!("#TS:{}\r\n", now.as_secs())
 }
 
 impl Aof {
-    /// Adds a write that has run, if the file is on. With `now`, the file says what time it is.
+    /// Appends an executed write, if the AOF is on. With `now`, it is preceded by a timestamp.
     #[inline]
     pub(in crate::node) fn record(&mut self, db: usize, command: Args<'_>, now: Option<Millis>) {
         if self.is_recording() {
@@ -68,18 +68,18 @@ impl Aof {
         self.increment_size += grown;
     }
 
-    /// Writes what time it is, once in a second: `redis-check-aof` can cut the file off there.
+    /// Appends a timestamp, at most once a second. `redis-check-aof` can truncate the file there.
     fn write_time(&mut self, now: Millis) {
         if self.time_written < now.as_secs() {
             self.time_written = now.as_secs();
-            let line = time_line(now);
+            let line = timestamp_line(now);
             self.buffer.extend_from_slice(line.as_bytes());
             self.position += line.len() as u64;
             self.increment_size += line.len() as u64;
         }
     }
 
-    /// All that has gathered.
+    /// Takes the whole buffer as the next write.
     pub(super) fn take_piece(&mut self, sync: bool) -> Piece {
         let db = std::mem::replace(&mut self.selected_before, self.selected);
         let bytes = self.buffer.split().freeze();
@@ -89,20 +89,21 @@ impl Aof {
         Piece { bytes, end: self.position, sync, db }
     }
 
-    /// The next piece can go: none is on its way, an increment before this one is complete, and the disk takes what it gets.
+    /// May the next write start? Not while one is in flight, an increment is closing, or a failure is
+    /// pending.
     fn may_write(&self) -> bool {
-        self.in_flight.is_none() && self.closing.is_empty() && self.trouble.is_none()
+        self.in_flight.is_none() && self.closing.is_empty() && self.failure.is_none()
     }
 
-    /// Up to where the file is as safe as this policy wants it.
-    fn safe(&self, policy: Fsync) -> u64 {
+    /// The position up to which the file is durable under this policy.
+    fn durable(&self, policy: Fsync) -> u64 {
         match policy {
             Fsync::Always => self.synced,
             Fsync::EverySec | Fsync::No => self.written,
         }
     }
 
-    /// The system, or even the disk, has the file up to here.
+    /// Records that the file is written up to `position`, and fsynced if `disk` is set.
     pub(super) fn reached(&mut self, position: u64, disk: bool) {
         self.written = self.written.max(position);
         if disk {
@@ -112,25 +113,25 @@ impl Aof {
 }
 
 impl Node {
-    /// From here on the append-only file is written only when the driver calls `flush_files`. A driver that
-    /// does so when it has handed on everything that had arrived makes one piece, and one `fsync`, of all of
-    /// it. Without this call a piece is made after each event.
+    /// From now on, the append-only file is written only when the driver calls `flush_files`. A driver that
+    /// calls it after delivering all available input gets one write, and one `fsync`, for the whole batch. By
+    /// default the file is written after each event.
     pub fn defer_files(&mut self) {
         self.persistence.deferred = true;
     }
 
-    /// `flush_files` has something to do.
+    /// Does `flush_files` have work to do?
     pub fn wants_flush(&self) -> bool {
         let aof = &self.persistence.aof;
         aof.file.is_some() && aof.may_write() && !aof.buffer.is_empty()
     }
 
-    /// A flush is dear, and serves the better the more it is put off: it waits for the disk.
+    /// Does a flush include an fsync? If so, it is expensive and worth batching.
     pub fn flush_waits_for_disk(&self) -> bool {
         self.config.appendfsync == Fsync::Always
     }
 
-    /// Puts what the append-only file has grown by on its way to the disk.
+    /// Starts writing the buffered commands to the append-only file.
     pub fn flush_files(&mut self, now: Millis) {
         self.now = now;
         self.pump_aof();
@@ -143,7 +144,7 @@ impl Node {
         }
     }
 
-    /// Puts the next piece of the append-only file on its way, if none is.
+    /// Starts the next write of the append-only file, unless one is in flight, and an fsync if it is due.
     pub(super) fn pump_aof(&mut self) {
         let aof = &mut self.persistence.aof;
         let Some(file) = aof.file.filter(|_| aof.may_write()) else { return };
@@ -166,24 +167,24 @@ impl Node {
         }
     }
 
-    /// Puts all that has gathered on its way.
+    /// Starts writing the whole buffer.
     pub(super) fn write_piece(&mut self, sync: bool) {
         let aof = &mut self.persistence.aof;
         let Some(file) = aof.file else { return };
         let piece = aof.take_piece(sync);
         let bytes = piece.bytes.clone();
         aof.in_flight = Some(piece);
-        // A new increment is found by the manifest that names it: until that is there, all waits behind it.
-        let in_order = sync || aof.names_are_written();
+        // A new increment can only be loaded through its manifest, so writes queue behind the manifest's.
+        let in_order = sync || aof.is_writing_manifest();
         self.file(match in_order {
             true => FileEffect::Append { file, bytes, sync },
             false => FileEffect::Record { file, bytes },
         });
     }
 
-    /// More of the file is safe, or less of it has to be.
-    pub(super) fn release_what_is_safe(&mut self) {
-        let safe = self.persistence.aof.safe(self.config.appendfsync);
-        self.mark_safe(Change(Record::AppendOnly, safe));
+    /// Reports the durable position, after a write has finished or the policy has changed.
+    pub(super) fn report_durable(&mut self) {
+        let durable = self.persistence.aof.durable(self.config.appendfsync);
+        self.mark_durable(Change(Record::AppendOnly, durable));
     }
 }

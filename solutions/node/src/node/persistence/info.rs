@@ -4,7 +4,7 @@ use super::job::Purpose;
 use crate::node::Node;
 
 impl Node {
-    /// Bytes that wait to be written to the append-only file.
+    /// The memory of the append-only file's buffer, in bytes.
     pub(crate) fn aof_buffer_memory(&self) -> usize {
         self.persistence.aof.buffer.capacity()
     }
@@ -20,13 +20,13 @@ impl Node {
             |span: Option<core_types::Millis>| span.map_or("-1".into(), |span| span.as_secs().to_string());
         let job = state.job.as_deref();
         let saving = job.is_some_and(|job| job.purpose() != Some(Purpose::Base));
-        // A rewrite is over when the manifest names its base.
-        let rewriting = (job.is_some() && !saving) || aof.names_are_written();
+        // A rewrite ends when the manifest lists its base.
+        let rewriting = (job.is_some() && !saving) || aof.is_writing_manifest();
         let (written, keys) = job.map_or((0, 0), |job| job.progress());
         let since = job.map(|job| self.now.since(job.started));
-        // Old data are served in either case while a master's snapshot is read. But where Redis would not serve them, it
-        // is called by the same name as there.
-        let beside = self.is_loading_beside();
+        // We always serve the old data while a master's snapshot loads. INFO still reports `loading` in the
+        // cases where Redis would.
+        let beside = self.is_async_loading();
         add("loading", flag(state.is_loading() || (self.replication.is_receiving() && !beside)));
         add("async_loading", flag(beside));
         add("current_save_keys_processed", written.to_string());
@@ -48,7 +48,7 @@ impl Node {
         add("aof_rewrites", aof.rewrites.to_string());
         add("aof_last_bgrewrite_status", status(aof.failures > 0));
         add("aof_rewrites_consecutive_failures", aof.failures.to_string());
-        add("aof_last_write_status", status(aof.trouble.is_some()));
+        add("aof_last_write_status", status(aof.failure.is_some()));
         if aof.on {
             add("aof_current_size", aof.size().to_string());
             add("aof_base_size", aof.size_at_rewrite.to_string());

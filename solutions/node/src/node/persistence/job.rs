@@ -1,4 +1,4 @@
-//! The snapshot in progress, and for whom it is made.
+//! The snapshot in progress, and its destination.
 
 use core_types::Millis;
 use keyspace::{Keyspace, Snapshot, rdb};
@@ -6,36 +6,36 @@ use keyspace::{Keyspace, Snapshot, rdb};
 use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
 use crate::node::Node;
 
-/// How many bytes of a snapshot are made at a time: a tenth of a millisecond of work.
+/// The bytes of a snapshot that are produced per step: about 0.1 ms of work.
 const STEP: usize = 64 * 1024;
 
-/// So many bytes of a snapshot may wait for the disk before more are made.
-const AHEAD: usize = 1024 * 1024;
+/// The snapshot pauses while this many bytes wait for the disk.
+const MAX_UNWRITTEN: usize = 1024 * 1024;
 
 /// A snapshot in progress.
 pub(crate) struct Job {
     snapshot: Snapshot,
     pub(super) started: Millis,
-    /// Changes to the data set up to its beginning.
+    /// The number of changes to the data set when it began.
     pub(super) dirty: u64,
-    /// Bytes made so far.
+    /// The bytes produced so far.
     bytes: u64,
     target: Target,
 }
 
 enum Target {
-    /// Replicas that wait for a full synchronisation. They share it.
+    /// The replicas that wait for a full sync. They share one snapshot.
     Replicas,
     File {
         file: FileId,
         purpose: Purpose,
-        /// Bytes that are not on their way to the disk yet, or still on it.
+        /// The bytes that the driver has not written yet.
         unwritten: usize,
         complete: bool,
     },
 }
 
-/// What a file is for.
+/// The kind of file that a snapshot is written to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Purpose {
     /// `dump.rdb`.
@@ -65,10 +65,10 @@ impl Job {
 }
 
 impl Node {
-    /// What a snapshot of now says about itself.
+    /// The RDB metadata for a snapshot taken now.
     pub(crate) fn aux(&self, aof_base: bool) -> rdb::Aux {
-        // The stream has selected a database; a replica that continues from here has to begin in it. Where none can go
-        // on from here, or what follows is an append-only file, no place in a history is told.
+        // A replica that resumes from this snapshot must start in the stream's selected database. An AOF
+        // base, or a node without a stream, stores no replication position.
         let selected = self.replication.stream_db().filter(|_| !aof_base);
         rdb::Aux {
             redis_ver: crate::node::info::REDIS_VERSION.to_string(),
@@ -81,14 +81,14 @@ impl Node {
         }
     }
 
-    /// Begins a snapshot for the replicas that wait for one.
+    /// Starts a snapshot for the replicas that wait for one.
     pub(crate) fn begin_replica_job(&mut self) {
         self.begin_job(Target::Replicas, false);
         // A small data set is through at once.
         self.advance_job();
     }
 
-    /// For a client that wants a snapshot without keys.
+    /// A snapshot without keys, for a client that asked for one.
     pub(crate) fn send_empty_snapshot(&mut self, replica: ConnId) {
         let mut snapshot = Vec::new();
         rdb::save(&Keyspace::new(1, self.rng.next_u64()), &self.aux(false), &mut snapshot);
@@ -115,7 +115,7 @@ impl Node {
         self.persistence.job = Some(Box::new(Job { snapshot, started: self.now, dirty, bytes: 0, target }));
     }
 
-    /// True if the next step can be made now: no receiver is far behind.
+    /// Can the snapshot take a step now? Not while its receiver is far behind.
     pub(crate) fn job_is_ready(&self) -> bool {
         let Some(job) = &self.persistence.job else { return false };
         if self.job_is_delayed(job) {
@@ -123,11 +123,11 @@ impl Node {
         }
         match &job.target {
             Target::Replicas => self.replication.has_room_for_piece(),
-            Target::File { unwritten, complete, .. } => !complete && *unwritten < AHEAD,
+            Target::File { unwritten, complete, .. } => !complete && *unwritten < MAX_UNWRITTEN,
         }
     }
 
-    /// `rdb-key-save-delay`: so many keys take a while, also if they were written early because a client changed them.
+    /// Applies `rdb-key-save-delay`. Keys that were saved early, because a client changed them, count too.
     fn job_is_delayed(&self, job: &Job) -> bool {
         let (written, keys) = job.progress();
         let micros = self.now.since(job.started).0 * 1000;
@@ -142,20 +142,20 @@ impl Node {
 
     /// Makes one step, if it can be made.
     pub(crate) fn advance_job(&mut self) {
-        // With a delay one key is a step.
+        // With a delay, each step writes one key.
         let step = if self.config.rdb_key_save_delay > 0 { 1 } else { STEP };
         if self.job_is_ready() {
             self.step_job(step);
         }
     }
 
-    /// Makes all the rest at once. Only for a process that is about to end.
+    /// Produces the rest of the snapshot at once. Only for shutdown.
     pub(super) fn finish_job_now(&mut self) {
         while matches!(
             self.persistence.job.as_deref(),
             Some(Job { target: Target::File { complete: false, .. }, .. })
         ) {
-            self.step_job(16 * AHEAD);
+            self.step_job(16 * MAX_UNWRITTEN);
         }
     }
 
@@ -216,14 +216,14 @@ impl Node {
         }
     }
 
-    /// Gives up the snapshot in progress, since it is not needed any more: that is no failure.
+    /// Cancels a snapshot that is no longer needed, without counting it as a failure.
     pub(crate) fn abandon_job(&mut self) {
         let (saves, rewrites) = (self.persistence.last_failed, self.persistence.aof.failures);
         self.cancel_job();
         (self.persistence.last_failed, self.persistence.aof.failures) = (saves, rewrites);
     }
 
-    /// Gives the snapshot in progress up, and tells the clients that wait for it. Replicas are sent away; they come back.
+    /// Cancels the snapshot in progress. Waiting clients get an error, and replicas must reconnect.
     pub(crate) fn cancel_job(&mut self) {
         let Some(job) = self.persistence.job.take() else { return };
         let (purpose, started) = (job.purpose(), job.started);

@@ -1,17 +1,16 @@
-//! Files at the start, read in pieces. Between two pieces clients are served, and hear `-LOADING`.
+//! Loading files at startup. They are read in pieces, and clients get `-LOADING` in between.
 //!
-//! First comes the manifest of the append-only file. With `appendonly yes` its parts follow, otherwise the
-//! RDB file. Only the last part may end in the middle of a command: that is what a crash leaves behind, and
-//! what was not written was never promised. Anything else that cannot be read ends the process: it is for a
-//! human to decide which data to give up.
+//! The AOF manifest is read first. With `appendonly yes` its parts follow, otherwise the RDB file. Only the
+//! last part may end in the middle of a command: a crash causes that, and the write was never acknowledged.
+//! Any other error exits the process, because an operator must decide which data to give up.
 //!
-//! Redis 6 and older kept the append-only file as one file beside `dump.rdb`. If there is no manifest, or only one that
-//! such a file is to be moved by, it is read where it is and then becomes the base: see `aof`.
+//! Redis 6 and older kept the AOF as a single file next to `dump.rdb`. If there is no manifest, or only one
+//! from an interrupted upgrade, that file is loaded and then becomes the base: see `aof`.
 //!
-//! Keys whose time is up are left out of an RDB file on a master, and its backlog begins with a `DEL` of each
-//! if replicas may come and go on from the file's place in the history. In an append-only file they stay until all of it
-//! is read: a later command may have given them more time. Commands find them as they were, too: whether a
-//! key is there is decided by the commands, not by today's clock.
+//! A master drops expired keys from an RDB file. If replicas can resume from the file's replication offset,
+//! its backlog starts with a `DEL` for each. In an AOF, expired keys stay until all of it is loaded, because
+//! a later command may extend their TTL. Replayed commands ignore the current time, and find keys as they did
+//! originally.
 
 use core_types::{ArgsBuf, Millis, Position};
 use keyspace::{Keyspace, rdb};
@@ -29,34 +28,34 @@ pub(crate) struct Loading {
     file: FileId,
     pub(super) name: String,
     pub(super) stage: Stage,
-    /// The append-only file is read, and not the RDB file.
+    /// The append-only file is being loaded, not the RDB file.
     aof: bool,
     manifest: Manifest,
-    /// Which part of the manifest is read: the base is 0.
+    /// The index of the part that is being read. The base is 0.
     part: usize,
-    /// The base is the one file of Redis 6 or older, in its old place.
+    /// The base is the single file of Redis 6 or older, at its old path.
     old_style: bool,
-    /// Bytes read so far: in all, and of the base.
+    /// The bytes read so far: in total, and of the base.
     pub(super) bytes: u64,
     base_bytes: u64,
-    /// Something cannot be read: the process is about to end.
+    /// Loading has failed, and the process is about to exit.
     failed: bool,
-    /// It was not at the start: `DEBUG RELOAD`.
+    /// Set for `DEBUG RELOAD`.
     pub(super) reload: Option<Reload>,
-    /// Nor was this: who waits for `DEBUG LOADAOF`.
+    /// The client that sent `DEBUG LOADAOF`.
     client: Option<ConnId>,
 }
 
 pub(super) enum Stage {
-    /// Nothing is read before the append-only file is written up to this position.
+    /// Waiting until the append-only file is written up to this position.
     Written(u64),
     Manifest(Vec<u8>),
-    /// A part that is empty so far: its first bytes tell what it is.
+    /// At the start of a part. Its first byte determines the format.
     Part,
     Rdb(Box<rdb::Loader>),
     Commands(Box<Commands>),
-    /// All is read. What is written from now on is found once the manifest names it.
-    Named,
+    /// Everything is loaded. Waiting for the manifest that lists the new increment.
+    Opening,
 }
 
 impl Loading {
@@ -82,12 +81,12 @@ impl Loading {
         (!self.failed).then_some(self.file)
     }
 
-    /// The file that is written before it can be read.
+    /// The file that `DEBUG RELOAD` writes before it reads it back.
     pub(super) fn saving(&self) -> Option<FileId> {
         self.reload.as_ref()?.saving
     }
 
-    /// The RDB file that is read.
+    /// Takes the loader of the RDB file that is being read.
     pub(super) fn take_loader(&mut self) -> Option<Box<rdb::Loader>> {
         match std::mem::replace(&mut self.stage, Stage::Part) {
             Stage::Rdb(loader) => Some(loader),
@@ -95,24 +94,24 @@ impl Loading {
         }
     }
 
-    /// The name of the file that is read, without its folder: the words of Redis have it so.
+    /// The name of the current file without its directory, as Redis's messages show it.
     pub(super) fn short_name(&self) -> &str {
         self.name.rsplit_once('/').map_or(&self.name, |(_, name)| name)
     }
 
-    /// Nothing follows the part that is read.
+    /// Is the current part the last one?
     pub(super) fn is_last_part(&self) -> bool {
         self.part == self.manifest.increments.len()
     }
 
-    /// The files of an earlier run are read, and ours are being opened.
+    /// Is loading complete, with the append-only file still being opened?
     pub(super) fn is_opening(&self) -> bool {
-        matches!(self.stage, Stage::Named)
+        matches!(self.stage, Stage::Opening)
     }
 }
 
 impl Node {
-    /// Begins to load what an earlier run has left. The node begins to follow its master when that is done.
+    /// Starts loading the files of an earlier run. Replication starts only after that.
     pub(crate) fn begin_load(&mut self) {
         let mut loading = Box::new(Loading::new(self.now, Stage::Manifest(Vec::new())));
         loading.aof = self.config.appendonly;
@@ -120,8 +119,8 @@ impl Node {
         self.persistence.loading = Some(loading);
     }
 
-    /// Begins to load the RDB file while the node is at work.
-    pub(super) fn begin_loading_again(&mut self, name: String, reload: Reload) {
+    /// Starts loading the RDB file on a running node.
+    pub(super) fn begin_loading_rdb(&mut self, name: String, reload: Reload) {
         let loader = self.loader();
         let mut loading = Box::new(Loading::new(self.now, Stage::Rdb(Box::new(loader))));
         loading.reload = Some(reload);
@@ -129,24 +128,24 @@ impl Node {
         self.persistence.loading = Some(loading);
     }
 
-    /// `DEBUG LOADAOF`: what is in the append-only file takes the place of the data, as soon as all of them are in it.
+    /// `DEBUG LOADAOF`: replaces the data with the contents of the append-only file, once that is flushed.
     pub(crate) fn begin_loading_aof(&mut self, client: ConnId) {
         self.abandon_job();
         let mut loading = Loading::new(self.now, Stage::Written(self.persistence.aof.position));
         loading.aof = true;
         loading.client = Some(client);
         self.persistence.loading = Some(Box::new(loading));
-        self.go_on_loading();
+        self.continue_loading();
     }
 
-    /// The append-only file has been written a bit further: that may be what loading waits for.
-    pub(super) fn go_on_loading(&mut self) {
+    /// Continues loading, if it was waiting for a write that has now finished.
+    pub(super) fn continue_loading(&mut self) {
         let aof = &self.persistence.aof;
         match self.persistence.loading.as_ref().map(|loading| &loading.stage) {
             Some(Stage::Written(position)) if !aof.is_recording() || aof.written >= *position => {
                 self.load_aof_again();
             }
-            Some(Stage::Named) if !aof.names_are_written() => {
+            Some(Stage::Opening) if !aof.is_writing_manifest() => {
                 self.persistence.loading = None;
                 self.end_start();
             }
@@ -183,7 +182,7 @@ impl Node {
             Ok(true) => self.persistence.loading = Some(loading),
             Ok(false) => self.loaded(loading),
             Err(text) => {
-                // Clients that are served until the process is gone still must not see half a data set.
+                // Keep the state, so that clients do not see a partial data set before the process exits.
                 loading.failed = true;
                 self.persistence.loading = Some(loading);
                 self.warn(text);
@@ -195,18 +194,18 @@ impl Node {
     pub(super) fn load_piece(&mut self, loading: &mut Loading, bytes: &[u8]) -> Result<(), String> {
         loading.bytes += bytes.len() as u64;
         if let Stage::Part = loading.stage {
-            // Snapshots begin with the name of the server, commands never with a letter.
+            // A snapshot starts with `REDIS` or `VALKEY`. Commands never start with a letter.
             let is_rdb = matches!(bytes.first(), Some(b'R' | b'V'));
             loading.stage = if is_rdb { self.rdb_stage() } else { Stage::Commands(Box::default()) };
         }
         match &mut loading.stage {
             Stage::Manifest(text) => text.extend_from_slice(bytes),
-            Stage::Part | Stage::Written(_) | Stage::Named => {}
+            Stage::Part | Stage::Written(_) | Stage::Opening => {}
             Stage::Rdb(loader) => {
                 let before = loader.keys_loaded();
                 let taken = loader.feed_until_end(bytes).map_err(|error| bad_rdb(&loading.name, &error))?;
                 self.delay_loading(loader.keys_loaded() - before);
-                // After the end of an RDB file nothing matters; in an append-only file commands follow.
+                // Bytes after the end of an RDB file are ignored. In an append-only file they are commands.
                 if loading.aof && loader.is_complete() {
                     let commands = Commands::after(loader.position());
                     self.end_rdb(loading)?;
@@ -219,7 +218,7 @@ impl Node {
         Ok(())
     }
 
-    /// `key-load-delay`: so many keys or commands take a while.
+    /// Applies `key-load-delay` for `count` keys or commands.
     pub(crate) fn delay_loading(&mut self, count: u64) {
         let delay = i64::from(self.config.key_load_delay);
         let micros = match u64::try_from(delay) {
@@ -233,7 +232,7 @@ impl Node {
         }
     }
 
-    /// `Ok(false)`: that was the last file.
+    /// Handles the end of a file. Returns `Ok(false)` if it was the last one.
     fn load_end(&mut self, loading: &mut Loading) -> Result<bool, String> {
         match std::mem::replace(&mut loading.stage, Stage::Part) {
             Stage::Manifest(text) => {
@@ -242,7 +241,7 @@ impl Node {
                 return self.load_first(loading);
             }
             // An empty file holds no command.
-            Stage::Part | Stage::Written(_) | Stage::Named => {}
+            Stage::Part | Stage::Written(_) | Stage::Opening => {}
             stage @ Stage::Rdb(_) => {
                 loading.stage = stage;
                 self.end_rdb(loading)?;
@@ -270,7 +269,7 @@ impl Node {
             loading.old_style = false;
             return Ok(false);
         }
-        // Its move into the folder was announced, and the process ended before it.
+        // The manifest lists the old-style file, but the process ended before moving it.
         let announced = base.is_some_and(|base| base.name == self.config.appendfilename);
         if !loading.old_style && announced && loading.is_last_part() {
             self.load_old_style(loading);
@@ -282,7 +281,7 @@ impl Node {
         ))
     }
 
-    /// The manifest is known: goes on with what the configuration asks for.
+    /// Starts on the first data file, after the manifest was read or found missing.
     fn load_first(&mut self, loading: &mut Loading) -> Result<bool, String> {
         loading.bytes = 0;
         if !loading.aof {
@@ -340,11 +339,11 @@ impl Node {
         loader
     }
 
-    /// A snapshot is at its end: its data are those of the node.
+    /// Installs the data of a snapshot that has been read completely.
     fn end_rdb(&mut self, loading: &mut Loading) -> Result<(), String> {
         let Some(loader) = loading.take_loader() else { return Ok(()) };
         let keys = loader.keys_loaded();
-        // Of an append-only file the rest follows, and a replica gets it from its master.
+        // The rest of the import follows in an append-only file, and a replica gets it from its master.
         if loader.is_half_imported() && !loading.aof && !self.starts_as_replica() {
             let error = rdb::RdbError { position: loader.position(), kind: rdb::RdbErrorKind::HalfImported };
             return Err(bad_rdb(&loading.name, &error));
@@ -353,12 +352,12 @@ impl Node {
         let (empty, empty_count) = loader.empty_keys();
         let empty: Vec<String> = empty.iter().map(|key| core_types::show_bytes(key)).collect();
         let (keyspace, aux) = loader.finish().map_err(|error| bad_rdb(&loading.name, &error))?;
-        self.log_passed_over(&loading.name, &passed_over);
+        self.log_skipped(&loading.name, &passed_over);
         for key in empty {
             self.warn(format!("{}: skipping empty key: {key}", loading.name));
         }
         let expired = match loading.aof {
-            // Later commands may find all of them, and the history is that of the commands.
+            // Keep expired keys for later commands, and ignore the snapshot's replication position.
             true if loading.part > 0 => {
                 self.merge(&keyspace);
                 0
@@ -379,8 +378,8 @@ impl Node {
         Ok(())
     }
 
-    /// Names what a snapshot held that does not exist here and is no data of its keys.
-    pub(crate) fn log_passed_over(&mut self, snapshot: &str, what: &[&str]) {
+    /// Warns about contents of a snapshot that are unsupported and were skipped because they hold no keys.
+    pub(crate) fn log_skipped(&mut self, snapshot: &str, what: &[&str]) {
         if !what.is_empty() {
             let what = what.join(" and ");
             self.warn(format!(
@@ -389,7 +388,7 @@ impl Node {
         }
     }
 
-    /// Returns how many keys were left out.
+    /// Installs the data of the RDB file. Returns the number of expired keys that were dropped.
     fn take_loaded(&mut self, keyspace: Keyspace, aux: &rdb::Aux) -> u64 {
         self.take_data(keyspace);
         let as_replica = self.starts_as_replica();
@@ -409,8 +408,8 @@ impl Node {
         }
     }
 
-    /// A master leaves out keys whose time is up. A replica that goes on from this file's place in the history
-    /// has them, and is told.
+    /// Deletes expired keys on a master. A replica that resumes from the file's offset still has them, so it
+    /// gets a `DEL` for each.
     fn drop_expired(&mut self) -> u64 {
         let now = self.now;
         let volatile = (0..self.keyspace.databases()).any(|db| self.keyspace.db(db).volatile_len() > 0);
@@ -446,9 +445,9 @@ impl Node {
             }
             let sizes = (loading.base_bytes, loading.bytes - loading.base_bytes);
             self.open_aof_after_load(std::mem::take(&mut loading.manifest), sizes, loading.old_style);
-            loading.stage = Stage::Named;
+            loading.stage = Stage::Opening;
             self.persistence.loading = Some(loading);
-            return self.go_on_loading();
+            return self.continue_loading();
         }
         if loading.bytes > 0 {
             self.notice(format!("DB loaded from disk: {seconds:.3} seconds"));
@@ -457,7 +456,7 @@ impl Node {
         self.end_start();
     }
 
-    /// Everything is in its place: clients are served.
+    /// Finishes startup. Clients are served from now on.
     fn end_start(&mut self) {
         self.persistence.last_save = self.now;
         self.in_cluster(|context| context.claim_loaded_slots());

@@ -1,10 +1,10 @@
-//! The list of an append-only file's parts, as Redis 7 keeps it: one base, then increments in order.
+//! The manifest of the append-only file, in Redis 7's format: one base, then the increments in order.
 
 use std::fmt::Write;
 
 use crate::layers::wire::split_inline;
 
-/// One part.
+/// One file of the AOF.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
     /// Its name inside `appenddirname`.
@@ -12,17 +12,17 @@ pub(super) struct Part {
     pub(super) number: u64,
 }
 
-/// The longest line in bytes, its end included (`MANIFEST_MAX_LINE` in Redis's `aof.c`).
-const LONGEST_LINE: usize = 1024;
+/// The maximum length of a line, including the newline (`MANIFEST_MAX_LINE` in Redis's `aof.c`).
+const MAX_LINE: usize = 1024;
 
-/// What an append-only file consists of.
+/// The parts of an append-only file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Manifest {
     pub(super) base: Option<Part>,
     pub(super) increments: Vec<Part>,
-    /// Parts that are not needed any more and may still be there, the latest first.
+    /// Obsolete parts that may still exist on disk, newest first.
     pub(super) history: Vec<Part>,
-    /// The highest numbers that were given so far.
+    /// The highest sequence numbers used so far.
     pub(super) last_base: u64,
     pub(super) last_increment: u64,
 }
@@ -38,8 +38,8 @@ impl Manifest {
             if line.starts_with(b"#") {
                 continue;
             }
-            // One without an end was cut off, and may name another file than it was to name.
-            if line.len() > LONGEST_LINE || !line.ends_with(b"\n") {
+            // A line without a newline was truncated, and could name the wrong file.
+            if line.len() > MAX_LINE || !line.ends_with(b"\n") {
                 return Err("The AOF manifest file contains too long line");
             }
             let line = line.trim_ascii();
@@ -85,7 +85,7 @@ impl Manifest {
     pub(super) fn to_text(&self) -> String {
         let mut text = String::new();
         let mut add = |part: &Part, kind: char| {
-            // A name with blanks or quotes could not be read back as it stands.
+            // A name with spaces or quotes must be quoted to be read back.
             let plain = part.name.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"'\\".contains(&byte));
             let name = if plain {
                 part.name.clone()
@@ -100,14 +100,14 @@ impl Manifest {
         text
     }
 
-    /// The name of the next base, if the file is called `name`: an RDB file, or one of commands.
+    /// The next base of the AOF called `name`, in RDB format or as commands.
     pub(super) fn next_base(&self, name: &str, rdb: bool) -> Part {
         let number = self.last_base + 1;
         let form = if rdb { "rdb" } else { "aof" };
         Part { name: format!("{name}.{number}.base.{form}"), number }
     }
 
-    /// A new increment, the last one from now on.
+    /// Allocates the next increment.
     pub(super) fn next_increment(&mut self, name: &str) -> Part {
         self.last_increment += 1;
         let number = self.last_increment;
@@ -124,7 +124,7 @@ mod tests {
                               seq 3 type i\n";
 
     #[test]
-    fn what_redis_writes_is_read() {
+    fn manifest_written_by_redis_round_trips() {
         let manifest = Manifest::parse(FROM_REDIS.as_bytes()).unwrap();
         assert_eq!(manifest.base.as_ref().unwrap().name, "appendonly.aof.2.base.rdb");
         assert_eq!(manifest.increments.len(), 2);
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_need_quotes_survive() {
+    fn quoted_file_names_round_trip() {
         let mut manifest = Manifest::default();
         let part = manifest.next_increment("my \"file\"");
         manifest.increments.push(part);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn invalid_manifests_are_rejected() {
         for (text, why) in [
             ("", "Found an empty AOF manifest"),
             ("file a seq 1\n\n", "Invalid AOF manifest file format"),

@@ -5,21 +5,21 @@
 //! - `rdb_file`: `SAVE`, `BGSAVE`, save points, shutting down.
 //! - `reload`: `DEBUG RELOAD`.
 //! - `loading`, `replay`: files at the start, in pieces, while clients hear `-LOADING`.
-//! - `manifest`, `aof`: the append-only file in Redis 7's layout; `feed`, `outcome`: what is written to it, replies that wait for
-//!   the disk, and what happens if it refuses.
+//! - `manifest`, `aof`: the append-only file in Redis 7's layout; `feed`, `outcome`: what is written to it,
+//!   replies that wait for the disk, and what happens if it refuses.
 //!
-//! No file is touched here. [`FileEffect`](crate::effect::FileEffect) says what the driver is to do, in order, and
-//! [`Node::file_event`] hears what became of it.
+//! No file is touched here. [`FileEffect`](crate::effect::FileEffect) says what the driver is to do, in
+//! order, and [`Node::file_event`] hears what became of it.
 //!
 //! # Differences from Redis
 //!
 //! - Nothing forks. A snapshot is written in small steps between commands (see [`keyspace::Snapshot`]).
-//! - `SAVE` does not stop the server: it is a `BGSAVE` whose client waits for the end. What is asked for meanwhile is answered
-//!   as if it were over, and begins afterwards.
-//! - One thread does all that takes a disk's time, in order: snapshots, and every `fsync`. What clients wait for is
-//!   small, and written at once (`FileEffect::Record`), also while that thread is at work.
-//! - Redis with `everysec` puts a write off while an `fsync` runs, for up to two seconds, and answers clients before
-//!   it. Here an answer never leaves before `write(2)`: see `feed`.
+//! - `SAVE` does not block the server. It is a `BGSAVE` whose client waits for the end. A save or rewrite
+//!   that is requested meanwhile is answered as if `SAVE` had finished, and starts afterwards.
+//! - One thread does all slow disk work in order: snapshots and every `fsync`. The small writes that clients
+//!   wait for are done immediately (`FileEffect::Record`), even while that thread is busy.
+//! - With `everysec`, Redis delays a write for up to two seconds during an `fsync`, and replies before it.
+//!   Here a reply is never sent before `write(2)`: see `feed`.
 
 mod aof;
 mod commands;
@@ -47,54 +47,54 @@ pub(crate) use commands::{bgrewriteaof, bgsave, lastsave, save, shutdown};
 pub(crate) use job::Job;
 pub(crate) use loading::Loading;
 
-/// Everything about files and snapshots.
+/// The state of snapshots, the append-only file and loading.
 #[derive(Default)]
 pub(crate) struct Persistence {
-    /// What has to be known before the first file is loaded is not known yet; clients must wait.
+    /// Loading has not started because `nodes.conf` is read first. Clients must wait.
     pub(crate) before_load: bool,
     /// Files are being loaded; clients must wait.
     pub(crate) loading: Option<Box<Loading>>,
     /// The snapshot in progress.
     pub(crate) job: Option<Box<Job>>,
     pub(crate) aof: Aof,
-    /// Changes to the data set since the start.
+    /// The number of changes to the data set since the start.
     pub(crate) changes: u64,
     /// `BGSAVE SCHEDULE` waits for the snapshot in progress.
     save_scheduled: bool,
-    /// Clients whose `SAVE` waits for the end of the snapshot in progress, and for the end of the one after it.
+    /// Clients whose `SAVE` waits for the current snapshot, and those that wait for the next one.
     savers: Vec<ConnId>,
     next_savers: Vec<ConnId>,
-    /// The process is to end when its last file is safe.
+    /// The process exits when its final file is durable.
     exiting: Option<Exit>,
-    /// When a file was last saved, in the operator's sense: at the start there is nothing to save.
+    /// The time of the last successful save, or of the start.
     last_save: Millis,
-    /// When a save was last tried, and how that ended.
+    /// When a save was last attempted, and whether it failed.
     last_try: Millis,
     last_failed: bool,
     last_duration: Option<Millis>,
     saves: u64,
-    /// A `FLUSHALL` has run: at the end of the event, when it has its place in the stream, an empty file is written.
+    /// `FLUSHALL` has run. An empty RDB file is written at the end of the event, after it is propagated.
     pub(crate) emptied_now: bool,
-    /// The file that a `FLUSHALL` is writing, and `changes` at that moment.
+    /// The file that `FLUSHALL` is writing, and `changes` at that moment.
     emptied: Option<(FileId, u64)>,
-    /// Keys of the RDB file that was loaded last, and those it had whose time was up.
+    /// The numbers of keys loaded and of keys expired in the last RDB load.
     last_load: (u64, u64),
-    /// Microseconds that loading is still to take (`key-load-delay`).
+    /// The microseconds of `key-load-delay` that have not been spent yet.
     delayed: u64,
-    /// `changes` when the last file was begun, and at the begin of the one in progress.
+    /// The value of `changes` when the last successful save began.
     dirty_at_save: u64,
     next_file: u64,
     /// Files that are written beside the one whose place they take.
     beside: BTreeSet<FileId>,
-    /// The driver says when the append-only file is to go on, by `Node::flush_files`.
+    /// The driver decides when to flush the append-only file.
     deferred: bool,
 }
 
-/// On the way out.
+/// A shutdown that is in progress.
 struct Exit {
-    /// Who asked for it.
+    /// The clients that sent `SHUTDOWN`.
     clients: Vec<ConnId>,
-    /// Errors do not hold it up.
+    /// Exit even if the final save fails.
     force: bool,
 }
 
@@ -107,17 +107,17 @@ impl Persistence {
         self.loading.is_some() || self.before_load
     }
 
-    /// Nothing new is begun: the process is on its way out.
+    /// Is the process about to exit? No new work is started then.
     pub(crate) fn is_exiting(&self) -> bool {
         self.exiting.is_some()
     }
 
-    /// A file of the data set is being read or written.
-    pub(crate) fn is_at_work(&self) -> bool {
+    /// Is any file of the data set in use?
+    pub(crate) fn is_active(&self) -> bool {
         self.is_loading() || self.is_exiting() || self.job.is_some() || self.aof.on
     }
 
-    /// The snapshot in progress is for this file.
+    /// Is the snapshot in progress for this kind of file?
     fn writes(&self, purpose: job::Purpose) -> bool {
         self.job.as_ref().is_some_and(|job| job.purpose() == Some(purpose))
     }
@@ -129,22 +129,22 @@ impl Persistence {
 }
 
 impl Node {
-    /// Files of an earlier run are being loaded; most commands are refused meanwhile.
+    /// Are files being loaded? Most commands are rejected meanwhile.
     pub fn is_loading(&self) -> bool {
         self.persistence.is_loading()
     }
 
-    /// What Redis calls `async_loading`: the old data are served while a later state of them arrives, because
-    /// `repl-diskless-load` is `swapdb`. Some commands have to wait for the end of that.
-    pub(crate) fn is_loading_beside(&self) -> bool {
+    /// Redis's `async_loading`: with `repl-diskless-load swapdb`, the old data is served while a newer
+    /// snapshot of the same history loads. Some commands are rejected meanwhile.
+    pub(crate) fn is_async_loading(&self) -> bool {
         self.config.repl_diskless_load == DisklessLoad::SwapDb && self.replication.is_receiving_newer()
     }
 
-    /// What became of a `FileEffect`.
+    /// Reports the result of a `FileEffect`.
     pub fn file_event(&mut self, now: Millis, file: FileId, event: FileEvent<'_>) {
         self.now = now;
         let ends = matches!(event, FileEvent::Failed(_) | FileEvent::Committed);
-        // What a failure has left is of no use.
+        // Delete the temporary file after a failure.
         if ends && self.persistence.beside.remove(&file) && event != FileEvent::Committed {
             self.file(FileEffect::Discard { file });
         }
@@ -161,7 +161,7 @@ impl Node {
         {
             self.aof_event(file, event);
         }
-        self.go_on_loading();
+        self.continue_loading();
         self.resume_clients();
         self.end_event();
     }
@@ -170,9 +170,9 @@ impl Node {
         self.ask(crate::effect::Effect::File(effect));
     }
 
-    /// Writes a small file beside the one that has this path, and then lets it take its place: that file is replaced at once or
-    /// not at all. Nothing is left of one that could not be written.
-    pub(crate) fn write_whole(&mut self, file: FileId, path: &str, bytes: Bytes) {
+    /// Replaces a small file atomically, by writing a temporary file and renaming it. The temporary file is
+    /// deleted on failure.
+    pub(crate) fn replace_file(&mut self, file: FileId, path: &str, bytes: Bytes) {
         self.persistence.beside.insert(file);
         self.file(FileEffect::Create { file, name: temporary_name(path) });
         self.file(FileEffect::Append { file, bytes, sync: false });
@@ -203,7 +203,7 @@ impl Node {
     }
 }
 
-/// The name of a temporary file in the same folder as `path`, which may be a path of Windows.
+/// The path of a temporary file in the same directory as `path`, which may be a Windows path.
 fn temporary_name(path: &str) -> String {
     let (folder, name) = path.rfind(['/', '\\']).map_or(("./", path), |index| path.split_at(index + 1));
     format!("{folder}temp-{name}")

@@ -1,11 +1,10 @@
-//! What became of writes to the append-only file, also on a disk that does not take them.
+//! The results of writes to the append-only file, and recovery from failed writes.
 //!
-//! A write that fails leaves nothing behind: the driver takes back what the disk has taken of it, so that the file ends with
-//! a whole command whenever the process ends. What was to be written is kept, and tried again every second together with all
-//! that has come since. Until it is on the disk, clients may not write (`MISCONF`); those whose writes were taken before
-//! are answered, as Redis answers them.
+//! The driver rolls back a failed write, so the file always ends with a complete command. The data is kept,
+//! and retried every second together with newer commands. Until that succeeds, new writes are rejected with
+//! `MISCONF`. As in Redis, writes that were already accepted get their replies.
 //!
-//! With `appendfsync always` clients have been promised the disk, so the process ends instead.
+//! With `appendfsync always` a reply promises durability, so the process exits instead.
 
 use core_types::{ArgsBuf, Millis, write_command};
 
@@ -16,23 +15,23 @@ use crate::config::Fsync;
 use crate::effect::{Effect, FileEffect, FileEvent, FileId};
 use crate::node::Node;
 
-/// What has failed is tried again so often (`serverCron` in Redis's `server.c`).
-const AGAIN: Millis = Millis(1000);
+/// The interval between retries of a failed write (`serverCron` in Redis's `server.c`).
+const RETRY: Millis = Millis(1000);
 
-/// The disk has refused something that is still to be written.
+/// A failed write that has not been retried successfully yet.
 #[derive(Default)]
-pub(super) struct Trouble {
-    /// The system's reason.
+pub(super) struct WriteFailure {
+    /// The system's error message.
     pub(super) why: String,
     /// The increment was closed by the failure.
     pub(super) is_closed: bool,
-    /// The manifest on the disk is an old one.
-    pub(super) is_unnamed: bool,
+    /// The manifest on disk is out of date.
+    pub(super) manifest_is_stale: bool,
     tried_at: Millis,
 }
 
 impl Aof {
-    /// Puts what was not written before what has come since.
+    /// Puts unwritten pieces back at the front of the buffer.
     fn put_back(&mut self, pieces: impl IntoIterator<Item = Piece>) {
         let mut pieces = pieces.into_iter().filter(|piece| !piece.bytes.is_empty()).peekable();
         let Some(first) = pieces.peek() else { return };
@@ -43,7 +42,7 @@ impl Aof {
         self.buffer = bytes;
     }
 
-    /// What is to be written continues another increment: it has to select its database again.
+    /// Prepends a `SELECT` to the buffer, because its data now goes to a different increment.
     fn select_again(&mut self) {
         let Some(db) = self.selected_before.take() else { return };
         let mut bytes = bytes::BytesMut::new();
@@ -69,10 +68,10 @@ impl Node {
                 let Some(piece) = piece else { return };
                 aof.reached(piece.end, piece.sync);
                 if closing.is_none() {
-                    aof.is_there = true;
-                    self.end_trouble();
+                    aof.exists = true;
+                    self.clear_failure();
                 }
-                self.release_what_is_safe();
+                self.report_durable();
             }
             FileEvent::Synced if aof.file == Some(file) => {
                 if let Some(end) = aof.syncing.take() {
@@ -83,10 +82,10 @@ impl Node {
                 if let Some(at) = closing {
                     let end = aof.closing.remove(at).end;
                     aof.reached(end, true);
-                    self.release_what_is_safe();
+                    self.report_durable();
                 } else if aof.writing == Some(file) {
                     aof.writing = None;
-                    self.end_trouble();
+                    self.clear_failure();
                     self.remove_history();
                 }
             }
@@ -98,35 +97,36 @@ impl Node {
     fn aof_failed(&mut self, file: FileId, why: String) {
         self.warn(format!("Error writing to the AOF file: {why}"));
         if self.persistence.loading.as_ref().is_some_and(|loading| loading.is_opening()) {
-            // At the start it is for a human to decide, as with a file that cannot be read.
+            // At startup an operator must decide what to do, as with an unreadable file.
             return self.ask(Effect::Exit { code: 1 });
         }
         let aof = &mut self.persistence.aof;
         let closing = aof.closing.iter().position(|closing| closing.file == file);
         if let Some(at) = closing.filter(|_| !aof.on || aof.starting) {
-            // What comes now begins without it.
+            // The AOF is off or starting from scratch, so this increment is not needed.
             aof.closing.remove(at);
             return;
         }
         if closing.is_none() && ![aof.writing, aof.file].contains(&Some(file)) {
             return;
         }
-        let mut trouble = Trouble { why, tried_at: self.now, ..aof.trouble.take().unwrap_or_default() };
+        let mut failure = WriteFailure { why, tried_at: self.now, ..aof.failure.take().unwrap_or_default() };
         if aof.writing == Some(file) {
             aof.writing = None;
-            trouble.is_unnamed = true;
-        } else if self.config.appendfsync == Fsync::Always && aof.is_promised() {
+            failure.manifest_is_stale = true;
+        } else if self.config.appendfsync == Fsync::Always && aof.is_durable() {
             self.warn("Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...");
             return self.ask(Effect::Exit { code: 1 });
         } else if aof.file == Some(file) {
-            trouble.is_closed = true;
+            failure.is_closed = true;
             let piece = aof.in_flight.take();
             aof.put_back(piece);
-            // If it was the sync that failed, the system may have lost what it had: a new base has all of it.
+            // After a failed fsync the system may have lost written data. A rewrite restores it.
             aof.rewrite_scheduled |= aof.syncing.take().is_some() && !aof.starting;
         } else if let Some(at) = closing {
             let closing = aof.closing.remove(at);
-            // What it lacks goes to the next increment. A base that has it already must not come before that.
+            // The unwritten data moves to the next increment. A base in progress contains it too, and must be
+            // cancelled so that it is not applied twice.
             aof.put_back(closing.pieces);
             aof.select_again();
             aof.rewrite_scheduled = true;
@@ -135,51 +135,51 @@ impl Node {
             }
         }
         let aof = &mut self.persistence.aof;
-        aof.trouble = Some(trouble);
+        aof.failure = Some(failure);
         aof.reached(aof.position, false);
-        self.release_what_is_safe();
+        self.report_durable();
     }
 
-    /// The disk has taken something. When it has all that it has refused before, clients may write again.
-    fn end_trouble(&mut self) {
-        match &self.persistence.aof.trouble {
-            None | Some(Trouble { is_closed: true, .. }) => {}
-            // The increment is there now, and may be named.
-            Some(Trouble { is_unnamed: true, .. }) => self.write_manifest(),
+    /// Called after a successful write. Accepts writes again once all failed data is written.
+    fn clear_failure(&mut self) {
+        match &self.persistence.aof.failure {
+            None | Some(WriteFailure { is_closed: true, .. }) => {}
+            // The increment exists now, so the manifest may list it.
+            Some(WriteFailure { manifest_is_stale: true, .. }) => self.write_manifest(),
             Some(_) => {
-                self.persistence.aof.trouble = None;
+                self.persistence.aof.failure = None;
                 self.warn("AOF write error looks solved, Redis can write again.");
             }
         }
     }
 
-    /// Tries again what the disk has refused.
-    pub(super) fn write_again(&mut self) {
+    /// Retries a failed write.
+    pub(super) fn retry_write(&mut self) {
         let aof = &mut self.persistence.aof;
         let is_busy = aof.in_flight.is_some() || !aof.closing.is_empty() || aof.writing.is_some();
-        let Some(trouble) = aof.trouble.as_mut().filter(|_| !is_busy) else { return };
-        if self.now.since(trouble.tried_at) < AGAIN {
+        let Some(failure) = aof.failure.as_mut().filter(|_| !is_busy) else { return };
+        if self.now.since(failure.tried_at) < RETRY {
             return;
         }
-        trouble.tried_at = self.now;
-        if trouble.is_closed {
-            self.open_again();
+        failure.tried_at = self.now;
+        if failure.is_closed {
+            self.reopen_increment();
         }
         self.write_piece(true);
     }
 
-    /// Opens the increment that was closed by a failure.
-    pub(super) fn open_again(&mut self) {
+    /// Reopens the increment after a failure closed it.
+    pub(super) fn reopen_increment(&mut self) {
         let Some(name) = self.persistence.aof.increment.as_ref().map(|part| self.aof_path(&part.name)) else {
             return;
         };
         let file = self.persistence.new_file();
         let aof = &mut self.persistence.aof;
         aof.file = Some(file);
-        if let Some(trouble) = &mut aof.trouble {
-            trouble.is_closed = false;
+        if let Some(failure) = &mut aof.failure {
+            failure.is_closed = false;
         }
-        let is_there = aof.is_there;
-        self.file(if is_there { FileEffect::Open { file, name } } else { FileEffect::Create { file, name } });
+        let exists = aof.exists;
+        self.file(if exists { FileEffect::Open { file, name } } else { FileEffect::Create { file, name } });
     }
 }

@@ -1,4 +1,4 @@
-//! `dump.rdb`: when it is saved, and what depends on that.
+//! Saving `dump.rdb`: on request, at save points, after `FLUSHALL` and at shutdown.
 
 use core_types::Millis;
 use keyspace::rdb;
@@ -8,11 +8,11 @@ use super::job::{Job, Purpose};
 use crate::effect::{ConnId, Effect, FileEvent, FileId};
 use crate::node::Node;
 
-/// After a failure a save point waits so long (`CONFIG_BGSAVE_RETRY_DELAY`).
+/// How long save points are suspended after a failed save (`CONFIG_BGSAVE_RETRY_DELAY`).
 const RETRY: Millis = Millis(5000);
 
 impl Node {
-    /// Begins to save the data set to its file.
+    /// Starts a background save.
     pub(super) fn begin_save(&mut self) {
         let pid = self.process.id;
         self.persistence.last_try = self.now;
@@ -20,9 +20,9 @@ impl Node {
         self.begin_file_job(format!("temp-{pid}.rdb"), Purpose::Save);
     }
 
-    /// The file is safe, or will not be.
+    /// Handles the success or failure of a save.
     pub(super) fn save_ended(&mut self, job: Option<&Job>, outcome: Result<(), ()>) {
-        // The client that asked for the shutdown hears of its failure; clients may go on writing.
+        // A failed final save is reported to the `SHUTDOWN` client, and does not block later writes.
         if self.persistence.exiting.is_none() {
             self.persistence.last_failed = outcome.is_err();
         }
@@ -47,9 +47,9 @@ impl Node {
         }
     }
 
-    /// Changes since the file was last saved.
+    /// The number of changes since the last save.
     pub(super) fn unsaved_changes(&self) -> u64 {
-        // A file of an empty data set that is on its way counts: Redis has written it before it answers.
+        // A pending save after `FLUSHALL` counts as done, because Redis finishes it before it replies.
         let saved = self.persistence.emptied.map_or(self.persistence.dirty_at_save, |(_, dirty)| dirty);
         self.persistence.changes.saturating_sub(saved)
     }
@@ -65,8 +65,8 @@ impl Node {
         }
     }
 
-    /// `FLUSHALL` has run. A file of the old data is of no use any more, and with save points what was deleted must not be
-    /// there again after a restart: there is nothing left, so the new file is written at once.
+    /// Handles `FLUSHALL`. A save of the old data is now useless. With save points, the deleted keys must not
+    /// return after a restart, so an empty file is written immediately.
     pub(crate) fn save_emptied(&mut self) {
         self.persistence.emptied_now = false;
         if self.persistence.is_exiting() {
@@ -74,7 +74,7 @@ impl Node {
         }
         let again = !self.config.save.is_empty();
         let saving = self.persistence.writes(Purpose::Save);
-        // In Redis a client's SAVE is over before another client's FLUSHALL: then its file stays, or has been replaced.
+        // In Redis, `SAVE` ends before another client's `FLUSHALL`, so it must succeed here too.
         if saving && (again || self.persistence.savers.is_empty()) {
             let savers = std::mem::take(&mut self.persistence.savers);
             self.abandon_job();
@@ -84,12 +84,12 @@ impl Node {
             let mut bytes = Vec::new();
             rdb::save(&self.keyspace, &self.aux(false), &mut bytes);
             let file = self.persistence.new_file();
-            self.write_whole(file, &self.config.dbfilename.clone(), bytes.into());
+            self.replace_file(file, &self.config.dbfilename.clone(), bytes.into());
             self.persistence.emptied = Some((file, self.persistence.changes));
         }
     }
 
-    /// News of the file that `FLUSHALL` writes. False if it is another one.
+    /// Handles an event of the file that `FLUSHALL` writes. Returns false if it is for another file.
     pub(super) fn emptied_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
         let Some((_, dirty)) = self.persistence.emptied.filter(|(emptied, _)| *emptied == file) else {
             return false;
@@ -112,7 +112,7 @@ impl Node {
         true
     }
 
-    /// Why clients may not write, if a broken disk forbids it.
+    /// The error for writes, if a disk failure forbids them.
     pub(crate) fn disk_refusal(&self) -> Option<String> {
         if self.replication.is_replica() {
             return None;
@@ -123,14 +123,14 @@ impl Node {
         {
             return Some(MISCONF.into());
         }
-        let why = &self.persistence.aof.trouble.as_ref()?.why;
+        let why = &self.persistence.aof.failure.as_ref()?.why;
         Some(format!("MISCONF Errors writing to the AOF file: {why}"))
     }
 
     /// Ends the process: after a last save, if `save` says so or, by default, if there are save points.
     pub(crate) fn shut_down_with(&mut self, save: Option<bool>, force: bool, clients: Vec<ConnId>) {
         if self.writes_first_aof() {
-            // Until it is complete nothing on the disk has the whole data set.
+            // Until the first base is complete, no file holds the whole data set.
             if !force {
                 self.warn(FIRST_AOF);
                 return self.refuse_exit(clients);
@@ -152,7 +152,7 @@ impl Node {
         if save.unwrap_or(!self.config.save.is_empty()) {
             self.notice("Saving the final RDB snapshot before exiting.");
             self.begin_file_job(format!("temp-{}.rdb", self.process.id), Purpose::Save);
-            // With `rdb-key-save-delay` it takes its time, as any other save does.
+            // `rdb-key-save-delay` slows down the final save too.
             if self.config.rdb_key_save_delay <= 0 {
                 self.finish_job_now();
             }
@@ -161,7 +161,7 @@ impl Node {
         }
     }
 
-    /// Ends the process at once, and leaves no half of a file behind.
+    /// Exits immediately, and deletes any partial snapshot.
     pub(crate) fn exit_unsaved(&mut self) {
         self.persistence.exiting = None;
         self.cancel_job();
@@ -175,7 +175,7 @@ impl Node {
         }
     }
 
-    /// The last file is safe, or will not be.
+    /// Exits after the final save, or refuses to if the save failed.
     fn exit_after(&mut self, saved: Result<(), ()>) {
         let Some(exit) = self.persistence.exiting.take() else { return };
         if saved.is_err() && !exit.force {

@@ -1,12 +1,10 @@
-//! `DEBUG RELOAD`: the data set is written to its file, and what is in the file takes its place.
+//! `DEBUG RELOAD`: saves the data set to the RDB file and loads it back.
 //!
-//! The bytes of the file are made at once, in one step in which no client is served, so that they are the data of
-//! one moment. From then until the file is read again, clients hear `-LOADING`, as they do at the start: what
-//! they wrote would be gone. If the file cannot be written or read, the data stay as they are (Redis is
-//! empty then).
+//! The file is serialized in one step, so it is a consistent snapshot. Until it is loaded again, clients get
+//! `-LOADING`, because their writes would be lost. If the file cannot be written or read, the data is
+//! unchanged (Redis ends up empty).
 //!
-//! The stream of a master cannot be told to wait. On a replica the file is written, but what is loaded are
-//! the bytes that went into it.
+//! A replica cannot pause its master's stream. It writes the file, but loads the same bytes from memory.
 
 use core_types::LogLevel;
 use keyspace::rdb;
@@ -16,14 +14,14 @@ use crate::effect::{ConnId, FileEvent, FileId};
 use crate::node::Node;
 use crate::reply::ReplyExt;
 
-/// What a reload waits for.
+/// A reload in progress.
 pub(super) struct Reload {
     client: ConnId,
-    /// The file that is being written, until it is.
+    /// The file that is still being written.
     pub(super) saving: Option<FileId>,
-    /// The keys that are there stay.
+    /// Keep the existing keys.
     merge: bool,
-    /// It has failed, with this reply; what is still to come of the file does not matter any more.
+    /// The reload has failed with this reply. The rest of the file is ignored.
     broken: Option<String>,
 }
 
@@ -48,7 +46,7 @@ impl Node {
         }
         if save {
             let file = self.persistence.new_file();
-            self.write_whole(file, &name, bytes.clone().into());
+            self.replace_file(file, &name, bytes.clone().into());
             saving = Some(file);
         }
         if replica {
@@ -56,11 +54,11 @@ impl Node {
             let loaded = loader.feed(&bytes).and_then(|()| loader.finish());
             return Some(self.take_reloaded(loaded, merge));
         }
-        self.begin_loading_again(name, Reload { client, saving, merge, broken: None });
+        self.begin_loading_rdb(name, Reload { client, saving, merge, broken: None });
         None
     }
 
-    /// The file that is to be loaded is written, or will not be.
+    /// Handles the result of writing the file that will be reloaded.
     pub(super) fn reload_saved(&mut self, event: &FileEvent<'_>) {
         let Some(reload) = self.persistence.loading.as_mut().and_then(|loading| loading.reload.as_mut())
         else {
@@ -80,7 +78,7 @@ impl Node {
         }
     }
 
-    /// News of the file that is loaded.
+    /// Handles an event of the file that is being reloaded.
     pub(super) fn reload_event(&mut self, mut loading: Box<Loading>, event: FileEvent<'_>) {
         let Some(mut reload) = loading.reload.take() else { return };
         let ends = matches!(event, FileEvent::End | FileEvent::Missing | FileEvent::Failed(_));
@@ -122,7 +120,7 @@ impl Node {
         Ok(())
     }
 
-    /// Adds these keys to those that are there.
+    /// Adds these keys to the existing data.
     pub(super) fn merge(&mut self, loaded: &keyspace::Keyspace) {
         for (db, key, entry) in loaded.iter() {
             self.keyspace.db_mut(db).insert_entry(key, entry.clone());

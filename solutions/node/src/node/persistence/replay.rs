@@ -1,7 +1,7 @@
-//! Commands of an append-only file, run again.
+//! Replays the commands of an append-only file.
 //!
-//! Each command is [applied](crate::node::propagated), or the start ends with one line that names it and its
-//! position: skipping it would lose data.
+//! Each command is applied, or startup fails with a message that names the command and its position. Skipping
+//! it would lose data.
 
 use core_types::{Args, ArgsBuf, ExpiredKey};
 
@@ -12,22 +12,22 @@ use crate::node::Node;
 use crate::node::conn::Input;
 use crate::node::propagated::{Action, ApplyError, Write};
 
-/// Strings in our own files may have any length: `proto-max-bulk-len` may have been higher when they were written.
+/// Strings may have any length, because `proto-max-bulk-len` may have been higher when they were written.
 const LIMITS: Limits = Limits { bulk: i64::MAX / 2, ..Limits::DEFAULT };
 
-/// A part that holds commands, or the end of one that begins as an RDB file.
+/// The replay state for a part that holds commands, possibly after an RDB preamble.
 #[derive(Default)]
 pub(super) struct Commands {
     input: Input,
     db: usize,
     /// Commands since `MULTI`; they are run at the `EXEC`.
     transaction: Option<Vec<(Action, ArgsBuf)>>,
-    /// Bytes of the part up to the next command, and those of them that end outside a transaction.
+    /// The position of the next command, and the last position that was outside a transaction.
     read: u64,
     whole: u64,
 }
 
-/// Why commands cannot be read any further.
+/// Why the replay cannot continue.
 enum Stop {
     /// The file is damaged.
     Format(String),
@@ -63,14 +63,14 @@ fn explain(error: &ApplyError, name: &str, at: u64) -> String {
 }
 
 impl Commands {
-    /// Commands that begin so many bytes after the beginning of their file.
+    /// Commands that start at this byte position of their file.
     pub(super) fn after(bytes: u64) -> Commands {
         Commands { read: bytes, whole: bytes, ..Commands::default() }
     }
 }
 
 impl Node {
-    /// More of a part that holds commands has arrived.
+    /// Replays the next piece of a part that holds commands.
     pub(super) fn load_more_commands(&mut self, loading: &mut Loading, bytes: &[u8]) -> Result<(), String> {
         let Stage::Commands(commands) = &mut loading.stage else { return Ok(()) };
         commands.input.pending.extend_from_slice(bytes);
@@ -86,7 +86,7 @@ impl Node {
         })
     }
 
-    /// Runs every whole command.
+    /// Runs every complete command.
     fn load_commands(&mut self, commands: &mut Commands) -> Result<(), Stop> {
         let Commands { input, db, transaction, read, whole } = commands;
         let pending = std::mem::take(&mut input.pending);
@@ -94,7 +94,7 @@ impl Node {
         while let Some(first) = pending.get(used) {
             let rest = &pending[used..];
             let length = match first {
-                // A line that tells the time, or anything else for people.
+                // An annotation, such as a timestamp.
                 b'#' => match rest.iter().position(|byte| *byte == b'\n') {
                     Some(end) => end + 1,
                     None => break,
@@ -132,7 +132,7 @@ impl Node {
         if args.is_empty() {
             return Err(Stop::Format("a command without a name".into()));
         }
-        // Also in a transaction that is cut off: its commands are checked when they are read.
+        // Validate each command as it is read, even in a transaction that turns out to be truncated.
         let (action, _) = self.decode(args)?;
         if args.is(0, "multi") {
             // As in Redis, a nested `MULTI` keeps what is queued.
@@ -161,7 +161,7 @@ impl Node {
                 *db = *selected;
             }
             Action::Functions => self.notice("Skipped libraries of functions in the append only file"),
-            // A message was for the subscribers of its time, and the state of slots is in `nodes.conf`.
+            // Messages are not delivered again, and slot states are stored in `nodes.conf`.
             Action::Publish(_) | Action::SetSlot | Action::Nothing => {}
         }
         Ok(())
@@ -183,25 +183,25 @@ impl Node {
         Ok(())
     }
 
-    /// The part is at its end. If a command or a transaction is not, and nothing follows, it is cut off.
+    /// Handles the end of a part. An incomplete command or transaction in the last part is truncated.
     pub(super) fn end_commands(&mut self, loading: &mut Loading, commands: &Commands) -> Result<(), String> {
         let pending = &commands.input.pending;
         if pending.is_empty() && commands.transaction.is_none() {
             return Ok(());
         }
         let (path, name) = (loading.name.clone(), loading.short_name().to_owned());
-        // Half a line for people is no command that is lost. It must go all the same, or it would swallow the next one.
-        let only_a_remark = pending.starts_with(b"#") && commands.transaction.is_none();
-        if !only_a_remark {
-            self.warn_of_cut(loading, commands, &name)?;
+        // An incomplete annotation loses no data, but must be removed or it would swallow the next command.
+        let is_annotation = pending.starts_with(b"#") && commands.transaction.is_none();
+        if !is_annotation {
+            self.check_truncation(loading, commands, &name)?;
         }
         loading.bytes -= pending.len() as u64 + (commands.read - commands.whole);
         self.file(FileEffect::Truncate { name: path, length: commands.whole });
         Ok(())
     }
 
-    /// `Err`: the file cannot be taken as it is.
-    fn warn_of_cut(&mut self, loading: &Loading, commands: &Commands, name: &str) -> Result<(), String> {
+    /// Logs the truncation, or returns an error if it is not allowed.
+    fn check_truncation(&mut self, loading: &Loading, commands: &Commands, name: &str) -> Result<(), String> {
         if !loading.is_last_part() {
             return Err(format!("Fatal error: the truncated file {name} is not the last file"));
         }

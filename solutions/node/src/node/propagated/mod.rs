@@ -52,7 +52,7 @@ pub(super) struct Write {
 }
 
 impl Write {
-    /// The arguments to run it with, given those that arrived.
+    /// The arguments to run: the translated ones if there are any, otherwise `received`.
     pub(super) fn args<'a>(&'a self, received: Args<'a>) -> Args<'a> {
         self.translated.as_ref().map_or(received, ArgsBuf::as_args)
     }
@@ -112,8 +112,7 @@ impl fmt::Display for ApplyError {
 }
 
 impl Node {
-    /// What a propagated command asks for, and its row in the command table if it has one. Nothing is changed
-    /// yet.
+    /// Decodes a propagated command without running it. Also returns its row in the command table, if any.
     #[inline]
     pub(super) fn decode(&self, args: Args<'_>) -> Result<(Action, Option<&'static Command>), ApplyError> {
         let Some(command) = self.config.commands.lookup_propagated(args.name()) else {
@@ -136,7 +135,7 @@ impl Node {
     }
 }
 
-/// The commands besides those on keys that servers propagate. `None` for all others.
+/// Decodes the propagated commands that do not operate on keys. `None` if servers never propagate it.
 fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
     let has_subcommand = |names: &[&str]| names.iter().any(|name| args.is(1, name));
     match name {

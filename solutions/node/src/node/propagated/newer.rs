@@ -1,13 +1,13 @@
 //! What servers after Redis 7.0 propagate for features that this node has, too.
 //!
-//! | propagated | by | for | applied as |
-//! |---|---|---|---|
-//! | `HSETEX key KEEPTTL FIELDS …` | Redis 8 | `HINCRBYFLOAT` | `HSET` |
-//! | `SET … IFEQ`, `IFNE`, `IFDEQ`, `IFDNE` | Redis 8.4, Valkey 8.1 | a conditional `SET` that succeeded | `SET` |
-//! | `TRIMSLOTS RANGES …` | Redis 8.4 | slots that have moved away | deletion of their keys |
-//! | `CLUSTER FLUSHSLOT` | Valkey 9 | the same command | deletion of the slot's keys |
-//! | `CLUSTER SYNCSLOTS …` | Redis 8.4, Valkey 9 | the progress of an atomic slot migration | nothing: its keys come as writes |
-//! | `CLUSTER SETSLOT …` | Valkey 8 | the same command | [`Action::SetSlot`] |
+//! - Redis 8 propagates `HINCRBYFLOAT` as `HSETEX key KEEPTTL FIELDS …`. We apply it as `HSET`.
+//! - Redis 8.4 and Valkey 8.1 propagate a successful `SET` with `IFEQ`, `IFNE`, `IFDEQ` or `IFDNE`. We drop
+//!   the condition.
+//! - Redis 8.4 sends `TRIMSLOTS RANGES …` for slots that have moved away, and Valkey 9 propagates
+//!   `CLUSTER FLUSHSLOT`. We delete the keys of those slots.
+//! - Redis 8.4 and Valkey 9 send `CLUSTER SYNCSLOTS …` during an atomic slot migration. We ignore it, because
+//!   the keys arrive as writes.
+//! - Valkey 8 propagates `CLUSTER SETSLOT …`: see [`Action::SetSlot`].
 //!
 //! The data set's own commands accept the newer `BITOP` operations and `AGGREGATE COUNT` when they are
 //! propagated.

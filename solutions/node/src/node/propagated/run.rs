@@ -10,7 +10,7 @@ use crate::layers::sharding::key_slot;
 use crate::node::Node;
 
 impl Node {
-    /// Runs a write in database `db`, and leaves its effects in `propagation`. After an error the data set is
+    /// Runs a write in database `db`, and records its changes in `effects`. After an error the data set is
     /// unchanged.
     #[inline]
     pub(in crate::node) fn run_write(
@@ -87,7 +87,7 @@ fn run(
     })
 }
 
-/// Takes a reply, and remembers only an error.
+/// Discards a reply, but keeps an error.
 #[derive(Debug, Default)]
 struct Discard {
     error: Option<String>,

@@ -1,4 +1,4 @@
-//! Our master's stream runs on the data set. Its commands were executed there, so no client hears a reply.
+//! Applies our master's stream to the data set. The commands produce no replies.
 
 use core_types::{Args, ArgsBuf, LogLevel, Origin};
 use keyspace::Undo;
@@ -15,12 +15,12 @@ struct Step<'a> {
     db: usize,
     args: Args<'a>,
     action: Action,
-    /// Under which name `INFO commandstats` counts it.
+    /// The command under which `INFO commandstats` counts it.
     command: Option<&'static Command>,
 }
 
 impl Node {
-    /// Bytes on the connection to our master.
+    /// Handles bytes from our master.
     pub(in crate::node) fn receive_from_master(&mut self, data: &[u8]) {
         if let Some(batch) = self.in_replication(|context| context.receive_from_master(data)) {
             self.apply_batch(batch);
@@ -46,12 +46,12 @@ impl Node {
         self.in_replication(|context| context.end_batch(batch));
     }
 
-    /// Decodes a command, and makes room for it if this replica enforces a memory limit of its own.
+    /// Decodes a command, and evicts keys for it if this replica enforces its own memory limit.
     #[inline]
     fn admit_step<'a>(&mut self, db: usize, args: Args<'a>) -> Result<Step<'a>, ApplyError> {
         let (action, command) = self.decode(args)?;
         match &action {
-            Action::Write(write) if !self.has_room_for(write.command.spec) => {
+            Action::Write(write) if !self.enforce_maxmemory_for_master(write.command.spec) => {
                 Err(ApplyError::failed(args, OUT_OF_MEMORY.into()))
             }
             _ => Ok(Step { db, args, action, command }),
@@ -60,13 +60,12 @@ impl Node {
 
     /// Applies all commands or none: after an error the keys get their old values back.
     ///
-    /// Where saving those values would cost too much, the commands are rehearsed instead. That finds every
-    /// error but one that depends on the data, which means that they differed from the master's before the
-    /// transaction.
+    /// If saving the old values would cost too much, the commands get a dry run instead. That finds all
+    /// errors except those that depend on the data, and these mean that the replica had already diverged.
     fn apply_transaction(&mut self, commands: &[(usize, ArgsBuf)]) -> Result<(), ApplyError> {
         let steps = commands.iter().map(|(db, command)| self.admit_step(*db, command.as_args()));
         let mut steps: Vec<Step<'_>> = steps.collect::<Result<_, _>>()?;
-        // A message cannot be taken back, so messages go last.
+        // A published message cannot be undone, so messages go last.
         steps.sort_by_key(|step| matches!(step.action, Action::Publish(_)));
         let undo = self.save_keys(&steps);
         if undo.is_none() {
@@ -92,7 +91,7 @@ impl Node {
         applied
     }
 
-    /// The present values of all keys that these commands may change. `None` if that would cost too much.
+    /// Saves the values of all keys that these commands may change. `None` if that would cost too much.
     fn save_keys<'a>(&self, steps: &'a [Step<'a>]) -> Option<Undo<'a>> {
         let mut undo = Undo::default();
         let is_complete = steps.iter().all(|step| match &step.action {
@@ -146,7 +145,7 @@ impl Node {
         self.propagation.effects.wanted = self.wanted_events(Origin::MasterLink);
         self.run_write(db, expired_key(self.replication.role(), Origin::MasterLink), write, args)?;
         self.note_changes(db);
-        // Replicas of this replica get the master's own bytes; only our files hear of it here.
+        // Sub-replicas get the master's original bytes, so this only feeds our append-only file.
         if self.persistence.aof.is_recording() {
             let effects = std::mem::take(&mut self.propagation.effects);
             effects.propagated(write.args(args)).for_each(|command| self.propagate(db, command));

@@ -1,4 +1,4 @@
-//! Commands of replication: for an operator, and between the nodes themselves.
+//! The replication commands, sent by operators and by other nodes.
 
 use core_types::{Args, Endpoint, LogLevel, Millis, Reply};
 
@@ -105,7 +105,8 @@ pub(crate) fn wait(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             None => return conn.encoder().error("ERR timeout is out of range"),
         },
     };
-    let wait = Wait { replicas: usize::try_from(replicas).unwrap_or(0), offset: conn.spoken_at, deadline };
+    let wait =
+        Wait { replicas: usize::try_from(replicas).unwrap_or(0), offset: conn.last_write_offset, deadline };
     match node.in_replication(|context| context.wait(conn.id, wait)) {
         Some(count) => conn.encoder().integer(count as i64),
         None => node.blocking.block_for_acks(conn, wait, args),

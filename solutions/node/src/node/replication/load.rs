@@ -1,4 +1,4 @@
-//! Our master's snapshot: read as it arrives, into a data set of its own.
+//! Loads our master's snapshot into a separate data set as it arrives.
 
 use keyspace::{Keyspace, rdb};
 
@@ -9,7 +9,7 @@ use crate::sentinel::HELLO_CHANNEL;
 /// A snapshot that is being received.
 pub(super) struct Load {
     loader: rdb::Loader,
-    /// What is wrong with it is reported when it is complete; until then it is just not read any further.
+    /// The first error. The rest of the snapshot is skipped, and the error is reported at its end.
     error: Option<String>,
 }
 
@@ -37,8 +37,8 @@ impl Node {
         }
     }
 
-    /// A sound snapshot takes the place of the old data: this is the one moment at which a replica gives up what it had.
-    /// Returns the database that its stream has selected.
+    /// Replaces the old data with a valid snapshot. This is the only point at which a replica loses its old
+    /// data. Returns the database that the stream has selected.
     fn swap_in(&mut self, Load { loader, error }: Load) -> Result<usize, String> {
         error.map_or(Ok(()), Err)?;
         let passed_over = loader.passed_over().to_vec();
@@ -49,14 +49,14 @@ impl Node {
             && self.in_replication(|context| context.refuses_snapshot(new_keys, own_keys))
         {
             self.keyspace.free_later(keyspace);
-            self.leave_work();
+            self.schedule_upkeep();
             return Err(format!(
                 "the master has a new history and only {new_keys} keys. Keeping our {own_keys} keys for a few seconds, so \
                  that the sentinels can fail over"
             ));
         }
-        self.log_passed_over("The snapshot of our master", &passed_over);
-        // A snapshot in progress is one of data that are gone.
+        self.log_skipped("The snapshot of our master", &passed_over);
+        // A snapshot in progress is of the old data.
         self.abandon_job();
         self.take_data(keyspace);
         self.restart_aof();
@@ -66,7 +66,7 @@ impl Node {
     pub(super) fn discard_master_load(&mut self) {
         if let Some(load) = self.replication_host.load.take() {
             self.keyspace.free_later(load.loader.give_up());
-            self.leave_work();
+            self.schedule_upkeep();
         }
     }
 }

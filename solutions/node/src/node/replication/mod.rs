@@ -1,8 +1,8 @@
-//! Replication's place in the node: its connections, its snapshots and the data set. The state machine is [`crate::replication`].
+//! The host of [`crate::replication`]: connects the state machine to connections, snapshots and the data set.
 //!
 //! - `commands`: `REPLICAOF`, `PSYNC`, `WAIT` and the others.
-//! - `load`: our master's snapshot becomes the data set.
-//! - `apply`: our master's stream runs on it; `halt`: what happens if it cannot.
+//! - `load`: loads our master's snapshot.
+//! - `apply`: applies our master's stream. `halt`: what happens if that fails.
 
 mod apply;
 pub(super) mod commands;
@@ -16,26 +16,26 @@ use crate::node::Node;
 use crate::node::conn::Kind;
 use crate::replication::{Activity, Context, Output};
 
-/// What the node keeps for replication, besides the state machine.
+/// The node's state for replication, outside the state machine.
 #[derive(Default)]
 pub(super) struct ReplicationHost {
     /// The connection to our master.
     master: Option<ConnId>,
-    /// The same connection, while the cluster checks who is at its other end.
+    /// The same connection, while the cluster verifies the identity of its peer.
     unverified: Option<ConnId>,
-    /// The snapshot that comes over it.
+    /// The snapshot that is being received from it.
     load: Option<load::Load>,
-    /// The driver says when a turn is over.
+    /// The driver decides when a turn ends.
     deferred: bool,
 }
 
 impl Node {
-    /// Lets replication deal with an event, and does what it asks for.
+    /// Runs an event on the replication state machine, and carries out its outputs.
     pub(super) fn in_replication<T>(&mut self, event: impl FnOnce(&mut Context<'_>) -> T) -> T {
         self.in_replication_during(self.activity(), event)
     }
 
-    /// The same with an activity that was looked up before: once is enough for all commands of a batch.
+    /// Like `in_replication`, with an `Activity` that is computed once for a whole batch of commands.
     #[inline]
     fn in_replication_during<T>(
         &mut self,
@@ -44,7 +44,7 @@ impl Node {
     ) -> T {
         let Node { replication, config, rng, .. } = self;
         let result = event(&mut Context { replication, now: self.now, config, rng, activity });
-        // Most commands of our master's stream ask for nothing.
+        // Most commands from our master produce no output.
         if self.replication.has_outputs() {
             self.serve_replication();
         }
@@ -109,7 +109,7 @@ impl Node {
                 self.advance_shutdown();
                 self.resume_clients();
             }
-            Output::UnblockClients => self.send_waiting_away(),
+            Output::UnblockClients => self.disconnect_blocked(),
             Output::ResumeWrites => self.release_postponed(),
             Output::RoleChanged => {
                 self.config.replicaof = match self.replication.role() {
@@ -121,7 +121,7 @@ impl Node {
         }
     }
 
-    /// A connection is established, which may be the one to our master.
+    /// Handles an established connection, if it is the link to our master.
     pub(super) fn link_connected(&mut self, id: ConnId) {
         if self.replication_host.master == Some(id) {
             self.replication_host.unverified = Some(id);
@@ -131,7 +131,7 @@ impl Node {
         }
     }
 
-    /// The node at our master's address is our master, so the handshake begins.
+    /// Starts the handshake, now that the peer is known to be our master.
     pub(super) fn master_verified(&mut self) {
         let host = &mut self.replication_host;
         if host.unverified.take().is_some_and(|id| host.master == Some(id)) {
@@ -139,7 +139,7 @@ impl Node {
         }
     }
 
-    /// The same for one that has ended, or that could not be made for this reason.
+    /// Handles the end of a connection, if it is the link to our master. `failed` is the connect error.
     pub(super) fn link_lost(&mut self, id: ConnId, failed: Option<&str>) {
         if self.replication_host.master.take_if(|master| *master == id).is_some() {
             self.in_replication(|context| match failed {
@@ -149,20 +149,20 @@ impl Node {
         }
     }
 
-    /// From here on replicas are fed only when the driver calls `end_turn`. A driver that does so when it has
-    /// handed on everything that had arrived, before it writes to any connection, makes one piece of it for
-    /// each replica. Without this call they are fed after each event.
+    /// From now on, replicas are fed only when the driver calls `end_turn`. A driver that calls it after
+    /// delivering all available input, and before writing, gets one write per replica for the whole batch. By
+    /// default replicas are fed after each event.
     pub fn defer_feeding(&mut self) {
         self.replication_host.deferred = true;
     }
 
-    /// `end_turn` has something to do.
+    /// Does `end_turn` have work to do?
     pub fn wants_turn(&self) -> bool {
         // Not in the middle of a transaction: the stream and a snapshot must have all of it or nothing.
         self.replication.wants_turn() && !self.has_blocked_transaction()
     }
 
-    /// Everything that had arrived has been handed on.
+    /// Feeds the replicas, after the driver has delivered all available input.
     pub fn end_turn(&mut self, now: Millis) {
         self.now = now;
         while self.wants_turn() {
@@ -170,9 +170,9 @@ impl Node {
         }
     }
 
-    /// The same after each event, unless the driver does it.
+    /// Ends the turn after each event, unless the driver does that.
     #[inline]
-    pub(super) fn end_turn_by_itself(&mut self) {
+    pub(super) fn auto_end_turn(&mut self) {
         if !self.replication_host.deferred {
             self.end_turn(self.now);
         }

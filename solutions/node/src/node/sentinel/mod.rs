@@ -1,11 +1,11 @@
-//! The sentinel's place in the node: its connections among the others, its file, its clients.
+//! The host of the sentinel state machine: its connections, its configuration file and its clients.
 //!
-//! # On disk before it leaves
+//! # Durability
 //!
-//! A vote that is told and then forgotten can be given twice. So what the machine asks for *behind* a
-//! [`Output::Save`] waits until the file is on the disk, and so does the answer to the command that caused it. While
-//! the file is being written the machine goes on: time passes and answers are heard; only what it wants to say
-//! queues up. One write serves every save that was asked for before it began.
+//! A vote that is announced and then lost in a crash could be cast twice. So all outputs *after* an
+//! [`Output::Save`] wait until the file is durable, and so does the reply to the command that caused the
+//! save. The machine keeps handling ticks and replies meanwhile, and its outputs queue up. One write covers
+//! all saves that were requested before it began.
 
 mod view;
 
@@ -21,7 +21,7 @@ use crate::layers::wire::Encoder;
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
 use crate::node::commands::RewriteFor;
-use crate::node::conn::{Answers, Conn, Kind};
+use crate::node::conn::{Conn, Kind, ReplyDecoder};
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
 use crate::sentinel::{LinkId, Output, Sentinel};
@@ -32,22 +32,22 @@ pub use view::{Watched, WatchedReplica};
 #[derive(Debug)]
 pub(crate) struct SentinelConn {
     link: LinkId,
-    answers: Answers,
+    answers: ReplyDecoder,
 }
 
-/// A sentinel in its node.
+/// The sentinel state machine, and the node's state for it.
 pub(crate) struct SentinelHost {
     pub(crate) machine: Sentinel,
     conns: BTreeMap<LinkId, ConnId>,
-    /// What it has asked for and was not carried out yet.
+    /// Outputs that have not been carried out yet.
     queue: VecDeque<Output>,
-    /// How often the file was begun to be written.
+    /// The number of file writes started.
     saves: u64,
     next_tick: Millis,
 }
 
 impl SentinelHost {
-    /// A sentinel of what the configuration says. A new one takes a name for life, and writes it down.
+    /// Creates a sentinel from its configuration lines. A new sentinel keeps `id` permanently.
     pub(crate) fn new(
         config: &Config,
         lines: &[Vec<String>],
@@ -57,20 +57,20 @@ impl SentinelHost {
     ) -> SentinelHost {
         let mut machine = Sentinel::new(id, config.port, seed, now);
         machine.own_password = config.requirepass.clone();
-        // They have been checked when the configuration was read.
+        // The lines were validated when the configuration was read.
         let _ = machine.load(now, lines);
         SentinelHost { machine, conns: BTreeMap::new(), queue: VecDeque::new(), saves: 0, next_tick: now }
     }
 
-    /// How many times a second it looks around, as in Redis: between 10 and 20, anew each time. Sentinels that
-    /// were started together do not stay in step, which makes split votes rarer.
+    /// Schedules the next tick at a random rate of 10 to 20 Hz, as in Redis. Sentinels that start together
+    /// then drift apart, which makes split votes rarer.
     fn schedule(&mut self, now: Millis) {
         self.next_tick = now + Millis(1000 / (10 + self.machine.draw(10)));
     }
 }
 
 impl Node {
-    /// The sentinel starts to own.
+    /// Starts the sentinel.
     pub(crate) fn start_sentinel(&mut self) {
         let Some(host) = &mut self.sentinel else { return };
         let id = host.machine.id;
@@ -94,7 +94,7 @@ impl Node {
         self.sentinel.as_ref().map(|host| host.next_tick)
     }
 
-    /// Bytes on a connection that the sentinel opened.
+    /// Handles bytes on a sentinel link.
     pub(crate) fn receive_for_sentinel(&mut self, mut conn: Box<Conn>, data: &[u8]) {
         let Kind::Sentinel(own) = &mut conn.kind else { return self.conns.put_back(conn) };
         let (id, link) = (conn.id, own.link);
@@ -104,14 +104,14 @@ impl Node {
             frames.into_iter().for_each(|frame| host.machine.answered(self.now, link, frame));
         }
         if broken {
-            // Whatever speaks there, it is no Redis: hang up, and try again later.
+            // The peer does not speak RESP. Close the link, and reconnect later.
             self.sentinel_link_lost(id, "protocol error");
             self.close(id);
         }
         self.serve_sentinel();
     }
 
-    /// A connection that the sentinel asked for is there.
+    /// Handles an established connection, if it is a sentinel link.
     pub(crate) fn sentinel_connected(&mut self, id: ConnId) {
         let now = self.now;
         let Some(Kind::Sentinel(own)) = self.conns.get(id).map(|conn| &conn.kind) else { return };
@@ -124,7 +124,7 @@ impl Node {
         self.serve_sentinel();
     }
 
-    /// A connection that the sentinel opened, or wanted to, is gone.
+    /// Handles a closed connection or a failed attempt, if it is a sentinel link.
     pub(crate) fn sentinel_link_lost(&mut self, id: ConnId, why: &str) {
         let now = self.now;
         let Some(host) = &mut self.sentinel else { return };
@@ -136,12 +136,12 @@ impl Node {
         }
     }
 
-    /// Carries out what the sentinel has asked for, up to the first thing that must wait for the disk.
+    /// Carries out the sentinel's outputs, up to the first one that must wait for the disk.
     pub(crate) fn serve_sentinel(&mut self) {
         let Some(mut host) = self.sentinel.take() else { return };
         loop {
             host.queue.extend(host.machine.take_outputs());
-            if !self.barrier.is_safe(Change(Record::Sentinel, host.saves)) {
+            if !self.barrier.is_durable(Change(Record::Sentinel, host.saves)) {
                 break;
             }
             let Some(output) = host.queue.pop_front() else { break };
@@ -153,7 +153,7 @@ impl Node {
     fn do_for_sentinel(&mut self, host: &mut SentinelHost, output: Output) {
         match output {
             Output::Connect { link, to } => {
-                let own = SentinelConn { link, answers: Answers::default() };
+                let own = SentinelConn { link, answers: ReplyDecoder::default() };
                 host.conns.insert(link, self.connect(to, Kind::Sentinel(Box::new(own))));
             }
             Output::Send { link, command } => {
@@ -178,7 +178,7 @@ impl Node {
             Output::Save => {
                 host.saves += 1;
                 if !self.rewrite_file(RewriteFor::Sentinel(host.machine.lines())) {
-                    self.mark_safe(Change(Record::Sentinel, host.saves));
+                    self.mark_durable(Change(Record::Sentinel, host.saves));
                 }
                 host.queue.retain(|later| *later != Output::Save);
             }
@@ -191,7 +191,7 @@ impl Node {
         }
     }
 
-    /// A program that `Effect::Run` has started is no more.
+    /// A program that was started by `Effect::Run` has ended.
     pub fn run_ended(&mut self, now: Millis, id: u64, how: ProgramEnd) {
         self.now = now;
         if let Some(host) = &mut self.sentinel {
@@ -200,7 +200,7 @@ impl Node {
         }
     }
 
-    /// The file is on the disk, or could not be written.
+    /// Handles the success or failure of a write of the configuration file.
     pub(crate) fn sentinel_saved(&mut self, failure: Option<&str>) {
         match failure {
             None => self.log(LogLevel::Notice, "Sentinel new configuration saved on disk"),
@@ -211,11 +211,11 @@ impl Node {
         }
         let Some(host) = &mut self.sentinel else { return };
         host.machine.saved(failure.is_none());
-        // A failed write is over, too: a sentinel goes on without its file.
+        // Release the outputs even after a failure: a sentinel keeps running without its file.
         let saved = Change(Record::Sentinel, host.saves);
-        self.mark_safe(saved);
-        // But what was to be promised is not on the disk: it is not promised.
-        self.give_answers(saved, failure.map(|_| "ERR Failed to save config file. Check server logs."));
+        self.mark_durable(saved);
+        // But replies that depend on the file become errors.
+        self.send_held_answers(saved, failure.map(|_| "ERR Failed to save config file. Check server logs."));
         self.serve_sentinel();
         self.resume_clients();
     }
@@ -232,20 +232,19 @@ pub(crate) fn sentinel(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if !host.machine.command(now, args, &may_run, &mut reply) {
         return crate::table::help::answer(&mut conn.encoder(), "SENTINEL", crate::table::help::SENTINEL);
     }
-    // A vote that was given a moment ago to another sentinel may still be on its way to the disk; a sentinel that asks for it
-    // again is not told before it is there either.
+    // A vote that was just cast may not be durable yet, so a repeated request for it must wait too.
     let depends = host.machine.wants_to_save() || args.is(1, "is-master-down-by-addr");
     node.serve_sentinel();
-    // Changes that came while a write was under way are in the next one.
+    // Changes made during a write are covered by the next one.
     let next = |host: &SentinelHost| host.saves + u64::from(host.queue.contains(&Output::Save));
     let change = Change(Record::Sentinel, node.sentinel.as_deref().map_or(0, next));
-    if !depends || node.barrier.is_safe(change) {
+    if !depends || node.barrier.is_durable(change) {
         return conn.out.extend_from_slice(&answer);
     }
-    node.answer_when_safe(conn, answer, change, args);
+    node.answer_when_durable(conn, answer, change, args);
 }
 
-/// `PUBLISH` to a sentinel: another one says hello. Nothing else can be published here.
+/// `PUBLISH` on a sentinel, which accepts only hello messages from other sentinels.
 pub(crate) fn publish(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if &args[1] != crate::sentinel::HELLO_CHANNEL.as_bytes() {
         return conn.encoder().error("ERR Only HELLO messages are accepted by Sentinel instances.");
@@ -259,7 +258,7 @@ pub(crate) fn publish(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     conn.encoder().integer(1);
 }
 
-/// `ROLE` of a sentinel: the names of the masters that it watches.
+/// `ROLE` on a sentinel: the names of the monitored masters.
 pub(crate) fn role(node: &mut Node, conn: &mut Conn) {
     let names: Vec<String> = match &node.sentinel {
         Some(host) => host.machine.masters.keys().cloned().collect(),

@@ -1,6 +1,4 @@
-//! A sentinel's mind, to look at: what the simulator's rules and the tests of the node judge it by.
-//!
-//! Nothing here changes anything, and nothing in the node reads it.
+//! A read-only view of a sentinel's state, for the simulator's checks and for tests.
 
 use core_types::{Endpoint, Epoch, History, Millis, Offset, RunId};
 
@@ -8,7 +6,7 @@ use crate::layers::failover::Stage;
 use crate::node::Node;
 use crate::sentinel::{Instance, Master, Role, Sentinel};
 
-/// What a sentinel holds for true of one master.
+/// A sentinel's view of one master.
 #[derive(Clone, Copy)]
 pub struct Watched<'a> {
     sentinel: &'a Sentinel,
@@ -16,72 +14,71 @@ pub struct Watched<'a> {
     name: &'a str,
 }
 
-/// What a sentinel holds for true of one replica.
+/// A sentinel's view of one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WatchedReplica {
-    /// Where it is.
+    /// Its address.
     pub at: Endpoint,
-    /// The run id in its last `INFO`.
+    /// The run ID in its last `INFO`.
     pub run_id: Option<RunId>,
-    /// That `INFO` says that it is a master: it is an old one that is back, or one that is about to be.
+    /// Its last `INFO` reported the role master: it is a returning old master, or is being promoted.
     pub says_master: bool,
     /// Subjectively down.
     pub down: bool,
-    /// The connection for commands stands.
+    /// The command link is connected.
     pub connected: bool,
-    /// When that last `INFO` came, by the sentinel's clock.
+    /// When its last `INFO` arrived, by the sentinel's clock.
     pub info_at: Option<Millis>,
-    /// For how long it had been without its master then.
+    /// How long its master link had been down, according to its last `INFO`.
     pub without_master: Millis,
-    /// Its priority then.
+    /// The priority in its last `INFO`.
     pub priority: u32,
-    /// Its offset then.
+    /// The replication offset in its last `INFO`.
     pub offset: Offset,
-    /// Its replication IDs then.
+    /// The replication IDs in its last `INFO`.
     pub history: Option<History>,
-    /// That `INFO` is known to come from the process that runs now.
+    /// Its last `INFO` is known to come from the process that is running now.
     pub is_current: bool,
-    /// The connection for commands is younger than that `INFO`.
+    /// The command link has reconnected since its last `INFO`.
     pub has_reconnected: bool,
 }
 
 impl Node {
-    /// What this sentinel holds for true of the master `name`; `None` if it does not watch one of that name, or is no
-    /// sentinel.
+    /// This sentinel's view of the master `name`. `None` if it is not monitored, or this is not a sentinel.
     pub fn watched(&self, name: &str) -> Option<Watched<'_>> {
         let sentinel = &self.sentinel.as_ref()?.machine;
         let (name, master) = sentinel.masters.get_key_value(name)?;
         Some(Watched { sentinel, master, name })
     }
 
-    /// By which name this sentinel votes and is voted for.
+    /// This sentinel's ID, which is used in votes.
     pub fn sentinel_id(&self) -> Option<RunId> {
         self.sentinel.as_ref().map(|watcher| watcher.machine.id)
     }
 
-    /// The greatest epoch that this sentinel has heard of.
+    /// The highest epoch that this sentinel has seen.
     pub fn sentinel_epoch(&self) -> Option<Epoch> {
         self.sentinel.as_ref().map(|watcher| watcher.machine.current_epoch)
     }
 
-    /// True for a sentinel that does not trust its clock at the moment.
+    /// Is this a sentinel in TILT mode, in which it does not trust its clock?
     pub fn is_tilted(&self) -> bool {
         self.sentinel.as_ref().is_some_and(|watcher| watcher.machine.tilt.is_on())
     }
 }
 
 impl Watched<'_> {
-    /// Where clients are sent.
+    /// The address that clients are given.
     pub fn address(&self) -> Endpoint {
         self.sentinel.master_address(self.name).expect("a master that is watched has an address")
     }
 
-    /// Who is watched as the master; in a failover still the old one.
+    /// The address of the monitored master. During a failover this is still the old master.
     pub fn at(&self) -> &Endpoint {
         &self.instance().at
     }
 
-    /// The epoch of the failover that put it there.
+    /// The epoch of the failover that chose this master.
     pub fn config_epoch(&self) -> Epoch {
         self.master.config_epoch
     }
@@ -96,7 +93,8 @@ impl Watched<'_> {
         self.instance().down_since
     }
 
-    /// When its outage began. That is earlier than [`down_since`](Self::down_since) if it has restarted as a replica.
+    /// When its outage began. That is earlier than [`down_since`](Self::down_since) if it has restarted as a
+    /// replica.
     pub fn outage_began(&self) -> Option<Millis> {
         self.sentinel.outage_began(self.name)
     }
@@ -106,27 +104,27 @@ impl Watched<'_> {
         self.master.odown_since.is_some()
     }
 
-    /// How many opinions that takes.
+    /// The number of sentinels that must agree that it is down.
     pub fn quorum(&self) -> usize {
         self.master.settings.quorum
     }
 
-    /// The failover that this sentinel leads or wants to lead: its epoch, and how far it is.
+    /// The epoch and the stage of the failover that this sentinel leads or wants to lead.
     pub fn failover(&self) -> Option<(Epoch, Stage)> {
         self.master.failover.as_ref().map(|failover| (failover.epoch, failover.stage))
     }
 
-    /// That failover was ordered by `SENTINEL FAILOVER`, and has no election.
+    /// Was the failover forced by `SENTINEL FAILOVER`, without an election?
     pub fn is_forced(&self) -> bool {
         self.master.failover.as_ref().is_some_and(|failover| failover.forced)
     }
 
-    /// It is a coordinated failover, and the new master has not been announced yet.
+    /// Is a coordinated failover in progress, with the new master not yet announced?
     pub fn is_coordinated(&self) -> bool {
         self.master.handover.is_some()
     }
 
-    /// The replication IDs in the master's last `INFO`, if that said "master".
+    /// The replication IDs in the master's last `INFO`, if that reported the role master.
     pub fn history(&self) -> Option<History> {
         self.instance().data.history.filter(|_| self.instance().role == Role::Master)
     }
@@ -141,12 +139,12 @@ impl Watched<'_> {
         self.master.promoted.map(|key| &self.sentinel.instance(key).at)
     }
 
-    /// How many sentinels it knows, itself included.
+    /// The number of known sentinels, including this one.
     pub fn sentinels(&self) -> usize {
         self.master.sentinels.len() + 1
     }
 
-    /// Where those of the others are that are subjectively down.
+    /// The addresses of the other sentinels that are subjectively down.
     pub fn silent_sentinels(&self) -> impl Iterator<Item = &Endpoint> {
         let all = self.master.sentinels.iter().map(|key| self.sentinel.instance(*key));
         all.filter(|other| other.is_down()).map(|other| &other.at)
@@ -173,17 +171,17 @@ impl Watched<'_> {
         })
     }
 
-    /// True if the master, all replicas and all other sentinels are connected, and have answered since they are.
+    /// Have the master, all replicas and all other sentinels replied on their current links?
     pub fn hears_all(&self) -> bool {
         self.unheard().next().is_none()
     }
 
-    /// Where those are of which that is not true.
+    /// The addresses of the instances that are disconnected, or have not replied on their current link.
     pub fn unheard(&self) -> impl Iterator<Item = &Endpoint> {
         let Master { key, replicas, sentinels, .. } = self.master;
         let all = std::iter::once(key).chain(replicas).chain(sentinels);
-        let is_heard = |it: &Instance| it.contact.connected_at.is_some_and(|at| it.contact.alive_at >= at);
-        all.map(|key| self.sentinel.instance(*key)).filter(move |it| !is_heard(it)).map(|it| &it.at)
+        let has_replied = |it: &Instance| it.contact.connected_at.is_some_and(|at| it.contact.alive_at >= at);
+        all.map(|key| self.sentinel.instance(*key)).filter(move |it| !has_replied(it)).map(|it| &it.at)
     }
 
     fn instance(&self) -> &Instance {

@@ -1,26 +1,26 @@
-//! `MIGRATE`: keys to another node, and away from here once that node has them.
+//! `MIGRATE` as a state machine: sends keys to another node, and deletes them once that node has them.
 //!
-//! The keys are sent as `RESTORE` commands over a connection that is kept for a while; for each that
-//! the other side has taken, the key is deleted here, and our replicas hear of a `DEL`.
+//! The keys are sent as `RESTORE` commands over a cached connection. Each key that the target accepts is
+//! deleted here, and a `DEL` is propagated.
 //!
-//! # What happens meanwhile
+//! # Concurrent commands
 //!
-//! Redis stands still until the last answer is there, at most for the command's timeout at each step. This node goes
-//! on serving; only the client that sent `MIGRATE` waits. So that no write is lost, a command that may write one of the
-//! *keys under way* waits for the end, with all its client has sent behind it. Reads are served: the value here is the
-//! true one until the key is deleted, and no client is sent to the other side for a key that is here. A blocked client
-//! whose turn would write such a key keeps its place and has its turn at the end. What the time deletes meanwhile (an
-//! expired key, an evicted one) is deleted here and not there, as if `MIGRATE` had been a moment earlier.
+//! Redis blocks until the last reply arrives, with the command's timeout for each step. Here only the client
+//! that sent `MIGRATE` waits. So that no write is lost, a command that may write an *in-flight key* is
+//! postponed, along with its client's later commands. Reads are served: the local value is authoritative
+//! until the key is deleted, and no client is redirected for a key that exists here. A blocked client that
+//! would write an in-flight key keeps its position and is retried afterwards. A key that expires or is
+//! evicted meanwhile is deleted only here, as if `MIGRATE` had finished a moment earlier.
 //!
 //! # Differences from Redis
 //!
-//! - The node serves other clients meanwhile. A key under way is written a little later than it would be there. Commands that change
-//!   whose data these are, or all of them at once (`FLUSHALL`, `SWAPDB`, `REPLICAOF`, `FAILOVER`, `SHUTDOWN`), wait for
-//!   the end, and so does a replica that asks for our place (`CLUSTER FAILOVER`).
-//! - Inside `MULTI` this node stands still, too; see [`blocked_transaction`](crate::node::blocked_transaction).
-//! - What the bus brings does not wait. The keys of a slot that is lost meanwhile arrive all the same, as if `MIGRATE`
-//!   had been first. If another node has taken our place, nothing is deleted, and the client is told how its keys have
-//!   fared: as in Redis, where the `DEL` would have been one of the writes that such a failover loses.
+//! - The node serves other clients during `MIGRATE`, and delays writes to in-flight keys. Commands that
+//!   change the node's role or all of its data (`FLUSHALL`, `SWAPDB`, `REPLICAOF`, `FAILOVER`, `SHUTDOWN`)
+//!   wait for the end, and so does a replica's `CLUSTER FAILOVER`.
+//! - Inside `MULTI`, the whole node blocks, as Redis does.
+//! - Bus packets do not wait. If a slot is lost meanwhile, its keys are still transferred, as if `MIGRATE`
+//!   had come first. If this node is demoted by a failover, nothing is deleted, and the client gets the
+//!   result of the transfer. In Redis, the `DEL` would be one of the writes that such a failover loses.
 
 mod socket;
 
@@ -50,7 +50,8 @@ pub(crate) struct Migrations {
     idle: BTreeMap<Endpoint, Vec<(ConnId, Millis)>>,
     /// Waiting clients whose turn would have written a key under way: the keys that woke them.
     passed_over: Vec<Place>,
-    /// Migrations that are over while writes are suspended: what is to be deleted must wait for the end of that.
+    /// Migrations that are over while writes are suspended: what is to be deleted must wait for the end of
+    /// that.
     arrived: Vec<Migration>,
     /// A replica wants our place (`MFSTART`, on this connection): when all keys have arrived.
     pub(super) pause_wanted: Option<(LinkId, NodeId)>,
@@ -66,8 +67,8 @@ impl Migrations {
         self.idle.values().map(Vec::len).sum()
     }
 
-    /// Are keys on their way? What is deleted for them belongs before the offset that a replica hears that asks for our
-    /// place.
+    /// Are keys on their way? What is deleted for them belongs before the offset that a replica hears that
+    /// asks for our place.
     pub(super) fn is_any_under_way(&self) -> bool {
         !self.under_way.is_empty()
     }
@@ -234,7 +235,8 @@ impl Node {
         migrations.running.values().chain(&migrations.arrived).any(|migration| migration.client == client)
     }
 
-    /// The end of a migration: what has arrived is deleted here, the client is answered, and the commands that waited go on.
+    /// The end of a migration: what has arrived is deleted here, the client is answered, and the commands
+    /// that waited go on.
     pub(crate) fn finish_migration(&mut self, migration: Migration) {
         if self.arrived_too_early(migration.client) {
             return self.let_wait(migration);
@@ -259,7 +261,7 @@ impl Node {
             Some(text) => reply.error(text),
         };
         if self.has_blocked_transaction() {
-            self.go_on(answer);
+            self.resume_transaction(answer);
         } else {
             self.answer_waiting(migration.client, answer);
         }
@@ -276,7 +278,7 @@ impl Node {
             // It may have expired meanwhile.
             if self.keyspace.db_mut(db).remove(key).is_some() {
                 self.persistence.changes += 1;
-                self.happened(Event { class: Classes::GENERIC, name: "del", db, key: key.clone() });
+                self.on_key_event(Event { class: Classes::GENERIC, name: "del", db, key: key.clone() });
                 del.push(key);
             }
         }

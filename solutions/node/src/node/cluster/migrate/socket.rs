@@ -6,7 +6,7 @@ use core_types::{ArgsBuf, Endpoint, Frame, Millis, write_command};
 use super::Request;
 use crate::effect::ConnId;
 use crate::node::Node;
-use crate::node::conn::{Answers, Conn, Kind};
+use crate::node::conn::{Conn, Kind, ReplyDecoder};
 
 /// How long a connection is kept for the next time, and how many of them (`MIGRATE_SOCKET_CACHE_TTL` and
 /// `MIGRATE_SOCKET_CACHE_ITEMS` in Redis's `cluster.c`).
@@ -16,7 +16,7 @@ const MOST_KEPT: usize = 64;
 /// What a connection to another node has heard, and not yet understood.
 #[derive(Debug, Default)]
 pub(crate) struct MigrateSocket {
-    answers: Answers,
+    answers: ReplyDecoder,
     /// The database that is selected at the other side, if we know.
     db: Option<i64>,
 }
