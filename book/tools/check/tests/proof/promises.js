@@ -46,7 +46,7 @@
             const fork = await (await fetch(`forks/${name}.json`)).json();
             await until(() => part(".fork"));
             require(location.hash === `#without-${id}`, "the promise's address");
-            require(getComputedStyle(part(".away td")).textDecorationLine === "line-through", "a promise that is struck through");
+            require(getComputedStyle(part(".away td")).boxShadow !== "none", "a promise that is marked as taken away");
             require(shows(part(".fork-question"), fork.question), "the question");
             require(showsRun(part(".with"), fork.with) && showsRun(part(".without"), fork.without), "both runs");
             require(!exercise || part(".fork-after a"), "a link to the exercise");

@@ -1,0 +1,53 @@
+// What mdBook's page lacks for keyboards and screen readers, and the size of listings.
+
+{
+    /** @type {Record<string, string>} */
+    const translations = Reflect.get(globalThis, "haWords")?.texts ?? {};
+    const t = (/** @type {string} */ english) => translations[english] ?? english;
+    const main = /** @type {HTMLElement} */ (document.querySelector("main"));
+
+    // The skip link does not change the address, which may hold a run or a riddle.
+    const skip = Object.assign(document.createElement("a"), { className: "skip-link", href: "#mdbook-content" });
+    skip.textContent = t("Skip to the content" /* The first link of a page, for keyboards. */);
+    skip.addEventListener("click", event => {
+        event.preventDefault();
+        main.tabIndex = -1;
+        main.focus();
+    });
+    // If it stayed focusable, each click on the text would focus it.
+    main.addEventListener("blur", () => main.removeAttribute("tabindex"));
+    document.body.prepend(skip);
+
+    // mdBook's sidebar toggle is a label, which may not have `aria-expanded`, and which a keyboard cannot reach.
+    const toggle = /** @type {HTMLElement} */ (document.getElementById("mdbook-sidebar-toggle"));
+    toggle.setAttribute("role", "button");
+    toggle.tabIndex = 0;
+    toggle.addEventListener("keydown", event => {
+        if (event.key !== "Enter" && event.key !== " ") return;
+        event.preventDefault();
+        toggle.click();
+    });
+
+    for (const listing of /** @type {NodeListOf<HTMLElement>} */ (main.querySelectorAll("pre > code"))) {
+        const lines = (listing.textContent ?? "").split("\n");
+        listing.style.setProperty("--columns", String(Math.max(...lines.map(line => line.length))));
+    }
+
+    // A box that scrolls sideways takes the focus. The arrow keys then scroll it; elsewhere mdBook turns the page with them.
+    const SCROLLING = "pre > code, .table-wrapper, .run-drawing";
+    const scrolls = (/** @type {Element} */ box) => box.scrollWidth > box.clientWidth;
+    const sizes = new ResizeObserver(entries => {
+        for (const { target } of entries) {
+            if (scrolls(target)) target.setAttribute("tabindex", "0");
+            else target.removeAttribute("tabindex");
+        }
+    });
+    document.fonts.ready.then(() => {
+        for (const box of main.querySelectorAll(`:is(${SCROLLING}):not([tabindex])`)) sizes.observe(box);
+    });
+    main.addEventListener("keydown", event => {
+        if (event.key !== "ArrowLeft" && event.key !== "ArrowRight") return;
+        const box = /** @type {Element} */ (event.target).closest(SCROLLING);
+        if (box && scrolls(box)) event.stopPropagation();
+    });
+}
