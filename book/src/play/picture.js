@@ -34,8 +34,10 @@ export class Picture {
         this.traffic = new Traffic(this.layout);
         this.svg.replaceChildren(this.links, this.boxes, this.traffic.root);
         this.shown = null;
-        // Two hosts have a link if they have ever exchanged a message.
-        this.pairs = new Set();
+        // Two hosts have a link if they have ever exchanged a message. A sentinel has its links from the start.
+        const sentinels = run.hosts.filter(({ kind }) => kind === "sentinel");
+        const servers = run.hosts.filter(({ kind }) => kind !== "client");
+        this.pairs = new Set(sentinels.flatMap(one => servers.map(other => [one.name, other.name].sort().join(" "))));
         this.run = null;
     }
 
@@ -48,7 +50,8 @@ export class Picture {
         this.traffic.highlight(run.highlight(at));
         const broken = run.broken(at);
         const hosts = run.hosts.map(({ name, kind }) => this.host(run, name, kind, at));
-        const key = JSON.stringify([hosts, [...broken], chosen, this.pairs.size]);
+        const masters = run.names.map(name => run.host(name, at)?.of);
+        const key = JSON.stringify([hosts, masters, [...broken], chosen, this.pairs.size]);
         if (key === this.shown) return;
         this.shown = key;
         this.links.replaceChildren(...[...this.pairs].flatMap(pair => this.link(run, pair.split(" "), at, broken)));
@@ -107,7 +110,9 @@ export class Picture {
         const follows = (low, high) => run.host(low, at)?.role === "replica" && run.host(low, at).of === high;
         const uses = (low, high) => follows(low, high) || run.lastWrite(low, at)?.node === high;
         const data = uses(one, other) || uses(other, one);
-        const classes = ["play-link", data && "data", cut && "cut", !cut && ways.some(Boolean) && "slow"].filter(Boolean).join(" ");
+        const monitors = (low, high) => run.host(low, at)?.role === "sentinel" && run.host(low, at).of === high;
+        const isMonitored = monitors(one, other) || monitors(other, one);
+        const classes = ["play-link", data && "data", isMonitored && "monitors", cut && "cut", !cut && ways.some(Boolean) && "slow"].filter(Boolean).join(" ");
         const line = draw("path", { d: path(route), class: classes });
         if (!cut) return [line];
         // The cross is drawn just below the upper host: further down, several links may share one way.

@@ -35,10 +35,12 @@ export class RequestPlayer extends Player {
 
     remember() {}
 
-    /** The log also has the recording's sentences, until the reader steps in: from then on they may be wrong. */
+    /** The recording narrates the run until it ends or the reader intervenes. From then on, the engine does. */
     story() {
         const own = this.plan.acts.find(act => !this.first.acts.includes(act))?.at ?? Infinity;
-        return [...super.story(), ...this.observations.filter(({ at }) => at < own)].sort((one, other) => one.at - other.at);
+        const handover = this.observations.length ? Math.min(own, this.scene.length + 1) : 0;
+        const live = super.story().filter(({ at, kind, moment }) => at >= handover || kind === "act" || moment?.name === "stopped");
+        return [...live, ...this.observations.filter(({ at }) => at < handover)].sort((one, other) => one.at - other.at);
     }
 
     get length() {
