@@ -24,7 +24,7 @@ export function pendingStep({ block, started, plan, run, at }) {
     // After going back in time, the reader watches the step happen again.
     if (plan.acts.some(act => act.at > at && matches(act, next.acts[0]))) return null;
     const when = next.when ? run.moments.find(moment => is(moment, next.when))?.at ?? Infinity : 0;
-    return { ...next, due: Math.max(last + next.after, when) };
+    return { ...next, due: Math.max(last, when) + next.delay };
 }
 
 /** The pending step, if its time has come. */

@@ -1,6 +1,6 @@
-//! A pretend `ha-server` and `ha-cli` for the tests of the session runner: enough to be started, asked and
-//! killed, and nothing of Redis. It is the preprocessor of the tests' books, too. (An example, because cargo builds those
-//! for `cargo test`.)
+//! A fake `ha-server` and `ha-cli` for the tests of the session runner. The server can be started, queried
+//! and killed, but does not speak RESP. The program is also the preprocessor of the test books. It is an
+//! example because `cargo test` builds examples.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -34,7 +34,7 @@ fn main() {
                 println!("{}", ask(port, &line.split_whitespace().collect::<Vec<_>>()));
             }
         }
-        ["cli", "-p", port, words @ ..] => println!("{}", ask(port, words)),
+        ["cli", "-p", port, args @ ..] => println!("{}", ask(port, args)),
         other => panic!("{other:?}"),
     }
 }
@@ -51,8 +51,8 @@ fn serve(port: &str) {
         let mut stream = stream.expect("a connection");
         let mut line = String::new();
         let _ = BufReader::new(&stream).read_line(&mut line);
-        let words: Vec<&str> = line.split_whitespace().collect();
-        let reply = match words.as_slice() {
+        let args: Vec<&str> = line.split_whitespace().collect();
+        let reply = match args.as_slice() {
             ["SET", key, value] => {
                 data.insert(key.to_string(), value.to_string());
                 "OK".to_string()
@@ -65,7 +65,7 @@ fn serve(port: &str) {
                 asked += 1;
                 format!("(integer) {asked}")
             }
-            // For a test that wants to know on which port it really runs.
+            // Lets a test learn the server's actual port.
             ["TELL", path] => {
                 std::fs::write(path, port).expect("a file");
                 "OK".to_string()
@@ -76,12 +76,12 @@ fn serve(port: &str) {
     }
 }
 
-fn ask(port: &str, words: &[&str]) -> String {
+fn ask(port: &str, args: &[&str]) -> String {
     let Ok(mut stream) = TcpStream::connect(format!("127.0.0.1:{port}")) else {
         println!("Could not connect to Redis at 127.0.0.1:{port}: Connection refused");
         std::process::exit(1);
     };
-    writeln!(stream, "{}", words.join(" ")).expect("it listens");
+    writeln!(stream, "{}", args.join(" ")).expect("it listens");
     stream.shutdown(Shutdown::Write).expect("it is open");
     let mut reply = String::new();
     stream.read_to_string(&mut reply).expect("a reply");

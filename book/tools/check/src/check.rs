@@ -1,7 +1,7 @@
-//! `cargo book check`: everything that mdBook would let pass.
+//! `cargo book check`: finds the errors that mdBook ignores.
 //!
-//! mdBook ends with success although a listing is missing, a link is dead, a key in `book.toml` is misspelt
-//! or the preprocessor does not compile. Each part below catches one kind of this, and names file and line.
+//! mdBook succeeds even if a listing is missing, a link is dead, a key in `book.toml` is misspelt, or the
+//! preprocessor does not compile. Each [`Part`] catches one kind of error, and reports its file and line.
 
 mod collected;
 mod config;
@@ -28,52 +28,55 @@ use chapters::workspace::Workspace;
 
 pub use traces::write as record;
 
-/// What can be checked by itself.
+/// A part of the check that can be run alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Part {
-    /// `book.toml` holds only keys that mdBook knows.
+    /// `book.toml` has only keys that mdBook knows.
     Config,
     /// The chapters build, and mdBook logs neither warning nor error.
     Chapters,
-    /// Every link and fragment in the rendered pages leads somewhere, and none to the network. All languages have the same sections.
+    /// Every link and fragment resolves, nothing is loaded from the network, and all languages have the same
+    /// sections.
     Links,
-    /// Every exercise names a section that exists, and has its minutes.
+    /// Every exercise names a section that exists, and has a time estimate.
     Exercises,
-    /// The index of the syllabus has no empty cell, something shows each common mistake, and the tests they name exist.
+    /// The syllabus index has no empty cell, each common mistake has evidence, and the tests that they name
+    /// exist.
     Syllabus,
-    /// Every module that says what differs from Redis is on the page that collects them.
+    /// Every module's "Differences from Redis" is on the page that collects them.
     Differences,
-    /// No text that people read has a coined word where Redis has one of its own.
+    /// No text for readers uses a coined word where Redis has its own term.
     Words,
     /// Each translation keeps the markup, links and placeholders of its English, and uses the agreed terms.
     Translations,
-    /// The recorded runs are what a run of today gives.
+    /// The recordings match new runs.
     Traces,
-    /// Every promise has an experiment that ends as its page says, with the promise and without it, over 20 seeds.
+    /// Every promise has an experiment that ends as its page claims, with the promise and without it, for 20
+    /// seeds.
     Promises,
     /// The preprocessor of plain mdBook runs, and makes the same pages.
     Plain,
-    /// The terminal sessions print what the pages say.
+    /// The terminal sessions print what the pages show.
     Sessions,
 }
 
-/// How to check.
+/// The options of a check.
 pub struct Options {
-    /// The parts to do, in this order.
+    /// The parts to run, in order.
     pub parts: Vec<Part>,
     /// Write what the sessions print into the chapters.
     pub bless: bool,
-    /// What the sessions run; built with cargo if it is not given.
+    /// The programs for the sessions. By default they are built with cargo.
     pub programs: Option<Programs>,
-    /// The longest that one step of a session may take.
+    /// The timeout for one step of a session.
     pub limit: Duration,
-    /// What the files of the recordings are compared with.
+    /// Makes the new recordings that the files are compared with.
     pub recordings: fn(&Only) -> Vec<(&'static str, Recording)>,
-    /// The figures to record and the pages whose sessions to run: the rest is fast enough for the whole book.
+    /// Selects recordings and sessions. The other parts are fast, and always cover the whole book.
     pub only: Only,
-    /// Told what is done next.
+    /// Called before each part.
     pub progress: fn(Part),
-    /// Told what is worth knowing, and no problem.
+    /// Called with a message that is not a problem.
     pub remark: fn(&str),
 }
 
@@ -92,10 +95,10 @@ impl Default for Options {
     }
 }
 
-/// Checks the book. An empty list means that all is well.
+/// Checks the book, and returns its problems.
 pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     let mut problems = Vec::new();
-    // A folder of its own, so that a server beside us keeps its pages.
+    // Build into a temporary folder, so that a running `cargo book serve` keeps its pages.
     let folder = tempfile::tempdir().expect("the system has a folder for temporary files");
     let built = LazyCell::new(|| translation::build(workspace, Some(folder.path())));
     let pages = LazyCell::new(|| {
@@ -141,18 +144,18 @@ pub fn run(workspace: &Workspace, options: &Options) -> Vec<Problem> {
 }
 
 fn check_promises(workspace: &Workspace, only: &Only) -> Vec<Problem> {
-    match forks::Catalog::load(&workspace.root, |name| only.takes(name)) {
+    match forks::Catalog::load(&workspace.root, |name| only.matches(name)) {
         Ok(catalog) => catalog.check().into_iter().map(|(file, what)| Problem::new(file, 0, what)).collect(),
         Err(what) => vec![Problem::new(workspace.root.join("solutions"), 0, what)],
     }
 }
 
-/// The book as it is written. One that cannot be loaded is reported with the chapters.
+/// Loads the chapter sources. A failure is reported by [`Part::Chapters`].
 fn load(workspace: &Workspace) -> Option<MDBook> {
-    press::logs::collect(|| press::pages::load(workspace, None)).0.ok()
+    book::logs::collect(|| book::pages::load(workspace, None)).0.ok()
 }
 
-/// The text of a file that was just found, or written.
+/// Reads a file that is known to exist.
 fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }

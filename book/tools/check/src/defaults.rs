@@ -1,4 +1,4 @@
-//! What each directive is if no line sets it, asked of the node itself: `book/src/defaults.toml`.
+//! Records the node's default configuration in `book/src/defaults.toml`.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,7 +9,7 @@ use chapters::workspace::Workspace;
 use core_types::ArgsBuf;
 use node::config::Config;
 
-/// All directives with their defaults, as `CONFIG GET` tells them.
+/// All directives with their defaults, as `CONFIG GET` reports them.
 pub fn all() -> String {
     let every = ArgsBuf::from_parts([b"*".as_slice()]);
     let all: BTreeMap<String, String> = Config::default().get_matching(every.as_args()).into_iter().collect();
@@ -17,7 +17,7 @@ pub fn all() -> String {
     format!("# The node's defaults, written by `cargo book record`.\n{text}")
 }
 
-/// Writes the file if it differs, and says so.
+/// Writes the file if it has changed, and then returns a line that reports it.
 pub fn record(workspace: &Workspace) -> io::Result<Option<String>> {
     let (file, text) = (workspace.src().join(FILE), all());
     if std::fs::read_to_string(&file).ok().as_ref() == Some(&text) {
@@ -27,7 +27,7 @@ pub fn record(workspace: &Workspace) -> io::Result<Option<String>> {
     Ok(Some(format!("recorded {FILE}")))
 }
 
-/// A book that has such a file has today's.
+/// Checks that the file is up to date, if the book has one.
 pub(crate) fn check(workspace: &Workspace) -> Option<Problem> {
     let file = workspace.src().join(FILE);
     let old = std::fs::read_to_string(&file).ok()?;
@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_directive_is_in_the_list() {
+    fn the_parameters_page_lists_every_directive() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../src/parameters.md");
         let page = std::fs::read_to_string(page).expect("the page is there");
         let all: BTreeMap<String, String> = toml::from_str(&all()).expect("it was written as TOML");

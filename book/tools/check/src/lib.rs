@@ -1,8 +1,10 @@
-//! Shows that the book is true: every listing, figure, transcript, number and terminal session comes from a run of today.
+//! Checks the book: every listing, figure, transcript, number and terminal session must match the current
+//! code.
 //!
-//! - [`recordings`] are the runs behind figures and transcripts, and [`defaults`] what the node says of its parameters.
+//! - [`recordings`] makes the runs behind figures and transcripts, and [`defaults`] records the node's
+//!   default configuration.
 //! - [`session`] runs the terminal sessions of the pages.
-//! - [`check`] finds what is wrong, also what mdBook lets pass; [`look`] opens every page in a real browser.
+//! - [`check`] finds errors, including those that mdBook ignores, and [`look`] opens every page in a browser.
 
 pub mod check;
 pub mod defaults;
@@ -19,7 +21,7 @@ pub fn files(folder: &Path, pattern: &str) -> Vec<PathBuf> {
     glob::glob(&format!("{folder}/{pattern}")).expect("a valid pattern").flatten().collect()
 }
 
-/// Whether `HA_BOOK_ALL` is set. Without it, a browser gets only examples of what is the same code for all pages.
+/// Whether `HA_BOOK_ALL` is set. Without it, browser tests cover only examples of code that all pages share.
 pub fn is_all_wanted() -> bool {
     std::env::var_os("HA_BOOK_ALL").is_some()
 }

@@ -1,8 +1,8 @@
-//! `cargo book look`: every page as a reader's browser shows it, in a light and a dark theme, wide and narrow.
+//! `cargo book look`: opens every page in a browser, in a light and a dark theme, wide and narrow.
 //!
-//! What only a browser knows: whether scripts complain, pictures arrive, the page can be read without scrolling
-//! sideways, and the text of a drawing is large and dark enough. The questions to a page are in `page.js`; this module
-//! opens the pages, and [`chromium`] is the browser.
+//! It finds what only a browser can: script errors, missing images, horizontal scrolling, and text in
+//! drawings that is too small or too faint. The checks are in `page.js`, and [`chromium`] controls the
+//! browser.
 
 pub mod chromium;
 pub mod readme;
@@ -13,27 +13,27 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use serde_json::json;
 
+use book::serve::Site;
 use chapters::problem::Problem;
 use chromium::Chromium;
-use press::serve::Site;
 
-/// How to look.
+/// The options of `cargo book look`.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Only pages whose name holds this.
+    /// Only pages whose name contains this text.
     pub page: Option<String>,
-    /// Write a picture of each page to this folder.
+    /// Write a screenshot of each page to this folder.
     pub pictures: Option<PathBuf>,
 }
 
-/// One way to look at a page.
+/// A colour scheme and a window width.
 struct View {
     name: &'static str,
     scheme: &'static str,
     width: u32,
 }
 
-/// What a desk and a telephone show.
+/// Both themes, at the width of a desktop and of a phone.
 const VIEWS: [View; 4] = [
     View { name: "light-wide", scheme: "light", width: 1280 },
     View { name: "light-narrow", scheme: "light", width: 390 },
@@ -41,10 +41,10 @@ const VIEWS: [View; 4] = [
     View { name: "dark-narrow", scheme: "dark", width: 390 },
 ];
 
-/// What a page is asked. An expression whose value is a list of complaints.
-const QUESTIONS: &str = include_str!("look/page.js");
+/// A JavaScript expression that checks a page, and returns a list of problems.
+const PAGE_CHECKS: &str = include_str!("look/page.js");
 
-/// Looks at every page below `root`, and returns how many pages there were and what is wrong with them.
+/// Checks every page below `root`, and returns the number of pages and their problems.
 ///
 /// # Errors
 /// If no page has such a name, if there is no browser, or if it stops answering.
@@ -56,19 +56,19 @@ pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
         bail!("no page has `{part}` in its name; there are {}", names.join(", "));
     }
     let mut browser = Chromium::start()?;
-    let site = Site::listen(root.to_path_buf(), "127.0.0.1", 0)?.still();
+    let site = Site::listen(root.to_path_buf(), "127.0.0.1", 0)?.without_reload();
     site.start();
     let in_all_views = options.page.is_some() || options.pictures.is_some() || crate::is_all_wanted();
     let address = site.address()?;
     let mut problems = Vec::new();
     for page in &pages {
-        // Each complaint with the views in which it was heard.
-        let mut heard: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        // Each problem, with the views in which it occurred.
+        let mut found_in: BTreeMap<String, Vec<&str>> = BTreeMap::new();
         for view in views(page, in_all_views) {
             let url = format!("http://{address}/{}", page.display());
             let seen = look(&mut browser, &url, view);
             for what in seen.with_context(|| format!("{} ({})", page.display(), view.name))? {
-                heard.entry(what).or_default().push(view.name);
+                found_in.entry(what).or_default().push(view.name);
             }
             if let Some(folder) = &options.pictures {
                 let name = page.with_extension("").to_string_lossy().replace(['/', '\\'], "-");
@@ -76,15 +76,16 @@ pub fn run(root: &Path, options: &Options) -> Result<(usize, Vec<Problem>)> {
                 std::fs::write(folder.join(format!("{name}-{}.png", view.name)), browser.picture(None)?)?;
             }
         }
-        let named = heard.into_iter().map(|(what, views)| format!("{what} ({})", views.join(", ")));
+        let named = found_in.into_iter().map(|(what, views)| format!("{what} ({})", views.join(", ")));
         problems.extend(named.map(|what| Problem::new(page, 0, what)));
     }
     site.stop();
     Ok((pages.len(), problems))
 }
 
-/// How a page is looked at. Colours do not depend on the width, so two views have both themes and both widths. A page in another
-/// language has the colours of the English one. The one to print holds all others once more, and is as long as all of them.
+/// The views in which a page is checked. Colours do not depend on the width, so two views cover both themes
+/// and both widths. A translated page has the colours of the English one. The print page only repeats the
+/// other pages, and is very long.
 fn views(page: &Path, all: bool) -> &'static [View] {
     let is_translated = page.components().count() > 1;
     match (all, is_translated) {
@@ -95,21 +96,22 @@ fn views(page: &Path, all: bool) -> &'static [View] {
     }
 }
 
-/// Opens one page and returns what is wrong with it, each complaint once.
+/// Opens one page, and returns its problems without duplicates.
 fn look(browser: &mut Chromium, url: &str, view: &View) -> Result<BTreeSet<String>> {
     let scheme = json!([{ "name": "prefers-color-scheme", "value": view.scheme }]);
     browser.call("Emulation.setEmulatedMedia", &json!({ "features": scheme }))?;
     browser.open(url, view.width)?;
-    let answer = browser.value(QUESTIONS)?;
-    let asked: Vec<String> =
+    let answer = browser.value(PAGE_CHECKS)?;
+    let reported: Vec<String> =
         serde_json::from_value(answer).context("page.js answers with a list of words")?;
-    Ok(browser.complaints().into_iter().chain(asked).collect())
+    Ok(browser.errors().into_iter().chain(reported).collect())
 }
 
-/// Every page that a reader can come to. `toc.html` is the part of a page for browsers without scripts.
+/// The pages that a reader can open. `toc.html` is left out, because it is only a frame for browsers without
+/// scripts.
 fn pages(root: &Path) -> Vec<PathBuf> {
     let mut found = crate::files(root, "**/*.html");
-    // The first chapter is there twice, as `index.html` too: that one goes.
+    // Drop `index.html`, which is a copy of the first chapter.
     found.sort_by_key(|file| (file.ends_with("index.html"), file.clone()));
     let mut known = BTreeSet::new();
     let text = |page: String| page.split("<main>").last().unwrap_or_default().to_string();

@@ -22,7 +22,8 @@ struct Cli {
 enum Task {
     /// Check the book: includes, links, recordings, terminal sessions, book.toml
     Check {
-        /// Record only figures, and run only the sessions of pages, with this in their names: ch05, ch05-failover
+        /// Record only figures, and run only the sessions of pages, with this in their names: ch05,
+        /// ch05-failover
         #[arg(value_name = "NAME")]
         names: Vec<String>,
         /// Write what the terminal sessions print into the chapters
@@ -80,8 +81,7 @@ fn run(task: Task) -> Result<ExitCode> {
             let mut done =
                 check::record(&workspace, recordings::all, &only).context("cannot write the recordings")?;
             done.extend(defaults::record(&workspace).context("cannot write the defaults")?);
-            let forks = forks::Catalog::load(&workspace.root, |name| only.takes(name));
-            done.extend(forks.and_then(|forks| forks.record()).map_err(anyhow::Error::msg)?);
+            done.extend(forks::Catalog::load(&workspace.root, |name| only.matches(name))?.record()?);
             let nothing = done.is_empty().then(|| "every recording is up to date".to_string());
             done.iter().chain(&nothing).for_each(|line| println!("{line}"));
             Ok(ExitCode::SUCCESS)
@@ -89,7 +89,7 @@ fn run(task: Task) -> Result<ExitCode> {
     }
 }
 
-/// Builds the pages into a folder of their own and looks at them.
+/// Builds the pages into a temporary folder, and checks them in a browser.
 fn look(workspace: &Workspace, options: &look::Options, readme: bool) -> Result<ExitCode> {
     let folder =
         tempfile::Builder::new().prefix("book-look-").tempdir().context("no folder for the pages")?;
@@ -107,7 +107,7 @@ fn look(workspace: &Workspace, options: &look::Options, readme: bool) -> Result<
     problems.iter().for_each(|problem| println!("{problem}"));
     match problems.len() {
         0 => println!("{pages} pages look right, in light and dark, wide and narrow"),
-        count => println!("{count} complaints about {pages} pages"),
+        count => println!("{count} problems on {pages} pages"),
     }
     Ok(if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

@@ -1,19 +1,22 @@
-//! What an author asks for by name, so that a small change need not wait for the whole book.
+//! Selects pages and recordings by name, so that an author need not check the whole book after a small
+//! change.
 
-/// Parts of the names of pages and figures, such as `ch05` or `ch05-failover`. None: everything.
+/// Substrings of names, such as `ch05` or `ch05-failover`. An empty list selects everything.
 #[derive(Clone, Debug, Default)]
 pub struct Only(pub Vec<String>);
 
 impl Only {
-    /// Whether the page or the figure with this name is meant.
-    pub fn takes(&self, name: &str) -> bool {
+    /// Whether the page or recording with this name is selected.
+    pub fn matches(&self, name: &str) -> bool {
         self.0.is_empty() || self.0.iter().any(|wanted| name.contains(wanted.as_str()))
     }
 
-    /// Whether something of this chapter may be meant: `ch05` begins the names of its page and its figures.
-    pub fn may_take_of(&self, chapter: &str) -> bool {
-        let elsewhere = |wanted: &String| wanted.starts_with("ch0") || wanted.starts_with("ch1");
-        self.0.is_empty() || self.0.iter().any(|wanted| wanted.starts_with(chapter) || !elsewhere(wanted))
+    /// Whether anything in this chapter may be selected. The names of a chapter's page and recordings begin
+    /// with `chapter`.
+    pub fn may_match_in(&self, chapter: &str) -> bool {
+        let names_a_chapter = |wanted: &String| wanted.starts_with("ch0") || wanted.starts_with("ch1");
+        self.0.is_empty()
+            || self.0.iter().any(|wanted| wanted.starts_with(chapter) || !names_a_chapter(wanted))
     }
 }
 
@@ -22,11 +25,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chapter_a_figure_or_a_word() {
+    fn selects_by_chapter_figure_or_word() {
         let only = |wanted: &str| Only(vec![wanted.into()]);
-        assert!(Only::default().takes("ch05-failover") && Only::default().may_take_of("ch05"));
-        assert!(only("ch05").takes("ch05-failing-over.md") && !only("ch05").takes("ch04-sdown-odown"));
-        assert!(only("ch05-fail").may_take_of("ch05") && !only("ch05-fail").may_take_of("ch04"));
-        assert!(only("failover").takes("ch05-failover") && only("failover").may_take_of("ch04"));
+        assert!(Only::default().matches("ch05-failover") && Only::default().may_match_in("ch05"));
+        assert!(only("ch05").matches("ch05-failing-over.md") && !only("ch05").matches("ch04-sdown-odown"));
+        assert!(only("ch05-fail").may_match_in("ch05") && !only("ch05-fail").may_match_in("ch04"));
+        assert!(only("failover").matches("ch05-failover") && only("failover").may_match_in("ch04"));
     }
 }

@@ -1,4 +1,5 @@
-//! `cargo book build | serve | translate`, and the way to `cargo book check | look | record`.
+//! `cargo book build | serve | translate`. The commands `check`, `look` and `record` are forwarded to another
+//! program.
 
 use std::ffi::OsString;
 use std::io::{IsTerminal, stderr};
@@ -11,12 +12,12 @@ use clap::{Parser, Subcommand};
 
 use crate::{pages, serve};
 
-/// What only the program of the crate `translation` can do. Its dependencies take a while to build, and readers of the English book
-/// should not wait for them.
+/// The functions that only the `translation` program provides. Its dependencies take a while to build, and
+/// readers of the English book should not wait for them.
 pub struct Translation {
     /// Builds the book in all languages.
     pub build: pages::Build,
-    /// Brings the file of one language up to date, and says what is left to translate.
+    /// Updates the file of one language, and returns a summary of what is left to translate.
     pub update: fn(&Workspace, &str) -> Result<String>,
 }
 
@@ -66,23 +67,24 @@ enum Task {
     Translate,
     /// Check the book: includes, links, recordings, terminal sessions, book.toml
     #[command(disable_help_flag = true)]
-    Check(Passed),
+    Check(Forwarded),
     /// Open every page in Chromium, light and dark, wide and narrow, and report what looks wrong
     #[command(disable_help_flag = true)]
-    Look(Passed),
+    Look(Forwarded),
     /// Record the runs behind transcripts and figures, and the numbers behind plots and tables
     #[command(disable_help_flag = true)]
-    Record(Passed),
+    Record(Forwarded),
 }
 
-/// What another program understands: to check the book takes whole nodes, and readers should not wait for these.
+/// Arguments for the checker. It is a separate program because it contains the nodes, which readers should
+/// not have to build.
 #[derive(clap::Args)]
-struct Passed {
+struct Forwarded {
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]
     arguments: Vec<OsString>,
 }
 
-/// Does what the command line says.
+/// Runs the command line.
 pub fn main(translation: Option<Translation>) -> ExitCode {
     match run(Cli::parse().command, translation) {
         Ok(code) => code,
@@ -110,7 +112,7 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
         _ => false,
     };
     if is_translated && translation.is_none() {
-        return hand_over(&workspace, "translation");
+        return run_package(&workspace, "translation");
     }
     let translation = translation.filter(|_| is_translated);
     let build = translation.as_ref().map_or(pages::build as pages::Build, |translation| translation.build);
@@ -139,16 +141,16 @@ fn run(task: Task, translation: Option<Translation>) -> Result<ExitCode> {
             }
             Ok(ExitCode::SUCCESS)
         }
-        Task::Check(_) | Task::Look(_) | Task::Record(_) => hand_over(&workspace, "proof"),
+        Task::Check(_) | Task::Look(_) | Task::Record(_) => run_package(&workspace, "proof"),
     }
 }
 
 /// Builds the program of another package, and runs it with our arguments.
-fn hand_over(workspace: &Workspace, package: &str) -> Result<ExitCode> {
+fn run_package(workspace: &Workspace, package: &str) -> Result<ExitCode> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let status = Command::new(cargo)
         .args(["run", "--quiet", "--profile", "reader", "--package", package])
-        // As the alias `cargo book` does: a long build in silence looks as if nothing happened.
+        // Show progress as the `cargo book` alias does, so that a long build does not look like a hang.
         .args(
             ["--config", "term.progress.when='always'", "--config", "term.progress.width=60"]
                 .iter()

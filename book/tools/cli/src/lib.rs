@@ -1,7 +1,7 @@
-//! The book press: builds the book and serves it.
+//! `cargo book`: builds and serves the book.
 //!
-//! [`pages`] runs mdBook around the preprocessor of `chapters`, [`serve`] shows the book while it is written. What shows that
-//! the book is true is in `proof`, and its other languages are in `translation`.
+//! [`pages`] runs mdBook with our preprocessor, and [`serve`] serves the pages and rebuilds them on changes.
+//! The checks are in `book/tools/check`, and other languages are in `book/tools/translation`.
 
 pub mod cli;
 pub mod logs;

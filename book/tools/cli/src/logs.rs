@@ -1,7 +1,7 @@
-//! What mdBook says while it works.
+//! Captures mdBook's log.
 //!
-//! mdBook logs much that is wrong and carries on. A collector of our own, instead of a logging crate, lets
-//! `check` turn those lines into problems.
+//! mdBook only logs many errors, and continues. Collecting them lets `cargo book check` report them as
+//! problems.
 
 use std::fmt::{Debug, Write};
 use std::sync::{Arc, Mutex};
@@ -24,7 +24,7 @@ pub fn collect<T>(work: impl FnOnce() -> T) -> (T, Vec<Logged>) {
     let logged = Arc::new(Mutex::new(Vec::new()));
     let collector = Collector { logged: Arc::clone(&logged) };
     let result = tracing::subscriber::with_default(collector, work);
-    let logged = std::mem::take(&mut *logged.lock().expect("nobody panics while holding it"));
+    let logged = std::mem::take(&mut *logged.lock().expect("the lock is not poisoned"));
     (result, logged)
 }
 
@@ -34,7 +34,7 @@ struct Collector {
 
 impl Subscriber for Collector {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        // The order of levels is one of verbosity: ERROR is the least.
+        // Levels are ordered by verbosity, so ERROR is the smallest.
         *metadata.level() <= Level::WARN
     }
 
@@ -43,7 +43,7 @@ impl Subscriber for Collector {
         event.record(&mut message);
         let is_error = *event.metadata().level() == Level::ERROR;
         let logged = Logged { is_error, message: message.0 };
-        self.logged.lock().expect("nobody panics while holding it").push(logged);
+        self.logged.lock().expect("the lock is not poisoned").push(logged);
     }
 
     fn new_span(&self, _: &Attributes<'_>) -> Id {
@@ -59,7 +59,7 @@ impl Subscriber for Collector {
     fn exit(&self, _: &Id) {}
 }
 
-/// The text of an event, and its other fields behind it.
+/// The message of an event, followed by its other fields.
 struct Message(String);
 
 impl Visit for Message {
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn warnings_and_errors_are_kept_and_the_rest_is_not() {
+    fn only_warnings_and_errors_are_collected() {
         let ((), logged) = collect(|| {
             tracing::info!("building");
             tracing::warn!("odd {}", 1);

@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-/// What makes modules out of texts.
+/// The script that turns the embedded sources into modules.
 const LOADER: &str = include_str!("offline.js");
 
 /// Writes `offline.js` beside the modules of the built pages in `output`. A book without a player needs none.
@@ -16,8 +16,8 @@ pub fn write(output: &Path) -> Result<()> {
     let Ok(engine) = fs::read(folder.join("engine.wasm")) else { return Ok(()) };
     let modules = texts(&folder, |name| name.ends_with(".js") && !["load.js", "offline.js"].contains(&name))?;
     let forks = texts(&output.join("forks"), |name| name.ends_with(".json"))?;
-    // Text is all that a script can hold: each byte is a character, from a range in which none has to be escaped. An array of bytes
-    // takes their last eight bits.
+    // A script can hold only text, so each byte becomes a character from a range that needs no escaping.
+    // Storing it in a byte array keeps the low eight bits.
     let engine: String =
         engine.into_iter().filter_map(|byte| char::from_u32(0x100 + u32::from(byte))).collect();
     let text = format!("{LOADER}{});\n", json!({ "modules": modules, "engine": engine, "forks": forks }));
@@ -25,7 +25,7 @@ pub fn write(output: &Path) -> Result<()> {
     fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// The wanted files of a folder, by name. A folder that does not exist has none.
+/// Reads the selected files of a folder, by name. A missing folder counts as empty.
 fn texts(folder: &Path, is_wanted: impl Fn(&str) -> bool) -> Result<BTreeMap<String, String>> {
     let mut texts = BTreeMap::new();
     for entry in fs::read_dir(folder).into_iter().flatten() {

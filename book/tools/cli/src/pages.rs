@@ -1,4 +1,4 @@
-//! Makes the pages: mdBook with the preprocessor of `chapters` inside.
+//! Builds the pages, by running mdBook with our preprocessor in the same process.
 
 use std::path::{Path, PathBuf};
 
@@ -16,24 +16,24 @@ use crate::replace::{NEW, replace};
 /// A finished build.
 #[derive(Debug, Default)]
 pub struct Built {
-    /// The files beside the chapters that the pages were made from.
+    /// The files outside `book/src` that the pages depend on.
     pub sources: Vec<PathBuf>,
-    /// What is wrong in the chapters. If there is anything, no pages were written.
+    /// The problems in the chapters. If there are any, no pages were written.
     pub problems: Vec<Problem>,
-    /// What mdBook logged, warnings and errors.
+    /// The warnings and errors that mdBook logged.
     pub logged: Vec<Logged>,
-    /// What made mdBook give up, if it was not one of the problems.
+    /// The error that stopped mdBook, unless it is one of the problems.
     pub failure: Option<String>,
 }
 
 impl Built {
-    /// True if nothing is wrong; a warning is not.
+    /// Whether the build has no errors. Warnings are allowed.
     pub fn is_good(&self) -> bool {
         let no_errors = !self.logged.iter().any(|logged| logged.is_error);
         self.problems.is_empty() && self.failure.is_none() && no_errors
     }
 
-    /// Everything there is to say about it, one line each.
+    /// All problems, errors and warnings, one line each.
     pub fn report(&self, workspace: &Workspace) -> Vec<String> {
         let relative = |problem: &Problem| problem.clone().relative_to(&workspace.root).to_string();
         let mut lines: Vec<String> = self.problems.iter().map(relative).collect();
@@ -63,7 +63,8 @@ pub fn build(workspace: &Workspace, output: Option<&Path>) -> Built {
     build_and(workspace, output, |_| Ok(()))
 }
 
-/// Builds the English book, and lets `add` work in the folder with the new pages before they replace the old ones.
+/// Builds the English book, and calls `add` with the folder of the new pages before they replace the old
+/// ones.
 pub fn build_and(
     workspace: &Workspace,
     output: Option<&Path>,
@@ -84,7 +85,7 @@ pub fn build_and(
     Built { sources, problems: expanded.problems, logged, failure }
 }
 
-/// Writes the pages. The old ones stay until all new ones are there.
+/// Writes the pages. The old ones stay until the build is complete.
 fn write(mut book: MDBook, add: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
     let output = book.root.join(&book.config.build.build_dir);
     book.config.build.build_dir = output.join(NEW);
@@ -112,7 +113,7 @@ mod tests {
     use super::*;
     use crate::serve::Site;
 
-    /// Comes after the renderer of the pages, and asks for one while the build still runs.
+    /// A renderer that runs after the HTML renderer, and requests a page during the build.
     struct Reader {
         address: SocketAddr,
         seen: Arc<Mutex<String>>,

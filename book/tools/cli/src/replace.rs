@@ -1,6 +1,6 @@
-//! Puts new pages in the place of old ones, file by file: a reader finds the old or the new page at any time.
+//! Replaces old pages by new ones file by file, so that a request always finds one of the two versions.
 //!
-//! The folder itself stays. Windows does not rename a folder while a file in it is open.
+//! The folder itself is not replaced, because Windows cannot rename a folder while a file in it is open.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-/// Where the new pages are written, below the old ones: on the same disk, never served, and in nobody's way if the build
-/// is interrupted.
+/// The subfolder for the new pages. It is on the same file system, is never served, and does no harm if a
+/// build is interrupted.
 pub(crate) const NEW: &str = ".new";
 
-/// Moves everything from `output/.new` to `output`, and removes what else is there.
+/// Moves everything from `output/.new` to `output`, and removes all other files there.
 pub(crate) fn replace(output: &Path) -> Result<()> {
     let new = output.join(NEW);
     let (mut wanted, mut old) = (BTreeSet::new(), BTreeSet::new());
@@ -23,20 +23,20 @@ pub(crate) fn replace(output: &Path) -> Result<()> {
         wanted.iter().partition(|file| file.extension().is_some_and(|extension| extension == "html"));
     for file in others.into_iter().chain(pages) {
         let target = output.join(file);
-        make_room(output, file)?;
+        prepare_path(output, file)?;
         fs::rename(new.join(file), &target).with_context(|| format!("cannot write {}", target.display()))?;
     }
     for file in old.difference(&wanted).map(|file| output.join(file)).filter(|file| file.is_file()) {
         fs::remove_file(&file).with_context(|| format!("cannot remove {}", file.display()))?;
-        // The folders that are empty now.
+        // Remove the folders that are now empty.
         let folders = file.ancestors().skip(1).take_while(|folder| *folder != output);
         folders.take_while(|folder| fs::remove_dir(folder).is_ok()).for_each(drop);
     }
     fs::remove_dir_all(&new).with_context(|| format!("cannot remove {}", new.display()))
 }
 
-/// Makes the folders above `file`. Where a file was, there may be a folder now, and the other way round.
-fn make_room(output: &Path, file: &Path) -> Result<()> {
+/// Creates the parent folders of `file`, and removes a file or folder that is in the way.
+fn prepare_path(output: &Path, file: &Path) -> Result<()> {
     let target = output.join(file);
     if target.is_dir() {
         fs::remove_dir_all(&target)?;
@@ -49,7 +49,7 @@ fn make_room(output: &Path, file: &Path) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))
 }
 
-/// Collects the files in `root/below` by their paths from `root`, without those that are being made.
+/// Collects the files in `root/below`, relative to `root`. The subfolder for new pages is skipped.
 fn list(root: &Path, below: &Path, files: &mut BTreeSet<PathBuf>) -> Result<()> {
     let folder = root.join(below);
     for entry in fs::read_dir(&folder).with_context(|| format!("cannot read {}", folder.display()))? {

@@ -1,4 +1,4 @@
-//! `cargo book serve`: the book in a browser, rebuilt and reloaded when something that it is made from changes.
+//! `cargo book serve`: serves the book, and rebuilds and reloads it when a source file changes.
 
 mod engine;
 mod files;
@@ -22,7 +22,7 @@ pub use files::percent_decoded;
 use live::Live;
 pub use recorded::Recorded;
 
-/// How to serve.
+/// The options of `cargo book serve`.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The name or address to listen on.
@@ -31,15 +31,15 @@ pub struct Options {
     pub port: u16,
     /// Open a browser.
     pub open: bool,
-    /// The labs whose layers are the learner's in the scenes.
+    /// The labs for which the scenes use the learner's code.
     pub mine: Vec<u32>,
-    /// A run that the harness of the labs has kept: it gets a page.
+    /// A run that a lab's harness has recorded, to be shown on its own page.
     pub run: Option<PathBuf>,
     /// The path at which the reader begins: `/`, or that of another language.
     pub start: String,
 }
 
-/// How many requests are answered at the same time. Those that wait for a change don't count.
+/// The number of threads that answer requests. A request that waits for a rebuild does not occupy one.
 const WORKERS: usize = 4;
 
 /// Serves the book until the process is ended.
@@ -52,7 +52,7 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
         eprintln!("{line}");
     }
     site.live.show(built.report(workspace));
-    // Whoever looks at a run that is over needs no engine of whole nodes, which takes a while to build.
+    // A recorded run needs no engine, which would take a while to build.
     if recorded.is_none() && !options.mine.is_empty() {
         site = site.with_engine(engine::program(&workspace.root, &options.mine))?;
     }
@@ -83,7 +83,7 @@ pub fn run(workspace: &Workspace, options: &Options, build: pages::Build) -> Res
     }
 }
 
-/// Opens `url` in the browser. That it didn't work is no reason to stop: the address is on the screen.
+/// Opens `url` in a browser. A failure is not fatal, because the address is printed anyway.
 fn open(url: &str) {
     let (program, first): (&str, &[&str]) = match std::env::consts::OS {
         "windows" => ("cmd", &["/C", "start"]),
@@ -96,21 +96,21 @@ fn open(url: &str) {
     }
 }
 
-/// The pages and whoever looks at them.
+/// The HTTP server for the pages.
 #[derive(Clone)]
 pub struct Site {
     server: Arc<Server>,
     root: Arc<PathBuf>,
     live: Arc<Live>,
-    /// Plays the pages' scenes, if they are told to ask it.
+    /// The native engine that plays the scenes, if there is one.
     engine: Option<Engine>,
     recorded: Option<Recorded>,
-    /// Pages are left as they are: they don't ask for changes.
-    still: bool,
+    /// Whether pages are served without the live-reload script.
+    without_reload: bool,
 }
 
 impl Site {
-    /// Listens, but does not answer yet. `root` is the folder with the pages; nothing outside it is served.
+    /// Binds the port, without answering yet. Only files below `root` are served.
     pub fn listen(root: PathBuf, hostname: &str, port: u16) -> Result<Site> {
         let server = Server::http((hostname, port))
             .map_err(|error| anyhow!("{error}"))
@@ -121,35 +121,34 @@ impl Site {
             live: Arc::default(),
             engine: None,
             recorded: None,
-            still: false,
+            without_reload: false,
         })
     }
 
-    /// The same site with its pages as they were built: they do not reload themselves.
+    /// Serves the pages without the live-reload script.
     #[must_use]
-    pub fn still(self) -> Site {
-        Site { still: true, ..self }
+    pub fn without_reload(self) -> Site {
+        Site { without_reload: true, ..self }
     }
 
-    /// The same site with this program as its scenes' engine: it gets a request on each line, and answers on
-    /// one.
+    /// Uses this program as the engine for scenes. It reads one request and writes one answer per line.
     pub fn with_engine(self, program: Command) -> Result<Site> {
         let engine = Engine::start(self.address()?, program);
         Ok(Site { engine, ..self })
     }
 
-    /// The same site with one page more, for this run.
+    /// Adds a page that shows this run.
     #[must_use]
     pub fn with_run(self, run: Recorded) -> Site {
         Site { recorded: Some(run), ..self }
     }
 
-    /// Where it listens.
+    /// The address that the server listens on.
     pub fn address(&self) -> Result<std::net::SocketAddr> {
         self.server.server_addr().to_ip().context("not an IP address")
     }
 
-    /// Answers requests, on threads of its own, until [`Site::stop`].
+    /// Answers requests on background threads, until [`Site::stop`].
     pub fn start(&self) {
         for site in vec![self.clone(); WORKERS] {
             std::thread::spawn(move || site.answer());
@@ -164,13 +163,13 @@ impl Site {
             } else if let Some(engine) = self.engine.as_ref().filter(|_| request.url() == engine::PATH) {
                 engine.answer(request);
             } else {
-                // A reader that went away is no concern of ours.
+                // Ignore errors from a client that has disconnected.
                 let _ = self.page(request);
             }
         }
     }
 
-    /// Ends its threads.
+    /// Stops the background threads.
     pub fn stop(&self) {
         (0..WORKERS).for_each(|_| self.server.unblock());
     }
@@ -186,7 +185,8 @@ impl Site {
             return respond(request, response);
         }
         let run = recorded(recorded::PAGE);
-        // Before the file is read: a build that ends in between then leads to one reload too many, not too few.
+        // Read the version before the file. A build that ends in between then causes an extra reload instead
+        // of a missed one.
         let script = self.live.script();
         let (status, path) = match files::find(&self.root, request.url()) {
             _ if run.is_some() => (200, self.root.join("404.html")),
@@ -204,7 +204,7 @@ impl Site {
         if let Some(run) = run {
             content = run.page(&String::from_utf8_lossy(&content)).into_bytes();
         }
-        if kind.starts_with("text/html") && !self.still {
+        if kind.starts_with("text/html") && !self.without_reload {
             let engine = self.engine.as_ref().map_or("", |engine| engine.script(&request));
             content = with_script(&content, &format!("{engine}{script}"));
         }
@@ -216,10 +216,10 @@ impl Site {
     }
 }
 
-/// Answers as HTTP/1.0 does, after which browsers hang up.
+/// Responds with HTTP/1.0, so that the browser closes the connection.
 ///
-/// A connection that stays open keeps one of the server's threads. Of several that come at once, one may be given to a
-/// thread that is about to take another, and would wait until that one ends: the page never finishes loading.
+/// An open connection occupies one of `tiny_http`'s threads. When several connections arrive at once, one can
+/// be queued behind another that stays open, and the page then never finishes loading.
 fn respond<R: Read>(request: Request, response: Response<R>) -> std::io::Result<()> {
     let (fields, is_head) = (request.headers().to_vec(), *request.method() == Method::Head);
     let mut writer = request.into_writer();
@@ -232,14 +232,14 @@ fn header(name: &str, value: &str) -> Header {
         .expect("plain ASCII")
 }
 
-/// `page` with `script` at the end of its body.
+/// Inserts `script` at the end of the page's body.
 fn with_script(page: &[u8], script: &str) -> Vec<u8> {
     let text = String::from_utf8_lossy(page);
     let at = text.rfind("</body>").unwrap_or(text.len());
     format!("{}{script}{}", &text[..at], &text[at..]).into_bytes()
 }
 
-/// The folder that holds `path`.
+/// The parent folder of `path`.
 fn folder_of(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("."))
 }

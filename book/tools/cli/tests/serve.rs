@@ -5,9 +5,9 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::Command;
 use std::time::Duration;
 
-use press::serve::Site;
+use book::serve::Site;
 
-/// A site with a page, a style sheet and a page for "not found", and next to it a file that is none of its business.
+/// A site with a page, a style sheet and a 404 page. A file next to its folder must not be served.
 fn site() -> (tempfile::TempDir, Site, SocketAddr) {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join("book");
@@ -16,20 +16,20 @@ fn site() -> (tempfile::TempDir, Site, SocketAddr) {
     std::fs::write(root.join("index.html"), "<html><body><p>Hello</p></body></html>").unwrap();
     std::fs::write(root.join("404.html"), "<html><body><p>Nowhere</p></body></html>").unwrap();
     std::fs::write(root.join("css/a.css"), "p { color: red }").unwrap();
-    let site = Site::listen(root, "127.0.0.1", 0).unwrap().with_engine(pretended_engine()).unwrap();
+    let site = Site::listen(root, "127.0.0.1", 0).unwrap().with_engine(fake_engine()).unwrap();
     let address = site.address().unwrap();
     site.start();
     (folder, site, address)
 }
 
-/// Answers with what it was asked.
-fn pretended_engine() -> Command {
+/// A fake engine that echoes each request.
+fn fake_engine() -> Command {
     let mut engine = Command::new("sh");
     engine.args(["-c", "while read -r line; do echo \"{\\\"asked\\\":$line}\"; done"]);
     engine
 }
 
-/// Sends a request line and the fields of its head as they are: a client library would tidy the path up.
+/// Sends the request line and headers verbatim. A client library would normalise the path.
 fn send(address: SocketAddr, line: &str, fields: &str, body: &str) -> String {
     let mut stream = TcpStream::connect(address).unwrap();
     let length = body.len();
@@ -45,7 +45,7 @@ fn request(address: SocketAddr, line: &str) -> String {
 }
 
 #[test]
-fn pages_and_assets_have_their_types() {
+fn pages_and_assets_have_their_content_types() {
     let (_folder, site, address) = site();
     let page = request(address, "GET /");
     assert!(page.starts_with("HTTP/1.0 200 "), "{page}");
@@ -60,7 +60,7 @@ fn pages_and_assets_have_their_types() {
 }
 
 #[test]
-fn what_is_not_in_the_folder_gets_the_page_for_not_found() {
+fn paths_outside_the_folder_get_the_404_page() {
     let (_folder, site, address) = site();
     for path in [
         "/none.html",
@@ -77,7 +77,7 @@ fn what_is_not_in_the_folder_gets_the_page_for_not_found() {
 }
 
 #[test]
-fn only_reading_is_allowed() {
+fn only_get_and_head_are_allowed() {
     let (_folder, site, address) = site();
     assert!(request(address, "POST /").starts_with("HTTP/1.0 405 "));
     let head = request(address, "HEAD /");
@@ -95,7 +95,7 @@ fn the_engine_answers_the_pages_of_this_book_only() {
     let lines = send(address, "POST /play/run", &ours, "{\n\"version\":2}");
     assert!(lines.contains("{\"asked\":{ \"version\":2}}"), "{lines}");
     assert!(send(address, "GET /play/run", &ours, "").starts_with("HTTP/1.0 405 "));
-    // A page is told of the engine if it may ask it.
+    // Only a page that may use the engine gets its address.
     let page = |host: &str| send(address, "GET /", &format!("Host: {host}\r\n"), "");
     assert!(page(&address.to_string()).contains("playEngine"));
     assert!(!page("example.org").contains("playEngine"));
@@ -114,7 +114,7 @@ fn the_engine_answers_the_pages_of_this_book_only() {
     site.stop();
 }
 
-/// Reads a page as browsers do: a connection stays open for what may be wanted next, unless the answer ends it.
+/// Reads a page as a browser does, and returns the connection if the response allows keep-alive.
 fn read_as_browsers_do(mut stream: TcpStream) -> Option<TcpStream> {
     stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     let mut answer = Vec::new();
@@ -129,7 +129,7 @@ fn read_as_browsers_do(mut stream: TcpStream) -> Option<TcpStream> {
 
 #[test]
 fn many_connections_at_once_are_all_answered() {
-    // Each time with a new server: it begins with few threads.
+    // Use a new server each time, because the bug needs a thread pool that is still small.
     for _ in 0..200 {
         let (_folder, site, address) = site();
         let streams: Vec<TcpStream> = (0..12)
@@ -146,7 +146,7 @@ fn many_connections_at_once_are_all_answered() {
 }
 
 #[test]
-fn a_page_of_an_older_build_is_told_at_once() {
+fn a_poll_with_an_old_version_is_answered_immediately() {
     let (_folder, site, address) = site();
     let answer = request(address, "GET /-live?12345");
     assert!(answer.contains("\"version\":0") && answer.contains("\"problems\":[]"), "{answer}");

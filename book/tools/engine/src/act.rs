@@ -1,55 +1,60 @@
-//! What can be done to the hosts of a scene. Requests, the steps of a page, experiments and recorded runs all write it this way.
+//! Actions on the hosts of a scene. Requests, `play` blocks, experiments and scripts all use this format.
 
 use core_types::{ArgsBuf, Millis};
 use drill::Event;
 use serde_json::{Map, Value};
 use switch::wire::split_inline;
 
-use crate::fields::{Fields, Invalid, quoted};
+use crate::error::{Error, invalid};
+use crate::fields::{Fields, quoted};
 use crate::hosts::Hosts;
 
-const LONGEST_COMMAND: usize = 64 * 1024;
-/// A link that is slower than this would look like one that is cut.
-const SLOWEST: u64 = 60_000;
-const QUICKEST_LOAD: u64 = 100;
+const MAX_COMMAND_LEN: usize = 64 * 1024;
+/// The longest delay in milliseconds. A slower link would look like a cut one.
+const MAX_DELAY: u64 = 60_000;
+const MIN_LOAD_INTERVAL: u64 = 100;
 
-/// Something that the reader does. The [crate's documentation](crate) lists how each is written.
+/// An action of the reader. The [crate documentation](crate) lists the syntax of each.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Act {
-    /// A process, a link or a clock breaks or is repaired. The simulator makes one [`sim::Fault`] of it, or one for each link.
+    /// A process, a link or a clock breaks or is repaired. The simulator turns it into one [`sim::Fault`], or
+    /// one for each link.
     Fault(Event),
-    /// The host's disk is full (`true`), or has room again (`false`).
+    /// The host's disk becomes full (`true`), or has free space again (`false`).
     FillDisk(String, bool),
-    /// Each `fsync` of the host's disk takes so long, until the process ends.
+    /// Each `fsync` on the host takes this long, until the process ends.
     SlowDisk(String, Millis),
     /// A client writes once.
     Write(String),
     /// A client writes at this interval from now on; `None`: it stops writing.
     Load(String, Option<Millis>),
-    /// The reader types a command at a host: the text, and its words.
+    /// The reader types a command at a host: the host, the text, and the parsed arguments.
     Ask(String, String, ArgsBuf),
 }
 
 impl Act {
-    /// A field that no act has. [`Act::read`] ignores it, but in an author's file it is a slip.
-    pub fn unknown_field(act: &Map<String, Value>) -> Option<&str> {
-        const FIELDS: [&str; 9] = ["do", "host", "client", "from", "to", "oneWay", "ms", "every", "command"];
-        act.keys().map(String::as_str).find(|field| !FIELDS.contains(field))
+    /// Rejects a field that no act has. [`Act::read`] ignores such a field, but in an author's file it is a
+    /// typo.
+    pub fn check_fields(act: &Map<String, Value>) -> Result<(), Error> {
+        const FIELDS: [&str; 10] =
+            ["at", "do", "host", "client", "from", "to", "oneWay", "ms", "every", "command"];
+        let unknown = act.keys().find(|field| !FIELDS.contains(&field.as_str()));
+        unknown.map_or(Ok(()), |field| Err(invalid!("unknown field `{field}`")))
     }
 
-    /// Reads an act on these hosts. The error is one sentence that says what is wrong.
-    pub fn read(value: &Value, hosts: &Hosts) -> Result<Act, Invalid> {
+    /// Parses an act on these hosts.
+    pub fn read(value: &Value, hosts: &Hosts) -> Result<Act, Error> {
         let fields = Fields::of(value, "it")?;
-        let host = || Ok::<String, Invalid>(hosts.find(fields.text("host")?)?.to_string());
+        let host = || Ok::<String, Error>(hosts.find(fields.text("host")?)?.to_string());
         let client = || match hosts.find(fields.text("client")?)? {
             name if hosts.is_client(name) => Ok(name.to_string()),
-            name => Err(format!("{name} is not a client, so it cannot write.")),
+            name => Err(invalid!("{name} is not a client, so it cannot write.")),
         };
         let disk = || match host()? {
-            host if hosts.is_client(&host) => Err(format!("{host} is a client: it has no disk.")),
+            host if hosts.is_client(&host) => Err(invalid!("{host} is a client: it has no disk.")),
             host => Ok(host),
         };
-        let sides = || Ok::<_, Invalid>((fields.hosts(hosts, "from")?, fields.hosts(hosts, "to")?));
+        let sides = || Ok::<_, Error>((fields.hosts(hosts, "from")?, fields.hosts(hosts, "to")?));
         Ok(match fields.text("do")? {
             "kill" => Act::Fault(Event::Kill(host()?)),
             "restart" => Act::Fault(Event::Restart(host()?)),
@@ -57,7 +62,7 @@ impl Act {
             "resume" => Act::Fault(Event::Resume(host()?)),
             "fill-disk" => Act::FillDisk(disk()?, true),
             "free-disk" => Act::FillDisk(disk()?, false),
-            "slow-disk" => Act::SlowDisk(disk()?, Millis(fields.number_up_to("ms", SLOWEST)?)),
+            "slow-disk" => Act::SlowDisk(disk()?, Millis(fields.number_up_to("ms", MAX_DELAY)?)),
             "cut" => {
                 let (from, to) = sides()?;
                 let one_way = fields.0.get("oneWay").and_then(Value::as_bool) == Some(true);
@@ -67,39 +72,42 @@ impl Act {
             "heal-all" => Act::Fault(Event::MendAll),
             "slow" => {
                 let ((from, to), ms) = (sides()?, fields.number("ms")?);
-                if ms > SLOWEST {
-                    return Err(format!(
-                        "a slow link delays a message by at most {SLOWEST} ms: cut the link instead."
+                if ms > MAX_DELAY {
+                    return Err(invalid!(
+                        "a slow link delays a message by at most {MAX_DELAY} ms: cut the link instead."
                     ));
                 }
                 Act::Fault(Event::Slow(from, to, Millis(ms)))
             }
             "fast" => sides().map(|(from, to)| Act::Fault(Event::Fast(from, to)))?,
             "jump" => {
-                let by = fields.get("ms")?.as_i64().ok_or("a clock jumps by whole milliseconds.")?;
+                let by = fields
+                    .get("ms")?
+                    .as_i64()
+                    .ok_or_else(|| invalid!("a clock jumps by whole milliseconds."))?;
                 Act::Fault(Event::Jump(host()?, by))
             }
             "write" => Act::Write(client()?),
             "load" => {
                 let every = fields.number("every")?;
-                if (1..QUICKEST_LOAD).contains(&every) {
-                    return Err(format!("a client can write once every {QUICKEST_LOAD} ms at most."));
+                if (1..MIN_LOAD_INTERVAL).contains(&every) {
+                    return Err(invalid!("a client can write once every {MIN_LOAD_INTERVAL} ms at most."));
                 }
                 Act::Load(client()?, (every > 0).then_some(Millis(every)))
             }
             "ask" => {
                 let command = fields.text("command")?;
-                if command.len() > LONGEST_COMMAND {
-                    return Err(format!(
+                if command.len() > MAX_COMMAND_LEN {
+                    return Err(invalid!(
                         "the command is longer than {} KB: type a shorter one.",
-                        LONGEST_COMMAND / 1024
+                        MAX_COMMAND_LEN / 1024
                     ));
                 }
-                // Without its closing quote a command has no words, and the terminal says so.
-                let words = split_inline(command.as_bytes()).unwrap_or_default();
-                Act::Ask(host()?, command.into(), words)
+                // A command with an unclosed quote gets no arguments, and the terminal reports the error.
+                let args = split_inline(command.as_bytes()).unwrap_or_default();
+                Act::Ask(host()?, command.into(), args)
             }
-            other => return Err(format!("there is no action {}.", quoted(other))),
+            other => return Err(invalid!("there is no action {}.", quoted(other))),
         })
     }
 }

@@ -1,6 +1,7 @@
-//! A run as JSON: the part that was asked for.
+//! Serialises the requested part of a run as JSON.
 //!
-//! Fields stand in the order of the structures here, so that the same run is the same text wherever it is played.
+//! Fields are written in the order of these structs, so that the same run gives the same text on every
+//! platform.
 
 use std::borrow::Cow;
 
@@ -87,14 +88,14 @@ struct Listed {
     length: u64,
 }
 
-/// The answer to a request that cannot be played: why not.
-pub(crate) fn error(wrong: &str) -> String {
+/// The answer to a request that cannot be played.
+pub(crate) fn error(message: &str) -> String {
     #[derive(Serialize)]
     struct Refusal<'a> {
         version: u64,
         error: &'a str,
     }
-    text(&Refusal { version: VERSION, error: wrong })
+    text(&Refusal { version: VERSION, error: message })
 }
 
 /// The list of all scenes.
@@ -110,7 +111,7 @@ pub(crate) fn scenes() -> String {
     text(&scenes.collect::<Vec<_>>())
 }
 
-/// What has happened after `after`, up to `until`.
+/// The part of the run between the request's `after` and `until`.
 pub(crate) fn run(simulation: &Simulation, play: &RunRequest) -> String {
     let seen = simulation.seen();
     let window = Window { after: play.after, until: play.until };
@@ -140,7 +141,7 @@ pub(crate) fn run(simulation: &Simulation, play: &RunRequest) -> String {
     })
 }
 
-/// The part of a run that is wanted.
+/// The requested time range of a run.
 struct Window {
     after: Millis,
     until: Millis,
@@ -151,20 +152,20 @@ impl Window {
         (at > self.after.0 || self.after == Millis::ZERO) && at <= self.until.0
     }
 
-    /// Of a list in order of time.
+    /// The items within the window, from a list that is sorted by time.
     fn of<'a, T>(&self, all: &'a [T], at: impl Fn(&T) -> u64) -> &'a [T] {
         let begin = all.partition_point(|one| at(one) <= self.after.0 && self.after > Millis::ZERO);
         let end = all.partition_point(|one| at(one) <= self.until.0);
         &all[begin.min(end)..end]
     }
 
-    /// A write as it was known at the end of this part, if anything about it has happened here.
+    /// The state of a write at the end of the window, if it was sent, answered or lost within the window.
     fn write<'a>(&self, write: &'a ledger::Write) -> Option<Write<'a>> {
         let answer = write.answer.as_ref().filter(|(at, ..)| *at <= self.until);
         let answered = answer.map(|(at, ..)| at.0);
         let lost = write.lost.map(|at| at.0).filter(|at| *at <= self.until.0);
-        let is_news = [Some(write.at.0), answered, lost].into_iter().flatten().any(|at| self.has(at));
-        (is_news && write.at <= self.until).then(|| Write {
+        let has_changed = [Some(write.at.0), answered, lost].into_iter().flatten().any(|at| self.has(at));
+        (has_changed && write.at <= self.until).then(|| Write {
             at: write.at.0,
             client: write.client,
             node: answer.map_or(&write.node, |(_, by, _)| by),
@@ -202,6 +203,6 @@ fn what<'a>(event: &'a trace::Event, roster: &Roster) -> What<'a> {
 }
 
 pub(crate) fn text(value: &impl Serialize) -> String {
-    // Writing cannot fail: the keys of all maps are texts.
+    // Serialising cannot fail, because all map keys are strings.
     serde_json::to_string(value).unwrap_or_default()
 }

@@ -1,11 +1,12 @@
-//! What `ha-cli` prints: its own module, compiled once more, so that a terminal in the page shows the same.
+//! The reply formatter of `ha-cli`, compiled a second time, so that a terminal in the page prints the same
+//! text.
 
 use core_types::Frame;
 
 #[path = "../../../../solutions/server/src/cli/format/people.rs"]
 mod people;
 
-/// A reply as a person reads it.
+/// Formats a reply as `ha-cli` does on a terminal.
 pub(crate) fn print(reply: &Frame) -> Vec<u8> {
     people::for_people(reply)
 }

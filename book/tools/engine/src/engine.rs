@@ -1,4 +1,4 @@
-//! Plays requests, and remembers the last run.
+//! Plays requests, and caches the last run.
 
 use std::any::Any;
 use std::panic::{self, AssertUnwindSafe};
@@ -6,39 +6,41 @@ use std::panic::{self, AssertUnwindSafe};
 use sim::Trace;
 
 use crate::answer;
+use crate::error::{Error, invalid};
 use crate::request::{Request, RunRequest};
 use crate::simulation::Simulation;
 
-/// Plays requests. It remembers its last run: a request that only adds to it, or asks for a part of it, is answered at once.
+/// Plays requests. The last run is cached, so a request that extends it or asks for a part of it needs no
+/// replay.
 #[derive(Default)]
 pub struct Engine {
     last: Option<Simulation>,
-    /// The trace of a run that is over, to record the next run in.
+    /// The trace of a finished run, which is reused for the next run.
     spare_trace: Option<&'static mut Trace>,
 }
 
 impl Engine {
-    /// An engine that remembers nothing yet.
+    /// An engine with an empty cache.
     pub fn new() -> Engine {
         Engine::default()
     }
 
-    /// Plays a request. The answer depends on nothing else.
+    /// Plays a request. The answer depends only on the request.
     pub fn run(&mut self, request: &str) -> String {
         let answer = match Request::read(request) {
             Ok(Request::Scenes) => Ok(answer::scenes()),
             Ok(Request::Experiment(experiment)) => Ok(answer::text(&experiment.run())),
             Ok(Request::Run(play)) => {
-                // A learner's layer may end in a panic, and the next request is another one.
+                // A learner's layer may panic, and the engine must still answer the next request.
                 let played = panic::catch_unwind(AssertUnwindSafe(|| self.play(&play)));
-                played.unwrap_or_else(|panic| Err(explain(&*panic)))
+                played.unwrap_or_else(|panic| Err(Error::Invalid(explain(&*panic))))
             }
-            Err(wrong) => Err(wrong),
+            Err(error) => Err(error),
         };
-        answer.unwrap_or_else(|wrong| answer::error(&wrong))
+        answer.unwrap_or_else(|error| answer::error(&error.to_string()))
     }
 
-    fn play(&mut self, play: &RunRequest) -> Result<String, String> {
+    fn play(&mut self, play: &RunRequest) -> Result<String, Error> {
         let mut simulation = match self.last.take() {
             Some(last) if last.leads_to(play) => last,
             last => {
@@ -48,24 +50,24 @@ impl Engine {
         };
         if let Err(broken) = simulation.play(play) {
             self.spare_trace = simulation.end();
-            return Err(format!("This run cannot go on ({broken}): undo your last action."));
+            return Err(invalid!("This run cannot go on ({broken}): undo your last action."));
         }
         let answer = answer::run(&simulation, play);
         self.last = Some(simulation);
         Ok(answer)
     }
 
-    fn start(&mut self, play: &RunRequest) -> Result<Simulation, String> {
-        // A world holds on to its trace for as long as it lives, and this one lives from one request to the next.
+    fn start(&mut self, play: &RunRequest) -> Result<Simulation, Error> {
+        // A world borrows its trace, and this world outlives the request, so the trace is leaked.
         let trace = self.spare_trace.take().unwrap_or_else(|| Box::leak(Box::default()));
         *trace = Trace::new(play.setup.name);
-        Simulation::start(&play.setup, trace).map_err(|broken| format!("The scene cannot be set: {broken}"))
+        Simulation::start(&play.setup, trace).map_err(|broken| invalid!("The scene cannot be set: {broken}"))
     }
 }
 
 impl Drop for Engine {
     fn drop(&mut self) {
-        // The trace itself cannot be given back to the system, but all that was written into it.
+        // The trace itself is leaked, but its events can be freed.
         let trace = self.last.take().and_then(Simulation::end).or(self.spare_trace.take());
         trace.map(std::mem::take);
     }
@@ -77,7 +79,7 @@ pub fn panic_message(panic: &(dyn Any + Send)) -> String {
     text.unwrap_or("without a message").replace('\n', " ")
 }
 
-/// Says in a sentence for the reader why a node has panicked.
+/// Explains a node's panic to the reader.
 fn explain(panic: &(dyn Any + Send)) -> String {
     let text = panic_message(panic);
     match text.strip_prefix("not yet implemented: lab ") {
@@ -91,11 +93,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unwritten_exercise_is_named() {
-        let said = |text: &str| explain(&text.to_string());
+    fn a_panic_in_an_unwritten_exercise_names_the_exercise() {
+        let explained = |text: &str| explain(&text.to_string());
         let exercise = "5.1: One vote an epoch";
-        assert!(said(&format!("not yet implemented: lab {exercise}")).contains(exercise));
-        assert!(said("index out of bounds").contains("(index out of bounds)"));
+        assert!(explained(&format!("not yet implemented: lab {exercise}")).contains(exercise));
+        assert!(explained("index out of bounds").contains("(index out of bounds)"));
         assert!(explain(&"a plain text").contains("(a plain text)"));
         assert!(explain(&7).contains("without a message"));
     }

@@ -1,4 +1,4 @@
-//! Experiments that need no cluster: a page asks, and the code of the chapters answers.
+//! The `experiment` blocks of the book. They need no cluster, and call the chapters' code directly.
 
 use std::collections::VecDeque;
 
@@ -8,21 +8,21 @@ use switch::wire::{CommandDecoder, Limits};
 
 use crate::request::VERSION;
 
-/// Pages in the shop's cache: enough for shares that one can see, few enough to draw each.
+/// The number of cached pages: enough to show proportions, and few enough to draw each one.
 const PAGES: usize = 200;
-/// Points of a ring for each server, as most clients have them.
+/// Ring points for each server, as in most client libraries.
 const POINTS: u32 = 160;
 
-/// What a page can ask for.
+/// The experiments that a page can request.
 pub(crate) enum Experiment {
     /// One more server joins `count` others.
-    Servers { way: Scheme, count: usize },
+    Servers { scheme: Scheme, count: usize },
     /// A command arrives in two pieces, the first with `cut` bytes.
     Reads { cut: usize },
 }
 
-/// Ways to place a page, by the names that a page uses.
-pub(crate) const WAYS: [(&str, Scheme); 3] =
+/// The placement schemes, by their names in requests.
+pub(crate) const SCHEMES: [(&str, Scheme); 3] =
     [("modulo", Scheme::Modulo), ("ring", Scheme::Ring(POINTS)), ("slots", Scheme::Slots)];
 
 #[derive(Serialize)]
@@ -30,8 +30,8 @@ pub(crate) const WAYS: [(&str, Scheme); 3] =
 pub(crate) enum Outcome {
     /// Which server has each page before and after.
     Servers { version: u64, before: Vec<usize>, after: Vec<usize> },
-    /// The command that is cut, and what each customer is shown in turn: by a server that treats each read as one command, and by one
-    /// that waits until a command is complete.
+    /// The command that is split, and the names that the customers see: from a server that treats each read
+    /// as one command (`hasty`), and from one that waits for a complete command (`patient`).
     Reads { version: u64, command: String, hasty: Vec<String>, patient: Vec<String> },
 }
 
@@ -39,10 +39,10 @@ impl Experiment {
     pub(crate) fn run(&self) -> Outcome {
         let version = VERSION;
         match *self {
-            Experiment::Servers { way, count } => {
+            Experiment::Servers { scheme, count } => {
                 let keys = Keys::new(PAGES);
-                let before = compare::owners(way, &keys, count);
-                Outcome::Servers { version, before, after: compare::joined_by_one(way, &keys, count) }
+                let before = compare::owners(scheme, &keys, count);
+                Outcome::Servers { version, before, after: compare::joined_by_one(scheme, &keys, count) }
             }
             Experiment::Reads { cut } => {
                 let [hasty, patient] = [Server::hasty, Server::patient].map(|server| shown(server, cut));
@@ -52,9 +52,9 @@ impl Experiment {
     }
 }
 
-/// The customers of a shop. It asks for their names in turn, over one connection.
+/// The customers of a shop. The shop requests their names in turn, over one connection.
 const NAMES: [&str; 3] = ["Ada", "Grace", "Edsger"];
-/// The customer whose command is cut.
+/// The index of the customer whose command is split.
 const CUT: usize = 1;
 const ASKED: usize = 2 * NAMES.len();
 
@@ -62,13 +62,13 @@ fn ask_for(customer: usize) -> String {
     format!("*2\r\n$3\r\nGET\r\n$6\r\nuser:{}\r\n", customer + 1)
 }
 
-/// What the shop shows each customer: always the first reply that it has not read yet.
+/// The name that each customer sees. The shop always takes the oldest unread reply.
 fn shown(server: fn(&mut Server, &[u8]) -> Option<String>, cut: usize) -> Vec<String> {
     let mut state = Server::default();
     let mut replies = VecDeque::new();
-    let mut ask = |place: usize| {
-        let command = ask_for(place % NAMES.len());
-        let cut = if place == CUT { cut.min(command.len()) } else { 0 };
+    let mut ask = |index: usize| {
+        let command = ask_for(index % NAMES.len());
+        let cut = if index == CUT { cut.min(command.len()) } else { 0 };
         let (first, second) = command.as_bytes().split_at(cut);
         let reads = [first, second].into_iter().filter(|read| !read.is_empty());
         replies.extend(reads.filter_map(|read| server(&mut state, read)));

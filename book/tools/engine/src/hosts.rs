@@ -1,13 +1,14 @@
 //! The hosts of a scene, each with its role.
 
-use crate::fields::{Invalid, quoted};
+use crate::error::{Error, invalid};
+use crate::fields::quoted;
 
-/// What a host is in a scene.
+/// The role of a host in a scene.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Role {
     /// A master without a cluster.
     Master,
-    /// A node that follows this one.
+    /// A replica of this node.
     ReplicaOf(&'static str),
     /// A sentinel.
     Sentinel,
@@ -15,15 +16,16 @@ pub enum Role {
     ClientOf(&'static str),
     /// A master of a cluster, with an equal share of the slots.
     ClusterMaster,
-    /// The replica of such a master.
+    /// A replica of this cluster master.
     ClusterReplicaOf(&'static str),
     /// A client that follows the redirections of a cluster.
     ClusterClient,
-    /// An operator that moves the slot of the clients' keys from the first master to the second, step by step.
+    /// An operator that moves the slot of the clients' keys from the first master to the second, step by
+    /// step.
     Operator,
 }
 
-/// What a host is to the page.
+/// How the page draws a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
@@ -47,8 +49,8 @@ impl Role {
 pub struct Hosts(pub Vec<(&'static str, Role)>);
 
 impl Hosts {
-    /// Reads texts of the form `NAME: ROLE`. `intern` keeps a name for ever, or refuses it.
-    pub fn read(texts: &[&str], intern: fn(&str) -> Result<&'static str, Invalid>) -> Result<Hosts, Invalid> {
+    /// Parses texts of the form `NAME: ROLE`. `intern` makes a name `'static`, or rejects it.
+    pub fn read(texts: &[&str], intern: fn(&str) -> Result<&'static str, Error>) -> Result<Hosts, Error> {
         let host = |text: &&str| {
             let (name, role) = text.split_once(": ").unwrap_or((text, ""));
             let role = match role.split_once(" of ").unwrap_or((role, "")) {
@@ -61,7 +63,7 @@ impl Hosts {
                 ("cluster client", "") => Role::ClusterClient,
                 ("operator", "") => Role::Operator,
                 _ => {
-                    return Err(format!(
+                    return Err(invalid!(
                         "{} is not a name and a role, such as \"b: replica of a\".",
                         quoted(text)
                     ));
@@ -81,12 +83,12 @@ impl Hosts {
         self.kinds().any(|host| host == (name, Kind::Client))
     }
 
-    /// The host of this name; the error lists all hosts.
-    pub fn find(&self, name: &str) -> Result<&'static str, Invalid> {
+    /// Looks up a host by name. The error lists all hosts.
+    pub fn find(&self, name: &str) -> Result<&'static str, Error> {
         let names = || self.kinds().map(|(host, _)| host);
         names().find(|host| *host == name).ok_or_else(|| {
             let all = names().collect::<Vec<_>>().join(", ");
-            format!("there is no host {} in this scene, only {all}.", quoted(name))
+            invalid!("there is no host {} in this scene, only {all}.", quoted(name))
         })
     }
 

@@ -1,4 +1,4 @@
-//! Every write of every client, and what became of it.
+//! Tracks every client write: whether it was acknowledged, refused or lost.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,25 +10,25 @@ use sim::{HostId, World};
 use crate::roster::{Host, Roster};
 use crate::state::Name;
 
-/// A write, and what became of it. A field with a time holds from that time on.
+/// A write and its outcome.
 pub(crate) struct Write {
     pub(crate) at: Millis,
     pub(crate) client: &'static str,
     pub(crate) node: Name,
     pub(crate) key: String,
     pub(crate) value: String,
-    /// There was a connection to send it on.
+    /// The client had a connection when it wrote.
     pub(crate) sent: bool,
     /// When the answer came, from which node, and the reason if the node refused the write.
     pub(crate) answer: Option<(Millis, Name, Option<String>)>,
-    /// Since when no host has this acknowledged write any more.
+    /// The time from which no host has this acknowledged write.
     pub(crate) lost: Option<Millis>,
-    /// The reader has deleted it.
+    /// The reader has deleted the key, so the write cannot be lost.
     withdrawn: bool,
 }
 
 impl Write {
-    fn counts(&self) -> bool {
+    fn can_be_lost(&self) -> bool {
         matches!(self.answer, Some((_, _, None))) && self.lost.is_none() && !self.withdrawn
     }
 }
@@ -39,19 +39,19 @@ pub(crate) struct Ledger {
     pub(crate) writes: Vec<Write>,
 }
 
-/// What a host that is down will have when it starts again.
+/// The data that a stopped host will load when it restarts.
 #[derive(Default)]
 pub(crate) enum OnDisk {
-    /// It is up, or keeps nothing.
+    /// The host is up, or has no persistence.
     #[default]
     Nothing,
     Keys(BTreeSet<String>),
-    /// The process ended by itself, before anyone looked at what is on its disk.
+    /// The process exited without being killed, so its data was not inspected.
     Unknown,
 }
 
 impl Ledger {
-    /// A client writes. Returns the place of the write.
+    /// Records a new write, and returns its index.
     pub(crate) fn begin(
         &mut self,
         at: Millis,
@@ -76,17 +76,17 @@ impl Ledger {
         self.writes.len() - 1
     }
 
-    /// A write is answered. Returns why it was refused, if it was.
-    pub(crate) fn answered(&mut self, place: usize, at: Millis, by: Name, answer: &Frame) -> Option<&str> {
+    /// Records the reply to a write. Returns the error if the write was refused.
+    pub(crate) fn answered(&mut self, index: usize, at: Millis, by: Name, answer: &Frame) -> Option<&str> {
         let why = match answer {
             Frame::Error(text) => Some(text.clone()),
             _ => None,
         };
-        let (.., why) = self.writes[place].answer.insert((at, by, why));
+        let (.., why) = self.writes[index].answer.insert((at, by, why));
         why.as_deref()
     }
 
-    /// The writes that this host has, acknowledged or not.
+    /// The keys of the writes that this host has, acknowledged or not.
     pub(crate) fn held_by(&self, world: &World<'_>, id: HostId) -> BTreeSet<String> {
         let Some(node) = rules::node(world, id) else { return BTreeSet::new() };
         let data = node.keyspace().db(0);
@@ -94,28 +94,28 @@ impl Ledger {
         held.map(|write| write.key.clone()).collect()
     }
 
-    /// The reader types a command. A key that the reader deletes does not count as lost.
+    /// Notes a command that the reader has typed. A key that the reader deletes does not count as lost.
     pub(crate) fn withdraw(&mut self, command: &ArgsBuf) {
-        let words = command.as_args();
-        if words.is(0, "get") || words.is(0, "set") {
+        let args = command.as_args();
+        if args.is(0, "get") || args.is(0, "set") {
             return;
         }
-        let all = words.is(0, "flushall") || words.is(0, "flushdb");
-        for write in self.writes.iter_mut().filter(|write| write.counts()) {
-            write.withdrawn = all || words.iter().skip(1).any(|word| word == write.key.as_bytes());
+        let all = args.is(0, "flushall") || args.is(0, "flushdb");
+        for write in self.writes.iter_mut().filter(|write| write.can_be_lost()) {
+            write.withdrawn = all || args.iter().skip(1).any(|arg| arg == write.key.as_bytes());
         }
     }
 
-    /// Finds the acknowledged writes, among these, that no host has any more. Returns their keys.
+    /// Marks the acknowledged writes in `range` that no host has any more as lost, and returns their keys.
     pub(crate) fn find_lost(
         &mut self,
         now: Millis,
-        some: Range<usize>,
+        range: Range<usize>,
         world: &World<'_>,
         roster: &Roster,
     ) -> Vec<String> {
         let mut lost = Vec::new();
-        for write in self.writes[some].iter_mut().filter(|write| write.counts()) {
+        for write in self.writes[range].iter_mut().filter(|write| write.can_be_lost()) {
             if !roster.0.iter().any(|host| has(world, host, &write.key)) {
                 write.lost = Some(now);
                 lost.push(write.key.clone());
@@ -125,7 +125,7 @@ impl Ledger {
     }
 }
 
-/// Does this host have a key, or will it have it when it has started again?
+/// Whether this host has the key, or will load it when it restarts.
 fn has(world: &World<'_>, host: &Host, key: &str) -> bool {
     let node = rules::node(world, host.id);
     node.is_some_and(|node| node.keyspace().db(0).get(key.as_bytes()).is_some())

@@ -1,4 +1,4 @@
-//! Which links are cut or slow, and since when. Each goes one way.
+//! Records when each direction of a link is cut or slowed.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use sim::World;
 
 use crate::roster::Roster;
 
-/// From `at` on a link is like this.
+/// A change to one direction of a link.
 #[derive(Serialize)]
 pub(crate) struct Link {
     pub(crate) at: u64,
@@ -22,7 +22,7 @@ pub(crate) struct Link {
 #[serde(rename_all = "lowercase")]
 enum Change {
     Cut(bool),
-    /// A message takes up to so many milliseconds; `None`: as long as usual.
+    /// The maximum delay in milliseconds, or `None` for the default.
     Ms(Option<u64>),
 }
 

@@ -1,5 +1,5 @@
-//! The engine as a program: a request on each line, and an answer on each line. `cargo book serve` starts it beside the
-//! book, with the learner's layers if the reader asks for them.
+//! The engine as a program that reads one request and writes one answer per line. `cargo book serve --mine`
+//! starts it with the learner's layers.
 //!
 //! ```console
 //! $ echo '{"version":1,"scene":"lost-write","until":10000}' | cargo run --package play
@@ -8,12 +8,12 @@
 use std::io::{BufRead, Write, stdin, stdout};
 
 fn main() {
-    // The answer to the request tells of a panic, so nothing is printed here.
+    // The answer reports a panic, so nothing is printed here.
     std::panic::set_hook(Box::new(|_| ()));
     let mut out = stdout().lock();
     for request in stdin().lock().lines().map_while(Result::ok) {
         let written = writeln!(out, "{}", play::run(&request)).and_then(|()| out.flush());
-        // The server of the book has ended, and so does its engine.
+        // The book's server has exited.
         if written.is_err() {
             break;
         }

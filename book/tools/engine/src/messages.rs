@@ -1,4 +1,4 @@
-//! Which events of the trace are worth showing.
+//! Decides which events of the trace the page shows.
 
 use std::collections::BTreeMap;
 
@@ -9,34 +9,34 @@ use sim::trace::Kind as Happened;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Show {
     Not,
-    /// It only shows that its sender is alive.
+    /// The event is a keepalive.
     Quietly,
     Fully,
 }
 
-/// Sorts the events of a trace, in their order.
+/// Classifies the events of a trace in order.
 #[derive(Default)]
 pub(crate) struct Messages {
-    /// For each event of the trace.
+    /// The decision for each event of the trace.
     pub(crate) shown: Vec<Show>,
     /// Messages that were sent and have not arrived.
     in_flight: BTreeMap<u64, Show>,
     /// When a keepalive was last shown between two hosts.
     keepalives: BTreeMap<(String, String), Millis>,
     last_keepalive: Option<Millis>,
-    /// How many other messages have gone from one host to another in this second.
+    /// The current second, and the number of other messages in it, for each sender and receiver.
     counts: BTreeMap<(String, String), (u64, u32)>,
 }
 
-/// Only a few of the many keepalives are shown. Any two of them are this far apart, except for a question and its answer…
-const APART: Millis = Millis(200);
-/// … and from one host to another at most one is shown in this time.
-const SELDOM: Millis = Millis(2000);
+/// The minimum time between two keepalives that are shown, unless one is the reply to the other.
+const KEEPALIVE_GAP: Millis = Millis(200);
+/// The minimum time between two keepalives that are shown for the same sender and receiver.
+const PAIR_GAP: Millis = Millis(2000);
 
-/// At most so many messages a second are shown from one host to another: a reader cannot follow more.
-const FLOOD: u32 = 20;
+/// The maximum number of messages shown per second for one sender and receiver. A reader cannot follow more.
+const MAX_PER_SECOND: u32 = 20;
 
-/// How the labels of keepalives begin.
+/// The prefixes of keepalive labels.
 const KEEPALIVES: [&str; 12] = [
     "PING",
     "PONG",
@@ -49,12 +49,12 @@ const KEEPALIVES: [&str; 12] = [
     // The answer to PUBLISH: how many subscribers got the message.
     ":",
     "\\n",
-    // Other nodes try again and again to connect to a node that is down.
+    // Repeated attempts to connect to a node that is down.
     "(connect",
     "(close",
 ];
 
-/// How the log lines begin that are worth showing.
+/// The prefixes of the log lines that are shown.
 const SHOWN_LOG_LINES: [&str; 18] = [
     "+",
     "-",
@@ -77,12 +77,12 @@ const SHOWN_LOG_LINES: [&str; 18] = [
 ];
 
 impl Messages {
-    /// The next event of the trace; `begun` if the scene is set.
-    pub(crate) fn sort(&mut self, at: Millis, event: &Happened, begun: bool) {
+    /// Classifies the next event of the trace. `begun` is false during the scene's setup.
+    pub(crate) fn classify(&mut self, at: Millis, event: &Happened, begun: bool) {
         let show = match event {
             _ if !begun => Show::Not,
             Happened::Send { id, from, to, label } => {
-                let is_keepalive = KEEPALIVES.iter().any(|begin| label.starts_with(begin));
+                let is_keepalive = KEEPALIVES.iter().any(|prefix| label.starts_with(prefix));
                 let show =
                     if is_keepalive { self.keepalive(at, from, to) } else { self.message(at, from, to) };
                 self.in_flight.insert(*id, show);
@@ -92,7 +92,7 @@ impl Messages {
                 self.in_flight.remove(id).unwrap_or(Show::Not)
             }
             Happened::Note { host: Some(_), label }
-                if !SHOWN_LOG_LINES.iter().any(|begin| label.starts_with(begin)) =>
+                if !SHOWN_LOG_LINES.iter().any(|prefix| label.starts_with(prefix)) =>
             {
                 Show::Not
             }
@@ -101,25 +101,27 @@ impl Messages {
         self.shown.push(show);
     }
 
-    /// Of a flood of messages from one host to another the first ones of each second are shown.
+    /// Shows only the first messages of each second from one host to another.
     fn message(&mut self, at: Millis, from: &str, to: &str) -> Show {
         let (second, count) = self.counts.entry((from.to_string(), to.to_string())).or_default();
         if *second != at.as_secs() {
             (*second, *count) = (at.as_secs(), 0);
         }
         *count += 1;
-        if *count > FLOOD { Show::Not } else { Show::Fully }
+        if *count > MAX_PER_SECOND { Show::Not } else { Show::Fully }
     }
 
     /// Decides whether a keepalive is shown.
     fn keepalive(&mut self, at: Millis, from: &str, to: &str) -> Show {
         let since = |pair: (&str, &str)| {
             let last = self.keepalives.get(&(pair.0.to_string(), pair.1.to_string()));
-            last.map_or(SELDOM, |last| at.since(*last))
+            last.map_or(PAIR_GAP, |last| at.since(*last))
         };
         let (same, opposite) = (since((from, to)), since((to, from)));
-        let is_answer = opposite < APART && opposite < same;
-        if !is_answer && (same < SELDOM || self.last_keepalive.is_some_and(|last| at.since(last) < APART)) {
+        let is_answer = opposite < KEEPALIVE_GAP && opposite < same;
+        if !is_answer
+            && (same < PAIR_GAP || self.last_keepalive.is_some_and(|last| at.since(last) < KEEPALIVE_GAP))
+        {
             return Show::Not;
         }
         self.last_keepalive = Some(at);

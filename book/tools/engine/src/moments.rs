@@ -1,4 +1,4 @@
-//! Tells the reader in a sentence what happens, at the moment at which it happens.
+//! Turns notable events into *moments*: a name, a time, and one sentence for the reader.
 
 use core_types::Millis;
 use serde::Serialize;
@@ -6,7 +6,7 @@ use serde::Serialize;
 use crate::roster::Roster;
 use crate::state::State;
 
-/// Something that happens, in one sentence.
+/// A notable event.
 #[derive(Serialize)]
 pub(crate) struct Moment {
     pub(crate) at: u64,
@@ -20,7 +20,7 @@ pub(crate) struct Moment {
 pub(crate) struct Moments {
     pub(crate) all: Vec<Moment>,
     holds: Vec<(&'static str, String)>,
-    /// A slot moves in this scene: only then are redirections reported.
+    /// Whether a slot moves in this scene. Redirections are reported only then.
     pub(crate) slots_move: bool,
 }
 
@@ -69,13 +69,13 @@ impl Moments {
         }
     }
 
-    /// Reports that a node redirects a client: `-MOVED slot place`, `-ASK slot place`.
+    /// Reports that a node redirects a client with `-MOVED slot address` or `-ASK slot address`.
     pub(crate) fn redirected(&mut self, now: Millis, roster: &Roster, from: &str, to: &str, label: &str) {
         let words = || label.split(' ').collect::<Vec<_>>();
         let Some(words) = (self.slots_move && label.starts_with('-')).then(words) else { return };
-        let [word @ ("-MOVED" | "-ASK"), slot, place] = words[..] else { return };
-        let other = roster.host_at(place.split(':').next().unwrap_or(place));
-        let (name, text) = match word {
+        let [flag @ ("-MOVED" | "-ASK"), slot, address] = words[..] else { return };
+        let other = roster.host_at(address.split(':').next().unwrap_or(address));
+        let (name, text) = match flag {
             "-MOVED" => (
                 "moved",
                 format!("{from} redirects {to} to {other}, for good: slot {slot} belongs to {other}."),
@@ -90,7 +90,7 @@ impl Moments {
         }
     }
 
-    /// Reports what follows from a host's change of state; `all` are the states of all hosts now.
+    /// Reports the moments that a host's change of state causes. `all` has the current state of every host.
     pub(crate) fn changed(&mut self, now: Millis, last: &State, state: &State, all: &[Option<State>]) {
         let host = state.host;
         let of = state.of.as_deref().unwrap_or("its master");
@@ -107,14 +107,14 @@ impl Moments {
             self.holds.retain(|(name, _)| *name != "cluster-down");
             self.report(now, "cluster-up", None, "Every node that is up serves its clients again.".into());
         }
-        self.opinions(now, last, state, all);
+        self.failure_flags(now, last, state, all);
         if (last.serves, state.serves) == (Some(true), Some(false)) {
             self.stops(now, state);
         }
         self.two_masters(now, all);
     }
 
-    /// Reports that a master of a cluster refuses all commands from now on, and why.
+    /// Reports that a cluster master starts to refuse all commands, and why.
     fn stops(&mut self, now: Millis, state: &State) {
         let (host, (reached, of)) = (state.host, state.masters_reached);
         let why = if 2 * reached > of {
@@ -127,11 +127,11 @@ impl Moments {
         }
     }
 
-    /// Reports which nodes this node of a cluster considers down.
-    fn opinions(&mut self, now: Millis, last: &State, state: &State, all: &[Option<State>]) {
+    /// Reports the nodes that this cluster node has newly flagged as PFAIL or FAIL.
+    fn failure_flags(&mut self, now: Millis, last: &State, state: &State, all: &[Option<State>]) {
         let host = state.host;
-        for (other, word) in state.sees.iter().filter(|(other, word)| last.sees.get(*other) != Some(*word)) {
-            match *word {
+        for (other, flag) in state.sees.iter().filter(|(other, flag)| last.sees.get(*other) != Some(*flag)) {
+            match *flag {
                 "pfail" => {
                     let text = format!(
                         "{host} has not heard from {other} for too long, and suspects that it is down."
@@ -165,8 +165,8 @@ impl Moments {
     /// Reports two masters that take writes for the same keys.
     fn two_masters(&mut self, now: Millis, all: &[Option<State>]) {
         let masters: Vec<&State> = all.iter().flatten().filter(|state| state.takes_writes()).collect();
-        let pair = |(place, one): (usize, &&State)| {
-            let other = masters[place + 1..].iter().find(|other| other.slots == one.slots)?;
+        let pair = |(address, one): (usize, &&State)| {
+            let other = masters[address + 1..].iter().find(|other| other.slots == one.slots)?;
             Some((one.host, other.host))
         };
         match masters.iter().enumerate().find_map(pair) {
@@ -179,7 +179,7 @@ impl Moments {
         }
     }
 
-    /// Reports what only a node's log tells: votes, elections and synchronisations.
+    /// Reports the events that appear only in a node's log: votes, elections and synchronisations.
     pub(crate) fn logged(&mut self, now: Millis, roster: &Roster, host: &str, label: &str) {
         let words: Vec<&str> = label.split_whitespace().collect();
         let (name, text) = match words[..] {

@@ -1,6 +1,6 @@
-//! Observes the run: looks at a host after each event that concerns it, and records what has changed.
+//! Inspects a host after each of its events, and records what has changed.
 //!
-//! A record is never changed later. So a run that was played in parts equals one that was played at once.
+//! Records are never changed later, so a run that is played in parts equals one that is played at once.
 
 use core_types::Millis;
 use serde::Serialize;
@@ -18,7 +18,7 @@ use crate::roster::Roster;
 use crate::state::State;
 use crate::terminal;
 
-/// What a terminal shows.
+/// The terminal output for one act.
 #[derive(Serialize)]
 pub(crate) struct Answer {
     pub(crate) at: u64,
@@ -26,7 +26,7 @@ pub(crate) struct Answer {
     pub(crate) text: String,
 }
 
-/// See the [module](self).
+/// The records of a run so far.
 pub(crate) struct Observer {
     begin: Millis,
     pub(crate) roster: Roster,
@@ -36,26 +36,26 @@ pub(crate) struct Observer {
     pub(crate) ledger: Ledger,
     pub(crate) answers: Vec<Answer>,
     pub(crate) moments: Moments,
-    /// The last state of each host, by its place in the roster.
+    /// The last state of each host, by its index in the roster.
     pub(crate) last: Vec<Option<State>>,
-    /// The answers that clients wait for: the client, the place among its commands, and what the answer is about.
-    open: Vec<(HostId, usize, Waits)>,
+    /// The pending commands: the client, the index among its commands, and the kind of command.
+    open: Vec<(HostId, usize, Pending)>,
 }
 
-/// What an answer is about.
+/// The kind of a pending command.
 #[derive(Clone, Copy)]
-enum Waits {
-    /// A write, by its place in the ledger.
+enum Pending {
+    /// A write, by its index in the ledger.
     Write(usize),
-    /// A command that the reader has typed, by the place of that act.
+    /// A command that the reader has typed, by the index of its act.
     Ask(usize),
 }
 
-/// An offset that grows is recorded four times a second at most.
-const OFFSETS: u64 = 250;
+/// The minimum time in milliseconds between two states that differ only in the offset.
+const OFFSET_INTERVAL: u64 = 250;
 
 impl Observer {
-    /// The scene is set.
+    /// Starts to observe a scene whose setup has ended at `begin`.
     pub(crate) fn new(begin: Millis, roster: Roster, world: &World<'_>) -> Observer {
         let mut observer = Observer {
             begin,
@@ -73,37 +73,37 @@ impl Observer {
         observer
     }
 
-    /// Looks at all hosts and links, after the reader has done something to them.
+    /// Inspects all hosts and links. Called after each act.
     pub(crate) fn look_at_all(&mut self, world: &World<'_>) {
         world.hosts().for_each(|id| self.look(world, id));
         self.links.look(world.now().since(self.begin), world, &self.roster);
     }
 
-    /// Looks at one host, after something has happened to it.
+    /// Inspects one host after one of its events.
     pub(crate) fn look(&mut self, world: &World<'_>, id: HostId) {
         let now = world.now().since(self.begin);
         self.read_trace(world);
         self.collect_answers(now, world, id);
-        let Some(place) = self.roster.place_of(id) else { return };
-        let last = self.last[place].as_ref();
-        let state = State::of(now, world, &self.roster, &self.roster.0[place], last);
-        let is_news = last.is_none_or(|last| {
-            !state.is_like(last) || state.offset != last.offset && state.at >= last.at + OFFSETS
+        let Some(index) = self.roster.index_of(id) else { return };
+        let last = self.last[index].as_ref();
+        let state = State::of(now, world, &self.roster, &self.roster.0[index], last);
+        let has_changed = last.is_none_or(|last| {
+            !state.is_like(last) || state.offset != last.offset && state.at >= last.at + OFFSET_INTERVAL
         });
-        if is_news {
+        if has_changed {
             self.states.push(state.clone());
-            if let Some(last) = self.last[place].replace(state.clone()) {
+            if let Some(last) = self.last[index].replace(state.clone()) {
                 self.moments.changed(now, &last, &state, &self.last);
             }
         }
-        self.look_for_losses(now, world, place);
+        self.look_for_losses(now, world, index);
     }
 
     fn read_trace(&mut self, world: &World<'_>) {
         let Some(trace) = world.recorded() else { return };
         for event in trace.events.iter().skip(self.messages.shown.len()) {
             let (now, begun) = (event.at.since(self.begin), event.at >= self.begin);
-            self.messages.sort(now, &event.kind, begun);
+            self.messages.classify(now, &event.kind, begun);
             match &event.kind {
                 Happened::Note { host: Some(host), label } if begun => {
                     self.moments.logged(now, &self.roster, host, label);
@@ -116,8 +116,8 @@ impl Observer {
         }
     }
 
-    fn look_for_losses(&mut self, now: Millis, world: &World<'_>, place: usize) {
-        let host = &mut self.roster.0[place];
+    fn look_for_losses(&mut self, now: Millis, world: &World<'_>, index: usize) {
+        let host = &mut self.roster.0[index];
         let data_set = Roster::data_set(world, host.id);
         let before = std::mem::replace(&mut host.data_set, data_set);
         if before == data_set {
@@ -138,12 +138,12 @@ impl Observer {
         }
     }
 
-    /// Records what a process has on its disk before it dies: that comes back when it starts again.
-    pub(crate) fn before_death(&mut self, world: &World<'_>, name: &str) {
-        let Some(place) = self.roster.place(name) else { return };
-        let data_set = Roster::data_set(world, self.roster.0[place].id);
+    /// Records the keys on a host's disk before it is killed, because they come back when it restarts.
+    pub(crate) fn before_kill(&mut self, world: &World<'_>, name: &str) {
+        let Some(index) = self.roster.index(name) else { return };
+        let data_set = Roster::data_set(world, self.roster.0[index].id);
         if data_set.persists && !data_set.loading {
-            self.roster.0[place].on_disk = OnDisk::Keys(self.ledger.held_by(world, self.roster.0[place].id));
+            self.roster.0[index].on_disk = OnDisk::Keys(self.ledger.held_by(world, self.roster.0[index].id));
         }
     }
 
@@ -152,9 +152,8 @@ impl Observer {
     }
 }
 
-/// Clients.
 impl Observer {
-    /// A client has just been told to write this.
+    /// Records a write that a client was just asked to send.
     pub(crate) fn expect_write(
         &mut self,
         now: Millis,
@@ -164,20 +163,20 @@ impl Observer {
         value: &str,
     ) {
         let said = said(world, id);
-        let (Some(last), Some(place)) = (said.last(), self.roster.place_of(id)) else { return };
-        let (client, node) = (self.roster.0[place].name, self.roster.host_at(&last.to.host));
+        let (Some(last), Some(index)) = (said.last(), self.roster.index_of(id)) else { return };
+        let (client, node) = (self.roster.0[index].name, self.roster.host_at(&last.to.host));
         let write = self.ledger.begin(now, client, node, key, value, last.sent);
         if last.sent {
-            self.open.push((id, said.len() - 1, Waits::Write(write)));
+            self.open.push((id, said.len() - 1, Pending::Write(write)));
         }
     }
 
-    /// A client has just been told to send a command that the reader typed.
+    /// Records a command that the reader just typed at a client.
     pub(crate) fn expect_answer(&mut self, now: Millis, world: &World<'_>, id: HostId, act: usize) {
         let said = said(world, id);
         let Some(last) = said.last() else { return };
         if last.sent {
-            self.open.push((id, said.len() - 1, Waits::Ask(act)));
+            self.open.push((id, said.len() - 1, Pending::Ask(act)));
         } else {
             self.answer(now, act, format!("There is no connection to {}.", last.to.host));
         }
@@ -193,19 +192,19 @@ impl Observer {
             return;
         }
         let said = said(world, id);
-        for (client, place, waits) in std::mem::take(&mut self.open) {
+        for (client, index, pending) in std::mem::take(&mut self.open) {
             let answered =
-                said.get(place).filter(|_| client == id).and_then(|said| Some((said, said.answer.as_ref()?)));
+                said.get(index).filter(|_| client == id).and_then(|said| Some((said, said.answer.as_ref()?)));
             let Some((said, (_, answer))) = answered else {
-                self.open.push((client, place, waits));
+                self.open.push((client, index, pending));
                 continue;
             };
-            match waits {
-                Waits::Ask(act) => {
-                    let words = split_inline(said.command.as_bytes()).unwrap_or_default();
-                    self.answer(now, act, terminal::show_frame(&words, answer));
+            match pending {
+                Pending::Ask(act) => {
+                    let args = split_inline(said.command.as_bytes()).unwrap_or_default();
+                    self.answer(now, act, terminal::show_frame(&args, answer));
                 }
-                Waits::Write(write) => {
+                Pending::Write(write) => {
                     let by = self.roster.host_at(&said.to.host);
                     let refusal = self.ledger.answered(write, now, by.clone(), answer);
                     self.moments.answered(now, &by, refusal);
@@ -218,7 +217,7 @@ impl Observer {
     }
 }
 
-/// All commands that a client has been told to send.
+/// All commands that a client was asked to send.
 fn said<'w>(world: &'w World<'_>, id: HostId) -> &'w [Exchange] {
     let in_cluster = || world.get::<ClusterClient>(id).map_or(&[][..], ClusterClient::said);
     world.get::<ScriptedClient>(id).map_or_else(in_cluster, ScriptedClient::said)

@@ -1,24 +1,25 @@
-//! Reads and checks the page's requests. A request that passes can be played.
+//! Parses and validates the page's requests.
 
 use core_types::Millis;
 use serde_json::Value;
 use switch::Mistakes;
 
 use crate::act::Act;
-use crate::experiments::{Experiment, WAYS};
-use crate::fields::{Fields, Invalid, quoted, short};
+use crate::error::{Error, invalid};
+use crate::experiments::{Experiment, SCHEMES};
+use crate::fields::{Fields, quoted, short};
 use crate::scenes::{self, Setup};
 
 /// The version of requests and runs.
 pub(crate) const VERSION: u64 = 1;
 
-const LONGEST_RUN: u64 = 10 * 60 * 1000;
-pub(crate) const MOST_ACTS: usize = 500;
-const MOST_MISTAKES: usize = 8;
-/// Room for many long commands.
-const LONGEST_REQUEST: usize = 4 * 1024 * 1024;
-/// The drawing has room for so many servers side by side.
-const MOST_SERVERS: u64 = 12;
+const MAX_RUN_MILLIS: u64 = 10 * 60 * 1000;
+pub(crate) const MAX_ACTS: usize = 500;
+const MAX_MISTAKES: usize = 8;
+/// The limit in bytes, which allows many long commands.
+const MAX_REQUEST_LEN: usize = 4 * 1024 * 1024;
+/// The drawing fits this many servers side by side.
+const MAX_SERVERS: u64 = 12;
 
 /// For each lab, whether its layer is the learner's code, which has no wrong answers to switch on.
 const LEARNERS_LABS: [bool; 10] = [
@@ -44,17 +45,17 @@ pub(crate) enum Request {
     Run(RunRequest),
 }
 
-/// A run, and the part of it that is wanted.
+/// A run, and the part of it that is requested.
 pub(crate) struct RunRequest {
     pub(crate) setup: Setup,
-    /// In order of time.
+    /// Sorted by time.
     pub(crate) acts: Vec<TimedAct>,
     pub(crate) until: Millis,
-    /// Only what happened after this time is returned; at zero, everything.
+    /// Only later events are returned; at zero, all events.
     pub(crate) after: Millis,
 }
 
-/// An act, and when the reader does it.
+/// An act and its time.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TimedAct {
     pub(crate) at: Millis,
@@ -62,25 +63,24 @@ pub(crate) struct TimedAct {
 }
 
 impl Request {
-    pub(crate) fn read(text: &str) -> Result<Request, Invalid> {
-        if text.len() > LONGEST_REQUEST {
-            return Err(format!(
-                "The request is longer than {LONGEST_REQUEST} bytes: leave out some of the commands."
+    pub(crate) fn read(text: &str) -> Result<Request, Error> {
+        if text.len() > MAX_REQUEST_LEN {
+            return Err(invalid!(
+                "The request is longer than {MAX_REQUEST_LEN} bytes: leave out some of the commands."
             ));
         }
-        let value: Value = serde_json::from_str(text).map_err(|_| {
-            "The request is not complete JSON: start the scene from its beginning.".to_string()
-        })?;
+        let value: Value = serde_json::from_str(text)
+            .map_err(|_| invalid!("The request is not complete JSON: start the scene from its beginning."))?;
         let fields = Fields::of(&value, "The request")?;
         match fields.0.get("version") {
             Some(Value::Number(version)) if version.as_u64() == Some(VERSION) => {}
             Some(other) => {
-                return Err(format!(
+                return Err(invalid!(
                     "This engine plays requests of version {VERSION}, not {}: reload the page.",
                     short(other)
                 ));
             }
-            None => return Err(format!("The request lacks \"version\": {VERSION}.")),
+            None => return Err(invalid!("The request lacks \"version\": {VERSION}.")),
         }
         if fields.0.get("scenes").and_then(Value::as_bool) == Some(true) {
             return Ok(Request::Scenes);
@@ -90,10 +90,10 @@ impl Request {
         }
         let setup = read_setup(&fields)?;
         let until = fields.number("until")?;
-        if until > LONGEST_RUN {
-            return Err(format!(
+        if until > MAX_RUN_MILLIS {
+            return Err(invalid!(
                 "A run lasts at most {} minutes: choose an earlier \"until\".",
-                LONGEST_RUN / 60_000
+                MAX_RUN_MILLIS / 60_000
             ));
         }
         Ok(Request::Run(RunRequest {
@@ -105,79 +105,82 @@ impl Request {
     }
 }
 
-fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Invalid> {
+fn read_experiment(fields: &Fields<'_>) -> Result<Experiment, Error> {
     match fields.text("experiment")? {
         "servers" => {
             let name = fields.text("way")?;
-            let way = WAYS.iter().find(|(known, _)| *known == name);
-            let (_, way) = way.ok_or_else(|| format!("There is no way {} to place a page.", quoted(name)))?;
+            let scheme = SCHEMES.iter().find(|(known, _)| *known == name);
+            let (_, scheme) =
+                scheme.ok_or_else(|| invalid!("There is no way {} to place a page.", quoted(name)))?;
             let count = fields.number("count")?;
-            if !(2..=MOST_SERVERS).contains(&count) {
-                return Err(format!("\"count\" must be between 2 and {MOST_SERVERS}."));
+            if !(2..=MAX_SERVERS).contains(&count) {
+                return Err(invalid!("\"count\" must be between 2 and {MAX_SERVERS}."));
             }
-            Ok(Experiment::Servers { way: *way, count: count as usize })
+            Ok(Experiment::Servers { scheme: *scheme, count: count as usize })
         }
         "reads" => Ok(Experiment::Reads { cut: fields.number("cut")? as usize }),
-        other => Err(format!("There is no experiment {}.", quoted(other))),
+        other => Err(invalid!("There is no experiment {}.", quoted(other))),
     }
 }
 
-pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Invalid> {
+pub(crate) fn read_setup(fields: &Fields<'_>) -> Result<Setup, Error> {
     let mut setup = match fields.get("scene")? {
-        Value::Object(scene) => Setup::read(&Fields(scene)).map_err(|wrong| format!("The scene: {wrong}"))?,
+        Value::Object(scene) => {
+            Setup::read(&Fields(scene)).map_err(|error| invalid!("The scene: {error}"))?
+        }
         _ => read_named_scene(fields)?,
     };
     setup.seed = fields.number_or("seed", 1)?;
     if let Some(mistakes) = fields.object("mistakes")? {
         for host in mistakes.0.keys() {
-            let host = setup.hosts.find(host).map_err(|wrong| format!("The wrong answers: {wrong}"))?;
-            setup.mistakes.push((host, read_mistakes(&mistakes.texts(host, MOST_MISTAKES)?)?));
+            let host = setup.hosts.find(host).map_err(|error| invalid!("The wrong answers: {error}"))?;
+            setup.mistakes.push((host, read_mistakes(&mistakes.texts(host, MAX_MISTAKES)?)?));
         }
     }
     Ok(setup)
 }
 
-fn read_mistakes(names: &[&str]) -> Result<Mistakes, Invalid> {
+fn read_mistakes(names: &[&str]) -> Result<Mistakes, Error> {
     if let Some(name) = names.iter().find(|name| !switch::names().any(|known| known == **name)) {
-        return Err(format!("This engine does not have the wrong answer {}.", quoted(name)));
+        return Err(invalid!("This engine does not have the wrong answer {}.", quoted(name)));
     }
     let is_learners = |name: &&&str| LEARNERS_LABS[usize::from(name.as_bytes()[0] - b'0')];
     if let Some(name) = names.iter().find(is_learners) {
-        return Err(format!(
+        return Err(invalid!(
             "Your own code runs in place of the wrong answer {name}: serve the book without --mine."
         ));
     }
     Mistakes::named(names.iter().chain(&[switch::REDIS_7_0]))
-        .map_err(|wrong| format!("The wrong answers: {wrong}."))
+        .map_err(|error| invalid!("The wrong answers: {error}."))
 }
 
-fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Invalid> {
+fn read_named_scene(fields: &Fields<'_>) -> Result<Setup, Error> {
     let name = fields.text("scene")?;
     let scene = scenes::find(name).ok_or_else(|| {
         let known: Vec<&str> = scenes::all().map(|scene| scene.name).collect();
-        format!("There is no scene {}: choose one of {}.", quoted(name), known.join(", "))
+        invalid!("There is no scene {}: choose one of {}.", quoted(name), known.join(", "))
     })?;
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), String::from);
     let chosen = fields.object("settings")?.into_iter().flat_map(|settings| settings.0);
     scene.with(&chosen.map(|(name, value)| (name.as_str(), text(value))).collect::<Vec<_>>())
 }
 
-fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<TimedAct>, Invalid> {
+fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<TimedAct>, Error> {
     let acts = match fields.0.get("acts") {
         None | Some(Value::Null) => return Ok(Vec::new()),
         Some(Value::Array(acts)) => acts,
-        Some(_) => return Err("\"acts\" must be a list.".into()),
+        Some(_) => return Err(invalid!("\"acts\" must be a list.")),
     };
-    if acts.len() > MOST_ACTS {
-        return Err(format!("A run has at most {MOST_ACTS} actions: start the scene from its beginning."));
+    if acts.len() > MAX_ACTS {
+        return Err(invalid!("A run has at most {MAX_ACTS} actions: start the scene from its beginning."));
     }
     let mut read: Vec<TimedAct> = Vec::new();
-    for (place, act) in acts.iter().enumerate() {
-        let act = read_timed_act(scene, act).map_err(|wrong| format!("Action {}: {wrong}", place + 1))?;
+    for (index, act) in acts.iter().enumerate() {
+        let act = read_timed_act(scene, act).map_err(|error| invalid!("Action {}: {error}", index + 1))?;
         if read.last().is_some_and(|before| before.at > act.at) {
-            return Err(format!(
+            return Err(invalid!(
                 "Action {} is earlier than the one before it: put them in order of time.",
-                place + 1
+                index + 1
             ));
         }
         read.push(act);
@@ -185,14 +188,14 @@ fn read_acts(scene: &Setup, fields: &Fields<'_>) -> Result<Vec<TimedAct>, Invali
     Ok(read)
 }
 
-pub(crate) fn read_timed_act(scene: &Setup, value: &Value) -> Result<TimedAct, Invalid> {
+pub(crate) fn read_timed_act(scene: &Setup, value: &Value) -> Result<TimedAct, Error> {
     let act = Act::read(value, &scene.hosts)?;
-    if matches!(act, Act::Fault(drill::Event::Jump(_, by)) if by.unsigned_abs() > LONGEST_RUN) {
-        return Err(format!("a clock jumps by {LONGEST_RUN} ms at most."));
+    if matches!(act, Act::Fault(drill::Event::Jump(_, by)) if by.unsigned_abs() > MAX_RUN_MILLIS) {
+        return Err(invalid!("a clock jumps by {MAX_RUN_MILLIS} ms at most."));
     }
     let at = Fields::of(value, "it")?.number("at")?;
-    if at > LONGEST_RUN {
-        return Err(format!("it comes too late: a run lasts at most {} minutes.", LONGEST_RUN / 60_000));
+    if at > MAX_RUN_MILLIS {
+        return Err(invalid!("it comes too late: a run lasts at most {} minutes.", MAX_RUN_MILLIS / 60_000));
     }
     Ok(TimedAct { at: Millis(at), act })
 }

@@ -1,4 +1,4 @@
-//! The hosts of a running scene, and the names under which they know each other.
+//! The hosts of a running scene, with their addresses and node IDs.
 
 use std::borrow::Cow;
 
@@ -20,13 +20,13 @@ pub(crate) struct Host {
     ip: String,
     /// The node ID by which other nodes know it.
     member: Option<String>,
-    /// While it is down: what is on its disk.
+    /// The data on its disk, while it is down.
     pub(crate) on_disk: OnDisk,
-    /// What its data set is like. When this changes, writes may be lost.
+    /// A summary of its data set. When this changes, writes may have been lost.
     pub(crate) data_set: DataSet,
 }
 
-/// Which history a node has, how many keys, whether it is reading its files, and whether it has such files.
+/// A node's replication ID and number of keys, whether it is loading, and whether it has an append-only file.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct DataSet {
     pub(crate) history: Option<ReplId>,
@@ -51,26 +51,26 @@ impl Roster {
         Roster(setup.hosts.kinds().map(host).collect())
     }
 
-    pub(crate) fn place(&self, name: &str) -> Option<usize> {
+    pub(crate) fn index(&self, name: &str) -> Option<usize> {
         self.0.iter().position(|host| host.name == name)
     }
 
-    pub(crate) fn place_of(&self, id: HostId) -> Option<usize> {
+    pub(crate) fn index_of(&self, id: HostId) -> Option<usize> {
         self.0.iter().position(|host| host.id == id)
     }
 
-    /// The name of the host at this address, if there is one.
+    /// The name of the host at this address, or the address itself if there is no such host.
     pub(crate) fn host_at(&self, address: &str) -> Name {
         let found = self.0.iter().find(|host| host.name == address || host.ip == address);
         found.map_or_else(|| Cow::Owned(address.to_string()), |host| Cow::Borrowed(host.name))
     }
 
-    /// The node that others know by this id.
+    /// The name of the node with this ID.
     pub(crate) fn member(&self, id: NodeId) -> Option<&'static str> {
         self.0.iter().find(|host| host.member.as_deref() == Some(id.as_str())).map(|host| host.name)
     }
 
-    /// What this host holds now.
+    /// Summarises the current data set of a host.
     pub(crate) fn data_set(world: &World<'_>, id: HostId) -> DataSet {
         rules::node(world, id).map_or(DataSet::default(), |node| DataSet {
             history: Some(node.replication_id()),
@@ -80,7 +80,7 @@ impl Roster {
         })
     }
 
-    /// A text from a node, with the names of the scene where an id stands, whole or its beginning.
+    /// Replaces each node ID in `text`, whole or abbreviated, by the host's name.
     pub(crate) fn named<'a>(&self, text: &'a str) -> Cow<'a, str> {
         let mut named = Cow::Borrowed(text);
         for (name, id) in self.0.iter().filter_map(|host| Some((host.name, host.member.as_deref()?))) {

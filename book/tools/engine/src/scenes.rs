@@ -1,7 +1,7 @@
-//! The scenes: who is there, what stands in their files, and what the reader can choose.
+//! The scenes: their hosts, their configuration, and the settings that the reader can choose.
 //!
-//! A scene is data. It is quiet until the reader acts, and has as few hosts as its point needs. A request names a
-//! [`Preset`] of the `list`, or describes its own scene `inline`. Both become a [`Setup`].
+//! A scene is data. Nothing happens in it until the reader acts, and it has as few hosts as possible. A
+//! request names a [`Preset`] from `list`, or describes its own scene (`inline`). Both become a [`Setup`].
 
 mod inline;
 mod list;
@@ -12,6 +12,7 @@ use drill::Settings;
 use sim::nodes::SHOP;
 use switch::Mistakes;
 
+use crate::error::{Error, invalid};
 use crate::fields::quoted;
 use crate::hosts::{Hosts, Kind, Role};
 
@@ -23,50 +24,50 @@ pub(crate) struct Preset {
     /// What the reader can try, and a question.
     pub(crate) about: &'static str,
     hosts: &'static [(&'static str, Role)],
-    /// Lines in the files of all nodes.
+    /// Configuration lines for all nodes.
     nodes: &'static [&'static str],
-    /// Lines in the files of all sentinels.
+    /// Configuration lines for all sentinels.
     sentinels: &'static [&'static str],
     pub(crate) settings: &'static [Setting],
-    /// What the keys of its clients begin with, and how many bytes they write, if that matters.
+    /// The prefix of the clients' keys, and the size of their values (see [`Setup::value_bytes`]).
     keys: (&'static str, usize),
-    /// How many bytes a second a host can send, where that is little.
+    /// A host with limited bandwidth, in bytes per second.
     rate: Option<(&'static str, u64)>,
     /// How many bytes the master holds when the scene begins.
     data_bytes: u64,
-    /// How long the page lets it run, unless the reader's last action comes near the end.
+    /// How long the page plays the scene. An action near the end extends it.
     pub(crate) length: Millis,
 }
 
-/// Something that the reader can choose before the scene is set.
+/// A directive that the reader can choose before the scene starts.
 #[derive(serde::Serialize)]
 pub(crate) struct Setting {
-    /// Redis's name for it.
+    /// The name of the directive in Redis.
     name: &'static str,
     /// What it means, in a few words.
     label: &'static str,
-    /// Its value if the reader chooses nothing.
+    /// The default value.
     value: &'static str,
     /// The values to choose from, in the order in which they are shown.
     values: &'static [&'static str],
-    /// Which configuration it belongs to.
+    /// Where the directive is written.
     #[serde(skip)]
-    place: Place,
+    target: Target,
 }
 
 #[derive(Clone, Copy)]
-enum Place {
-    /// In the nodes' files, under its name.
+enum Target {
+    /// In the configuration of all nodes.
     Nodes,
-    /// In the file of this node.
+    /// In the configuration of this node.
     Of(&'static str),
-    /// In the sentinels' files, for the master that they watch.
+    /// In the configuration of all sentinels, for the master that they monitor.
     Sentinels,
-    /// In the line that makes a sentinel watch a master.
+    /// In the `sentinel monitor` line.
     Quorum,
 }
 
-/// All that determines a run before the reader acts.
+/// Everything that determines a run before the reader acts.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Setup {
     /// Empty for a scene that the request describes.
@@ -76,12 +77,12 @@ pub(crate) struct Setup {
     config: Settings,
     /// `None`: a majority of the sentinels.
     quorum: Option<usize>,
-    /// What the keys of its clients begin with.
+    /// The prefix of the clients' keys.
     pub(crate) keys: String,
     /// The size of a client's values; at 0, a value is the number of its write.
     pub(crate) value_bytes: usize,
     data_bytes: u64,
-    /// How many bytes a second a host can send, where that is little.
+    /// The hosts with limited bandwidth, in bytes per second.
     rates: Vec<(&'static str, u64)>,
     /// The known wrong answers of each host that has any.
     pub(crate) mistakes: Vec<(&'static str, Mistakes)>,
@@ -103,19 +104,19 @@ impl Preset {
         self.hosts.iter().map(|(name, role)| (*name, role.kind()))
     }
 
-    /// The scene with the reader's choice of settings; the error says what there is to choose from.
-    pub(crate) fn with(&self, chosen: &[(&str, String)]) -> Result<Setup, String> {
-        chosen.iter().try_for_each(|(name, value)| self.offers(name, value))?;
+    /// Applies the reader's choice of settings. The error lists the valid choices.
+    pub(crate) fn with(&self, chosen: &[(&str, String)]) -> Result<Setup, Error> {
+        chosen.iter().try_for_each(|(name, value)| self.check_setting(name, value))?;
         let mut config = self.nodes.iter().fold(Settings::new(), |config, line| config.nodes(*line));
         config = self.sentinels.iter().fold(config, |config, line| config.sentinels(*line));
         let mut quorum = None;
-        for Setting { name, value, place, .. } in self.settings {
+        for Setting { name, value, target, .. } in self.settings {
             let value = chosen.iter().find(|(other, _)| other == name).map_or(*value, |(_, value)| value);
-            match place {
-                Place::Nodes => config = config.nodes(format!("{name} {value}")),
-                Place::Of(host) => config = config.of(host, format!("{name} {value}")),
-                Place::Sentinels => config = config.sentinels(format!("sentinel {name} {SHOP} {value}")),
-                Place::Quorum => quorum = value.parse().ok(),
+            match target {
+                Target::Nodes => config = config.nodes(format!("{name} {value}")),
+                Target::Of(host) => config = config.of(host, format!("{name} {value}")),
+                Target::Sentinels => config = config.sentinels(format!("sentinel {name} {SHOP} {value}")),
+                Target::Quorum => quorum = value.parse().ok(),
             }
         }
         Ok(Setup {
@@ -132,15 +133,15 @@ impl Preset {
         })
     }
 
-    fn offers(&self, name: &str, value: &str) -> Result<(), String> {
+    fn check_setting(&self, name: &str, value: &str) -> Result<(), Error> {
         let Some(setting) = self.settings.iter().find(|setting| setting.name == name) else {
             let names: Vec<&str> = self.settings.iter().map(|setting| setting.name).collect();
             let only = if names.is_empty() { String::new() } else { format!(", only {}", names.join(", ")) };
-            return Err(format!("This scene has no setting {}{only}.", quoted(name)));
+            return Err(invalid!("This scene has no setting {}{only}.", quoted(name)));
         };
         if !setting.values.contains(&value) {
             let values = setting.values.join(", ");
-            return Err(format!("{name} can be {values} in this scene, not {}.", quoted(value)));
+            return Err(invalid!("{name} can be {values} in this scene, not {}.", quoted(value)));
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! A run in the simulator: time passes, and what the reader does happens at its time.
+//! A run in the simulator: advances time, and performs each act at its time.
 
 use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
@@ -17,13 +17,13 @@ use crate::roster::Roster;
 use crate::scenes::Setup;
 use crate::terminal;
 
-/// How many events a run may have at once, and how many more for each second. Correct nodes stay far below that.
+/// The event budget of a run: an initial amount, and more for each second. Correct nodes stay far below it.
 const BURST_OF_EVENTS: u64 = 20_000;
 const EVENTS_A_SECOND: u64 = 4000;
 
 /// Ends a run in which a wrong answer floods the network, before the trace fills the page's memory.
 fn limit_events(world: &World<'static>) -> Result<(), Broken> {
-    // One step can send many messages, so what is recorded counts, too.
+    // One step can send many messages, so trace events count, too.
     let events = world.steps() + world.recorded().map_or(0, |trace| trace.events.len() as u64);
     if events > BURST_OF_EVENTS + EVENTS_A_SECOND * world.now().as_secs() {
         return Err(Broken::new(
@@ -43,13 +43,13 @@ pub(crate) struct Simulation {
     now: Millis,
     pub(crate) drill: Drill<'static>,
     observer: Rc<RefCell<Observer>>,
-    /// The clients that write steadily: how often each does, and when next.
+    /// The clients under steady load: the interval of each, and the time of its next write.
     loads: BTreeMap<String, (Millis, Millis)>,
     writes: u64,
 }
 
 impl Simulation {
-    /// Starts the scene. The trace is an empty one; [`Simulation::end`] gives it back.
+    /// Starts the scene. `trace` must be empty, and [`Simulation::end`] returns it.
     pub(crate) fn start(setup: &Setup, trace: &'static mut Trace) -> Result<Simulation, Broken> {
         let mut drill = setup.start(trace)?;
         let mut observer = Observer::new(drill.begin(), Roster::of(setup, &drill), &drill.world);
@@ -82,7 +82,7 @@ impl Simulation {
         self.drill.world.end()
     }
 
-    /// True if the wanted run is a part of this one, or if this one only has to go on.
+    /// Whether the requested run is a prefix or a continuation of this one.
     pub(crate) fn leads_to(&self, play: &RunRequest) -> bool {
         let by = |acts: &[TimedAct], until: Millis| acts.iter().take_while(|act| act.at <= until).count();
         let known = by(&self.acts, play.until);
@@ -93,7 +93,7 @@ impl Simulation {
             && next.is_none_or(|next| known == self.acts.len() && next.at >= self.now)
     }
 
-    /// Plays on until the end of the wanted run.
+    /// Plays to the end of the requested run.
     pub(crate) fn play(&mut self, play: &RunRequest) -> Result<(), Broken> {
         while let Some(act) = play.acts.get(self.acts.len()).filter(|act| act.at <= play.until) {
             self.apply(act)?;
@@ -101,7 +101,7 @@ impl Simulation {
         self.pass(play.until)
     }
 
-    /// Plays on until an act, and does it.
+    /// Plays to the time of an act, and performs it.
     pub(crate) fn apply(&mut self, timed: &TimedAct) -> Result<(), Broken> {
         self.pass(timed.at)?;
         self.acts.push(timed.clone());
@@ -110,7 +110,7 @@ impl Simulation {
         Ok(())
     }
 
-    /// When something happens next without the reader.
+    /// The time of the next event that is not an act.
     pub(crate) fn next_event(&self) -> Option<Millis> {
         let in_world = self.drill.world.next_event().map(|at| at.since(self.drill.begin()));
         self.loads.values().map(|(_, next)| *next).chain(in_world).min()
@@ -120,12 +120,12 @@ impl Simulation {
         self.observer.borrow()
     }
 
-    /// The trace, and when the scene was set by its clock.
+    /// The trace, and the trace time at which the scene's setup ended.
     pub(crate) fn recorded(&self) -> (Option<&Trace>, Millis) {
         (self.drill.world.recorded(), self.drill.begin())
     }
 
-    /// Lets time pass until then. Clients that write steadily write at their times.
+    /// Advances to `until`, and lets the clients under steady load write on the way.
     pub(crate) fn pass(&mut self, until: Millis) -> Result<(), Broken> {
         loop {
             let next = self.loads.iter().map(|(client, (_, next))| (*next, client.clone())).min();
@@ -146,11 +146,11 @@ impl Simulation {
         Ok(())
     }
 
-    fn act(&mut self, place: usize, act: &Act) -> Result<(), Broken> {
+    fn act(&mut self, index: usize, act: &Act) -> Result<(), Broken> {
         match act {
             Act::Fault(event) => {
                 if let drill::Event::Kill(host) = event {
-                    self.observer.borrow_mut().before_death(&self.drill.world, host);
+                    self.observer.borrow_mut().before_kill(&self.drill.world, host);
                 }
                 self.drill.happen(event)
             }
@@ -173,7 +173,7 @@ impl Simulation {
                 self.loads.insert(client.clone(), (*every, self.now));
                 Ok(())
             }
-            Act::Ask(host, command, words) => self.ask(place, host, command, words),
+            Act::Ask(host, command, args) => self.ask(index, host, command, args),
         }
     }
 
@@ -185,7 +185,7 @@ impl Simulation {
         self.drill.world.act(id, |node: &mut NodeHost, _| change(node)).map(drop)
     }
 
-    /// A client writes once; an operator takes its next step.
+    /// Makes a client write once, or an operator take its next step.
     fn write(&mut self, client: &str) -> Result<(), Broken> {
         let id = self.drill.id(client);
         if self.drill.world.get::<Mover>(id).is_some() {
@@ -195,33 +195,33 @@ impl Simulation {
         let (begin, bytes) = (&self.setup.keys, self.setup.value_bytes);
         let (key, number) = (format!("{begin}{}", self.writes), self.writes.to_string());
         let value = if bytes > 0 { "x".repeat(bytes) } else { number.clone() };
-        self.say(client, &format!("SET {key} {number}"), ArgsBuf::from_parts(["SET", &key, &value]))?;
+        self.send(client, &format!("SET {key} {number}"), ArgsBuf::from_parts(["SET", &key, &value]))?;
         let value = if bytes > 0 { format!("{bytes} bytes") } else { number };
         self.observer.borrow_mut().expect_write(self.now, &self.drill.world, id, &key, &value);
         Ok(())
     }
 
-    fn say(&mut self, client: &str, command: &str, words: ArgsBuf) -> Result<(), Broken> {
+    fn send(&mut self, client: &str, command: &str, args: ArgsBuf) -> Result<(), Broken> {
         let (id, world) = (self.drill.id(client), &mut self.drill.world);
         if world.get::<ScriptedClient>(id).is_some() {
             return world
-                .act(id, |customer: &mut ScriptedClient, io| customer.say_words(io, command, words))
+                .act(id, |client: &mut ScriptedClient, io| client.say_words(io, command, args))
                 .map(drop);
         }
-        world.act(id, |client: &mut ClusterClient, io| client.say_words(io, command, words)).map(drop)
+        world.act(id, |client: &mut ClusterClient, io| client.say_words(io, command, args)).map(drop)
     }
 
-    fn ask(&mut self, place: usize, host: &str, command: &str, words: &ArgsBuf) -> Result<(), Broken> {
+    fn ask(&mut self, index: usize, host: &str, command: &str, args: &ArgsBuf) -> Result<(), Broken> {
         let id = self.drill.id(host);
         let is_client = self.setup.hosts.is_client(host);
-        if let Some(text) = terminal::refusal(command, words, is_client) {
-            self.observer.borrow_mut().answer(self.now, place, text.into());
+        if let Some(text) = terminal::refusal(command, args, is_client) {
+            self.observer.borrow_mut().answer(self.now, index, text.into());
             return Ok(());
         }
-        self.observer.borrow_mut().ledger.withdraw(words);
+        self.observer.borrow_mut().ledger.withdraw(args);
         if is_client {
-            self.say(host, command, words.clone())?;
-            self.observer.borrow_mut().expect_answer(self.now, &self.drill.world, id, place);
+            self.send(host, command, args.clone())?;
+            self.observer.borrow_mut().expect_answer(self.now, &self.drill.world, id, index);
             return Ok(());
         }
         let text = if !self.drill.world.is_up(id) {
@@ -229,10 +229,10 @@ impl Simulation {
         } else if self.drill.world.is_paused(id) {
             format!("{host} is frozen and does not answer.")
         } else {
-            let said = self.drill.world.act(id, |node: &mut NodeHost, io| node.order_words(io, words))?;
-            terminal::show(words, &said.unwrap_or_default())
+            let reply = self.drill.world.act(id, |node: &mut NodeHost, io| node.order_words(io, args))?;
+            terminal::show(args, &reply.unwrap_or_default())
         };
-        self.observer.borrow_mut().answer(self.now, place, text);
+        self.observer.borrow_mut().answer(self.now, index, text);
         Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! The state of a host, as an observer sees it who can look into every host.
+//! The state of a host, read directly from its node.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -15,10 +15,10 @@ use switch::sharding::ranges;
 use crate::hosts::Kind;
 use crate::roster::{Host, Roster};
 
-/// A host's name; or an address at which there is none.
+/// A host's name, or an address that belongs to no host.
 pub(crate) type Name = Cow<'static, str>;
 
-/// What a host is like, from `at` on.
+/// The state of a host from `at` on.
 #[derive(Clone, PartialEq, Serialize)]
 pub(crate) struct State {
     pub(crate) at: u64,
@@ -37,7 +37,8 @@ pub(crate) struct State {
     pub(crate) serves: Option<bool>,
     /// The hosts that it considers down, each with `pfail`, `fail`, `sdown` or `odown`.
     pub(crate) sees: BTreeMap<Name, &'static str>,
-    /// For a node of a cluster that does not serve: how many masters with slots it reaches, and how many there are.
+    /// For a node of a cluster that does not serve: how many masters with slots it reaches, and how many
+    /// there are.
     #[serde(skip)]
     pub(crate) masters_reached: (usize, usize),
 }
@@ -50,7 +51,7 @@ struct Moving {
     keys: usize,
 }
 
-/// The slots of a master, and how they are written. There are many states and few of these.
+/// The slots of a master, and their text form. They rarely change, so states share them.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Slots(Rc<(SlotSet, String)>);
 
@@ -61,7 +62,7 @@ impl Serialize for Slots {
 }
 
 impl State {
-    /// How this host is now. `last` is how it was.
+    /// Reads the current state of a host. `last` is its previous state.
     pub(crate) fn of(
         now: Millis,
         world: &World<'_>,
@@ -116,7 +117,7 @@ impl State {
                 == (&other.link, &other.epoch, &other.slots, &other.moving, &other.serves, &other.sees)
     }
 
-    /// True if it would accept a write, by its own view of the cluster.
+    /// Whether the node would accept a write, according to its own view of the cluster.
     pub(crate) fn takes_writes(&self) -> bool {
         let serves = self.serves.is_none_or(|serves| serves && self.slots.is_some());
         self.up && !self.paused && self.role == Some("master") && serves
@@ -128,8 +129,8 @@ impl State {
         self.epoch = node.sentinel_epoch().map(|epoch| epoch.0);
         self.of = Some(roster.host_at(&watched.address().host));
         if watched.is_down() {
-            let word = if watched.is_objectively_down() { "odown" } else { "sdown" };
-            self.sees.insert(roster.host_at(&watched.at().host), word);
+            let flag = if watched.is_objectively_down() { "odown" } else { "sdown" };
+            self.sees.insert(roster.host_at(&watched.at().host), flag);
         }
         self.sees.extend(watched.silent_sentinels().map(|at| (roster.host_at(&at.host), "sdown")));
         let replicas = watched.replicas().filter(|replica| replica.down);
@@ -163,8 +164,8 @@ impl State {
             self.masters_reached = (masters().filter(|master| !is_down(master)).count(), masters().count());
         }
         for member in view.members().filter(|member| member.may_have_failed() || member.has_failed()) {
-            let word = if member.has_failed() { "fail" } else { "pfail" };
-            self.sees.extend(roster.member(member.id()).map(|name| (name.into(), word)));
+            let flag = if member.has_failed() { "fail" } else { "pfail" };
+            self.sees.extend(roster.member(member.id()).map(|name| (name.into(), flag)));
         }
     }
 }

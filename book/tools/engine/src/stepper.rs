@@ -1,99 +1,81 @@
-//! Plays a run event by event, for a program that chooses its next act by what has happened.
+//! Plays a run event by event, for a caller that chooses its next act from the events so far.
 //!
 //! A request with the same acts at the same times gives the same run.
 
 use std::collections::BTreeMap;
 
 use core_types::Millis;
-use serde_json::Value;
+use serde_json::{Map, Value};
 use sim::trace::Kind as Happened;
 
 use crate::act::Act;
+use crate::error::{Error, invalid};
 use crate::fields::Fields;
-use crate::request::{self, MOST_ACTS};
+use crate::request::{self, MAX_ACTS};
 use crate::simulation::Simulation;
 
-/// Something that has happened, as one text: `s1 log: +sdown master shop`.
+/// A line of the journal, such as `s1 log: +sdown master shop`.
 #[derive(Clone, Debug)]
 pub struct Entry {
-    /// Milliseconds since the scene was set.
+    /// Milliseconds since the end of the scene's setup.
     pub at: u64,
-    /// Who and what.
+    /// The host and the event.
     pub text: String,
-    /// For a reply: the place of the act that asked.
+    /// For a reply: the index of the act that sent the command.
     pub reply_to: Option<usize>,
 }
 
-/// Why a run does not go on.
-#[derive(Debug)]
-pub enum Stop {
-    /// The caller has asked for something that cannot be done.
-    Invalid(String),
-    /// The nodes have broken a rule of the simulator.
-    Broken(String),
-}
-
-impl From<String> for Stop {
-    fn from(wrong: String) -> Stop {
-        Stop::Invalid(wrong)
-    }
-}
-
-impl From<core_types::Broken> for Stop {
-    fn from(broken: core_types::Broken) -> Stop {
-        Stop::Broken(format!("{}: {}", broken.rule, broken.detail))
-    }
-}
-
-/// See the [module](self).
+/// A run that is played event by event.
 pub struct Stepper {
     simulation: Simulation,
-    /// How many events, moments and answers [`Stepper::news`] has read.
+    /// The number of events, moments and answers that [`Stepper::new_entries`] has returned.
     read: (usize, usize, usize),
-    /// The entry for each message's arrival, by the message's id.
+    /// The journal line for the arrival of each message in flight, by message ID.
     in_flight: BTreeMap<u64, String>,
+    messages: bool,
 }
 
 impl Stepper {
-    /// Sets the scene of a request, with its seed and its wrong answers.
-    pub fn new(request: &Value) -> Result<Stepper, String> {
+    /// Sets up the scene of a request. The journal includes network `messages` only on demand, because
+    /// formatting them is slow.
+    pub fn new(request: &Value, messages: bool) -> Result<Stepper, Error> {
         let setup = request::read_setup(&Fields::of(request, "The request")?)?;
-        let simulation =
-            Simulation::start(&setup, Box::leak(Box::default())).map_err(|broken| broken.to_string())?;
+        let simulation = Simulation::start(&setup, Box::leak(Box::default()))?;
         let events = simulation.recorded().0.map_or(0, |trace| trace.events.len());
-        Ok(Stepper { simulation, read: (events, 0, 0), in_flight: BTreeMap::new() })
+        Ok(Stepper { simulation, read: (events, 0, 0), in_flight: BTreeMap::new(), messages })
     }
 
-    /// Milliseconds since the scene was set.
+    /// Milliseconds since the end of the scene's setup.
     pub fn now(&self) -> u64 {
         self.simulation.drill.now().0
     }
 
-    /// Plays the next millisecond in which something happens, but stops at `limit`.
-    pub fn advance(&mut self, limit: u64) -> Result<(), Stop> {
+    /// Advances to the next event, or to `limit` if that is earlier.
+    pub fn advance(&mut self, limit: u64) -> Result<(), Error> {
         let next = self.simulation.next_event().map_or(limit, |next| next.0.min(limit));
         Ok(self.simulation.pass(Millis(next))?)
     }
 
-    /// Does an act, which is written as in a request.
-    pub fn act(&mut self, act: &Value) -> Result<(), Stop> {
-        if self.simulation.acts.len() == MOST_ACTS {
-            return Err(format!("a run has at most {MOST_ACTS} actions").into());
+    /// Performs an act, which is written as in a request.
+    pub fn act(&mut self, act: Map<String, Value>) -> Result<(), Error> {
+        Act::check_fields(&act)?;
+        if self.simulation.acts.len() == MAX_ACTS {
+            return Err(invalid!("a run has at most {MAX_ACTS} actions"));
         }
-        Ok(self.simulation.apply(&request::read_timed_act(&self.simulation.setup, act)?)?)
+        Ok(self.simulation.apply(&request::read_timed_act(&self.simulation.setup, &act.into())?)?)
     }
 
-    /// What has happened since the last call. Most of it is `messages`, which take time to write down.
-    pub fn news(&mut self, messages: bool) -> Vec<Entry> {
+    /// The journal lines since the last call.
+    pub fn new_entries(&mut self) -> Vec<Entry> {
         let (seen, at) = (self.simulation.seen(), self.now());
         let events = self.simulation.recorded().0.map_or(&[][..], |trace| &trace.events);
-        let mut news = Vec::new();
-        let mut add = |text: String, reply_to| news.push(Entry { at, text, reply_to });
+        let mut entries = Vec::new();
+        let mut add = |text: String, reply_to| entries.push(Entry { at, text, reply_to });
         for event in &events[self.read.0..] {
             let text = match &event.kind {
                 Happened::Note { host: Some(host), label } => format!("{host} log: {label}"),
                 Happened::State { host, label } => format!("{host} state: {label}"),
-                Happened::Send { id, from, to, label } if messages => {
+                Happened::Send { id, from, to, label } if self.messages => {
                     self.in_flight.insert(*id, format!("{to} <- {from}: {label}"));
                     format!("{from} -> {to}: {label}")
                 }
@@ -115,25 +97,26 @@ impl Stepper {
             }
         }
         self.read = (events.len(), seen.moments.all.len(), seen.answers.len());
-        news
+        entries
     }
 
-    /// A letter for each write: acknowledged and `k`ept, acknowledged and `l`ost, `r`efused, `u`nanswered.
-    pub fn writes(&self) -> String {
+    /// One letter for each write: acknowledged and `k`ept, acknowledged and `l`ost, `r`efused, or
+    /// `u`nanswered.
+    fn writes(&self) -> String {
         let seen = self.simulation.seen();
-        let letters = seen.ledger.writes.iter().map(|write| match write.answer {
+        let outcomes = seen.ledger.writes.iter().map(|write| match write.answer {
             None => 'u',
             Some((_, _, Some(_))) => 'r',
             Some(_) if write.lost.is_some() => 'l',
             Some(_) => 'k',
         });
-        letters.collect()
+        outcomes.collect()
     }
 
-    /// Measures the run as it is now. `None` for an unknown name, and for a node that is down.
+    /// The current value of a named measurement. `None` for an unknown name, and for a node that is down.
     pub fn measure(&self, name: &str) -> Option<String> {
         let node = |host| self.simulation.drill.node(self.simulation.setup.hosts.find(host).ok()?);
-        let writes = |letters: &[char]| self.writes().matches(letters).count();
+        let writes = |outcomes: &[char]| self.writes().matches(outcomes).count();
         let count = match name.split('.').collect::<Vec<_>>()[..] {
             ["acknowledged"] => writes(&['k', 'l']),
             ["lost"] => writes(&['l']),
@@ -142,6 +125,7 @@ impl Stepper {
             ["masters"] => {
                 self.simulation.seen().last.iter().flatten().filter(|state| state.takes_writes()).count()
             }
+            ["writes"] => return Some(self.writes()),
             ["id", host] => return Some(node(host)?.cluster_view()?.me().to_string()),
             ["keys", host] => node(host)?.keyspace().len(0),
             ["differ", one, other] => {

@@ -1,21 +1,26 @@
-//! Plays the experiment of each promise twice, with the promise and without it. The result is a [fork](lessons::forks),
-//! which the page draws. `book/PAGES.md` describes how to write an experiment.
+//! Plays the experiment of each promise twice, with the promise and without it, and records both runs for the
+//! page. `book/PAGES.md` describes how to write an experiment.
 //!
-//! - `script` is an experiment as `promises.toml` has it.
-//! - `run` plays one side: it reads the journal of the nodes, or of one of the `programs`, and takes each step when it is due.
-//! - [`pattern`] matches lines of the journal, and [`Values`] puts what was found into sentences and conditions.
-//! - [`Experiment`] makes a fork of two runs, and [`Catalog`] records and checks all forks.
+//! - [`Interpreter`] takes steps on a [`Stage`]. The scripts of figures and `play` blocks use it, too.
+//! - [`pattern`] matches journal lines, and [`Values`] puts the captured values into sentences and
+//!   conditions.
+//! - `script` is the format of an experiment, and `run` plays one branch, on nodes or on one of the
+//!   `programs`.
+//! - [`Experiment`] plays and checks both branches, and [`Catalog`] records and checks all experiments.
 
 mod catalog;
 mod experiment;
+mod interpreter;
 pub mod pattern;
 mod programs;
 mod run;
 mod script;
+mod stage;
 mod values;
 
 pub use catalog::Catalog;
 pub use experiment::{Experiment, RECORDED_SEED, SEEDS};
+pub use interpreter::Interpreter;
 pub use run::Run;
-pub use script::Branch;
+pub use stage::Stage;
 pub use values::Values;

@@ -1,14 +1,15 @@
-//! For authors: plays experiments from `promises.toml`, which needs no new build after a change.
+//! A tool for authors that plays the experiments in `promises.toml`. A change to that file needs no rebuild.
 
-use std::error::Error;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
+use anyhow::{Context, Error, Result, anyhow, bail};
 use clap::Parser;
-use forks::{Branch, Catalog, Experiment, RECORDED_SEED, SEEDS};
+use forks::{Catalog, Experiment, RECORDED_SEED, SEEDS};
 use lessons::forks::{Fork, Line};
+use lessons::steps::Branch;
 
-/// Plays a promise's experiment with the promise and without it, and prints the fork
+/// Plays a promise's experiment with the promise and without it, and prints both runs
 #[derive(Parser)]
 struct Cli {
     /// The chapter's number; without it, all chapters
@@ -21,10 +22,10 @@ struct Cli {
     /// Also print each log line and message, as the steps' patterns see them
     #[arg(long, conflicts_with_all = ["record", "check"])]
     journal: bool,
-    /// Write the fork for the page
+    /// Record the experiment for the page
     #[arg(long)]
     record: bool,
-    /// Play all seeds, and compare with the recorded fork
+    /// Play all seeds, and compare with the recording
     #[arg(long)]
     check: bool,
 }
@@ -33,23 +34,26 @@ fn main() -> ExitCode {
     match run(&Cli::parse(), &mut io::stdout()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("error: {error}");
+            eprintln!("error: {error:#}");
             ExitCode::FAILURE
         }
     }
 }
 
-fn run(cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
+fn run(cli: &Cli, out: &mut impl Write) -> Result<()> {
     let here = std::env::current_dir()?;
     let root = here.ancestors().find(|folder| folder.join("book/book.toml").is_file());
-    let root = root.ok_or("run this inside the workbook's folder")?;
+    let root = root.context("run this inside the workbook's folder")?;
     let promise = cli.promise.as_deref().unwrap_or_default();
     let prefix = cli.chapter.map(|chapter| lessons::forks::name(chapter, promise)).unwrap_or_default();
     let catalog = Catalog::load(root, |name| name.starts_with(&prefix))?;
     if let (Some(chapter), None) = (cli.chapter, catalog.experiments().next()) {
-        let ids: Vec<_> =
-            lessons::promises::load(root, chapter)?.into_iter().map(|promise| promise.id).collect();
-        return Err(format!("chapter {chapter} has only the promises {}", ids.join(", ")).into());
+        let ids: Vec<_> = lessons::promises::load(root, chapter)
+            .map_err(Error::msg)?
+            .into_iter()
+            .map(|promise| promise.id)
+            .collect();
+        bail!("chapter {chapter} has only the promises {}", ids.join(", "));
     }
     let mut problems = Vec::new();
     if cli.record {
@@ -64,38 +68,38 @@ fn run(cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
         for (name, experiment) in catalog.experiments() {
             writeln!(out, "\n# {name}")?;
             let shown =
-                experiment.as_ref().map_err(|why| why.as_str().into()).and_then(|one| show(one, cli, out));
-            problems.extend(shown.err().map(|why| format!("{name}: {why}")));
+                experiment.as_ref().map_err(|error| anyhow!("{error:#}")).and_then(|one| show(one, cli, out));
+            problems.extend(shown.err().map(|why| format!("{name}: {why:#}")));
         }
     }
-    if problems.is_empty() { Ok(()) } else { Err(problems.join("\nerror: ").into()) }
+    if problems.is_empty() { Ok(()) } else { Err(anyhow!(problems.join("\nerror: "))) }
 }
 
-/// Prints the fork. If there is none, it prints both runs as far as they went.
-fn show(experiment: &Experiment, cli: &Cli, out: &mut impl Write) -> Result<(), Box<dyn Error>> {
-    let fork = experiment.fork(cli.seed, &[]);
-    if cli.journal || fork.is_err() {
+/// Prints the experiment. If it fails, prints both runs as far as they got.
+fn show(experiment: &Experiment, cli: &Cli, out: &mut impl Write) -> Result<()> {
+    let recording = experiment.record(cli.seed, &[]);
+    if cli.journal || recording.is_err() {
         for branch in [Branch::With, Branch::Without] {
             let run = experiment.play(branch, cli.seed, cli.journal)?;
             let mut lines: Vec<_> =
-                run.lines.iter().map(|(_, line)| (line.at, format!("say: {}", line.text))).collect();
+                run.steps.lines.iter().map(|(_, line)| (line.at, format!("say: {}", line.text))).collect();
             if cli.journal {
-                lines.extend(run.journal.iter().map(|entry| (entry.at, entry.text.clone())));
+                lines.extend(run.steps.journal.iter().map(|entry| (entry.at, entry.text.clone())));
                 lines.sort_by_key(|(at, _)| *at);
             }
             writeln!(out, "## {branch}")?;
             lines.iter().try_for_each(|(at, text)| writeln!(out, "{at:>7} {text}"))?;
         }
     }
-    Ok(print(&fork?, out)?)
+    Ok(print(&recording?, out)?)
 }
 
-fn print(fork: &Fork, out: &mut impl Write) -> io::Result<()> {
+fn print(recording: &Fork, out: &mut impl Write) -> io::Result<()> {
     let list = |lines: &[Line]| {
         lines.iter().map(|line| format!("{:>7} {}\n", line.at, line.text)).collect::<Vec<_>>().concat()
     };
-    writeln!(out, "{}\n{}◆ {}", fork.change, list(&fork.shared), fork.question)?;
-    for (branch, side) in [(Branch::With, &fork.with), (Branch::Without, &fork.without)] {
+    writeln!(out, "{}\n{}◆ {}", recording.change, list(&recording.shared), recording.question)?;
+    for (branch, side) in [(Branch::With, &recording.with), (Branch::Without, &recording.without)] {
         writeln!(
             out,
             "{branch}: {}\n{}      ⇨ {}  {}",

@@ -1,7 +1,9 @@
-//! Patterns for lines of the journal: `{leader} log: +elected-leader`. They are written like the sentences that use what
-//! they capture, and a log line's `+` and `(` need no escape.
+//! Patterns for journal lines, such as `{leader} log: +elected-leader`. Unlike regular expressions, they
+//! share their syntax with the sentences that use the captured values, and `+` and `(` need no escaping.
 
 use std::collections::BTreeMap;
+
+use anyhow::{Result, bail};
 
 use crate::Values;
 
@@ -11,22 +13,22 @@ pub type Captures = BTreeMap<String, String>;
 /// A part of a pattern or a sentence.
 #[derive(Clone, Copy)]
 pub enum Piece<'a> {
-    /// Text that stands for itself.
+    /// Literal text.
     Text(&'a str),
     /// Any text.
     Star,
-    /// What stands between braces.
+    /// The name or expression between braces.
     Value(&'a str),
 }
 
-/// The parts of a pattern or a sentence.
-pub fn parse(text: &str) -> Result<Vec<Piece<'_>>, String> {
+/// Splits a pattern or a sentence into its parts.
+pub fn parse(text: &str) -> Result<Vec<Piece<'_>>> {
     let (mut pieces, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {
         let (piece, length) = match (rest.as_bytes(), rest.find('}')) {
             ([b'{', b'{', ..] | [b'}', b'}', ..], _) => (Piece::Text(&rest[..1]), 2),
             ([b'{', ..], Some(end)) => (Piece::Value(&rest[1..end]), end + 1),
-            ([b'{' | b'}', ..], _) => return Err(format!("`{text}` has a single brace: write it twice")),
+            ([b'{' | b'}', ..], _) => bail!("`{text}` has a single brace: write it twice"),
             ([b'*', ..], _) => (Piece::Star, 1),
             _ => {
                 let end = rest.find(['{', '}', '*']).unwrap_or(rest.len());
@@ -39,7 +41,8 @@ pub fn parse(text: &str) -> Result<Vec<Piece<'_>>, String> {
     Ok(pieces)
 }
 
-/// What the pattern captures, if the line begins with it. A name in `known` matches only its value.
+/// Matches the pattern against the start of the line, and returns the captures. A name in `known` matches
+/// only its value.
 pub fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Option<Captures> {
     let Some((first, rest)) = pattern.split_first() else { return Some(Captures::new()) };
     let from = |end: usize| find(rest, line.get(end..)?, known);
@@ -60,7 +63,6 @@ pub fn find(pattern: &[Piece<'_>], line: &str, known: &Captures) -> Option<Captu
     }
 }
 
-/// What is captured can be put into a sentence.
 impl Values for Captures {
     fn value(&self, name: &str) -> Option<String> {
         self.get(name).cloned()
@@ -87,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_has_one_value() {
+    fn a_bound_name_matches_only_its_value() {
         assert!(captured("for {known}", "for s1").is_some());
         assert_eq!(captured("for {known}", "for s12"), None);
         assert_eq!(captured("{a} for {a}", "s2 for s3"), None);

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use anyhow::{Context, Result, anyhow};
 use serde_json::Value;
 
 use crate::pattern::{self, Piece};
@@ -11,13 +12,13 @@ pub trait Values {
     /// The value of this name, if it has one.
     fn value(&self, name: &str) -> Option<String>;
 
-    /// Whether the step with this id has happened.
-    fn happened(&self, id: &str) -> Result<bool, String> {
-        Err(format!("no step has the id `{id}`"))
+    /// Whether the step with this ID has happened.
+    fn happened(&self, id: &str) -> Result<bool> {
+        Err(anyhow!("no step has the id `{id}`"))
     }
 
     /// Computes `a`, `'text'` or `a - b`, from left to right.
-    fn compute(&self, expression: &str) -> Result<String, String> {
+    fn compute(&self, expression: &str) -> Result<String> {
         if let Some(text) = expression.strip_prefix('\'').and_then(|rest| rest.strip_suffix('\'')) {
             return Ok(text.into());
         }
@@ -25,7 +26,7 @@ pub trait Values {
             let literal = expression.parse::<i64>().ok().map(|number| number.to_string());
             return literal
                 .or_else(|| self.value(expression))
-                .ok_or_else(|| format!("`{expression}` has no value"));
+                .with_context(|| format!("`{expression}` has no value"));
         };
         let (left, right) = (self.number(left)?, self.number(right)?);
         let result = match operator {
@@ -36,17 +37,20 @@ pub trait Values {
             "%" => left.checked_rem(right),
             _ => None,
         };
-        result.map(|number| number.to_string()).ok_or_else(|| format!("cannot compute `{expression}`"))
+        result.map(|number| number.to_string()).with_context(|| format!("cannot compute `{expression}`"))
     }
 
-    /// Computes a whole number.
-    fn number(&self, expression: &str) -> Result<i64, String> {
+    /// Computes an expression whose value must be an integer.
+    fn number(&self, expression: &str) -> Result<i64> {
         let value = self.compute(expression)?;
-        value.parse().map_err(|_| format!("`{expression}` is `{value}`, which is not a whole number"))
+        value
+            .parse()
+            .ok()
+            .with_context(|| format!("`{expression}` is `{value}`, which is not a whole number"))
     }
 
     /// Replaces each `{expression}` in a text.
-    fn fill(&self, text: &str) -> Result<String, String> {
+    fn fill(&self, text: &str) -> Result<String> {
         let filled = pattern::parse(text)?.into_iter().map(|piece| match piece {
             Piece::Text(text) => Ok(text.into()),
             Piece::Star => Ok("*".into()),
@@ -59,8 +63,8 @@ pub trait Values {
         filled.collect()
     }
 
-    /// The same for a field of an act.
-    fn fill_field(&self, field: &Value) -> Result<Value, String> {
+    /// Replaces each `{expression}` in a field of an act.
+    fn fill_field(&self, field: &Value) -> Result<Value> {
         match field {
             Value::String(text) => self.fill(text).map(Value::String),
             Value::Array(list) => list.iter().map(|item| self.fill_field(item)).collect(),
@@ -68,8 +72,8 @@ pub trait Values {
         }
     }
 
-    /// Says which of the conditions is the first that does not hold. A comparison without a value does not hold.
-    fn unmet(&self, conditions: &[String]) -> Result<Option<String>, String> {
+    /// Describes the first condition that does not hold. A comparison with a missing value does not hold.
+    fn unmet(&self, conditions: &[String]) -> Result<Option<String>> {
         for condition in conditions {
             let comparison =
                 COMPARISONS.iter().find_map(|(sign, test)| Some((condition.split_once(sign)?, test)));
@@ -84,7 +88,7 @@ pub trait Values {
             let why = match (self.compute(left), self.compute(right)) {
                 (Ok(left), Ok(right)) if test(compare(&left, &right)) => continue,
                 (Ok(left), Ok(right)) => format!("the values are {left} and {right}"),
-                (Err(why), _) | (_, Err(why)) => why,
+                (Err(why), _) | (_, Err(why)) => why.to_string(),
             };
             return Ok(Some(format!("`{condition}` does not hold: {why}")));
         }
@@ -129,7 +133,7 @@ mod tests {
             (name == "lost").then(|| "9".into())
         }
 
-        fn happened(&self, id: &str) -> Result<bool, String> {
+        fn happened(&self, id: &str) -> Result<bool> {
             Ok(id == "led")
         }
     }
@@ -138,7 +142,7 @@ mod tests {
     fn fills_sentences() {
         let text = NineLost.fill("{lost - 6 * 512:bytes} in {lost * 100:seconds} s, {{a}}*");
         assert_eq!(text.unwrap(), "1.5 KB in 0.9 s, {a}*");
-        assert!(NineLost.fill("{lots}").unwrap_err().contains("`lots` has no value"));
+        assert!(NineLost.fill("{lots}").unwrap_err().to_string().contains("`lots` has no value"));
         assert_eq!(NineLost.fill("{lost % 4}").unwrap(), "1");
         assert!(NineLost.fill("{lost / 0}").is_err());
     }

@@ -1,4 +1,5 @@
-//! The check notices an experiment that does not show what it says, and the page's engine replays what was recorded.
+//! The check rejects an experiment that does not show what it claims, and the engine replays what was
+//! recorded.
 
 use std::fs;
 use std::path::Path;
@@ -32,10 +33,10 @@ without = { answer = "no", outcome = "{lost} lost", if = ["lost == 1"] }
 "#;
 
 fn load(root: &TempDir, promises: &str) -> Catalog {
-    let room = root.path().join("solutions/a");
-    fs::create_dir_all(room.join("exercises")).unwrap();
-    fs::write(room.join("exercises/0.1.toml"), "").unwrap();
-    fs::write(room.join("promises.toml"), promises).unwrap();
+    let lab = root.path().join("solutions/a");
+    fs::create_dir_all(lab.join("exercises")).unwrap();
+    fs::write(lab.join("exercises/0.1.toml"), "").unwrap();
+    fs::write(lab.join("promises.toml"), promises).unwrap();
     Catalog::load(root.path(), |_| true).unwrap()
 }
 
@@ -45,22 +46,23 @@ fn recorded(root: &Path, name: &str) -> Fork {
 }
 
 #[test]
-fn the_check_finds_each_kind_of_slip() {
+fn the_check_reports_each_kind_of_authoring_error() {
     let root = TempDir::new().unwrap();
     load(&root, PROMISES).record().unwrap();
     assert_eq!(load(&root, PROMISES).check(), []);
-    let fork = recorded(root.path(), "ch00-copy");
-    assert_eq!([fork.with.outcome, fork.without.writes], ["c has 1", "l"]);
-    let by_luck = format!("lost == 0\", \"time.ok == {}", fork.with.lines[0].at);
-    for (right, wrong, complaint) in [
+    let recording = recorded(root.path(), "ch00-copy");
+    assert_eq!([recording.with.outcome, recording.without.writes], ["c has 1", "l"]);
+    let seed_dependent = format!("lost == 0\", \"time.ok == {}", recording.with.lines[0].at);
+    for (right, wrong, expected) in [
         ("lost == 1", "lost == 2", "the values are 1 and 2"),
         ("lost == 1", "lost >= 0", "hold here, too"),
         ("lost == 1", "not okay", "no step has the id `okay`"),
-        ("lost == 0", &by_luck, "the seeds ["),
+        ("lost == 0", &seed_dependent, "the seeds ["),
         ("You write.", "You type.", "differs from the recorded one"),
         ("at = 100", "at = 900", "step 1 of `shared` does not happen"),
         ("then = [", "then = [{ on = 'never' },", "happens in neither run"),
         ("then = [", "then = [{ say = 'Early.' },", "comes after a line of `then`"),
+        ("id = \"ok\"", "after = \"none\"", "no step has the id `none`"),
         ("delay", "dealy", "unknown field `dealy`"),
         ("to = [\"b\"]", "to = [\"z\"]", "no host \"z\""),
         ("\"0.1\"", "\"0.2\"", "no exercise 0.2"),
@@ -68,7 +70,7 @@ fn the_check_finds_each_kind_of_slip() {
         (&PROMISES[PROMISES.find("[promise.experiment]").unwrap()..], "", "has no experiment"),
     ] {
         let problems = load(&root, &PROMISES.replace(right, wrong)).check();
-        assert!(matches!(&problems[..], [(_, why)] if why.contains(complaint)), "{wrong}: {problems:?}");
+        assert!(matches!(&problems[..], [(_, why)] if why.contains(expected)), "{wrong}: {problems:?}");
     }
 }
 
@@ -76,11 +78,13 @@ fn ask(request: &Value) -> Value {
     serde_json::from_str(&play::run(&request.to_string())).unwrap()
 }
 
-/// The two requests differ only in their wrong answers, so the engine must not answer the second from its memory.
+/// The two requests differ only in their wrong answers, so the engine must not answer the second from its
+/// cached run.
 #[test]
-fn the_engine_replays_both_sides_of_a_fork() {
-    let fork = recorded(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.."), "ch05-a-majority-of-all");
-    for side in [fork.with, fork.without] {
+fn the_engine_replays_both_runs_of_an_experiment() {
+    let recording =
+        recorded(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.."), "ch05-a-majority-of-all");
+    for side in [recording.with, recording.without] {
         let run = ask(&side.request.unwrap());
         let lost = run["writes"].as_array().unwrap().iter().filter(|write| !write["lost"].is_null());
         assert_eq!(lost.count(), side.writes.matches('l').count());
@@ -94,7 +98,7 @@ fn the_engine_replays_both_sides_of_a_fork() {
 }
 
 #[test]
-fn a_flood_ends_the_run_with_a_sentence() {
+fn a_message_flood_ends_the_run_with_an_error() {
     let flood = ["7.1/pongs-are-answered"];
     let mistakes = json!({"A": flood, "B": flood, "C": flood});
     let run = ask(&json!({"version": 1, "scene": "lone-majority", "mistakes": mistakes, "until": 20_000}));
@@ -102,9 +106,9 @@ fn a_flood_ends_the_run_with_a_sentence() {
 }
 
 #[test]
-fn the_engine_says_what_is_wrong_with_a_scene() {
+fn an_invalid_scene_is_rejected_with_a_reason() {
     let one = ["a: master"];
-    for (scene, mistakes, complaint) in [
+    for (scene, mistakes, expected) in [
         (json!({"hosts": []}), json!({}), "needs a master"),
         (json!({"hosts": vec!["a: master"; 13]}), json!({}), "at most 12"),
         (json!({"hosts": ["a: master", "a: master"]}), json!({}), "twice"),
@@ -122,6 +126,6 @@ fn the_engine_says_what_is_wrong_with_a_scene() {
         (json!({"hosts": one}), json!({"a": ["5.1/gone"]}), "does not have the wrong answer"),
     ] {
         let run = ask(&json!({"version": 1, "scene": scene, "mistakes": mistakes, "until": 1}));
-        assert!(run["error"].as_str().is_some_and(|error| error.contains(complaint)), "{scene}: {run}");
+        assert!(run["error"].as_str().is_some_and(|error| error.contains(expected)), "{scene}: {run}");
     }
 }

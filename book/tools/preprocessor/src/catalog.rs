@@ -1,7 +1,7 @@
 //! The exercises of all labs, as `tests/lab-N/catalog.json` lists them.
 //!
-//! The catalogues are there with and without the reference answers, so that a book without solutions still knows what
-//! there is to do.
+//! The catalogues do not depend on the reference answers, so a book without solutions still has its
+//! exercises.
 
 use std::path::{Path, PathBuf};
 
@@ -16,15 +16,16 @@ pub struct Catalog {
     pub tasks: Vec<Exercise>,
     /// The labs that the main path through the book leaves out.
     pub detours: Vec<u32>,
-    /// The files they were read from.
+    /// The catalogue files that were read.
     pub files: Vec<PathBuf>,
 }
 
 impl Catalog {
-    /// Reads the catalogues below `root`, the folder of the repository. One that cannot be read is none: the score says so.
+    /// Reads the catalogues of the repository at `root`. An invalid one is skipped, because the scorer
+    /// reports it.
     pub fn read(root: &Path) -> Catalog {
         let mut catalog = Catalog::default();
-        // Some numbers may be missing while a lab is written.
+        // Lab numbers may have gaps while a lab is being written.
         for lab in 0..32 {
             let file = root.join(format!("tests/lab-{lab}/catalog.json"));
             let Ok(text) = std::fs::read_to_string(&file) else { continue };
@@ -38,7 +39,7 @@ impl Catalog {
         catalog
     }
 
-    /// An exercise by its id.
+    /// Looks up an exercise by its ID.
     pub fn get(&self, id: &str) -> Option<&Exercise> {
         self.exercises.iter().find(|exercise| exercise.id == id)
     }
@@ -54,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn this_books_exercises_are_all_there() {
+    fn the_catalog_has_the_exercises_of_this_book() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         let catalog = Catalog::read(&root);
         let ids: Vec<&str> = catalog.of_lab(8).map(|exercise| exercise.id.as_str()).collect();

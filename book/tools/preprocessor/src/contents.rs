@@ -1,10 +1,11 @@
-//! What a book holds, page by page: sections, what is shown in them, and how much there is to read.
+//! An outline of the book: each page's sections, the figures and sessions in them, and the amount to read.
 //!
-//! Collected from the chapters as they were written, before anything is expanded: the index of the syllabus links to
-//! sections and figures by it, and the times at the head of each chapter are counted from it.
+//! It is collected from the chapter sources before any directive is expanded. The syllabus index uses it for
+//! links, and the reading times are computed from it.
 
 use std::path::Path;
 
+use anyhow::{Context, Result};
 pub use lessons::section::Section;
 use mdbook_preprocessor::book::Book;
 
@@ -12,7 +13,7 @@ use crate::markdown::{self, Part};
 use crate::mistakes::MARK;
 use crate::{expand, include, promises};
 
-/// All pages of a book, in its order.
+/// All pages of a book, in order.
 #[derive(Debug, Default)]
 pub struct Contents {
     /// The pages.
@@ -22,21 +23,21 @@ pub struct Contents {
 /// One page.
 #[derive(Debug, Default)]
 pub struct Page {
-    /// The file, from the folder with the chapters: `ch02-offsets.md`.
+    /// The path relative to `book/src`, such as `ch02-offsets.md`.
     pub path: String,
-    /// As the table of contents names it.
+    /// The name in the table of contents.
     pub name: String,
     /// The number that a chapter's name begins with.
     pub number: Option<u32>,
     /// Its headings, from the top.
     pub sections: Vec<Section>,
-    /// What is shown there.
+    /// Its figures, sessions and common mistakes.
     pub shown: Vec<Shown>,
-    /// What there is to read on the way through.
-    pub way: Amount,
-    /// What there is to read in the sections named in [`EXTRAS`].
+    /// The amount to read outside the optional sections.
+    pub core: Amount,
+    /// The amount to read in the optional sections, see [`EXTRAS`].
     pub extras: Amount,
-    /// While the page is read: is this the section with the extras?
+    /// While the page is being parsed: whether the current section is optional.
     pub(crate) in_extras: bool,
 }
 
@@ -44,14 +45,14 @@ pub struct Page {
 const EXTRAS: [&str; 4] =
     ["Extras", "Which promise is missing?", "Check your understanding", "Further reading"];
 
-/// Something that a page shows, under its last heading.
+/// A figure, session or common mistake on a page.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Shown {
     /// `figure`, `plot`, `table`, `transcript`, `session` or `mistake`.
     pub kind: &'static str,
     /// The name of the recording or session; empty for a mistake.
     pub name: String,
-    /// The index of the section; there is one from the title on.
+    /// The index of its section. The page title starts the first section.
     pub section: usize,
 }
 
@@ -60,16 +61,16 @@ pub struct Shown {
 pub struct Amount {
     /// Words outside of code blocks: text, tables, boxes and folded answers.
     pub words: usize,
-    /// Lines of listings and of terminal sessions, blank ones aside.
+    /// Non-blank lines of listings and terminal sessions.
     pub lines: usize,
     /// Figures, transcripts, plots and recorded tables.
     pub drawings: usize,
-    /// Commands of terminal sessions that a reader can type along.
+    /// Commands in terminal sessions.
     pub commands: usize,
 }
 
 impl Contents {
-    /// Reads all chapters. `src` is the folder they are in.
+    /// Reads all chapters from the folder `src`.
     pub fn collect(book: &Book, src: &Path) -> Contents {
         let pages = book.chapters().filter_map(|chapter| {
             let path = chapter.source_path.as_ref()?.to_str()?.replace('\\', "/");
@@ -78,14 +79,14 @@ impl Contents {
             let mut page = Page { path, name: chapter.name.clone(), number, ..Page::default() };
             page.read(&chapter.content, &folder);
             if let Some(number) = number.filter(|_| chapter.content.contains("{{#promises}}")) {
-                page.way.words += promises::words(&expand::root(src), number);
+                page.core.words += promises::words(&expand::root(src), number);
             }
             Some(page)
         });
         Contents { pages: pages.collect() }
     }
 
-    /// A page by its file.
+    /// Looks up a page by its path.
     pub fn page(&self, path: &str) -> Option<&Page> {
         self.pages.iter().find(|page| page.path == path)
     }
@@ -93,18 +94,18 @@ impl Contents {
     /// The page and section of a link like `ch02-offsets.md#the-backlog`.
     ///
     /// # Errors
-    /// What of it does not exist.
-    pub fn section(&self, link: &str) -> Result<(&Page, &Section), String> {
+    /// If the page or the section does not exist.
+    pub fn section(&self, link: &str) -> Result<(&Page, &Section)> {
         let (path, fragment) = link.split_once('#').unwrap_or((link, ""));
-        let page = self.page(path).ok_or_else(|| format!("the book has no page `{path}`"))?;
+        let page = self.page(path).with_context(|| format!("the book has no page `{path}`"))?;
         let section = page.sections.iter().find(|section| section.fragment == fragment);
-        section.map(|section| (page, section)).ok_or_else(|| match fragment {
+        section.map(|section| (page, section)).with_context(|| match fragment {
             "" => format!("`{link}` names no section"),
             _ => format!("`{path}` has no section `#{fragment}`"),
         })
     }
 
-    /// The first place that shows this; a session may be on several pages, so it is asked for as `PAGE NAME`.
+    /// Finds the first page that shows this item. Session names are not unique, so `name` can be `PAGE NAME`.
     pub fn shown(&self, kind: &str, name: &str) -> Option<(&Page, &Shown)> {
         let (path, name) = match name.split_once(' ') {
             Some((path, name)) => (Some(path), name),
@@ -139,7 +140,7 @@ impl Page {
     fn read_code(&mut self, content: &str, session: bool, folder: &Path) {
         let include = content.strip_prefix("{{#include").and_then(|rest| rest.strip_suffix("}}"));
         let lines = match include.map(|argument| include::read(folder, argument)) {
-            // What cannot be included is reported where the page is expanded.
+            // A failed include is reported when the page is expanded.
             Some(included) => included.map_or(0, |text| text.lines().filter(|line| !line.is_empty()).count()),
             None => usize::from(!(content.is_empty() || session && is_directive(content))),
         };
@@ -148,9 +149,9 @@ impl Page {
         amount.commands += usize::from(session && content.starts_with("$ "));
     }
 
-    /// Where the section that is being read is counted.
+    /// The counter for the current section.
     fn amount(&mut self) -> &mut Amount {
-        if self.in_extras { &mut self.extras } else { &mut self.way }
+        if self.in_extras { &mut self.extras } else { &mut self.core }
     }
 
     fn read_prose(&mut self, line: &str, content: &str) {
@@ -180,13 +181,13 @@ impl Page {
 
     fn begin(&mut self, section: Section) {
         let Section { title, fragment: base } = section;
-        // mdBook numbers what occurs again.
+        // mdBook appends a number to a repeated ID.
         let taken = |id: &str| self.sections.iter().any(|section| section.fragment == id);
         let mut id = base.clone();
-        let mut again = 1;
+        let mut suffix = 1;
         while taken(&id) {
-            id = format!("{base}-{again}");
-            again += 1;
+            id = format!("{base}-{suffix}");
+            suffix += 1;
         }
         self.sections.push(Section { title, fragment: id });
     }
@@ -197,7 +198,7 @@ impl Page {
     }
 }
 
-/// `#wait …` and the like are not shown.
+/// Whether this is a session directive such as `#wait …`, which the page does not show.
 fn is_directive(line: &str) -> bool {
     line.strip_prefix('#').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_lowercase()))
 }
@@ -231,23 +232,23 @@ mod tests {
         for (link, what) in
             [("no.md#x", "no page `no.md`"), ("of-it.md", "no section"), ("of-it.md#x", "`#x`")]
         {
-            let error = contents.section(link).unwrap_err();
+            let error = contents.section(link).unwrap_err().to_string();
             assert!(error.contains(what), "{error}");
         }
     }
 
     #[test]
-    fn extras_are_counted_by_themselves() {
+    fn optional_sections_are_counted_separately() {
         let text = "# A\n\none\n\n## Extras\n\ntwo words\n\n### More\n\nfour\n\n## After\n\nfive\n";
         let chapter = Chapter::new("A", text.to_string(), "a.md", Vec::new());
         let book = Book::new_with_items(vec![BookItem::Chapter(chapter)]);
         let page = &Contents::collect(&book, Path::new("")).pages[0];
-        // With the words of the headings.
-        assert_eq!((page.way.words, page.extras.words), (4, 5));
+        // The counts include the headings.
+        assert_eq!((page.core.words, page.extras.words), (4, 5));
     }
 
     #[test]
-    fn a_heading_may_name_its_id() {
+    fn a_heading_can_have_an_explicit_id() {
         let section =
             |title: &str, fragment: &str| Section { title: title.into(), fragment: fragment.into() };
         assert_eq!(
@@ -258,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_is_found_in_its_section() {
+    fn figures_and_sessions_are_found_in_their_sections() {
         let contents = contents();
         for (kind, name) in
             [("figure", "one"), ("session", "pair"), ("session", "of-it.md pair"), ("mistake", "")]
@@ -271,9 +272,9 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_is_counted_by_its_kind() {
+    fn words_lines_drawings_and_commands_are_counted_separately() {
         let contents = contents();
-        let amount = contents.pages[0].way;
+        let amount = contents.pages[0].core;
         assert_eq!((amount.lines, amount.drawings, amount.commands), (5, 1, 1), "{amount:?}");
         assert_eq!(amount.words, 24, "{amount:?}");
     }

@@ -1,15 +1,16 @@
-//! What was counted in a run: plots and tables, as data.
+//! The data of plots and tables.
 //!
-//! A recording is a run to look at ([`trace::Trace`]), or numbers that came out of runs. All are kept as JSON in
-//! `book/src/traces`, so that a page is drawn from a file that can be read, compared and recorded again.
+//! A recording is a trace of a run ([`trace::Trace`]), or numbers measured in runs. All recordings are stored
+//! as JSON in `book/src/traces`, so that they can be read, compared and recorded again.
 
 mod format;
 mod json;
 
+use anyhow::{Result, bail};
 use serde::{Deserialize, Serialize};
 use trace::Trace;
 
-/// What `cargo book record` writes into one file.
+/// The content of one file that `cargo book record` writes.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Recording {
     /// A run, for `{{#transcript}}` and `{{#figure}}`.
@@ -38,7 +39,7 @@ impl From<Table> for Recording {
     }
 }
 
-/// What a number counts. It decides how the number is written, and where an axis has its ticks.
+/// The unit of a number. It determines how the number is formatted, and where an axis has its ticks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Unit {
     /// A plain number: `12,500`.
@@ -48,10 +49,10 @@ pub enum Unit {
     /// Bytes, in powers of 1024 as Redis counts them: `64 KiB`.
     #[serde(rename = "bytes")]
     Bytes,
-    /// Bytes in a second: `1.5 MiB/s`.
+    /// Bytes per second: `1.5 MiB/s`.
     #[serde(rename = "bytes/s")]
     BytesPerSecond,
-    /// Bits in a second, in powers of 1000 as networks count them: `25 Mb/s`.
+    /// Bits per second, in powers of 1000: `25 Mb/s`.
     #[serde(rename = "bits/s")]
     BitsPerSecond,
     /// Milliseconds: `250 ms`, `2.5 s`.
@@ -60,7 +61,7 @@ pub enum Unit {
     /// Microseconds: `40 µs`.
     #[serde(rename = "us")]
     Micros,
-    /// Hundredths: `12 %`.
+    /// Percent: `12 %`.
     #[serde(rename = "percent")]
     Percent,
 }
@@ -68,12 +69,12 @@ pub enum Unit {
 /// One axis of a plot.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Axis {
-    /// What it shows, in a few words: "bytes sent by the master".
+    /// The label, such as "bytes sent by the master".
     pub name: String,
-    /// What its numbers count.
+    /// The unit of its values.
     #[serde(default)]
     pub unit: Unit,
-    /// Equal distances are equal factors. Every value must then be above zero.
+    /// Whether the scale is logarithmic. Every value must then be above zero.
     #[serde(default, skip_serializing_if = "is_false")]
     pub log: bool,
 }
@@ -90,40 +91,41 @@ impl Axis {
     }
 }
 
-/// How the points of a plot are joined.
+/// How a plot is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Shape {
-    /// By straight lines: something depends on something.
+    /// Points joined by straight lines.
     Lines,
-    /// By steps: a value holds until the next one.
+    /// Points joined by steps: a value holds until the next one.
     Steps,
-    /// Not at all: a bar for each series, side by side in each category.
+    /// One bar for each series, side by side in each category.
     Bars,
-    /// Not at all: bars end to end, whose sum means something too.
+    /// Stacked bars, for values whose sum is meaningful.
     Stacked,
 }
 
-/// Points that belong together.
+/// One data series of a plot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Series {
-    /// What they are, for the legend.
+    /// Its name in the legend.
     pub name: String,
-    /// Worked out by a formula rather than counted in a run: drawn as a thin line without marks.
+    /// Whether it is computed by a formula rather than measured. It is then drawn as a thin line without
+    /// markers.
     #[serde(default, skip_serializing_if = "is_false")]
     pub formula: bool,
-    /// The points, from left to right. With bars, the first number is the place of the category.
+    /// The points, from left to right. With bars, the first number is the index of the category.
     pub points: Vec<(f64, f64)>,
 }
 
-/// A line across the whole plot, with a word at it.
+/// A labelled line across the whole plot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Mark {
-    /// The axis that it belongs to: a mark of `x` is upright.
+    /// The axis that it belongs to. A mark on `x` is vertical.
     pub axis: Which,
-    /// Where on that axis.
+    /// Its value on that axis.
     pub at: f64,
-    /// What is there.
+    /// Its label.
     pub label: String,
 }
 
@@ -137,35 +139,35 @@ pub enum Which {
     Y,
 }
 
-/// Numbers to draw.
+/// A plot and its data.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plot {
-    /// What it shows, in a few words.
+    /// A short title.
     pub title: String,
     /// How it is drawn.
     pub shape: Shape,
-    /// What varies. With bars only its name is used, over the categories.
+    /// The independent variable. A bar chart uses only its name.
     pub x: Axis,
-    /// What comes of it.
+    /// The dependent variable.
     pub y: Axis,
-    /// With bars: what each place on the first axis stands for.
+    /// The category names of a bar chart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub categories: Vec<String>,
-    /// Lines across.
+    /// Lines across the plot.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub marks: Vec<Mark>,
-    /// The points.
+    /// The data.
     pub series: Vec<Series>,
 }
 
 impl Plot {
-    /// A plot of lines or steps, without points so far.
+    /// An empty line or step plot.
     pub fn new(title: &str, shape: Shape, x: Axis, y: Axis) -> Plot {
         let (categories, marks, series) = (Vec::new(), Vec::new(), Vec::new());
         Plot { title: title.into(), shape, x, y, categories, marks, series }
     }
 
-    /// A plot of bars, without bars so far.
+    /// An empty bar chart.
     pub fn bars<S: Into<String>>(
         title: &str,
         shape: Shape,
@@ -177,14 +179,14 @@ impl Plot {
         Plot { categories, ..Plot::new(title, shape, Axis::new(x, Unit::Number), y) }
     }
 
-    /// Adds points that were counted.
+    /// Adds a series of measured points.
     #[must_use]
     pub fn series(mut self, name: &str, points: impl IntoIterator<Item = (f64, f64)>) -> Plot {
         self.series.push(Series { name: name.into(), formula: false, points: points.into_iter().collect() });
         self
     }
 
-    /// Adds points that a formula gives.
+    /// Adds a series of points that a formula gives.
     #[must_use]
     pub fn formula(mut self, name: &str, points: impl IntoIterator<Item = (f64, f64)>) -> Plot {
         self.series.push(Series { name: name.into(), formula: true, points: points.into_iter().collect() });
@@ -194,10 +196,10 @@ impl Plot {
     /// Adds a bar for each category, in their order.
     #[must_use]
     pub fn bar(self, name: &str, values: impl IntoIterator<Item = f64>) -> Plot {
-        self.series(name, values.into_iter().enumerate().map(|(place, value)| (place as f64, value)))
+        self.series(name, values.into_iter().enumerate().map(|(index, value)| (index as f64, value)))
     }
 
-    /// Adds a line across.
+    /// Adds a labelled line across the plot.
     #[must_use]
     pub fn mark(mut self, axis: Which, at: f64, label: &str) -> Plot {
         self.marks.push(Mark { axis, at, label: label.into() });
@@ -209,36 +211,36 @@ impl Plot {
         matches!(self.shape, Shape::Bars | Shape::Stacked)
     }
 
-    /// What would make it impossible to draw, or misleading.
-    pub fn check(&self) -> Result<(), String> {
+    /// Checks that the plot can be drawn, and is not misleading.
+    pub fn check(&self) -> Result<()> {
         if self.series.is_empty() || self.series.iter().any(|series| series.points.is_empty()) {
-            return Err("a plot needs series, and each series needs points".into());
+            bail!("a plot needs series, and each series needs points");
         }
         for (index, series) in self.series.iter().enumerate() {
             let name = &series.name;
             if self.series[..index].iter().any(|other| other.name == *name) {
-                return Err(format!("two series are called \"{name}\""));
+                bail!("two series are called \"{name}\"");
             }
             let numbers = || series.points.iter().flat_map(|&(x, y)| [x, y]);
             if !numbers().all(f64::is_finite) {
-                return Err(format!("\"{name}\" has a value that is not a number"));
+                bail!("\"{name}\" has a value that is not a number");
             }
             let below = |axis: &Axis, value: f64| axis.log && value <= 0.0;
             if series.points.iter().any(|&(x, y)| below(&self.x, x) || below(&self.y, y)) {
-                return Err(format!("\"{name}\" goes down to zero, which a logarithmic axis never reaches"));
+                bail!("\"{name}\" goes down to zero, which a logarithmic axis never reaches");
             }
             if self.has_bars() {
-                let places = 0..self.categories.len();
-                let known = |x: f64| x.fract() == 0.0 && x >= 0.0 && places.contains(&(x as usize));
+                let indexes = 0..self.categories.len();
+                let known = |x: f64| x.fract() == 0.0 && x >= 0.0 && indexes.contains(&(x as usize));
                 if !series.points.iter().all(|&(x, y)| known(x) && y >= 0.0) {
-                    return Err(format!("\"{name}\" has a bar without a category, or below zero"));
+                    bail!("\"{name}\" has a bar without a category, or below zero");
                 }
             } else if !series.points.is_sorted_by(|left, right| left.0 <= right.0) {
-                return Err(format!("the points of \"{name}\" must be in order, from left to right"));
+                bail!("the points of \"{name}\" must be in order, from left to right");
             }
         }
         if self.has_bars() && (self.y.log || self.categories.is_empty()) {
-            return Err("bars need categories, and an axis that begins at zero".into());
+            bail!("bars need categories, and an axis that begins at zero");
         }
         Ok(())
     }
@@ -249,7 +251,7 @@ impl Plot {
 pub struct Column {
     /// Its heading.
     pub name: String,
-    /// What its numbers count.
+    /// The unit of its numbers.
     #[serde(default)]
     pub unit: Unit,
 }
@@ -260,7 +262,7 @@ pub struct Column {
 pub enum Cell {
     /// A number, in the unit of its column.
     Number(f64),
-    /// Words, in which `code` may stand between backticks.
+    /// Text, with `code` between backticks.
     Text(String),
 }
 
@@ -288,7 +290,7 @@ impl From<String> for Cell {
     }
 }
 
-/// How numbers came about that no simulator can repeat.
+/// The origin of numbers that were measured on a real machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Measured {
     /// The command that measures them.
@@ -297,18 +299,18 @@ pub struct Measured {
     pub machine: String,
     /// What was measured, with its version.
     pub with: String,
-    /// The day.
+    /// The date of the measurement.
     pub date: String,
 }
 
-/// Rows of numbers and words.
+/// A table and its data.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Table {
-    /// What it shows, in a few words.
+    /// A short title.
     pub title: String,
     /// The columns.
     pub columns: Vec<Column>,
-    /// For a table in `traces/measured`: where its numbers come from. The page says so.
+    /// For a table in `traces/measured`: the origin of its numbers, which the page shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measured: Option<Measured>,
     /// The rows, each with a cell for every column.
@@ -316,7 +318,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// A table without rows so far.
+    /// A table without rows.
     pub fn new(title: &str, columns: &[(&str, Unit)]) -> Table {
         let columns = columns.iter().map(|&(name, unit)| Column { name: name.into(), unit }).collect();
         Table { title: title.into(), columns, measured: None, rows: Vec::new() }
@@ -329,10 +331,10 @@ impl Table {
         self
     }
 
-    /// What would make it impossible to show.
-    pub fn check(&self) -> Result<(), String> {
+    /// Checks that the table has rows, and that all of them are complete.
+    pub fn check(&self) -> Result<()> {
         if self.rows.is_empty() || self.rows.iter().any(|row| row.len() != self.columns.len()) {
-            return Err("a table needs rows, and each row a cell for every column".into());
+            bail!("a table needs rows, and each row a cell for every column");
         }
         Ok(())
     }

@@ -1,15 +1,18 @@
-//! `{{#default NAME}}`: what a directive is if no line sets it. The node was asked, and its answers are in a file.
+//! `{{#default NAME}}`: the default value of a configuration directive, from a file that `cargo book record`
+//! writes.
 
 use std::collections::BTreeMap;
 
-/// The file among the chapters.
+use anyhow::{Result, anyhow};
+
+/// The name of that file in `book/src`.
 pub const FILE: &str = "defaults.toml";
 
-/// The default of a directive, as `CONFIG GET` tells it.
-pub fn default(all: &BTreeMap<String, String>, name: &str) -> Result<String, String> {
+/// The default of a directive, as `CONFIG GET` reports it.
+pub fn default(all: &BTreeMap<String, String>, name: &str) -> Result<String> {
     match all.get(name) {
-        Some(value) if value.is_empty() => Err(format!("`{name}` is empty by default: say so in words")),
+        Some(value) if value.is_empty() => Err(anyhow!("`{name}` is empty by default: say so in words")),
         Some(value) => Ok(format!("`{value}`")),
-        None => Err(format!("the node has no directive `{name}`")),
+        None => Err(anyhow!("the node has no directive `{name}`")),
     }
 }

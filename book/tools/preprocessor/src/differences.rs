@@ -1,54 +1,55 @@
-//! `{{#differences FILE}}`: what a module says it does in another way than Redis.
+//! `{{#differences FILE}}`: the section "Differences from Redis" of a module's documentation.
 //!
-//! Module docs end with a section of that name (see the style of any of them). The page that collects them all is made
-//! from those sections, so there is nothing to keep in step; `cargo book check` finds a module that the page leaves out.
+//! The page that lists all differences is generated from these sections, so it cannot go stale.
+//! `cargo book check` reports a module that the page leaves out.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use anyhow::{Context, Result};
 use regex::{Captures, Regex};
 
 use crate::figure::with_code;
 use crate::language::{Language, fill};
 
-/// How such a section begins.
-const HEADS: [&str; 2] = ["# Differences from ", "# Known differences"];
+/// The headings that start such a section.
+const HEADINGS: [&str; 2] = ["# Differences from ", "# Known differences"];
 
-/// Links of rustdoc, which lead nowhere on a page: `` [`x`] ``, `` [`x`](path) ``.
+/// Rustdoc links, which do not work in the book: `` [`x`] ``, `` [`x`](path) ``.
 static LINK: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\[(`[^`\]]+`)\](?:\(([^)]*)\))?").expect("a fixed pattern"));
 
-/// The section of one file, as Markdown, with the place it is from.
+/// The section of one file as Markdown, followed by the file's name.
 ///
 /// # Errors
 /// If there is no such file or section.
-pub fn of(root: &Path, file: &str, language: &dyn Language) -> Result<String, String> {
-    let text = std::fs::read_to_string(root.join(file)).map_err(|error| format!("{file}: {error}"))?;
-    let section = section(&text).ok_or_else(|| format!("{file} has no section `{}…`", HEADS[0]))?;
+pub fn of(root: &Path, file: &str, language: &dyn Language) -> Result<String> {
+    let text = std::fs::read_to_string(root.join(file)).with_context(|| file.to_string())?;
+    let section = section(&text).with_context(|| format!("{file} has no section `{}…`", HEADINGS[0]))?;
     let source =
         language.text("From the head of `{file}`.", "Below a text from the first comment of a source file.");
     let source = with_code(&fill(&source, &[("file", file)]));
     Ok(format!("{}\n\n<p class=\"source\">{source}</p>", language.document(&shown(&section))))
 }
 
-/// The lines of the section, without the marks of a comment.
+/// Extracts the section, without the comment markers.
 fn section(text: &str) -> Option<String> {
     let docs = text.lines().take_while(|line| line.starts_with("//!"));
     let docs = docs.map(|line| line.trim_start_matches("//!").strip_prefix(' ').unwrap_or_default());
-    let mut lines = docs.skip_while(|line| !HEADS.iter().any(|head| line.starts_with(head)));
+    let mut lines = docs.skip_while(|line| !HEADINGS.iter().any(|head| line.starts_with(head)));
     lines.next()?;
     let mut in_code = false;
     let body = lines.take_while(|line| {
         in_code ^= line.starts_with("```");
         in_code || !line.starts_with("# ")
     });
-    // Where the links of rustdoc lead is of no use here.
+    // Drop rustdoc's link definitions.
     let kept: Vec<&str> = body.filter(|line| !(line.starts_with("[`") && line.contains("`]: "))).collect();
     let section = kept.join("\n").trim().to_string();
     (!section.is_empty()).then_some(section)
 }
 
-/// With code in place of the links of rustdoc.
+/// Replaces rustdoc links by plain code.
 fn shown(section: &str) -> String {
     LINK.replace_all(section, |found: &Captures<'_>| match found.get(2).map(|target| target.as_str()) {
         Some(target) if target.starts_with("http") => found[0].to_string(),
@@ -57,8 +58,8 @@ fn shown(section: &str) -> String {
     .into_owned()
 }
 
-/// Every file below `root` with such a section, in order. Starters are the reference without its answers, and repeat
-/// what it says: where both are there, the starter stands for both.
+/// Every file below `root` that has such a section, in order. A starter repeats the section of its reference
+/// solution, so only the starter is listed.
 pub fn files(root: &Path) -> Vec<String> {
     let mut found: Vec<(String, String)> = Vec::new();
     for folder in ["labs", "solutions", "tests"] {
@@ -97,7 +98,8 @@ mod tests {
     use crate::language::English;
 
     const SOURCE: &str = "//! A thing.\n//!\n//! # Differences from Redis\n//!\n//! - [`Thing`] and [`other`](crate::other) are new,\n\
-        //!   see [`spec`](https://redis.io).\n//!\n//! [`Thing`]: crate::Thing\n//!\n//! # More\n//!\n//! No.\n\nuse x;\n";
+        //!   see [`spec`](https://redis.io).\n//!\n//! [`Thing`]: crate::Thing\n//!\n//! # More\n//!\n//!
+        //!   No.\n\nuse x;\n";
 
     #[test]
     fn a_section_is_shown_without_rustdocs_links() {
@@ -109,12 +111,12 @@ mod tests {
              <p class=\"source\">From the head of <code>a.rs</code>.</p>"
         );
         std::fs::write(root.path().join("b.rs"), "//! # Different\n").unwrap();
-        assert!(of(root.path(), "b.rs", &English).unwrap_err().contains("no section"));
+        assert!(of(root.path(), "b.rs", &English).unwrap_err().to_string().contains("no section"));
         assert!(of(root.path(), "c.rs", &English).is_err());
     }
 
     #[test]
-    fn a_starter_stands_for_its_reference() {
+    fn a_section_shared_by_starter_and_reference_is_listed_once() {
         let root = tempfile::tempdir().unwrap();
         for file in ["labs/lab-1-x/src/lib.rs", "solutions/x/src/lib.rs", "solutions/target/y.rs"] {
             let path = root.path().join(file);

@@ -1,13 +1,15 @@
-//! From a chapter as it was written to the Markdown that mdBook renders.
+//! Expands a chapter's directives and blocks into the Markdown that mdBook renders.
 //!
-//! This runs before mdBook's own `links`, on the text of the file: so every error knows its line.
-//! `{{#include …}}` is done here too, for the same reason. A directive with a backslash in front is left to
-//! `links`, which shows it as it is.
+//! This runs before mdBook's own `links` preprocessor, on the text of the file, so that every error has a
+//! line number. For the same reason it also handles `{{#include …}}`. A directive that is escaped with a
+//! backslash is left to `links`, which shows it literally.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use anyhow::{Context, Result, anyhow};
 use mdbook_preprocessor::book::Book;
 use regex::Regex;
 use serde::de::DeserializeOwned;
@@ -19,7 +21,7 @@ use crate::experiment::Experiment;
 use crate::language::Language;
 use crate::markdown::{self, Fenced, Line, Part};
 use crate::mistakes::{self, Mistakes};
-use crate::problem::Problem;
+use crate::problem::{LineError, Problem};
 use crate::promises::Promises;
 use crate::quiz::Quiz;
 use crate::scene::Scene;
@@ -28,26 +30,26 @@ use crate::times::{self, Times};
 use crate::workspace::{normalized, read_toml};
 use crate::{defaults, differences, figure, include, session, table};
 
-/// `{{#name argument}}`, or the same behind a backslash.
+/// Matches `{{#name argument}}`, with an optional backslash in front.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?P<escape>\\)?\{\{\s*#(?P<name>\w*)\s*(?P<argument>[^}]*)\}\}").expect("a fixed pattern")
 });
 
-/// What a translator is told about the name of a page.
+/// The translator's note for the name of a page.
 pub(crate) const PAGE_NAME: &str = "The name of a page.";
 const CAPTION: &str = "A caption.";
 
-/// What came of a whole book.
+/// The result of expanding a book.
 #[derive(Debug, Default)]
 pub struct Expanded {
-    /// What is wrong, in the order of the book.
+    /// The problems, in the order of the book.
     pub problems: Vec<Problem>,
-    /// Every file that a page was made from, outside the folder with the chapters.
+    /// The files outside `book/src` that the pages depend on.
     pub sources: BTreeSet<PathBuf>,
 }
 
 impl Expanded {
-    /// Reads a file among the chapters, and notes what is wrong with it.
+    /// Reads a TOML file in `src`, and records a problem if it is invalid.
     fn read<T: DeserializeOwned>(&mut self, src: &Path, name: &str) -> Option<T> {
         read_toml(src, name).map_err(|what| self.problems.push(Problem::new(src.join(name), 0, what))).ok()?
     }
@@ -56,7 +58,7 @@ impl Expanded {
 /// Expands every chapter of `book` in place. `src` is the folder with the chapters.
 pub fn book(book: &mut Book, src: &Path, language: &dyn Language) -> Expanded {
     let mut all = Expanded::default();
-    let whole = Whole::collect(book, src, language, &mut all);
+    let whole = BookData::collect(book, src, language, &mut all);
     book.for_each_chapter_mut(|chapter| {
         let Some(path) = &chapter.source_path else { return };
         let mut page = Page { file: src.join(path), src, language, whole: &whole, done: &mut all };
@@ -70,8 +72,8 @@ pub fn book(book: &mut Book, src: &Path, language: &dyn Language) -> Expanded {
     all
 }
 
-/// What a page may show of all others.
-struct Whole {
+/// Data about the whole book, which any page can use.
+struct BookData {
     mistakes: Mistakes,
     contents: Contents,
     catalog: Catalog,
@@ -80,8 +82,8 @@ struct Whole {
     quiz: Quiz,
 }
 
-impl Whole {
-    fn collect(book: &Book, src: &Path, language: &dyn Language, done: &mut Expanded) -> Whole {
+impl BookData {
+    fn collect(book: &Book, src: &Path, language: &dyn Language, done: &mut Expanded) -> BookData {
         let catalog = Catalog::read(&root(src));
         done.sources.extend(catalog.files.iter().cloned());
         let times = done.read(src, times::FILE);
@@ -94,21 +96,21 @@ impl Whole {
             }
         }
         done.sources.extend(quiz.files.iter().cloned());
-        Whole { mistakes: Mistakes::collect(book), contents, catalog, times, defaults, quiz }
+        BookData { mistakes: Mistakes::collect(book), contents, catalog, times, defaults, quiz }
     }
 }
 
-/// The folder of the repository: the chapters are in `book/src` below it.
+/// The root of the repository, given `book/src`.
 pub(crate) fn root(src: &Path) -> PathBuf {
     normalized(&src.join("../.."))
 }
 
-/// A chapter at work.
+/// A chapter that is being expanded.
 struct Page<'a> {
     file: PathBuf,
     src: &'a Path,
     language: &'a dyn Language,
-    whole: &'a Whole,
+    whole: &'a BookData,
     done: &'a mut Expanded,
 }
 
@@ -120,7 +122,7 @@ impl Page<'_> {
                 Part::Prose(line) => out += &self.directives(line, false),
                 Part::Fenced(block) => match self.block(&block) {
                     Ok(text) => out += &text,
-                    Err((line, what)) => self.problem(line, what),
+                    Err(LineError { line, what }) => self.problem(line, what),
                 },
             }
             out.push('\n');
@@ -128,10 +130,11 @@ impl Page<'_> {
         out
     }
 
-    /// What takes the place of a fenced block. An error names its line.
-    fn block(&mut self, block: &Fenced<'_>) -> Result<String, (usize, String)> {
+    /// Expands a fenced block.
+    fn block(&mut self, block: &Fenced<'_>) -> Result<String, LineError> {
         self.language.at(self.path(), block.line);
-        let closing = block.closing.ok_or((block.line, "this block is never closed".into()))?;
+        let closing =
+            block.closing.ok_or_else(|| LineError::new(block.line, "this block is never closed"))?;
         match block.kind {
             "console" => Ok(session::console(block)),
             "session" => Ok(session::Block::parse(block)?.to_html(self.language)),
@@ -145,11 +148,11 @@ impl Page<'_> {
         }
     }
 
-    fn problem(&mut self, line: usize, what: impl Into<String>) {
+    fn problem(&mut self, line: usize, what: impl Display) {
         self.done.problems.push(Problem::new(&self.file, line, what));
     }
 
-    /// `line` with its directives carried out.
+    /// Expands the directives in one line.
     fn directives(&mut self, (number, line): Line<'_>, in_code: bool) -> String {
         self.language.at(self.path(), number);
         if !line.contains("{{") {
@@ -165,9 +168,9 @@ impl Page<'_> {
                 out.push_str(whole.as_str());
                 continue;
             }
-            let (before, behind) = (&line[..whole.start()], &line[whole.end()..]);
-            // A directive that makes several lines repeats what stands before it: a quote, or a list's indentation.
-            let prefix = before.trim_matches([' ', '>']).is_empty() && behind.trim().is_empty();
+            let (before, after) = (&line[..whole.start()], &line[whole.end()..]);
+            // Multi-line output repeats the line's prefix: a quote marker, or the indentation of a list.
+            let prefix = before.trim_matches([' ', '>']).is_empty() && after.trim().is_empty();
             match self.directive(&found["name"], &found["argument"], prefix && !in_code) {
                 Ok(text) if prefix => out.push_str(&text.replace('\n', &format!("\n{before}"))),
                 Ok(text) => out.push_str(&text),
@@ -178,7 +181,7 @@ impl Page<'_> {
         out
     }
 
-    fn directive(&mut self, name: &str, argument: &str, alone: bool) -> Result<String, String> {
+    fn directive(&mut self, name: &str, argument: &str, alone: bool) -> Result<String> {
         let (argument, language) = (argument.trim(), self.language);
         match name {
             "include" => {
@@ -190,17 +193,19 @@ impl Page<'_> {
             | "times" | "understood" | "promises" | "riddle"
                 if !alone =>
             {
-                Err(format!("`{{{{#{name}}}}}` stands on a line of its own, outside code blocks"))
+                Err(anyhow!("`{{{{#{name}}}}}` stands on a line of its own, outside code blocks"))
             }
             "default" => defaults::default(&self.whole.defaults, argument),
             "mistakes" => {
-                let proofs = read_toml(self.src, mistakes::FILE)?.unwrap_or_default();
-                self.whole.mistakes.to_markdown(&proofs, &self.known())
+                let evidence = read_toml(self.src, mistakes::FILE)?.unwrap_or_default();
+                self.whole.mistakes.to_markdown(&evidence, &self.known())
             }
             "understood" => Ok(self.whole.quiz.overview(language)),
             "syllabus" => {
                 let syllabus: Option<Syllabus> = read_toml(self.src, syllabus::FILE)?;
-                syllabus.ok_or(format!("there is no file {}", syllabus::FILE))?.to_markdown(&self.known())
+                syllabus
+                    .with_context(|| format!("there is no file {}", syllabus::FILE))?
+                    .to_markdown(&self.known())
             }
             "differences" => {
                 let root = root(self.src);
@@ -210,7 +215,7 @@ impl Page<'_> {
             "times" => Ok(self.times()?.head(self.contents()?, &self.whole.catalog, argument, language)),
             "promises" | "riddle" => {
                 let (root, chapter) =
-                    (root(self.src), self.contents()?.number.ok_or("only a chapter has promises")?);
+                    (root(self.src), self.contents()?.number.context("only a chapter has promises")?);
                 self.done
                     .sources
                     .extend(lessons::room(&root, chapter).map(|room| room.join("promises.toml")));
@@ -218,9 +223,7 @@ impl Page<'_> {
                 let page = Path::new(&self.contents()?.path);
                 Ok(if name == "riddle" { promises.riddle(page) } else { promises.table(page) })
             }
-            "way" | "extras" => {
-                self.times()?.answer(name, argument, &self.whole.contents, &self.whole.catalog, language)
-            }
+            "way" => self.times()?.way(argument, &self.whole.contents, &self.whole.catalog, language),
             "transcript" => match self.recording(argument)? {
                 Recording::Run(trace) => Ok(figure::transcript(&trace)),
                 _ => Err(other_kind(argument, "a run")),
@@ -254,22 +257,17 @@ impl Page<'_> {
                     _ => Err(other_kind(name, "a table")),
                 }
             }
-            // mdBook's own, and harmless.
-            "title" => Ok(format!("{{{{#title {argument}}}}}")),
-            "rustdoc_include" | "playground" | "playpen" => {
-                Err(format!("use `{{{{#include}}}}` instead of `{{{{#{name}}}}}`"))
-            }
-            _ => Err(format!("there is no directive `{{{{#{name}}}}}`")),
+            _ => Err(anyhow!("there is no directive `{{{{#{name}}}}}`")),
         }
     }
 
-    /// A scene, with the recorded figure that stands in for it.
-    fn scene(&self, line: usize, scene: Scene) -> Result<String, (usize, String)> {
+    /// Expands a scene, with its recorded figure as the fallback.
+    fn scene(&self, line: usize, scene: Scene) -> Result<String, LineError> {
         let scene = scene.translated(self.language);
         let recorded = match scene.recording() {
-            Some(name) => match self.drawing(&name).map_err(|what| (line, what))? {
+            Some(name) => match self.drawing(&name).map_err(|what| LineError::new(line, what))? {
                 Recording::Run(trace) => figure::figure(&name, &trace, &scene.caption, self.language),
-                _ => return Err((line, other_kind(&name, "a run"))),
+                _ => return Err(LineError::new(line, other_kind(&name, "a run"))),
             },
             None => {
                 let text =
@@ -280,9 +278,9 @@ impl Page<'_> {
         Ok(scene.to_html(self.path(), &recorded))
     }
 
-    /// What the words of a cell are looked up in.
+    /// The data that resolves the references in the syllabus and in the list of mistakes.
     fn known(&self) -> syllabus::Known<'_> {
-        let Whole { contents, catalog, .. } = self.whole;
+        let BookData { contents, catalog, .. } = self.whole;
         syllabus::Known { contents, catalog, language: self.language }
     }
 
@@ -291,45 +289,48 @@ impl Page<'_> {
         self.file.strip_prefix(self.src).unwrap_or(&self.file)
     }
 
-    /// What the book's contents say of this page.
-    fn contents(&self) -> Result<&crate::contents::Page, &'static str> {
+    /// The outline of this page.
+    fn contents(&self) -> Result<&crate::contents::Page> {
         let path = self.path().to_string_lossy();
-        self.whole.contents.page(&path.replace('\\', "/")).ok_or("this page is not in the book")
+        self.whole.contents.page(&path.replace('\\', "/")).context("this page is not in the book")
     }
 
-    fn times(&self) -> Result<&Times, String> {
-        self.whole.times.as_ref().ok_or_else(|| format!("there is no file {}", times::FILE))
+    fn times(&self) -> Result<&Times> {
+        self.whole.times.as_ref().with_context(|| format!("there is no file {}", times::FILE))
     }
 
-    /// A recording in the language of the page. A transcript is not drawn: it is what a program prints, and stays English.
-    fn drawing(&self, name: &str) -> Result<Recording, String> {
+    /// Reads a recording and translates it. Transcripts do not use this, because program output stays
+    /// English.
+    fn drawing(&self, name: &str) -> Result<Recording> {
         self.recording(name).map(|recording| self.language.recording(recording))
     }
 
-    fn recording(&self, name: &str) -> Result<Recording, String> {
+    fn recording(&self, name: &str) -> Result<Recording> {
         let path = self.src.join("traces").join(format!("{name}.json"));
-        let text = std::fs::read_to_string(&path).map_err(|_| {
-            format!("there is no recording `{name}`: write it in book/tools/check/runs, then `cargo book record`")
+        let text = std::fs::read_to_string(&path).ok().with_context(|| {
+            format!(
+                "there is no recording `{name}`: write it in book/tools/check/runs, then `cargo book record`"
+            )
         })?;
-        Recording::from_json(&text).map_err(|error| format!("recording `{name}`: {error}"))
+        Recording::from_json(&text).with_context(|| format!("recording `{name}`"))
     }
 }
 
-/// The first line of a listing. Rust is marked `ignore`, or else mdBook wraps it in a hidden `main`.
-fn opening(block: &Fenced<'_>) -> Result<String, (usize, String)> {
+/// The opening fence of a listing. Rust is marked `ignore`, or mdBook would wrap it in a hidden `main`.
+fn opening(block: &Fenced<'_>) -> Result<String, LineError> {
     let mut words = block.kind.split(',').chain(block.name.split([',', ' ']));
     if words.next() != Some("rust") || words.any(|word| word == "ignore") {
         return Ok(block.opening.into());
     }
     if !block.body.iter().any(|(_, line)| markdown::content(line).starts_with("{{#include")) {
         let what = "nobody compiles this Rust: include it from a crate, or mark it `rust,ignore`";
-        return Err((block.line, what.into()));
+        return Err(LineError::new(block.line, what));
     }
     Ok(format!("{},ignore", block.opening.trim_end()))
 }
 
-fn other_kind(name: &str, wanted: &str) -> String {
-    format!("the recording `{name}` is not {wanted}")
+fn other_kind(name: &str, wanted: &str) -> anyhow::Error {
+    anyhow!("the recording `{name}` is not {wanted}")
 }
 
 #[cfg(test)]
@@ -378,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn transcripts_and_figures_hold_no_blank_line() {
+    fn transcripts_and_figures_contain_no_blank_line() {
         let (text, problems) =
             expand("{{#transcript ping}}\n\n{{#figure ping \"One `PING` < two\"}}\n\nEnd\n");
         assert_eq!(problems, Vec::<String>::new());
@@ -388,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn plots_carry_their_numbers_and_tables_hold_no_blank_line() {
+    fn plots_include_their_numbers_and_tables_contain_no_blank_line() {
         let (text, problems) =
             expand("{{#plot growth \"It `grows`\"}}\n\n{{#table rows}}\n\n{{#table rows \"Rows\"}}\n\nEnd\n");
         assert_eq!(problems, Vec::<String>::new());
@@ -402,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recording_is_shown_as_what_it_is() {
+    fn a_recording_of_the_wrong_kind_is_an_error() {
         let (_, problems) = expand(
             "{{#figure growth \"x\"}}\n{{#transcript rows}}\n{{#plot ping \"x\"}}\n{{#table growth}}\n{{#plot growth}}\n",
         );
@@ -414,10 +415,10 @@ mod tests {
         }
     }
 
-    const SCENE: &str = "```play\nscene = \"ping\"\ncaption = \"A `PING`\"\n\n[[steps]]\nlabel = \"<b>\"\nacts = [{ do = \"cut\", from = [\"a\"] }]\n```\n";
+    const SCENE: &str = "```play\nscene = \"ping\"\ncaption = \"A `PING`\"\nsteps = [{ do = \"cut\", from = [\"a\"], say = \"<b>\" }]\n```\n";
 
     #[test]
-    fn a_scene_holds_its_recorded_figure_and_no_blank_line() {
+    fn a_scene_contains_its_recorded_figure_and_no_blank_line() {
         let (text, problems) = expand(&format!("# A\n\n{SCENE}\nEnd\n"));
         assert_eq!(problems, Vec::<String>::new());
         assert!(text.contains("<ha-play scene=\"ping\"") && text.contains("PING &lt;1&gt;"), "{text}");
@@ -426,9 +427,12 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_a_scene_has_its_line() {
+    fn scene_errors_have_line_numbers() {
         for (from, to, line, what) in [
-            ("label", "lable", 6, "unknown field `lable`"),
+            ("steps", "stpes", 4, "unknown field `stpes`"),
+            ("say", "label", 1, "the first step needs `say`"),
+            ("do =", "at = 5, do =", 1, "can have only"),
+            ("do =", "on = 'a log: x', do =", 1, "`on` must be"),
             ("\"ping\"", "\"pong\"", 1, "there is no recording `scene-pong`"),
             ("caption = ", "because = ", 1, "a scene needs a `caption`"),
             ("ping\"", "ping", 2, "this scene: "),
@@ -443,13 +447,13 @@ mod tests {
     }
 
     #[test]
-    fn escaped_directives_stay() {
+    fn escaped_directives_are_not_expanded() {
         let (text, problems) = expand("Write `\\{{#transcript NAME}}`.\n");
         assert_eq!((text.as_str(), problems.len()), ("Write `\\{{#transcript NAME}}`.\n", 0));
     }
 
     #[test]
-    fn every_mistake_has_its_line() {
+    fn directive_errors_have_line_numbers() {
         let (_, problems) = expand(
             "# A\n{{#include b.rs}}\n{{#include a.rs:y}}\n{{#figure nope \"x\"}}\n{{#transcript nope}}\n{{#wat x}}\nhere {{#transcript ping}} too\n{{#figure ping}}\n{{#playground a.rs}}\n```rust\nlet a;\n```\n```text\n",
         );

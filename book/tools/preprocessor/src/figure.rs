@@ -1,32 +1,34 @@
-//! Recordings on a page: a run as a transcript or as a space-time diagram, numbers as a plot.
+//! Renders recordings: a trace as a transcript or a space-time diagram, and numbers as a plot.
 
+use anyhow::{Result, anyhow};
 use trace::{Kind, Trace};
 
 use crate::data::Plot;
 use crate::language::{Language, is_wide};
 use crate::{plot, table};
 
-/// A diagram measures a label by counting its letters. While it is drawn, this one follows each wide letter.
+/// A diagram measures a label by counting characters, so this filler temporarily follows each double-width
+/// character.
 const FILLER: char = '\u{2060}';
 
-/// `text` with the characters that HTML would read as its own replaced.
+/// Escapes `text` for HTML.
 pub fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 /// Splits the argument of `directive`: `NAME "caption"`.
-pub fn name_and_caption<'a>(directive: &str, argument: &'a str) -> Result<(&'a str, &'a str), String> {
+pub fn name_and_caption<'a>(directive: &str, argument: &'a str) -> Result<(&'a str, &'a str)> {
     let (name, caption) = argument.split_once(char::is_whitespace).unwrap_or((argument, ""));
     let caption = caption.trim().strip_prefix('"').and_then(|caption| caption.strip_suffix('"'));
     match caption {
         Some(caption) if !name.is_empty() && !caption.trim().is_empty() => Ok((name, caption.trim())),
         _ => {
-            Err(format!("a {directive} needs a name and a caption: `{{{{#{directive} NAME \"caption\"}}}}`"))
+            Err(anyhow!("a {directive} needs a name and a caption: `{{{{#{directive} NAME \"caption\"}}}}`"))
         }
     }
 }
 
-/// `text` as HTML, with what stands between backticks as code.
+/// Escapes `text` for HTML, and renders text between backticks as code.
 pub fn with_code(text: &str) -> String {
     let mut parts = text.split('`');
     let mut shown = escape(parts.next().unwrap_or_default());
@@ -37,7 +39,7 @@ pub fn with_code(text: &str) -> String {
     shown
 }
 
-/// The transcript of a run. What was lost on the way is struck out, times step back.
+/// Renders the transcript of a run. Lost messages are struck out, and times are dimmed.
 pub fn transcript(trace: &Trace) -> String {
     let lines: Vec<String> = trace.text_lines().iter().map(|line| styled(line, trace.timeless)).collect();
     let label = escape(&trace.title);
@@ -56,7 +58,7 @@ fn styled(line: &str, timeless: bool) -> String {
         }
         _ => rest.to_string(),
     };
-    // `*** crashes ***`, `*** partition … ***`: what broke stands out.
+    // Faults such as `*** crashes ***` are bold.
     let rest = match rest.find("*** ") {
         Some(at) if rest.ends_with(" ***") => format!("{}<b>{}</b>", &rest[..at], &rest[at..]),
         _ => rest,
@@ -67,7 +69,7 @@ fn styled(line: &str, timeless: bool) -> String {
     }
 }
 
-/// Where the time ends with which a line begins: `   1ms`. A line that goes on from the one before has none.
+/// The end of the leading timestamp, such as `   1ms`. A continuation line has none, which gives 0.
 fn time_end(line: &str) -> usize {
     let word = line.trim_start();
     let digits = word.bytes().take_while(u8::is_ascii_digit).count();
@@ -77,18 +79,14 @@ fn time_end(line: &str) -> usize {
     }
 }
 
-/// The space-time diagram of a run with its caption, in which `code` may stand between backticks.
+/// Renders the space-time diagram of a run. The caption can have `code` between backticks.
 pub fn figure(name: &str, trace: &Trace, caption: &str, language: &dyn Language) -> String {
     let mut trace = trace.clone();
     for label in trace.events.iter_mut().filter_map(|event| label(&mut event.kind)) {
-        *label = label
-            .chars()
-            .flat_map(|letter| [Some(letter), is_wide(letter).then_some(FILLER)])
-            .flatten()
-            .collect();
+        *label = label.chars().flat_map(|ch| [Some(ch), is_wide(ch).then_some(FILLER)]).flatten().collect();
     }
     let mut svg = trace.to_svg().replace(FILLER, "");
-    // The diagram's own words.
+    // Translate the labels that the diagram adds itself.
     for english in ["crashes", "starts again"] {
         let words = escape(&language.text(english, "In a figure, beside the line of a host."));
         svg = svg.replace(&format!(">{english}</text>"), &format!(">{words}</text>"));
@@ -110,11 +108,11 @@ pub fn label(event: &mut Kind) -> Option<&mut String> {
     }
 }
 
-/// The drawing of a plot with its caption, and its numbers folded below.
+/// Renders a plot with its caption, and its numbers in a collapsed table below.
 ///
 /// # Errors
-/// What would make it unreadable.
-pub fn plot(name: &str, plot: &Plot, caption: &str, language: &dyn Language) -> Result<String, String> {
+/// If the plot would be unreadable.
+pub fn plot(name: &str, plot: &Plot, caption: &str, language: &dyn Language) -> Result<String> {
     let numbers = format!(
         "\n<details class=\"numbers\"><summary>{}</summary>\n{}\n</details>",
         escape(&language.text("The numbers", "The title of a fold below a plot.")),
@@ -123,12 +121,12 @@ pub fn plot(name: &str, plot: &Plot, caption: &str, language: &dyn Language) -> 
     Ok(framed("run data", name, &plot::svg(plot, language)?, caption, &numbers))
 }
 
-/// A drawing in a frame that scrolls by itself, with its caption and what follows that.
-fn framed(class: &str, name: &str, svg: &str, caption: &str, behind: &str) -> String {
+/// Wraps a drawing in a scrollable frame, followed by its caption and `footer`.
+fn framed(class: &str, name: &str, svg: &str, caption: &str, footer: &str) -> String {
     let (label, caption) = (escape(&caption.replace('`', "")), with_code(caption));
     format!(
         "<figure class=\"{class}\" id=\"figure-{name}\">\n<div class=\"run-drawing\" tabindex=\"0\" role=\"group\" \
-         aria-label=\"{label}\">\n{svg}\n</div>\n<figcaption>{caption}</figcaption>{behind}\n</figure>"
+         aria-label=\"{label}\">\n{svg}\n</div>\n<figcaption>{caption}</figcaption>{footer}\n</figure>"
     )
 }
 
@@ -139,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_transcript_strikes_out_what_was_lost() {
+    fn a_transcript_strikes_out_lost_messages() {
         let mut trace = Trace::new("loss");
         trace.message(Millis(1), "a", "b", "PING");
         let id = trace.send(Millis(2), "a", "b", "SET k <v>");
@@ -153,7 +151,7 @@ mod tests {
 
     #[test]
     fn a_figure_needs_a_caption() {
-        assert_eq!(name_and_caption("figure", "a \"b c\""), Ok(("a", "b c")));
+        assert_eq!(name_and_caption("figure", "a \"b c\"").unwrap(), ("a", "b c"));
         for wrong in ["a", "a b", "\"b\"", "a \"\"", ""] {
             assert!(name_and_caption("figure", wrong).is_err(), "{wrong}");
         }

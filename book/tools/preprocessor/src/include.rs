@@ -1,41 +1,43 @@
 //! Listings: the part of a source file that a page shows.
 //!
-//! The syntax is mdBook's own, `path` and `path:anchor`. mdBook however leaves a missing file as raw text and shows an empty
-//! block for a missing anchor; here both are errors. So are the numbers of lines, which go stale silently.
+//! The syntax is mdBook's: `path` or `path:anchor`. mdBook ignores a missing file or anchor, but here both
+//! are errors. Line ranges are errors too, because they go stale silently.
 
 use std::path::Path;
 
-/// The file that an include names, from the chapter's folder, and its anchor if it has one.
+use anyhow::{Context, Result, bail};
+
+/// Splits the argument into the file, relative to the chapter's folder, and an optional anchor.
 pub(crate) fn parse(argument: &str) -> (&str, Option<&str>) {
     let argument = argument.trim();
     argument.split_once(':').map_or((argument, None), |(file, anchor)| (file, Some(anchor)))
 }
 
-/// The lines that an include asks for, without the lines that only tools read.
-pub(crate) fn read(folder: &Path, argument: &str) -> Result<String, String> {
+/// Reads the included lines, without anchors and exercise markers.
+pub(crate) fn read(folder: &Path, argument: &str) -> Result<String> {
     let (file, anchor) = parse(argument);
-    let text = std::fs::read_to_string(folder.join(file)).map_err(|error| format!("{file}: {error}"))?;
+    let text = std::fs::read_to_string(folder.join(file)).with_context(|| file.to_string())?;
     let mut lines: Vec<&str> = text.lines().collect();
     if let Some(name) = anchor {
         let find = |lines: &[&str], kind| {
             let found = lines.iter().position(|line| marker(line, kind) == anchor);
-            found.ok_or_else(|| format!("{file} has no line `{kind}: {name}`"))
+            found.with_context(|| format!("{file} has no line `{kind}: {name}`"))
         };
         lines.drain(..find(&lines, "ANCHOR")?);
         lines.truncate(find(&lines, "ANCHOR_END")?);
     }
     lines.retain(|line| !is_tool_line(line));
     if lines.iter().all(|line| line.trim().is_empty()) {
-        return Err(format!("{file}: nothing to show there"));
+        bail!("{file}: nothing to show there");
     }
     Ok(outdented(&lines))
 }
 
-/// The name behind `KIND:` in a line like `// ANCHOR: name`.
+/// The name after `KIND:` in a line like `// ANCHOR: name`.
 fn marker<'a>(line: &'a str, kind: &str) -> Option<&'a str> {
-    let (before, behind) = line.split_once(kind)?;
+    let (before, after) = line.split_once(kind)?;
     // `ANCHOR` must not be found inside `ANCHOR_END`, nor in a longer word.
-    let name = behind.strip_prefix(':')?.split_whitespace().next()?;
+    let name = after.strip_prefix(':')?.split_whitespace().next()?;
     (!before.ends_with(|c: char| c.is_alphanumeric() || c == '_')).then_some(name)
 }
 
@@ -46,7 +48,7 @@ fn is_tool_line(line: &str) -> bool {
     anchor || comment == "</exercise>" || (comment.starts_with("<exercise ") && comment.ends_with('>'))
 }
 
-/// The lines moved left by the indentation they share.
+/// Removes the common indentation.
 fn outdented(lines: &[&str]) -> String {
     let indentation = |line: &&str| line.len() - line.trim_start_matches(' ').len();
     let shared = lines.iter().filter(|line| !line.trim().is_empty()).map(indentation).min().unwrap_or(0);
@@ -55,7 +57,7 @@ fn outdented(lines: &[&str]) -> String {
 
 #[cfg(test)]
 mod tests {
-    fn read(argument: &str, text: &str) -> Result<String, String> {
+    fn read(argument: &str, text: &str) -> anyhow::Result<String> {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("a.rs"), text).unwrap();
         super::read(folder.path(), argument)
@@ -86,13 +88,13 @@ fn one() {
     }
 
     #[test]
-    fn marks_are_not_shown_and_a_shared_indentation_goes() {
+    fn markers_and_common_indentation_are_removed() {
         assert_eq!(read("a.rs:body", SOURCE).unwrap(), "let a = 1;\n\n    let b = 2;");
         assert!(!read("a.rs:all", SOURCE).unwrap().contains("ANCHOR"));
     }
 
     #[test]
-    fn what_is_not_there_is_an_error() {
+    fn a_missing_file_or_anchor_is_an_error() {
         for wrong in ["a.rs:none", "a.rs:open", "b.rs", "", "a.rs:3:7"] {
             assert!(read(wrong, SOURCE).is_err(), "{wrong}");
         }

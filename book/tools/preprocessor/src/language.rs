@@ -1,27 +1,29 @@
-//! The language of the pages. Every word for a reader passes through a [`Language`] on its way into a page.
+//! The language of the pages. All text for the reader passes through a [`Language`].
 //!
-//! Only [`English`] is here. The others are in the crate `translation`, so that nobody waits for its dependencies to read the
-//! English book. That crate also finds the texts to translate in this way: it notes what it is asked for.
+//! Only [`English`] is defined here. Other languages are in the crate `translation`, so that the English book
+//! builds without its dependencies. That crate also finds the texts to translate by recording the calls to
+//! this trait.
 
 use std::path::Path;
 
 use crate::data::Recording;
 
-/// Turns English into the language of the pages. `what` tells a translator where a text stands.
+/// Translates English into the language of the pages. `what` is a note for the translator about where a text
+/// appears.
 pub trait Language: Send + Sync {
-    /// The texts that follow belong to this line of this file, which is named from `book/src`.
+    /// Sets the source location of the texts that follow. `file` is relative to `book/src`.
     fn at(&self, file: &Path, line: usize);
 
-    /// Markdown with any blocks in it. Its headings keep their English ids, and its directives stay.
+    /// Translates a Markdown document. Headings keep their English IDs, and directives are unchanged.
     fn document(&self, english: &str) -> String;
 
-    /// One line of Markdown.
+    /// Translates one line of Markdown.
     fn line(&self, english: &str, what: &str) -> String;
 
-    /// Plain text, in which `code` may stand between backticks.
+    /// Translates plain text, which can have `code` between backticks.
     fn text(&self, english: &str, what: &str) -> String;
 
-    /// The words of a figure, a plot or a table.
+    /// Translates the labels of a figure, a plot or a table.
     fn recording(&self, english: Recording) -> Recording;
 }
 
@@ -49,7 +51,7 @@ impl Language for English {
     }
 }
 
-/// `template` with a value in the place of each `{name}`. Braces within a value are no placeholders.
+/// Replaces each `{name}` in `template` by its value. Braces within a value are not expanded.
 pub fn fill(template: &str, values: &[(&str, &str)]) -> String {
     let mut parts = template.split('{');
     let mut filled = parts.next().unwrap_or_default().to_string();
@@ -62,14 +64,14 @@ pub fn fill(template: &str, values: &[(&str, &str)]) -> String {
     filled
 }
 
-/// True for Chinese signs and their punctuation, which are twice as wide as a letter of a monospaced font.
-pub fn is_wide(letter: char) -> bool {
-    matches!(letter, '\u{2e80}'..='\u{9fff}' | '\u{ff01}'..='\u{ff60}')
+/// Whether this is a Chinese character or punctuation mark, which takes two columns in a monospaced font.
+pub fn is_wide(ch: char) -> bool {
+    matches!(ch, '\u{2e80}'..='\u{9fff}' | '\u{ff01}'..='\u{ff60}')
 }
 
-/// How many letters of a monospaced font are as wide as `text`.
+/// The width of `text` in columns of a monospaced font.
 pub fn columns(text: &str) -> usize {
-    text.chars().map(|letter| 1 + usize::from(is_wide(letter))).sum()
+    text.chars().map(|ch| 1 + usize::from(is_wide(ch))).sum()
 }
 
 #[cfg(test)]
@@ -77,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_not_filled_again() {
+    fn placeholders_in_values_are_not_expanded() {
         assert_eq!(fill("{b} {a} {c} {", &[("a", "1"), ("b", "{a}")]), "{a} 1 {c} {");
     }
 }

@@ -1,18 +1,19 @@
-//! Chapters as written, made into what mdBook renders. It depends on no node and on little else: this is the program that
-//! `mdbook serve book` has to build before the first page.
+//! The book's mdBook preprocessor. It has few dependencies and contains no node, because `mdbook serve book`
+//! has to build it before the first page.
 //!
-//! - [`expand`] carries out the directives of a chapter; [`preprocess`](mod@preprocess) is what mdBook calls.
-//! - [`markdown`] takes a chapter apart into prose and fenced blocks.
-//! - [`mistakes`] lists what the chapters correct, [`defaults`] what a parameter is without being set, [`differences`] collects
-//!   what the modules say they do in another way than Redis.
-//! - [`contents`] knows what there is on each page; by it [`syllabus`] leads to where a promise is kept, and [`times`] tells
-//!   how long a chapter takes. [`catalog`] are the exercises.
-//! - [`figure`], [`plot`] and [`mod@table`] draw what was recorded as [`data`].
-//! - [`scene`] puts what the reader can play into a chapter; the player itself is in `book/src/play`.
-//! - `promises` makes the table of a chapter's promises, and its riddle.
-//! - `quiz` puts the questions into the chapters, and makes their overview.
-//! - [`language`] is what all of them ask for their words.
-//! - [`session`] reads the terminal sessions; `proof` runs them.
+//! - [`expand`] expands the directives of a chapter, and [`preprocess`](mod@preprocess) is mdBook's entry
+//!   point.
+//! - [`markdown`] splits a chapter into prose and fenced blocks.
+//! - [`mistakes`] lists the common mistakes, [`defaults`] the default configuration, and [`differences`] the
+//!   differences from Redis.
+//! - [`contents`] is an outline of all pages, from which [`syllabus`] makes its links and [`times`] computes
+//!   reading times. [`catalog`] lists the exercises.
+//! - [`figure`], [`plot`] and [`mod@table`] render the recordings in [`data`].
+//! - [`scene`] renders `play` blocks. The player itself is in `book/src/play`.
+//! - `promises` renders a chapter's table of promises and its riddle.
+//! - `quiz` inserts the questions into the chapters, and renders their overview.
+//! - [`language`] translates the text of all these modules.
+//! - [`session`] parses terminal sessions, which `cargo book check` runs.
 
 pub mod catalog;
 pub mod contents;

@@ -1,4 +1,5 @@
-//! The preprocessor of plain mdBook, see `book.toml`: `chapters supports RENDERER`, or the book on standard input.
+//! The preprocessor as plain mdBook runs it (see `book.toml`): `chapters supports RENDERER`, or the book on
+//! standard input.
 
 use std::io::{BufReader, BufWriter, stdin, stdout};
 use std::process::ExitCode;

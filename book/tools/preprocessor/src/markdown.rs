@@ -1,5 +1,5 @@
-//! A chapter as lines of prose and fenced blocks. Whoever looks for a heading or a block goes through these, and so takes no
-//! example within a longer fence for one.
+//! Splits a chapter into lines of prose and fenced blocks. Searching through these parts ensures that an
+//! example inside a longer fence is not mistaken for a heading or a block.
 
 /// A line with its number, counted from 1.
 pub type Line<'a> = (usize, &'a str);
@@ -16,22 +16,22 @@ pub enum Part<'a> {
 pub struct Fenced<'a> {
     /// The number of its first line.
     pub line: usize,
-    /// That line.
+    /// The opening fence line.
     pub opening: &'a str,
-    /// The first word behind the fence: `rust,ignore`, `session`.
+    /// The first word after the fence, such as `rust,ignore` or `session`.
     pub kind: &'a str,
-    /// What follows that word.
+    /// The rest of the opening line.
     pub name: &'a str,
-    /// How many spaces stand before each of its lines.
+    /// The number of spaces before each line.
     pub indentation: usize,
     /// The lines between the fences.
     pub body: Vec<Line<'a>>,
-    /// Its last line, unless the chapter ends before.
+    /// The closing fence line, or `None` if the block is never closed.
     pub closing: Option<&'a str>,
 }
 
 impl Fenced<'_> {
-    /// What stands between the fences.
+    /// The text between the fences.
     pub fn text(&self) -> String {
         self.body.iter().map(|(_, line)| *line).collect::<Vec<_>>().join("\n")
     }
@@ -65,12 +65,12 @@ pub fn prose(text: &str) -> impl Iterator<Item = Line<'_>> {
     parts(text).filter_map(|part| if let Part::Prose(line) = part { Some(line) } else { None })
 }
 
-/// A line without its indentation and the marks of a quote.
+/// A line without its indentation and quote markers.
 pub(crate) fn content(line: &str) -> &str {
     line.trim_start_matches([' ', '>'])
 }
 
-/// The marks of a fence and the words behind them, if this line is one.
+/// Splits a fence line into the fence and its info string.
 fn fence(line: &str) -> Option<(&str, &str)> {
     let line = content(line);
     let info = line.trim_start_matches(if line.starts_with('~') { '~' } else { '`' });

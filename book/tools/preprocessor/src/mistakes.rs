@@ -1,12 +1,14 @@
-//! `{{#mistakes}}`: what is often said and wrong, collected from all chapters.
+//! `{{#mistakes}}`: the common mistakes of all chapters on one page.
 //!
-//! A mistake is told where it belongs. The page that lists them all is made from those places, so that there is nothing to keep
-//! in step. What shows that it is one, a run or a test, is named in `book/src/mistakes.toml` by the words with which its box begins.
+//! Each mistake is explained in a box in its chapter, and the list is generated from these boxes.
+//! `book/src/mistakes.toml` names the evidence against each mistake, a run or a test, keyed by the first
+//! words of its box.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::sync::LazyLock;
 
+use anyhow::Result;
 use mdbook_preprocessor::book::Book;
 use regex::Regex;
 use serde::Deserialize;
@@ -16,13 +18,13 @@ use crate::language::{Language, fill};
 use crate::markdown;
 use crate::syllabus::{HEADING, Known};
 
-/// The file that names what shows each of them, below the folder with the chapters.
+/// The file in `book/src` that names the evidence.
 pub const FILE: &str = "mistakes.toml";
 
-/// How a box with a common mistake begins.
+/// The start of a box with a common mistake.
 pub(crate) const MARK: &str = "> **Common mistake.** ";
 
-/// All mistakes of a book, in its order.
+/// All common mistakes of a book, in order.
 #[derive(Debug, Default)]
 pub struct Mistakes {
     chapters: Vec<Chapter>,
@@ -35,7 +37,6 @@ struct Chapter {
     mistakes: Vec<Mistake>,
 }
 
-/// One of them.
 #[derive(Debug)]
 struct Mistake {
     /// The heading above it.
@@ -44,7 +45,7 @@ struct Mistake {
 }
 
 impl Mistakes {
-    /// Those of the numbered chapters; whatever else there is only explains how the book is made.
+    /// Collects the mistakes of the numbered chapters.
     pub fn collect(book: &Book) -> Mistakes {
         let chapters = book.chapters().filter(|chapter| chapter.number.is_some()).filter_map(|chapter| {
             let path = chapter.source_path.as_ref()?.to_str()?.replace('\\', "/");
@@ -54,22 +55,22 @@ impl Mistakes {
         Mistakes { chapters: chapters.filter(|chapter| !chapter.mistakes.is_empty()).collect() }
     }
 
-    /// A section for each chapter, with links to where each mistake is told, and to what shows that it is one.
+    /// Renders a section for each chapter, with links to each mistake's explanation and evidence.
     ///
     /// # Errors
-    /// What of the proofs leads nowhere.
-    pub fn to_markdown(&self, proofs: &Proofs, known: &Known<'_>) -> Result<String, String> {
+    /// If a reference to evidence cannot be resolved.
+    pub fn to_markdown(&self, evidence: &Evidence, known: &Known<'_>) -> Result<String> {
         let (mut out, language) = (String::new(), known.language);
         for Chapter { name, path, mistakes } in &self.chapters {
             let _ = writeln!(out, "{}\n", language.document(&format!("## {name}")));
             for mistake in mistakes {
                 let Mistake { section, text } = mistake;
                 let Section { title, fragment } = section;
-                // A link within its page leads to that page.
+                // A link within the chapter needs the chapter's path here.
                 let words = explanation(text, language).replace("](#", &format!("]({path}#"));
                 let _ = write!(out, "- {words} → [{}]({path}#{fragment})", language.line(title, HEADING));
                 let shown: Vec<String> =
-                    proofs.of(text).iter().map(|word| known.show(word)).collect::<Result<_, _>>()?;
+                    evidence.of(text).iter().map(|reference| known.show(reference)).collect::<Result<_>>()?;
                 if !shown.is_empty() {
                     let line =
                         language.line("Shown by {proofs}", "Links to what proves a common mistake wrong.");
@@ -81,35 +82,36 @@ impl Mistakes {
         Ok(out.trim_end().to_string())
     }
 
-    /// What is wrong with the proofs: a mistake that nothing shows, and a proof of none.
-    pub fn problems(&self, proofs: &Proofs) -> Vec<String> {
+    /// Reports mistakes without evidence, and evidence without a mistake.
+    pub fn problems(&self, evidence: &Evidence) -> Vec<String> {
         let texts =
             || self.chapters.iter().flat_map(|chapter| &chapter.mistakes).map(|mistake| &mistake.text);
         let start = |text: &str| text.chars().take(60).collect::<String>();
-        let unshown = texts().filter(|text| proofs.of(text).is_empty());
+        let unshown = texts().filter(|text| evidence.of(text).is_empty());
         let unshown = unshown.map(|text| format!("nothing shows the mistake {}…", start(text)));
-        let unknown = proofs.shown.keys().filter(|key| !texts().any(|text| text.starts_with(key.as_str())));
+        let unknown = evidence.shown.keys().filter(|key| !texts().any(|text| text.starts_with(key.as_str())));
         unshown.chain(unknown.map(|key| format!("no chapter describes the mistake {key}"))).collect()
     }
 }
 
-/// What shows each mistake.
+/// The evidence against each common mistake.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Proofs {
-    /// By how its box begins: words as in the index of the syllabus.
+pub struct Evidence {
+    /// References in the syntax of the [syllabus](crate::syllabus), keyed by the first words of the mistake's
+    /// box.
     pub shown: BTreeMap<String, Vec<String>>,
 }
 
-impl Proofs {
-    /// What shows the mistake with this text.
+impl Evidence {
+    /// The evidence against the mistake with this text.
     fn of(&self, text: &str) -> &[String] {
         let found = self.shown.iter().find(|(key, _)| text.starts_with(key.as_str()));
         found.map_or(&[], |(_, shown)| shown)
     }
 }
 
-/// The text of a mistake in this language: its box in the chapter, without the title in bold.
+/// Translates the box of a mistake, and removes its bold title.
 fn explanation(text: &str, language: &dyn Language) -> String {
     static TITLE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(\*\*.*?\*\*|<strong>.*?</strong>) ?").expect("a fixed pattern"));
@@ -148,7 +150,7 @@ mod tests {
     use crate::language::English;
 
     #[test]
-    fn mistakes_are_listed_with_the_place_that_shows_them() {
+    fn mistakes_are_listed_with_their_section_and_evidence() {
         let text = "# One\n\n## The `GET` of it\n\n> [!WARNING]\n> **Common mistake.** \"So.\" Not so,\n> see [there](#there).\n\n\
                     ```console\n# no heading\n```\n> **Common mistake.** Again.\n";
         let mut chapter = Chapter::new("1. One", text.to_string(), "one.md", Vec::new());
@@ -158,15 +160,15 @@ mod tests {
         let mistakes = Mistakes::collect(&book);
         let (contents, catalog) = (Contents::collect(&book, Path::new(".")), Catalog::default());
         let known = Known { contents: &contents, catalog: &catalog, language: &English };
-        let proofs: Proofs = toml::from_str("[shown]\n'\"So.\"' = ['test a.rs']\n'No.' = []").unwrap();
+        let evidence: Evidence = toml::from_str("[shown]\n'\"So.\"' = ['test a.rs']\n'No.' = []").unwrap();
         assert_eq!(
-            mistakes.to_markdown(&proofs, &known).unwrap(),
+            mistakes.to_markdown(&evidence, &known).unwrap(),
             "## 1. One\n\n- \"So.\" Not so, see [there](one.md#there). → [The `GET` of it](one.md#the-get-of-it)\
              <br>Shown by <code>a.rs</code>\n\n\
              - Again. → [The `GET` of it](one.md#the-get-of-it)"
         );
         assert_eq!(
-            mistakes.problems(&proofs),
+            mistakes.problems(&evidence),
             ["nothing shows the mistake Again.…", "no chapter describes the mistake No."]
         );
     }

@@ -1,4 +1,4 @@
-//! What scenes and experiments share: a block of TOML, and an element that the player fills.
+//! Code shared by the interactive elements: parses a TOML block, and renders the element that a script fills.
 
 use std::path::Path;
 
@@ -8,18 +8,19 @@ use serde::de::DeserializeOwned;
 use crate::figure::escape;
 use crate::language::Language;
 use crate::markdown::Fenced;
+use crate::problem::LineError;
 
-/// Reads the lines between the fences. An error names its line, and `what` it is in.
-pub(crate) fn read<T: DeserializeOwned>(what: &str, block: &Fenced<'_>) -> Result<T, (usize, String)> {
+/// Parses the block as TOML. `what` names the kind of block in errors.
+pub(crate) fn read<T: DeserializeOwned>(what: &str, block: &Fenced<'_>) -> Result<T, LineError> {
     let text = block.text();
     toml::from_str(&text).map_err(|error| {
         let at = error.span().map_or(0, |span| text[..span.start].matches('\n').count());
-        (block.line + 1 + at, format!("this {what}: {}", error.message()))
+        LineError::new(block.line + 1 + at, format!("this {what}: {}", error.message()))
     })
 }
 
-/// Translates the `guesses` of a question, and returns the English ones if they differ. A reader's guess is stored in English, so
-/// that it holds in every language.
+/// Translates the `guesses` of a question, and returns the English ones if they differ. A reader's guess is
+/// stored in English, so that it survives a change of language.
 pub(crate) fn translate_guesses(guesses: &mut Vec<String>, language: &dyn Language) -> Option<Vec<String>> {
     let translated =
         guesses.iter().map(|guess| language.text(guess, "A guess for the question above.")).collect();
@@ -27,7 +28,8 @@ pub(crate) fn translate_guesses(guesses: &mut Vec<String>, language: &dyn Langua
     (english != *guesses).then_some(english)
 }
 
-/// The element, with its block as JSON and `inside` it what paper shows. `page` is the chapter's path below `src`.
+/// Renders the element, with `block` as JSON and `inside` as the fallback for print. `page` is the chapter's
+/// path below `src`.
 pub(crate) fn element(page: &Path, opening: &str, block: &impl Serialize, inside: &str) -> String {
     let up = "../".repeat(page.components().count().saturating_sub(1));
     let block = serde_json::to_string(block).expect("it has only texts and numbers");

@@ -1,8 +1,9 @@
-//! A plot as SVG, in the manner of the space-time figures: drawn in `currentColor` on nothing, with no blank line.
+//! Renders a plot as SVG. Like the space-time diagrams, it uses `currentColor`, has no background, and
+//! contains no blank line.
 //!
-//! Series differ in dashes and marks (or in hatching, with bars), so that they can be told apart without colour;
-//! the style sheet adds colours by the classes `plot-series-0`, `plot-series-1`, …. All text is monospaced, so that its
-//! width is known here and nothing overlaps. Names of series stand in a legend above, numbers at the axes.
+//! Series differ in dashes and markers (or hatching, for bars), so that they can be distinguished without
+//! colour. The style sheet adds colours to the classes `plot-series-0`, `plot-series-1`, and so on. All text
+//! is monospaced, so its width is known here and overlaps can be avoided.
 
 mod bars;
 mod lines;
@@ -10,33 +11,35 @@ mod scale;
 
 use std::fmt::Write;
 
+use anyhow::{Result, bail};
+
 use crate::data::{Plot, Series, Unit};
 use crate::figure::escape;
 use crate::language::{Language, columns, fill};
 
-/// The width of every plot in user units: text of [`FONT`] is then still readable on a telephone.
+/// The width of every plot in SVG units. Text of size [`FONT`] is then still readable on a phone.
 const WIDTH: f64 = 460.0;
 const FONT: u32 = 12;
 /// Width of one character, and height of a row of text.
 const CHAR: f64 = 7.25;
 const ROW: f64 = 18.0;
-/// The most series that can still be told apart.
-const SERIES: usize = 5;
-/// How long a name may be: a legend's entry or an axis' name fills at most a row.
-const LONGEST: usize = 56;
+/// More series than this cannot be distinguished.
+const MAX_SERIES: usize = 5;
+/// The maximum length of a name, so that a legend entry or an axis label fits on one row.
+const MAX_NAME_LEN: usize = 56;
 
-/// The drawing, as one `<svg>` element.
+/// Renders the plot as one `<svg>` element.
 ///
 /// # Errors
-/// What would make it unreadable.
-pub fn svg(plot: &Plot, language: &dyn Language) -> Result<String, String> {
+/// If it has too many series, or a name is too long.
+pub fn svg(plot: &Plot, language: &dyn Language) -> Result<String> {
     let names = plot.series.iter().map(|series| &series.name).chain([&plot.x.name, &plot.y.name]);
     let labels = plot.marks.iter().map(|mark| &mark.label);
-    if let Some(long) = names.chain(labels).find(|name| columns(name) > LONGEST) {
-        return Err(format!("\"{long}\" is too long for a plot: at most {LONGEST} characters"));
+    if let Some(long) = names.chain(labels).find(|name| columns(name) > MAX_NAME_LEN) {
+        bail!("\"{long}\" is too long for a plot: at most {MAX_NAME_LEN} characters");
     }
-    if plot.series.len() > SERIES {
-        return Err(format!("{} series cannot be told apart: at most {SERIES}", plot.series.len()));
+    if plot.series.len() > MAX_SERIES {
+        bail!("{} series cannot be told apart: at most {MAX_SERIES}", plot.series.len());
     }
     let mut canvas = Canvas::default();
     if plot.series.len() > 1 {
@@ -59,12 +62,12 @@ pub fn svg(plot: &Plot, language: &dyn Language) -> Result<String, String> {
     ))
 }
 
-/// The plot in words, for those who cannot see it; the numbers themselves follow it as a table.
+/// Describes the plot for screen readers. The numbers follow the plot as a table.
 fn description(plot: &Plot, language: &dyn Language) -> String {
-    let say = |english, values: &[(&str, &str)]| {
+    let sentence = |english, values: &[(&str, &str)]| {
         fill(&language.text(english, "Describes a plot to a screen reader."), values)
     };
-    let mut text = say("{y} against {x}.", &[("y", &*plot.y.name), ("x", &*plot.x.name)]);
+    let mut text = sentence("{y} against {x}.", &[("y", &*plot.y.name), ("x", &*plot.x.name)]);
     for Series { name, points, .. } in &plot.series {
         let at = |x: f64| match plot.has_bars() {
             true => plot.categories[x as usize].clone(),
@@ -72,20 +75,20 @@ fn description(plot: &Plot, language: &dyn Language) -> String {
         };
         let ends = [points.first(), points.last()].map(|point| *point.expect("a checked plot has points"));
         let [first, last] =
-            ends.map(|(x, y)| say("{y} at {x}", &[("y", &plot.y.unit.show(y)), ("x", &at(x))]));
+            ends.map(|(x, y)| sentence("{y} at {x}", &[("y", &plot.y.unit.show(y)), ("x", &at(x))]));
         let values = [("series", &**name), ("first", &first), ("last", &last)];
-        let _ = write!(text, " {}", say("{series}: from {first} to {last}.", &values));
+        let _ = write!(text, " {}", sentence("{series}: from {first} to {last}.", &values));
     }
     text
 }
 
-/// What has been drawn so far.
+/// The SVG elements drawn so far.
 #[derive(Default)]
 struct Canvas {
-    /// Lines and areas, and the text, which is drawn last so that nothing crosses it out.
+    /// Lines and areas. They are drawn before the labels, so that they never cover text.
     shapes: String,
     labels: String,
-    /// How far down it reaches.
+    /// The height used so far.
     y: f64,
 }
 
@@ -118,7 +121,7 @@ impl Canvas {
     }
 
     fn text(&mut self, class: &str, anchor: &str, x: f64, y: f64, text: &str, opacity: f64) {
-        // A halo in the page's colour keeps a line that passes behind from striking the text out.
+        // An outline in the background colour keeps text readable where a line crosses it.
         let _ = writeln!(
             self.labels,
             "<text class=\"{class}\" x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{anchor}\" fill=\"currentColor\" \
@@ -128,7 +131,7 @@ impl Canvas {
         );
     }
 
-    /// The point of a series: circle, square, triangle, diamond, hollow circle.
+    /// Draws the marker of a series: a circle, square, triangle, diamond or hollow circle.
     fn point(&mut self, index: usize, (x, y): (f64, f64)) {
         let shape = match index {
             1 => format!("M{:.1} {:.1}h6.4v6.4h-6.4Z", x - 3.2, y - 3.2),
@@ -140,8 +143,8 @@ impl Canvas {
         let _ = writeln!(self.shapes, "<path class=\"plot-point\" d=\"{shape}\" fill=\"{fill}\"/>");
     }
 
-    /// What follows belongs to one series, until [`Canvas::end`]. A formula has the colour of the series that it is
-    /// drawn beside: the one before it.
+    /// Starts the group of one series, which [`Canvas::end`] closes. A formula gets the colour of the
+    /// preceding series.
     fn begin(&mut self, plot: &Plot, index: usize) {
         let shown = if plot.series[index].formula { index.saturating_sub(1) } else { index };
         let _ = writeln!(self.shapes, "<g class=\"plot-series plot-series-{shown}\">");
@@ -151,7 +154,7 @@ impl Canvas {
         self.shapes.push_str("</g>\n");
     }
 
-    /// A sample of each series with its name, in as many rows as it takes.
+    /// Draws a sample and the name of each series, wrapped into rows.
     fn legend(&mut self, plot: &Plot) {
         let mut x = 2.0;
         self.y += ROW;
@@ -178,7 +181,7 @@ impl Canvas {
         self.y += 6.0;
     }
 
-    /// Ticks across: a faint line at each, with its number at the left.
+    /// Draws a horizontal grid line at each tick, with its number on the left.
     fn rows(&mut self, scale: &scale::Scale, unit: Unit, left: f64, right: f64) {
         for &tick in &scale.ticks {
             let y = scale.at(tick);
@@ -187,7 +190,7 @@ impl Canvas {
         }
     }
 
-    /// Ticks upright: a faint line at each, with its number below, as many as have room.
+    /// Draws a vertical grid line at each tick, with its number below if that fits.
     fn columns(&mut self, scale: &scale::Scale, unit: Unit, top: f64, bottom: f64) {
         let mut free = f64::MIN;
         for &tick in &scale.ticks {
@@ -201,7 +204,7 @@ impl Canvas {
         }
     }
 
-    /// A bar, or a part of one. Its inside differs from series to series.
+    /// Draws a bar, or a segment of a stacked bar. Each series has its own fill.
     fn bar(&mut self, index: usize, (x, y): (f64, f64), (width, height): (f64, f64)) {
         let opacity = [0.85, 0.5, 0.22, 0.65, 0.0][index];
         let _ = writeln!(
@@ -209,7 +212,7 @@ impl Canvas {
             "<rect class=\"plot-bar\" x=\"{x:.1}\" y=\"{y:.1}\" width=\"{width:.1}\" height=\"{height:.1}\" \
              fill=\"currentColor\" fill-opacity=\"{opacity}\"/>"
         );
-        // Hatching, for eyes and printers that do not tell shades apart.
+        // Hatching helps readers and printers that cannot distinguish the shades.
         let step = [0.0, 0.0, 0.0, 6.0, 4.0][index];
         let mut at = x + step;
         while step > 0.0 && at < x + width {
@@ -304,14 +307,14 @@ mod tests {
     }
 
     #[test]
-    fn it_says_in_words_what_it_shows() {
+    fn a_plot_has_a_text_description() {
         let svg = drawn(&plots()[1]);
         assert!(svg.contains("<title>log</title>"));
         assert!(svg.contains("full: from 1.1 B at 1 B to 563 KiB at 512 KiB."), "{svg}");
     }
 
     #[test]
-    fn what_nobody_could_read_is_an_error() {
+    fn long_names_and_too_many_series_are_rejected() {
         let axis = || Axis::new("x", Unit::Number);
         let plot = || Plot::new("t", Shape::Lines, axis(), axis());
         assert!(svg(&plot().series(&"x".repeat(57), [(1.0, 1.0)]), &English).is_err());
@@ -320,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn one_point_and_no_spread_can_be_drawn() {
+    fn a_single_point_can_be_drawn() {
         let axis = || Axis::new("x", Unit::Number);
         for y in [0.0, 1.0, 1e9] {
             readable(&drawn(&Plot::new("t", Shape::Lines, axis(), axis()).series("s", [(3.0, y)])));

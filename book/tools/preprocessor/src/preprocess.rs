@@ -1,4 +1,4 @@
-//! What mdBook calls: chapters as written go in, chapters that it can render come out.
+//! Connects [`expand`] to mdBook's preprocessor interface.
 
 use std::sync::{Arc, Mutex};
 
@@ -10,10 +10,11 @@ use crate::expand::{self, Expanded};
 use crate::language::{English, Language};
 use crate::problem::Problem;
 
-/// The preprocessor's name in `book.toml`. An older mdBook says that this one has failed: then the name is the explanation.
+/// The preprocessor's name in `book.toml`. An older mdBook prints only the name when it fails, so the name
+/// states the required version.
 pub const NAME: &str = "workbook-for-mdbook-0-5";
 
-/// Our blocks for mdBook, see [`expand`].
+/// The preprocessor, see [`expand`].
 #[derive(Clone)]
 pub struct Workbook {
     language: Arc<dyn Language>,
@@ -32,9 +33,9 @@ impl Workbook {
         Workbook { language, expanded: Arc::default() }
     }
 
-    /// What came of the last run.
+    /// Takes the result of the last run.
     pub fn take(&self) -> Expanded {
-        std::mem::take(&mut *self.expanded.lock().expect("nobody panics while holding it"))
+        std::mem::take(&mut *self.expanded.lock().expect("the lock is not poisoned"))
     }
 }
 
@@ -46,7 +47,7 @@ impl Preprocessor for Workbook {
     fn run(&self, context: &PreprocessorContext, mut book: Book) -> Result<Book> {
         let expanded = expand::book(&mut book, &context.root.join(&context.config.book.src), &*self.language);
         let problems = expanded.problems.clone();
-        *self.expanded.lock().expect("nobody panics while holding it") = expanded;
+        *self.expanded.lock().expect("the lock is not poisoned") = expanded;
         if !problems.is_empty() {
             let lines: Vec<String> = problems.iter().map(Problem::to_string).collect();
             bail!("{}", lines.join("\n"));
@@ -55,12 +56,12 @@ impl Preprocessor for Workbook {
     }
 }
 
-/// The two ways in which mdBook calls the external preprocessor: `preprocess supports RENDERER`, and
-/// `preprocess` with the book on standard input.
+/// Runs as an external preprocessor: reads the book as JSON from `input`, and writes the expanded book to
+/// `output`.
 pub fn preprocess(input: impl std::io::Read, output: impl std::io::Write) -> Result<()> {
     let no_book = "mdBook sent something that is not a book";
     let sent: (serde_json::Value, serde_json::Value) = serde_json::from_reader(input).context(no_book)?;
-    // Before 0.5 a book had another form.
+    // mdBook used another JSON format before version 0.5.
     let version = sent.0["mdbook_version"].as_str().unwrap_or_default();
     let minor = version.strip_prefix("0.").and_then(|rest| rest.split('.').next()?.parse().ok());
     if minor.is_some_and(|minor: u32| minor < 5) {

@@ -1,27 +1,27 @@
-//! What is wrong, and where: one line for a person and for an editor that can jump to it.
+//! Problems in the book, formatted as `file:line: message` so that an editor can jump to them.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-/// One thing that is wrong with the book.
+/// One problem in the book.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Problem {
     /// The file to open.
     pub file: PathBuf,
-    /// The line in it, counted from 1; 0 if no line is to blame.
+    /// The line, counted from 1, or 0 if the problem concerns the whole file.
     pub line: usize,
-    /// What is wrong, in one line.
+    /// The message, on one line.
     pub what: String,
 }
 
 impl Problem {
     /// A problem at `line` of `file`. Line breaks in `what` become spaces.
-    pub fn new(file: impl Into<PathBuf>, line: usize, what: impl Into<String>) -> Problem {
-        let what = what.into().split_whitespace().collect::<Vec<_>>().join(" ");
+    pub fn new(file: impl Into<PathBuf>, line: usize, what: impl fmt::Display) -> Problem {
+        let what = format!("{what:#}").split_whitespace().collect::<Vec<_>>().join(" ");
         Problem { file: file.into(), line, what }
     }
 
-    /// The same problem with its file named from `base`, if it lies below.
+    /// Makes the file's path relative to `base`, if it is below `base`.
     pub fn relative_to(mut self, base: &Path) -> Problem {
         if let Ok(below) = self.file.strip_prefix(base) {
             self.file = below.to_path_buf();
@@ -40,7 +40,22 @@ impl fmt::Display for Problem {
     }
 }
 
-/// The first line of `text` that holds `needle`, counted from 1; 0 if there is none.
+/// An error in a chapter, from code that knows the line but not the file.
+#[derive(Debug)]
+pub struct LineError {
+    /// The line, counted from 1.
+    pub line: usize,
+    /// The message.
+    pub what: String,
+}
+
+impl LineError {
+    pub(crate) fn new(line: usize, what: impl fmt::Display) -> LineError {
+        LineError { line, what: format!("{what:#}") }
+    }
+}
+
+/// The first line of `text` that contains `needle`, counted from 1, or 0 if there is none.
 pub fn line_of(text: &str, needle: &str) -> usize {
     text.lines().position(|line| line.contains(needle)).map_or(0, |index| index + 1)
 }

@@ -1,10 +1,11 @@
 //! `{{#promises}}` and `{{#riddle}}`: a chapter's promises from its `promises.toml`.
 //!
-//! The table is plain Markdown, which is all that paper and browsers without scripts show. The page's script adds the buttons, and
-//! loads a promise's recorded fork when the reader asks for it.
+//! The table is plain Markdown, so it also works in print and without scripts. The page's script adds the
+//! buttons, and loads a promise's recorded experiment on demand.
 
 use std::path::Path;
 
+use anyhow::{Error, Result};
 use lessons::promises::Promise;
 use serde::Serialize;
 
@@ -13,7 +14,7 @@ use crate::figure::escape;
 use crate::language::{Language, fill};
 use crate::playable;
 
-/// What a translator is told about the name of a promise.
+/// The translator's note for the name of a promise.
 pub(crate) const NAME: &str = "The name of a promise. The chapter cites it in bold, with the same words.";
 
 /// The promises of one chapter.
@@ -24,42 +25,47 @@ pub(crate) struct Promises<'a> {
     language: &'a dyn Language,
 }
 
-/// What the page's script needs to know of a promise.
+/// The data of a promise for the page's script.
 #[derive(Serialize)]
 struct Entry<'a> {
     id: &'a str,
     name: String,
-    /// The name of its recorded fork.
+    /// The name of its recorded experiment.
     fork: String,
     exercise: Option<&'a str>,
     /// The address of the exercise.
     link: Option<&'a str>,
-    /// An operator keeps it, and not the nodes' code.
+    /// Whether the promise is kept by an operator rather than by the nodes' code.
     habit: bool,
 }
 
 impl<'a> Promises<'a> {
-    /// `root` is the repository.
+    /// Loads the promises of a chapter. `root` is the repository.
     pub(crate) fn load(
         root: &Path,
         chapter: u32,
         catalog: &'a Catalog,
         language: &'a dyn Language,
-    ) -> Result<Promises<'a>, String> {
-        Ok(Promises { chapter, all: lessons::promises::load(root, chapter)?, catalog, language })
+    ) -> Result<Promises<'a>> {
+        Ok(Promises {
+            chapter,
+            all: lessons::promises::load(root, chapter).map_err(Error::msg)?,
+            catalog,
+            language,
+        })
     }
 
-    /// The table. `page` is the chapter's path below `src`.
+    /// Renders the table. `page` is the chapter's path below `src`.
     pub(crate) fn table(&self, page: &Path) -> String {
         let [promise, breaks] = ["promise", "what breaks without it"]
             .map(|head| self.language.line(head, "The head of a column."));
         let rows: String = self.all.iter().map(|promise| row(promise, self.language)).collect();
-        // Between blank lines, Markdown is read inside of HTML.
+        // Markdown inside HTML is parsed only between blank lines.
         let table = format!("\n| {promise} | {breaks} |\n|---|---|\n{rows}\n");
         playable::element(page, "ha-promises", &self.entries(), &table)
     }
 
-    /// The element of "Which promise is missing?".
+    /// Renders "Which promise is missing?".
     pub(crate) fn riddle(&self, page: &Path) -> String {
         let text = self.language.text("This riddle is interactive. It needs a browser with scripts.", "");
         let fallback = format!("<p class=\"recorded\">{}</p>\n", escape(&text));
@@ -83,7 +89,7 @@ impl<'a> Promises<'a> {
     }
 }
 
-/// How many words a chapter's table has. A file that cannot be read is reported where the table is made.
+/// The number of words in a chapter's table. An invalid file is reported when the table is rendered.
 pub(crate) fn words(root: &Path, chapter: u32) -> usize {
     let all = lessons::promises::load(root, chapter).unwrap_or_default();
     let texts = all.iter().flat_map(|promise| [&promise.name, &promise.says, &promise.breaks]);
@@ -103,8 +109,8 @@ fn row(promise: &Promise, language: &dyn Language) -> String {
 }
 
 fn capitalized(text: &str) -> String {
-    let mut letters = text.chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+    let mut chars = text.chars();
+    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
-//! Puts the questions into the pages: below each exercise's box, at the end of each chapter, and on the overview
-//! (`{{#understood}}`). The scripts in `book/src/quiz` ask them.
+//! Puts the questions into the pages: below each exercise's box, at the end of each chapter, and on the
+//! overview (`{{#understood}}`). The scripts in `book/src/quiz` ask them.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use anyhow::{Context, Error, Result, bail};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use lessons::promises::{self, Promise};
 use lessons::questions::{self, Question};
@@ -22,7 +23,8 @@ use crate::syllabus;
 /// The heading below which a chapter has its mixed questions.
 const HEADING: &str = "## Check your understanding";
 
-/// The first line of an exercise's box in any language: `> **Exercise 5.2 · …`. A translation has tags in place of the stars.
+/// Matches the first line of an exercise's box in any language: `> **Exercise 5.2 · …`. A translation has
+/// HTML tags instead of asterisks.
 static EXERCISE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^> (?:\*\*|<)[^·]*?(\d+\.\d+) ?·").expect("a fixed pattern"));
 
@@ -30,7 +32,7 @@ static EXERCISE: LazyLock<Regex> =
 #[derive(Debug, Default)]
 pub(crate) struct Quiz {
     chapters: Vec<Chapter>,
-    /// The files that they were read from.
+    /// The files that the questions were read from.
     pub(crate) files: Vec<PathBuf>,
 }
 
@@ -46,7 +48,7 @@ struct Chapter {
     promises: Vec<Promise>,
 }
 
-/// A question with what the page needs beside it.
+/// A question, with the extra data that the page needs.
 #[derive(Debug, Serialize)]
 struct Entry {
     #[serde(flatten)]
@@ -56,7 +58,7 @@ struct Entry {
     heading: String,
 }
 
-/// What a page's scripts get.
+/// The data for a page's scripts.
 #[derive(Serialize)]
 struct Bank<'a> {
     intervals: &'a [u64],
@@ -73,7 +75,7 @@ impl Quiz {
         contents: &Contents,
         catalog: &Catalog,
         language: &dyn Language,
-    ) -> Result<(), String> {
+    ) -> Result<()> {
         let Some(number) = page.number else { return Ok(()) };
         let Some(room) = lessons::room(root, number) else { return Ok(()) };
         self.files.extend(["questions.toml", "promises.toml"].map(|name| room.join(name)));
@@ -81,7 +83,7 @@ impl Quiz {
         language.at(Path::new(&page.path), usize::MAX);
         let entry = |mut question: Question| {
             let section = contents.section(&question.section.replacen(".html", ".md", 1));
-            let (_, section) = section.map_err(|what| format!("question {}: {what}", question.id))?;
+            let (_, section) = section.with_context(|| format!("question {}", question.id))?;
             question.situation = language.text(&question.situation, "A question of the quiz.");
             for choice in &mut question.choices {
                 choice.text = language.text(&choice.text, "A choice for the question above.");
@@ -93,8 +95,11 @@ impl Quiz {
                 question,
             })
         };
-        let questions: Vec<_> =
-            questions::load(root, number)?.into_iter().map(entry).collect::<Result<_, String>>()?;
+        let questions: Vec<_> = questions::load(root, number)
+            .map_err(Error::msg)?
+            .into_iter()
+            .map(entry)
+            .collect::<Result<_>>()?;
         if !questions.is_empty() {
             let (name, path, detour) =
                 (language.text(&page.name, PAGE_NAME), page.path.clone(), catalog.detours.contains(&number));
@@ -104,27 +109,22 @@ impl Quiz {
                 detour,
                 questions,
                 path,
-                promises: promises::load(root, number)?,
+                promises: promises::load(root, number).map_err(Error::msg)?,
             });
         }
         Ok(())
     }
 
     /// Inserts the quizzes into the text of the page at `path`.
-    pub(crate) fn insert(
-        &self,
-        path: &Path,
-        text: &mut String,
-        language: &dyn Language,
-    ) -> Result<(), String> {
+    pub(crate) fn insert(&self, path: &Path, text: &mut String, language: &dyn Language) -> Result<()> {
         let Some(index) = self.chapters.iter().position(|chapter| Path::new(&chapter.path) == path) else {
             return Ok(());
         };
-        // By its id, which is the same in every language.
+        // Find the heading by its ID, which is the same in every language.
         let id = |line: &str| line.strip_prefix("## ").map(|title| Section::of(title).fragment);
         let is_heading = |line: &str| id(line) == id(HEADING);
         if !text.lines().any(is_heading) {
-            return Err(format!("this chapter has questions, so it needs the heading `{HEADING}`"));
+            bail!("this chapter has questions, so it needs the heading `{HEADING}`");
         }
         let chapter = &self.chapters[index];
         let mut out = String::new();
@@ -178,7 +178,7 @@ impl Chapter {
         self.questions.iter().any(|entry| is_wanted(&entry.question))
     }
 
-    /// A quiz as a block of HTML. The attribute `filter` chooses its questions.
+    /// Renders a quiz element. The attribute `filter` selects its questions.
     fn element(&self, label: &str, filter: &str, language: &dyn Language) -> String {
         let (number, label) = (self.number, escape(&language.text(label, "The title of a quiz.")));
         format!(
@@ -189,8 +189,9 @@ impl Chapter {
 
 /// The questions of these chapters, and the scripts that ask them.
 ///
-/// The questions are part of the page, because a preprocessor cannot add a file and a page on a disk cannot fetch one. In
-/// Base64, nobody reads an answer by accident in the page's source, and no text can end the element.
+/// The questions are embedded in the page, because a preprocessor cannot add a file, and a page that is
+/// opened from disk cannot fetch one. Base64 hides the answers from a casual look at the source, and keeps
+/// any text from closing the element.
 fn scripts(chapters: &[Chapter]) -> String {
     let bank = serde_json::to_vec(&Bank { intervals: &INTERVALS, round: ROUND, chapters });
     let bank = BASE64_STANDARD.encode(bank.expect("it has only texts and numbers"));

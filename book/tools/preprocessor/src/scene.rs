@@ -1,30 +1,34 @@
-//! A scene that the reader can play: a `play` block becomes an `<ha-play>` element.
+//! Turns a `play` block, a scene that the reader can play, into an `<ha-play>` element.
 //!
-//! The block is TOML, see [`Scene`]. The engine knows scenes, hosts and acts; a check plays every block of the book, so that a name
-//! that it does not know is found there. What scripts and WebAssembly cannot show, a recorded figure inside the element does.
+//! The block is TOML, see [`Scene`]. Names of scenes, hosts and acts are not checked here, but when
+//! `cargo book check` plays the block. The element contains a recorded figure as the fallback for print and
+//! for browsers without scripts.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use lessons::steps::Step;
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value};
 
 use crate::figure::escape;
 use crate::language::Language;
 use crate::markdown::{self, Fenced};
 use crate::playable;
+use crate::problem::LineError;
 
-/// What a `play` block says. The player reads the same fields, as JSON.
+/// The fields of a `play` block. The player reads them as JSON.
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub struct Scene {
-    /// The engine's name for the scene; without one the reader chooses, and has every control from the start.
+    /// The engine's name for the scene. Without one, the reader chooses a scene and has all controls from the
+    /// start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scene: Option<String>,
-    /// What the recorded run shows that stands in for the scene without scripts and on paper.
+    /// The caption of the fallback figure.
     #[serde(default, skip_serializing)]
     pub caption: String,
-    /// What the reader is asked before anything happens.
+    /// The question that the reader answers first.
     #[serde(default)]
     question: String,
     /// Two or three answers to choose from.
@@ -33,28 +37,28 @@ pub struct Scene {
     /// The guesses in English, on a page in another language.
     #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
     english: Option<Vec<String>>,
-    /// The right one, counted from 1.
+    /// The number of the right guess, counted from 1.
     #[serde(default)]
     answer: usize,
     /// The moment that settles the question.
     #[serde(default)]
     pub settled: String,
-    /// When it comes for this time.
+    /// Which occurrence of that moment counts, from 1.
     #[serde(default = "once")]
     pub times: usize,
-    /// Why the answer is what it is: said at that moment.
+    /// The explanation of the answer, which is shown at that moment.
     #[serde(default)]
     because: String,
-    /// What the reader is offered to do, one button after the other.
-    #[serde(default)]
+    /// The steps. The player gets them grouped into buttons.
+    #[serde(default, serialize_with = "buttons")]
     pub steps: Vec<Step>,
-    /// Words for moments, in place of the engine's.
+    /// Texts that replace the engine's sentences, by the name of the moment.
     #[serde(default)]
     words: BTreeMap<String, String>,
     /// Settings that differ from the scene's own.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
-    /// A second run, which the answer offers.
+    /// A second run, which is offered with the answer.
     pub again: Option<Again>,
 }
 
@@ -62,7 +66,7 @@ pub struct Scene {
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Again {
-    /// Redis's name for the setting.
+    /// The name of the directive in Redis.
     pub setting: String,
     /// Its value in the second run.
     pub value: String,
@@ -76,44 +80,60 @@ fn once() -> usize {
     1
 }
 
-/// A button.
-#[derive(Debug, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub struct Step {
-    /// What stands on it.
-    pub label: String,
-    /// The moment after which it is offered; without one it follows the step before.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub when: Option<String>,
-    /// It is offered so many milliseconds later.
-    #[serde(default)]
-    pub after: u64,
-    /// What it does: acts of the engine, without their time. An empty `to` means all other hosts.
-    #[serde(deserialize_with = "with_defaults")]
-    pub acts: Vec<Map<String, Value>>,
+/// A step with `say`, and the steps without `say` that follow it, as the player reads them.
+#[derive(Serialize)]
+struct Button<'a> {
+    label: &'a str,
+    /// The moment at which it appears.
+    when: Option<&'a str>,
+    delay: u64,
+    acts: Vec<Map<String, Value>>,
 }
 
-/// The player compares acts field by field, so an act on links gets the fields that its author has left out.
-fn with_defaults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Map<String, Value>>, D::Error> {
-    let mut acts = Vec::<Map<String, Value>>::deserialize(deserializer)?;
-    for act in acts.iter_mut().filter(|act| act.contains_key("from")) {
+fn buttons<S: Serializer>(steps: &[Step], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(steps.chunk_by(|_, next| next.say.is_none()).map(|steps| Button {
+        label: steps[0].say.as_deref().unwrap_or_default(),
+        when: moment(&steps[0]),
+        delay: steps[0].delay,
+        acts: steps.iter().map(|step| with_defaults(step.act.clone())).collect(),
+    }))
+}
+
+/// The moment that a step waits for: `NAME`, or `NAME HOST`. The player has no journal, only moments.
+fn moment(step: &Step) -> Option<&str> {
+    step.on.as_ref()?.strip_prefix("moment ").filter(|moment| !moment.contains(['*', '{', ':']))
+}
+
+/// Adds the omitted fields to an act on links, because the player compares acts field by field. An empty `to`
+/// means all other hosts.
+fn with_defaults(mut act: Map<String, Value>) -> Map<String, Value> {
+    if act.contains_key("from") {
         act.entry("to").or_insert(Value::Array(Vec::new()));
         if act.get("do").is_some_and(|name| name == "cut" || name == "heal") {
             act.entry("oneWay").or_insert(Value::Bool(false));
         }
     }
-    Ok(acts)
+    act
+}
+
+/// Whether the player supports all fields of a step.
+fn is_playable(step: &Step) -> bool {
+    let Step { id: None, only: None, after: None, at: 0, repeat: None, reply: None, action: None, .. } = step
+    else {
+        return false;
+    };
+    step.conditions.is_empty() && (step.say.is_some() || step.on.is_none() && step.delay == 0)
 }
 
 impl Scene {
-    /// Reads the lines between the fences. An error names its line.
-    pub fn parse(block: &Fenced<'_>) -> Result<Scene, (usize, String)> {
+    /// Parses the block.
+    pub fn parse(block: &Fenced<'_>) -> Result<Scene, LineError> {
         let scene: Scene = playable::read("scene", block)?;
-        scene.complaint().map_or(Ok(scene), |what| Err((block.line, what)))
+        scene.first_error().map_or(Ok(scene), |what| Err(LineError::new(block.line, what)))
     }
 
-    /// What is missing.
-    fn complaint(&self) -> Option<String> {
+    /// Describes the first missing or inconsistent field.
+    fn first_error(&self) -> Option<String> {
         let asked = !self.question.is_empty();
         let wrong = [
             (
@@ -130,31 +150,43 @@ impl Scene {
                 asked && (self.settled.is_empty() || self.because.is_empty()),
                 "a question needs `settled`, the moment that answers it, and `because`",
             ),
-            (asked && self.steps.is_empty(), "a question needs at least one of `[[steps]]`"),
+            (asked && self.steps.is_empty(), "a question needs `steps`"),
+            (
+                self.steps.first().is_some_and(|step| step.say.is_none()),
+                "the first step needs `say`, the label of its button",
+            ),
+            (
+                !self.steps.iter().all(is_playable),
+                "a step of a scene can have only an act and `say`, and with `say` also `on` and `delay`",
+            ),
+            (
+                self.steps.iter().any(|step| step.on.is_some() && moment(step).is_none()),
+                "`on` must be `moment NAME` or `moment NAME HOST` in a scene",
+            ),
         ];
         wrong.iter().find(|(is_wrong, _)| *is_wrong).map(|(_, what)| (*what).into())
     }
 
-    /// The same with its words in this language.
+    /// Translates the texts for the reader.
     pub(crate) fn translated(mut self, language: &dyn Language) -> Scene {
         let translate = |text: &mut String, what| *text = language.text(text, what);
         translate(&mut self.caption, "A caption.");
         translate(&mut self.question, "The question of a scene.");
         self.english = playable::translate_guesses(&mut self.guesses, language);
         translate(&mut self.because, "Why the right guess is right.");
-        self.steps.iter_mut().for_each(|step| translate(&mut step.label, "A button."));
+        self.steps.iter_mut().flat_map(|step| &mut step.say).for_each(|text| translate(text, "A button."));
         self.words.values_mut().for_each(|text| translate(text, "A line in the log of a scene."));
         let results = self.again.iter_mut().flat_map(|again| &mut again.results);
         results.for_each(|text| translate(text, "The result of a scene with one value of a setting."));
         self
     }
 
-    /// The recorded run that stands in for it.
+    /// The name of the recording for the fallback figure.
     pub fn recording(&self) -> Option<String> {
         self.scene.as_ref().map(|name| format!("scene-{name}"))
     }
 
-    /// The element, around the figure that stands in for it. `page` is the chapter's path below `src`.
+    /// Renders the element around its fallback figure. `page` is the chapter's path below `src`.
     pub fn to_html(&self, page: &Path, recorded: &str) -> String {
         let name = escape(self.scene.as_deref().unwrap_or_default());
         let recorded = format!("<div class=\"recorded\">\n{recorded}\n</div>\n");
@@ -162,7 +194,7 @@ impl Scene {
     }
 }
 
-/// Every scene of a chapter. What does not parse is reported where the page is made.
+/// The valid scenes of a chapter. Invalid ones are reported when the page is expanded.
 pub fn all(text: &str) -> Vec<Scene> {
     markdown::blocks(text, "play").filter_map(|block| Scene::parse(&block).ok()).collect()
 }

@@ -1,7 +1,7 @@
-//! Terminal sessions as a page writes them. `cargo book check` really runs them.
+//! Parses and renders terminal sessions. `cargo book check` runs them.
 //!
-//! A block looks like this; the lines that begin with `#` are directives for the run. The page shows what they do in a fold
-//! below the block, for a reader who types along.
+//! Lines that begin with `#` are directives for that run. The page lists the equivalent commands in a
+//! collapsed section below the block, for a reader who types along.
 //!
 //! ````text
 //! ```session NAME
@@ -12,9 +12,9 @@
 //! ```
 //! ````
 //!
-//! Blocks of one chapter with the same name belong together: they share servers, ports and folder. Only our
-//! own programs are run, and those of Redis: a session that needs one of these is skipped where it is not installed. A line
-//! `…` in the expected output stands for any lines.
+//! Blocks with the same name in one chapter share their servers, ports and folder. Only our own programs and
+//! those of Redis can be run, and a session that needs Redis is skipped if it is not installed. A line `…` in
+//! the expected output matches any number of lines.
 //!
 //! A client without a command stays connected for the lines below it that show its prompt:
 //!
@@ -24,19 +24,27 @@
 //! OK
 //! ````
 //!
-//! Ids of nodes are new in each run. Where a page shows one in an output, this run's id takes its place in the commands
-//! that follow. Output that ends with a line `^C` is that of a command that is interrupted. If the command was started
-//! above with a `&`, it is interrupted now, all that it has said is its output, and more may stand below the `^C`.
+//! Node IDs differ in each run. Once the page shows an ID in an output, later commands get the actual ID
+//! instead.
+//!
+//! Output that ends with a line `^C` is that of a command that is interrupted, at the time that `#interrupt`
+//! names.
+//!
+//! A command that was started with `&` can be repeated further down, with a line `^C` in its output. It is
+//! interrupted at that point, and all of its output is compared. Lines below the `^C` are printed after the
+//! interrupt.
 
 use std::sync::LazyLock;
 
+use anyhow::{Context, Result, anyhow};
 use regex::Regex;
 
 use crate::figure::escape;
 use crate::language::Language;
 use crate::markdown::{self, Fenced};
+use crate::problem::LineError;
 
-/// Is this the id of a node?
+/// Whether `text` is a node ID.
 pub fn is_id(text: &str) -> bool {
     text.len() == 40 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
 }
@@ -50,9 +58,9 @@ pub struct Block {
     pub line: usize,
     /// Its lines as they are written.
     pub text: String,
-    /// What is done, in order.
+    /// Its steps, in order.
     pub steps: Vec<Step>,
-    /// What stands before every line of it.
+    /// The number of spaces before each line.
     pub indentation: usize,
 }
 
@@ -65,7 +73,7 @@ pub struct Step {
     pub action: Action,
 }
 
-/// What a line asks for.
+/// The action of one line.
 #[derive(Debug)]
 pub enum Action {
     /// `$ command`: shown, run, and its output compared with the lines below it.
@@ -74,9 +82,9 @@ pub enum Action {
         command: String,
         /// The output on the page.
         expected: Vec<String>,
-        /// The lines of the chapter that it stands on.
+        /// The line numbers of that output.
         at: Vec<usize>,
-        /// It is a client that [`Action::Typed`] lines are for.
+        /// Whether the command is a client that stays connected for [`Action::Typed`] lines.
         stays: bool,
     },
     /// `127.0.0.1:7000> command`: typed at the prompt of the client that was started last.
@@ -87,51 +95,51 @@ pub enum Action {
         command: String,
         /// The output on the page.
         expected: Vec<String>,
-        /// The lines of the chapter that it stands on.
+        /// The line numbers of that output.
         at: Vec<usize>,
     },
-    /// `#id <id on the page> ~ command`: the command prints the id that it stands for.
+    /// `#id <ID on the page> ~ command`: the command prints the actual ID.
     Id {
-        /// The id on the page.
+        /// The ID on the page.
         id: String,
-        /// What prints this run's id.
+        /// The command that prints the actual ID.
         command: String,
     },
-    /// `#interrupt command ~ regex`: the next command on the page is interrupted once this one prints that.
+    /// `#interrupt command ~ regex`: the next shown command is interrupted once this one prints a match.
     Interrupt {
-        /// The command to repeat meanwhile.
+        /// The command to poll.
         command: String,
-        /// What its output must hold.
+        /// The pattern to wait for.
         until: Regex,
     },
     /// `#start command`: a server that the page does not show.
     Start(String),
     /// `#run command`: run for its effect; it must succeed.
     Run(String),
-    /// `#wait command ~ text`: run until its output holds `text`.
+    /// `#wait command ~ text`: repeated until its output contains `text`.
     Wait {
         /// The command to repeat.
         command: String,
-        /// What its output must hold.
+        /// The text to wait for.
         until: String,
     },
-    /// `#kill port`: end the server that was started with this port, at once.
+    /// `#kill port`: kills the server that was started with this port.
     Kill(u16),
-    /// `#limit seconds`: from here on a step may take so long.
+    /// `#limit seconds`: the timeout of the following steps.
     Limit(u64),
-    /// `#mask regex`: what it matches (its first group, if it has one) differs from run to run.
+    /// `#mask regex`: the matching text (the first group, if there is one) may differ between runs.
     Mask(Regex),
     /// `#file name ~ line`: adds a line to a file in the session's folder.
     File {
         /// The file.
         name: String,
-        /// The line, without its break.
+        /// The line, without a newline.
         content: String,
     },
 }
 
 impl Action {
-    /// The program that it runs, with its arguments, if it runs one.
+    /// The command line that this action runs, if any.
     pub fn command(&self) -> Option<&str> {
         match self {
             Action::Shown { command, .. }
@@ -148,7 +156,8 @@ impl Action {
         }
     }
 
-    /// The line that a reader types to have the same effect. Waiting needs none.
+    /// The command that a reader types for the same effect, as HTML. `None` for directives that only the
+    /// check needs.
     fn to_html(&self) -> Option<String> {
         let command = match self {
             Action::Typed { prompt, command, .. } => {
@@ -159,7 +168,7 @@ impl Action {
             }
             Action::Shown { command, .. } | Action::Run(command) => command.clone(),
             Action::Start(command) => format!("{command}{} &", own_config(command).unwrap_or_default()),
-            // Any server tells its process id, however it was started.
+            // `INFO` reports the process ID, no matter how the server was started.
             Action::Kill(port) => {
                 format!(
                     "ha-cli -p {port} INFO server | grep -o 'process_id:[0-9]*' | cut -d: -f2 | xargs kill -9"
@@ -177,11 +186,11 @@ impl Action {
 }
 
 impl Block {
-    /// Reads the lines between the fences. An error names its line.
-    pub fn parse(block: &Fenced<'_>) -> Result<Block, (usize, String)> {
+    /// Parses the block.
+    pub fn parse(block: &Fenced<'_>) -> Result<Block, LineError> {
         if block.name.is_empty() || block.name.contains(' ') {
             let what = "a session needs a name, one word: blocks with the same name belong together";
-            return Err((block.line, what.into()));
+            return Err(LineError::new(block.line, what));
         }
         let mut steps: Vec<Step> = Vec::new();
         for &(line, text) in &block.body {
@@ -198,16 +207,16 @@ impl Block {
                 });
                 match shown {
                     Some((expected, stays)) if expected.is_empty() => *stays = true,
-                    _ => return Err((line, "a prompt without a client above it".into())),
+                    _ => return Err(LineError::new(line, "a prompt without a client above it")),
                 }
                 let (prompt, command) = (prompt.into(), command.trim().into());
                 let action = Action::Typed { prompt, command, expected: Vec::new(), at: Vec::new() };
                 steps.push(Step { line, action });
             } else if text.starts_with('#') && text[1..].starts_with(|c: char| c.is_ascii_lowercase()) {
-                let action = directive(&text[1..]).map_err(|what| (line, what))?;
+                let action = directive(&text[1..]).map_err(|what| LineError::new(line, what))?;
                 steps.push(Step { line, action });
             } else {
-                // Output belongs to the command before it, also across a directive.
+                // Output belongs to the previous command, even if a directive comes in between.
                 let shown = steps.iter_mut().rev().find_map(|step| match &mut step.action {
                     Action::Shown { expected, at, .. } | Action::Typed { expected, at, .. } => {
                         Some((expected, at))
@@ -219,7 +228,7 @@ impl Block {
                         expected.push(text.to_string());
                         at.push(line);
                     }
-                    None => return Err((line, "output before the first `$ command`".into())),
+                    None => return Err(LineError::new(line, "output before the first `$ command`")),
                 }
             }
         }
@@ -232,8 +241,7 @@ impl Block {
         })
     }
 
-    /// The block as the reader sees it. The prompt is drawn by the style sheet, so that copying a command
-    /// leaves it out.
+    /// Renders the block. The style sheet draws the prompt, so that copying a command leaves it out.
     pub fn to_html(&self, language: &dyn Language) -> String {
         let shown = self.steps.iter().filter_map(|step| match &step.action {
             action @ (Action::Shown { expected, .. } | Action::Typed { expected, .. }) => {
@@ -248,7 +256,7 @@ impl Block {
         format!("{indentation}{}", html.replace('\n', &format!("\n{indentation}")))
     }
 
-    /// A fold with all commands, for a reader who types along. Empty if the page shows them all.
+    /// Renders a collapsed list of all commands, for a reader who types along. Empty if no command is hidden.
     fn every_step(&self, language: &dyn Language) -> String {
         let is_hidden = |step: &Step| {
             matches!(step.action, Action::Start(_) | Action::Run(_) | Action::Kill(_) | Action::File { .. })
@@ -268,7 +276,8 @@ impl Block {
     }
 }
 
-/// In a session each server has a folder of its own. A reader has one for all, and nodes of a cluster must not share their file.
+/// A flag that gives a cluster node its own `nodes.conf`. The check starts each server in its own folder, but
+/// a reader starts all of them in one.
 fn own_config(command: &str) -> Option<String> {
     if !command.contains("--cluster-enabled yes") || command.contains("--cluster-config-file") {
         return None;
@@ -277,7 +286,8 @@ fn own_config(command: &str) -> Option<String> {
     Some(format!(" --cluster-config-file nodes-{}.conf", port.split(' ').next()?))
 }
 
-/// The prompt of a client, and what was typed there: `127.0.0.1:7000> GET a`, also with a database or `(TX)`.
+/// Splits a line such as `127.0.0.1:7000> GET a` into prompt and command. The prompt can include a database
+/// or `(TX)`.
 fn prompt(text: &str) -> Option<(&str, &str)> {
     static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"^([\w.]+:\d+(?:\[\d+\])?(?:\(TX\))?)> (.+)$").expect("a fixed pattern")
@@ -286,14 +296,14 @@ fn prompt(text: &str) -> Option<(&str, &str)> {
     Some((found.get(1)?.as_str(), found.get(2)?.as_str()))
 }
 
-fn directive(text: &str) -> Result<Action, String> {
+fn directive(text: &str) -> Result<Action> {
     let (name, rest) = text.split_once(' ').unwrap_or((text, ""));
     let rest = rest.trim();
     let halves =
-        || rest.split_once(" ~ ").ok_or_else(|| format!("`#{name}` has two parts, with ` ~ ` between"));
+        || rest.split_once(" ~ ").with_context(|| format!("`#{name}` has two parts, with ` ~ ` between"));
     match name {
         "start" | "run" | "wait" | "file" | "mask" | "id" | "interrupt" if rest.is_empty() => {
-            Err(format!("`#{name}` needs more"))
+            Err(anyhow!("`#{name}` needs more"))
         }
         "start" => Ok(Action::Start(rest.into())),
         "run" => Ok(Action::Run(rest.into())),
@@ -304,36 +314,42 @@ fn directive(text: &str) -> Result<Action, String> {
             let (id, command) = halves()?;
             match is_id(id) {
                 true => Ok(Action::Id { id: id.into(), command: command.into() }),
-                false => Err(format!("`#id` needs an id of 40 hexadecimal digits, not `{id}`")),
+                false => Err(anyhow!("`#id` needs an id of 40 hexadecimal digits, not `{id}`")),
             }
         }
         "interrupt" => {
             let (command, until) = halves()?;
-            let until = Regex::new(until).map_err(|error| format!("`#interrupt`: {error}"))?;
+            let until = Regex::new(until).context("`#interrupt`")?;
             Ok(Action::Interrupt { command: command.into(), until })
         }
-        "kill" => rest.parse().map(Action::Kill).map_err(|_| format!("`#kill` needs a port, not `{rest}`")),
-        "limit" => {
-            rest.parse().map(Action::Limit).map_err(|_| format!("`#limit` needs seconds, not `{rest}`"))
+        "kill" => {
+            rest.parse().map(Action::Kill).ok().with_context(|| format!("`#kill` needs a port, not `{rest}`"))
         }
-        "mask" => Regex::new(rest).map(Action::Mask).map_err(|error| format!("`#mask`: {error}")),
+        "limit" => rest
+            .parse()
+            .map(Action::Limit)
+            .ok()
+            .with_context(|| format!("`#limit` needs seconds, not `{rest}`")),
+        "mask" => Regex::new(rest).map(Action::Mask).context("`#mask`"),
         "file" => halves().map(|(name, content)| Action::File { name: name.into(), content: content.into() }),
-        _ => Err(format!("there is no directive `#{name}` in sessions")),
+        _ => Err(anyhow!("there is no directive `#{name}` in sessions")),
     }
 }
 
-/// A ```` ```console ```` block as the reader sees it: it looks like a session, but nobody runs it. For what a session cannot do,
-/// such as a build with a learner's lab. A command may go on behind a `\` at the end of its line.
+/// Renders a `console` block, which looks like a session but is never run. It is for commands that a session
+/// cannot run, such as a build with a learner's lab. A trailing `\` continues a command on the next line.
 pub fn console(block: &Fenced<'_>) -> String {
-    let mut goes_on = false;
+    let mut is_continued = false;
     let line = |&(_, text): &(usize, &str)| {
         let begins = text.trim_start().strip_prefix("$ ");
         let html = match begins {
             Some(command) => format!("<span class=\"command\">{}</span>", escape(command)),
-            None if goes_on => format!("<span class=\"command more\">{}</span>", escape(text.trim_start())),
+            None if is_continued => {
+                format!("<span class=\"command more\">{}</span>", escape(text.trim_start()))
+            }
             None => escape(text.get(block.indentation..).unwrap_or_default()),
         };
-        goes_on = (begins.is_some() || goes_on) && text.ends_with('\\');
+        is_continued = (begins.is_some() || is_continued) && text.ends_with('\\');
         html
     };
     let indentation = " ".repeat(block.indentation);
@@ -341,7 +357,7 @@ pub fn console(block: &Fenced<'_>) -> String {
     format!("{indentation}<pre class=\"session\">{}</pre>", lines.join(&format!("\n{indentation}")))
 }
 
-/// Every session block of a chapter. What does not parse is reported where the page is made.
+/// The valid session blocks of a chapter. Invalid ones are reported when the page is expanded.
 pub fn blocks(text: &str) -> Vec<Block> {
     markdown::blocks(text, "session").filter_map(|block| Block::parse(&block).ok()).collect()
 }
@@ -371,7 +387,7 @@ $ ha-cli -p 7000 GET \"a<b\"
 ";
 
     #[test]
-    fn directives_are_hidden_and_headings_of_info_are_not() {
+    fn directives_are_hidden_but_info_headings_are_shown() {
         let blocks = blocks(CHAPTER);
         assert_eq!(blocks.len(), 1);
         assert_eq!((blocks[0].name.as_str(), blocks[0].line, blocks[0].steps.len()), ("one", 9, 4));
@@ -385,7 +401,7 @@ $ ha-cli -p 7000 GET \"a<b\"
     }
 
     #[test]
-    fn what_the_page_leaves_out_can_be_typed_too() {
+    fn hidden_steps_are_listed_as_commands() {
         let text = "```session s\n#file a.conf ~ port 7001\n$ ha-server a.conf\n#kill 7001\n#wait ha-cli ~ x\n\
                     #start ha-server --port 7002 --cluster-enabled yes\n```\n";
         let html = blocks(text)[0].to_html(&English);
@@ -425,10 +441,10 @@ $ ha-cli -p 7000 GET \"a<b\"
     }
 
     #[test]
-    fn mistakes_have_lines() {
+    fn errors_have_line_numbers() {
         let parse = |body: &str| {
             let text = format!("```session s\n{body}\n```");
-            Block::parse(&markdown::blocks(&text, "session").next().unwrap()).unwrap_err().0
+            Block::parse(&markdown::blocks(&text, "session").next().unwrap()).unwrap_err().line
         };
         assert_eq!(parse("out\n$ a"), 2);
         assert_eq!(parse("$ a\n#sleep 5"), 3);

@@ -1,9 +1,9 @@
-//! `{{#syllabus}}`: each promise of the syllabus, and where it is kept.
+//! `{{#syllabus}}`: an index from each subject of the syllabus to the places that teach it.
 //!
-//! The rows are data, in `book/src/syllabus.toml`: what is promised, in a few words; the sections that explain it; what
-//! there is to do; and what shows it. The words of a cell:
+//! The rows are in `book/src/syllabus.toml`. Each has a subject, the sections that explain it, the exercises,
+//! and the runs or tests that demonstrate it. A cell is a list of references:
 //!
-//! | word | what it names |
+//! | reference | target |
 //! |---|---|
 //! | `ch02-offsets.md#the-backlog` | a section |
 //! | `2.1`, `lab 2` | an exercise; a whole lab |
@@ -12,11 +12,13 @@
 //! | `mistake PAGE#SECTION` | the box with a common mistake in that section |
 //! | `test FILE::NAME`, `test FILE` | a test function, or all those of a file |
 //!
-//! What cannot be linked to is an error of the page. Whether tests exist is a matter of `cargo book check`.
+//! A reference that cannot be resolved is an error of the page. `cargo book check` verifies that the tests
+//! exist.
 
 use std::fmt::Write;
 use std::path::Path;
 
+use anyhow::{Context, Result, anyhow, bail};
 use serde::Deserialize;
 
 use crate::catalog::Catalog;
@@ -25,10 +27,10 @@ use crate::expand::PAGE_NAME;
 use crate::figure::escape;
 use crate::language::{Language, fill};
 
-/// The file with the rows, below the folder with the chapters.
+/// The file in `book/src` that has the rows.
 pub const FILE: &str = "syllabus.toml";
 
-/// What a translator is told about a heading.
+/// The translator's note for a heading.
 pub(crate) const HEADING: &str = "A heading.";
 
 /// All rows.
@@ -51,22 +53,22 @@ pub struct Part {
     pub rows: Vec<Row>,
 }
 
-/// One promise.
+/// One subject.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Row {
-    /// What is promised, as Markdown.
+    /// The subject, as Markdown.
     pub says: String,
     /// The sections that explain it.
     pub read: Vec<String>,
-    /// What a reader does about it.
+    /// The exercises that practise it.
     #[serde(rename = "do")]
     pub tasks: Vec<String>,
-    /// What shows that it is so.
+    /// The runs and tests that demonstrate it.
     pub shown: Vec<String>,
 }
 
-/// What the words of a cell are looked up in.
+/// The data that resolves references.
 pub struct Known<'a> {
     /// The pages.
     pub contents: &'a Contents,
@@ -77,13 +79,13 @@ pub struct Known<'a> {
 }
 
 impl Syllabus {
-    /// The table, part by part.
+    /// Renders one table for each part.
     ///
     /// # Errors
-    /// Every word that leads nowhere, each in a line of its own.
-    pub fn to_markdown(&self, known: &Known<'_>) -> Result<String, String> {
+    /// Lists every reference that cannot be resolved.
+    pub fn to_markdown(&self, known: &Known<'_>) -> Result<String> {
         let mut out = String::new();
-        let mut wrong = Vec::new();
+        let mut errors = Vec::new();
         let language = known.language;
         let heads = ["what", "explained in", "to do", "shown by"]
             .map(|head| language.text(head, "The head of a column."));
@@ -96,9 +98,9 @@ impl Syllabus {
             );
             for row in rows {
                 let mut cell = |words: &[String]| {
-                    let shown = words.iter().map(|word| {
-                        known.show(word).unwrap_or_else(|what| {
-                            wrong.push(what);
+                    let shown = words.iter().map(|reference| {
+                        known.show(reference).unwrap_or_else(|what| {
+                            errors.push(format!("{what:#}"));
                             String::new()
                         })
                     });
@@ -110,10 +112,10 @@ impl Syllabus {
             }
             out.push_str("\n</div>\n\n");
         }
-        if wrong.is_empty() { Ok(out.trim_end().to_string()) } else { Err(wrong.join("; ")) }
+        if errors.is_empty() { Ok(out.trim_end().to_string()) } else { Err(anyhow!(errors.join("; "))) }
     }
 
-    /// Every row and what is wrong with it, beside what the page itself would say: an empty cell, a test that nobody finds.
+    /// The problems that rendering does not find, each with its row: empty cells and missing tests.
     pub fn problems<'a>(&'a self, root: &'a Path) -> impl Iterator<Item = (&'a Row, String)> {
         let rows = self.parts.iter().flat_map(|part| &part.rows);
         rows.flat_map(move |row| {
@@ -122,13 +124,14 @@ impl Syllabus {
             let empty = empty.map(|(_, name)| format!("the row \"{}\" has nothing under `{name}`", row.says));
             let nothing = row.says.trim().is_empty().then(|| "a row has no text under `says`".to_string());
             let tests = cells.into_iter().flat_map(|(words, _)| words);
-            let missing = tests.filter_map(move |word| missing_test(root, word.strip_prefix("test ")?));
+            let missing =
+                tests.filter_map(move |reference| missing_test(root, reference.strip_prefix("test ")?));
             empty.chain(nothing).chain(missing).map(|what| (row, what)).collect::<Vec<_>>()
         })
     }
 }
 
-/// Why there is no such test, if there is none.
+/// Returns a message if the test does not exist.
 pub fn missing_test(root: &Path, test: &str) -> Option<String> {
     let (file, function) = match test.split_once("::") {
         Some((file, function)) => (file, Some(function)),
@@ -139,43 +142,44 @@ pub fn missing_test(root: &Path, test: &str) -> Option<String> {
     };
     let function = function?;
     let head = format!("fn {function}(");
-    // Where a macro makes a test of each name, the name stands by itself.
+    // A macro can generate tests from a list of bare names.
     let listed = || {
-        text.lines()
-            .any(|line| line.contains("!") && line.split([' ', '{', '}']).any(|word| word == function))
+        text.lines().any(|line| {
+            line.contains("!") && line.split([' ', '{', '}']).any(|reference| reference == function)
+        })
     };
     (!text.contains(&head) && !listed()).then(|| format!("`{file}` has no test `{function}`"))
 }
 
 impl Known<'_> {
-    /// One word of a cell as Markdown.
+    /// Renders one reference as Markdown.
     ///
     /// # Errors
-    /// Why there is nothing that it could lead to.
-    pub fn show(&self, word: &str) -> Result<String, String> {
-        if let Some((kind, rest)) = word.split_once(' ') {
+    /// If the reference cannot be resolved.
+    pub fn show(&self, reference: &str) -> Result<String> {
+        if let Some((kind, rest)) = reference.split_once(' ') {
             return match kind {
                 "test" => Ok(test(rest)),
                 "lab" => self.lab(rest),
                 "mistake" => self.mistake(rest),
                 "figure" | "plot" | "table" | "transcript" | "session" => self.drawing(kind, rest),
-                _ => Err(format!(
-                    "`{word}` begins with an unknown word: use test, lab, mistake, figure, plot, table, transcript or session"
+                _ => Err(anyhow!(
+                    "`{reference}` begins with an unknown word: use test, lab, mistake, figure, plot, table, transcript or session"
                 )),
             };
         }
-        if let Some(exercise) = self.catalog.get(word) {
+        if let Some(exercise) = self.catalog.get(reference) {
             let title = self.language.text(&exercise.title, "The title of an exercise, as in its box.");
             return Ok(format!("[{} {title}]({})", exercise.id, exercise.link()));
         }
-        if !word.contains('#') {
-            return Err(format!("there is no exercise `{word}`"));
+        if !reference.contains('#') {
+            bail!("there is no exercise `{reference}`");
         }
-        let (page, section) = self.contents.section(word)?;
-        Ok(format!("[{}]({word})", self.place(page, section)))
+        let (page, section) = self.contents.section(reference)?;
+        Ok(format!("[{}]({reference})", self.place(page, section)))
     }
 
-    /// `2 · The backlog`.
+    /// Formats a location, such as `2 · The backlog`.
     fn place(&self, page: &Page, section: &Section) -> String {
         let page = page
             .number
@@ -183,18 +187,18 @@ impl Known<'_> {
         format!("{page} · {}", plain(&self.language.line(&section.title, HEADING)))
     }
 
-    /// A link whose words have values in them.
+    /// A link whose text is a translated template.
     fn link(&self, english: &str, values: &[(&str, &str)], target: &str) -> String {
         let what = "A link in an index. A place is a chapter's number and a heading.";
         format!("[{}]({target})", fill(&self.language.text(english, what), values))
     }
 
-    fn lab(&self, number: &str) -> Result<String, String> {
+    fn lab(&self, number: &str) -> Result<String> {
         let count = number.parse().map_or(0, |lab| self.catalog.of_lab(lab).count());
         let page =
             self.contents.pages.iter().find(|page| page.number.is_some_and(|n| n.to_string() == number));
         match (count, page) {
-            (0, _) | (_, None) => Err(format!("there is no lab {number}")),
+            (0, _) | (_, None) => Err(anyhow!("there is no lab {number}")),
             (count, Some(page)) => {
                 let values = [("number", number), ("count", &count.to_string())];
                 Ok(self.link("lab {number}, all {count} exercises", &values, &page.path))
@@ -202,7 +206,7 @@ impl Known<'_> {
         }
     }
 
-    fn mistake(&self, link: &str) -> Result<String, String> {
+    fn mistake(&self, link: &str) -> Result<String> {
         let (page, section) = self.contents.section(link)?;
         let at = page.sections.iter().position(|known| known == section);
         let here = page.shown.iter().any(|shown| shown.kind == "mistake" && Some(shown.section) == at);
@@ -210,18 +214,18 @@ impl Known<'_> {
             true => {
                 Ok(self.link("common mistake in {place}", &[("place", &self.place(page, section))], link))
             }
-            false => Err(format!("`{link}` tells of no common mistake")),
+            false => Err(anyhow!("`{link}` tells of no common mistake")),
         }
     }
 
-    fn drawing(&self, kind: &str, name: &str) -> Result<String, String> {
+    fn drawing(&self, kind: &str, name: &str) -> Result<String> {
         let (page, shown) =
-            self.contents.shown(kind, name).ok_or_else(|| format!("no page shows the {kind} `{name}`"))?;
+            self.contents.shown(kind, name).with_context(|| format!("no page shows the {kind} `{name}`"))?;
         let section = &page.sections[shown.section];
         let fragment = match kind {
             "figure" | "plot" => format!("figure-{name}"),
             "table" => format!("table-{}", name.replace('/', "-")),
-            // Neither has an id of its own.
+            // Sessions and transcripts have no ID of their own.
             _ => section.fragment.clone(),
         };
         let (english, name) = match kind {
@@ -236,13 +240,13 @@ impl Known<'_> {
     }
 }
 
-/// The name of a test, which may be broken where a person would break it.
+/// Renders the name of a test, with line-break opportunities after its separators.
 fn test(name: &str) -> String {
     let name = escape(name).replace('/', "/<wbr>").replace("::", "::<wbr>").replace('_', "_<wbr>");
     format!("<code>{name}</code>")
 }
 
-/// The name of a recording, as words: `one by one` for `ch00-one-by-one`.
+/// Turns the name of a recording into words: `ch00-one-by-one` becomes `one by one`.
 fn words(name: &str) -> String {
     let name = name.rsplit('/').next().unwrap_or(name);
     let name = match name.split_once('-') {
@@ -252,7 +256,7 @@ fn words(name: &str) -> String {
     name.replace('-', " ")
 }
 
-/// A heading within a link: the title of a page without its number.
+/// Removes the chapter number from a page title.
 fn plain(title: &str) -> &str {
     match title.split_once(". ") {
         Some((number, rest)) if number.bytes().all(|byte| byte.is_ascii_digit()) => rest,
@@ -285,9 +289,9 @@ mod tests {
     }
 
     #[test]
-    fn words_become_links() {
+    fn references_become_links() {
         known(|known| {
-            for (word, shown) in [
+            for (reference, shown) in [
                 ("two.md#the-backlog", "[2 · The backlog](two.md#the-backlog)"),
                 ("two.md#2-offsets", "[2 · Offsets](two.md#2-offsets)"),
                 ("2.1", "[2.1 Keep](two.md#the-backlog)"),
@@ -300,9 +304,9 @@ mod tests {
                 ("mistake two.md#the-backlog", "[common mistake in 2 · The backlog](two.md#the-backlog)"),
                 ("test x/a.rs::b_c", "<code>x/<wbr>a.rs::<wbr>b_<wbr>c</code>"),
             ] {
-                assert_eq!(known.show(word).unwrap(), shown);
+                assert_eq!(known.show(reference).unwrap(), shown);
             }
-            for (word, what) in [
+            for (reference, what) in [
                 ("two.md#none", "no section"),
                 ("2.9", "no exercise"),
                 ("lab 3", "no lab 3"),
@@ -311,14 +315,14 @@ mod tests {
                 ("mistake two.md#2-offsets", "no common mistake"),
                 ("song x", "unknown word"),
             ] {
-                let error = known.show(word).unwrap_err();
+                let error = known.show(reference).unwrap_err().to_string();
                 assert!(error.contains(what), "{error}");
             }
         });
     }
 
     #[test]
-    fn a_row_has_no_empty_cell_and_its_tests_exist() {
+    fn empty_cells_and_missing_tests_are_reported() {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("a.rs"), "fn one() {}\nscripts! { two three }\n").unwrap();
         let row = |says: &str, tasks: &[&str], shown: &[&str]| Row {
@@ -344,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_has_a_row_for_each_promise() {
+    fn the_table_has_a_row_for_each_subject() {
         known(|known| {
             let syllabus: Syllabus = toml::from_str(
                 "[[part]]\ntitle = \"One\"\n[[part.row]]\nsays = \"a | b\"\nread = [\"two.md#the-backlog\"]\ndo = [\"2.1\"]\nshown = [\"test a.rs\"]\n",

@@ -4,7 +4,8 @@ use crate::data::{Cell, Column, Measured, Plot, Table, Unit};
 use crate::figure::{escape, with_code};
 use crate::language::{Language, fill};
 
-/// A recorded table with its caption, if it has one. Numbers that were measured say how.
+/// Renders a recorded table with an optional caption. A table that was measured on a real machine also shows
+/// its origin.
 pub fn table(name: &str, table: &Table, caption: Option<&str>, language: &dyn Language) -> String {
     let mut caption = caption.map(with_code).unwrap_or_default();
     if let Some(measured) = &table.measured {
@@ -25,24 +26,24 @@ pub fn table(name: &str, table: &Table, caption: Option<&str>, language: &dyn La
     format!("<figure class=\"run data\" id=\"table-{id}\">\n{rows}{below}\n</figure>")
 }
 
-/// The numbers behind a plot, as a table.
+/// Renders the numbers of a plot as a table.
 pub fn of_plot(plot: &Plot, language: &dyn Language) -> String {
     let mut columns = vec![Column { name: plot.x.name.clone(), unit: plot.x.unit }];
     columns.extend(plot.series.iter().map(|series| Column { name: series.name.clone(), unit: plot.y.unit }));
-    let mut places: Vec<f64> =
+    let mut xs: Vec<f64> =
         plot.series.iter().flat_map(|series| &series.points).map(|point| point.0).collect();
-    places.sort_by(f64::total_cmp);
-    places.dedup();
-    let rows: Vec<Vec<Cell>> = places
+    xs.sort_by(f64::total_cmp);
+    xs.dedup();
+    let rows: Vec<Vec<Cell>> = xs
         .into_iter()
-        .map(|place| {
+        .map(|x| {
             let first = match plot.has_bars() {
-                true => Cell::Text(plot.categories[place as usize].clone()),
-                false => Cell::Number(place),
+                true => Cell::Text(plot.categories[x as usize].clone()),
+                false => Cell::Number(x),
             };
             let value = |points: &[(f64, f64)]| {
-                // Where a value changes at once there are two; the later one holds.
-                let found = points.iter().rev().find(|point| point.0 == place);
+                // A step has two points with the same x, and the later one counts.
+                let found = points.iter().rev().find(|point| point.0 == x);
                 found.map_or(Cell::Text(String::new()), |point| Cell::Number(point.1))
             };
             std::iter::once(first).chain(plot.series.iter().map(|series| value(&series.points))).collect()
@@ -52,7 +53,7 @@ pub fn of_plot(plot: &Plot, language: &dyn Language) -> String {
     html(&columns, &rows, &escape(&fill(&label, &[("title", &plot.title)])))
 }
 
-/// A table that scrolls by itself if the page is too narrow, as mdBook makes them.
+/// Renders a table that scrolls on a narrow page, like mdBook's own tables.
 fn html(columns: &[Column], rows: &[Vec<Cell>], label: &str) -> String {
     let is_number = |index: usize| rows.iter().any(|row| matches!(row[index], Cell::Number(_)));
     let class = |index: usize| if is_number(index) { " class=\"number\"" } else { "" };
@@ -94,7 +95,7 @@ mod tests {
     use crate::language::English;
 
     #[test]
-    fn numbers_have_units_and_words_may_hold_code() {
+    fn numbers_get_units_and_text_can_contain_code() {
         let data = Table::new("sizes", &[("what", Unit::Number), ("size", Unit::Bytes)])
             .row(["`SET` < x".into(), 2048_u64.into()]);
         let html = table("sizes", &data, Some("All `sizes`."), &English);
@@ -104,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn measured_numbers_say_how() {
+    fn a_measured_table_shows_its_origin() {
         let mut data = Table::new("times", &[("n", Unit::Millis)]).row([1_u64.into()]);
         let [command, machine, with, date] =
             ["bench <x>", "2 cores", "Redis 7", "2026-11-22"].map(String::from);
@@ -118,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plots_numbers_meet_in_rows() {
+    fn points_with_the_same_x_share_a_row() {
         let axis = |name| Axis::new(name, Unit::Number);
         let plot = Plot::new("p", Shape::Lines, axis("x"), axis("y"))
             .series("a", [(1.0, 10.0), (2.0, 20.0)])

@@ -1,36 +1,37 @@
-//! How long a chapter takes: `{{#way PAGE}}` for reading it and doing its lab without the extras, `{{#extras PAGE}}` for these, and
-//! both at the head of a chapter with `{{#times …}}`.
+//! Estimates how long a chapter takes. `{{#way PAGE}}` is the time for a page and its core exercises, and
+//! `{{#times …}}` shows all times of a chapter below its title.
 //!
-//! Reading is counted from the page: words at a steady pace, so much for each line of a listing, so much for each drawing.
-//! Doing is the sum of the minutes that `book/src/times.toml` gives each exercise, and a little for each command of a
-//! terminal session. Nothing of it is typed into a page, so a chapter that grows takes longer by itself.
+//! Reading time is computed from the page's words, listing lines and drawings. Working time is the sum of the
+//! minutes that `book/src/times.toml` gives each exercise, plus a little for each command of a terminal
+//! session. No time is typed into a page, so the estimates follow every edit.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
+use anyhow::{Context, Result};
 use serde::Deserialize;
 
 use crate::catalog::{Catalog, Exercise};
 use crate::contents::{Amount, Contents, Page};
 use crate::language::{Language, fill};
 
-/// The file with paces and minutes, below the folder with the chapters.
+/// The file in `book/src` with reading speeds and the minutes for each exercise.
 pub const FILE: &str = "times.toml";
 
-/// The paces by which times are worked out.
+/// The content of that file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Times {
     pace: Pace,
-    /// Minutes for each exercise, by its id.
+    /// Minutes for each exercise, by its ID.
     pub exercises: BTreeMap<String, u32>,
 }
 
-/// How fast a page goes by.
+/// Reading and typing speeds.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Pace {
-    /// Words of text in a minute.
+    /// Words of text per minute.
     words_a_minute: NonZeroU32,
     /// Seconds for a line of a listing or of a terminal session.
     seconds_a_line: u32,
@@ -41,7 +42,7 @@ struct Pace {
 }
 
 impl Times {
-    /// Minutes to read so much.
+    /// Minutes to read this amount.
     fn reading(&self, amount: Amount) -> u32 {
         let Pace { words_a_minute, seconds_a_line, seconds_a_drawing, .. } = self.pace;
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
@@ -51,10 +52,10 @@ impl Times {
         words.saturating_add(lines).saturating_add(drawings).div_ceil(60)
     }
 
-    /// Minutes for the exercises of a page and for so many commands.
+    /// Minutes for the exercises of a page, and for typing `commands` commands.
     fn doing<'a>(&self, page: &Page, exercises: impl Iterator<Item = &'a Exercise>, commands: usize) -> u32 {
         let html = page.path.replace(".md", ".html");
-        // By the page that explains it, so that a chapter without a number can have exercises too.
+        // Match exercises by page, so that a chapter without a number can have exercises too.
         let own = exercises.filter(|exercise| exercise.chapter.split('#').next() == Some(&html));
         let minutes: u32 = own.filter_map(|exercise| self.exercises.get(&exercise.id)).sum();
         let commands = u32::try_from(commands).unwrap_or(u32::MAX);
@@ -62,9 +63,9 @@ impl Times {
     }
 
     /// Minutes to read a page, and to do its core exercises, its design task and its sessions.
-    fn way(&self, page: &Page, catalog: &Catalog) -> [u32; 2] {
+    fn core(&self, page: &Page, catalog: &Catalog) -> [u32; 2] {
         let core = catalog.exercises.iter().filter(|exercise| exercise.core);
-        [self.reading(page.way), self.doing(page, core.chain(&catalog.tasks), page.way.commands)]
+        [self.reading(page.core), self.doing(page, core.chain(&catalog.tasks), page.core.commands)]
     }
 
     /// Minutes that the extras add.
@@ -73,39 +74,38 @@ impl Times {
         self.reading(page.extras) + self.doing(page, extras, page.extras.commands)
     }
 
-    /// What a directive asks for: `way` or `extras` of one page, or of `all` numbered chapters.
+    /// The text of `{{#way PAGE}}`. Instead of a page, `all` is the main path through the numbered chapters,
+    /// and `extras` is everything else in them.
     ///
     /// # Errors
     /// If there is no such page.
-    pub fn answer(
+    pub fn way(
         &self,
-        kind: &str,
         page: &str,
         contents: &Contents,
         catalog: &Catalog,
         language: &dyn Language,
-    ) -> Result<String, String> {
-        let of = |page: &Page| match kind {
-            "way" => self.way(page, catalog).iter().sum(),
-            _ => self.extras(page, catalog),
+    ) -> Result<String> {
+        let core = |page: &Page| self.core(page, catalog).iter().sum::<u32>();
+        let chapters = || contents.pages.iter().filter(|page| page.number.is_some());
+        let is_detour = |page: &&Page| page.number.is_some_and(|number| catalog.detours.contains(&number));
+        let minutes: u32 = match page {
+            "all" => chapters().filter(|page| !is_detour(page)).map(core).sum(),
+            "extras" => {
+                let detours = chapters().filter(is_detour).map(core);
+                chapters().map(|page| self.extras(page, catalog)).chain(detours).sum()
+            }
+            _ => {
+                let page = contents.page(page).with_context(|| format!("the book has no page `{page}`"))?;
+                return Ok(duration(rounded(core(page)), language));
+            }
         };
-        if page == "all" {
-            let is_detour = |page: &Page| page.number.is_some_and(|number| catalog.detours.contains(&number));
-            let of = |page: &Page| match (kind, is_detour(page)) {
-                ("way", true) => 0,
-                (_, false) => of(page),
-                (_, true) => of(page) + self.way(page, catalog).iter().sum::<u32>(),
-            };
-            let chapters = contents.pages.iter().filter(|page| page.number.is_some());
-            return Ok(duration((chapters.map(of).sum::<u32>() + 30) / 60 * 60, language));
-        }
-        let page = contents.page(page).ok_or_else(|| format!("the book has no page `{page}`"))?;
-        Ok(duration(rounded(of(page)), language))
+        Ok(duration((minutes + 30) / 60 * 60, language))
     }
 
-    /// The lines at the head of a page: its times, and what it builds on.
+    /// Renders the lines below a page's title: its times, and `text` about what it assumes.
     pub fn head(&self, page: &Page, catalog: &Catalog, text: &str, language: &dyn Language) -> String {
-        let ([reading, doing], extras) = (self.way(page, catalog), self.extras(page, catalog));
+        let ([reading, doing], extras) = (self.core(page, catalog), self.extras(page, catalog));
         let english = match (doing, extras) {
             (0, 0) => "**About {reading} to read.** {text}",
             (_, 0) => "**About {reading} to read, {doing} to do.** {text}",
@@ -121,13 +121,13 @@ impl Times {
     }
 }
 
-/// Minutes in steps that nobody takes for a promise: 5 minutes, from an hour on a quarter of an hour.
+/// Rounds to 5 minutes, or to 15 from one hour on, so that the estimate does not look exact.
 fn rounded(minutes: u32) -> u32 {
     let step = if minutes < 60 { 5 } else { 15 };
     ((minutes + step / 2) / step * step).max(5)
 }
 
-/// Minutes as hours and minutes.
+/// Formats minutes as hours and minutes.
 fn duration(minutes: u32, language: &dyn Language) -> String {
     let (hours, minutes) = (minutes / 60, minutes % 60);
     let english = match (hours, minutes) {
@@ -155,13 +155,13 @@ mod tests {
     }
 
     fn page() -> Page {
-        let way = Amount { words: 4000, lines: 90, drawings: 4, commands: 8 };
+        let core = Amount { words: 4000, lines: 90, drawings: 4, commands: 8 };
         let extras = Amount { words: 1000, ..Amount::default() };
         Page {
             path: "ch03.md".into(),
             name: "3. Trees".into(),
             number: Some(3),
-            way,
+            core,
             extras,
             ..Page::default()
         }
@@ -179,18 +179,18 @@ mod tests {
     }
 
     #[test]
-    fn a_page_takes_as_long_as_there_is_on_it() {
-        // On the way 20 minutes of words, 3 of lines and 2 of drawings, an exercise of 20 and commands of 2. The extras: 5 of
-        // words and an exercise of 40.
+    fn times_are_computed_from_content_and_exercises() {
+        // The main path has 20 minutes of words, 3 of lines, 2 of drawings, 20 for an exercise and 2 for
+        // commands. The extras have 5 minutes of words and 40 for an exercise.
         let contents = Contents { pages: vec![page()] };
-        let ask = |kind, page| {
-            let answer = times().answer(kind, page, &contents, &catalog(), &English);
+        let ask = |page| {
+            let answer = times().way(page, &contents, &catalog(), &English);
             answer.map(|answer| answer.replace('\u{a0}', " "))
         };
-        assert_eq!(ask("way", "ch03.md").unwrap(), "45 min");
-        assert_eq!(ask("extras", "ch03.md").unwrap(), "45 min");
-        assert_eq!(ask("way", "all").unwrap(), "1 h");
-        assert!(ask("way", "none.md").is_err());
+        assert_eq!(ask("ch03.md").unwrap(), "45 min");
+        assert_eq!(ask("extras").unwrap(), "1 h");
+        assert_eq!(ask("all").unwrap(), "1 h");
+        assert!(ask("none.md").is_err());
         assert_eq!(
             times().head(&page(), &catalog(), "It goes on.", &English).replace('\u{a0}', " "),
             "<div class=\"chapter-head\">\n\n**About 25 min to read, 20 min to do, and 45 min more for all extras.** It goes on.\n\n</div>"
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_rounded_and_never_nothing() {
+    fn times_are_rounded_and_at_least_five_minutes() {
         for (minutes, shown) in [
             (0, "5 min"),
             (2, "5 min"),

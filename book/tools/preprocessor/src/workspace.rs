@@ -1,11 +1,11 @@
-//! Where things lie.
+//! Paths in the repository.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use serde::de::DeserializeOwned;
 
-/// The folders that the press works in.
+/// The folders that the book's tools work in.
 #[derive(Clone, Debug)]
 pub struct Workspace {
     /// The root of the repository.
@@ -15,14 +15,14 @@ pub struct Workspace {
 }
 
 impl Workspace {
-    /// The workspace whose book lies in `root/book`.
+    /// The workspace whose book is in `root/book`.
     pub fn at(root: impl Into<PathBuf>) -> Workspace {
         let root = root.into();
         let book = root.join("book");
         Workspace { root, book }
     }
 
-    /// The workspace around the current folder, found by its `book/book.toml`.
+    /// Finds the workspace that contains the current folder, by its `book/book.toml`.
     pub fn find() -> Result<Workspace> {
         let here = std::env::current_dir().context("no current folder")?;
         here.ancestors()
@@ -46,7 +46,7 @@ impl Workspace {
         self.book.join("po")
     }
 
-    /// The languages that the book has beside English: `zh-CN` for `book/po/zh-CN.po`.
+    /// The languages other than English, such as `zh-CN` for `book/po/zh-CN.po`.
     pub fn languages(&self) -> Vec<String> {
         let files = std::fs::read_dir(self.po()).into_iter().flatten().flatten();
         let code =
@@ -56,19 +56,19 @@ impl Workspace {
         codes
     }
 
-    /// `path` as a person at the workspace's root would type it.
+    /// Displays `path` relative to the root.
     pub fn show<'a>(&self, path: &'a Path) -> std::path::Display<'a> {
         path.strip_prefix(&self.root).unwrap_or(path).display()
     }
 }
 
-/// What a TOML file among the chapters says. A book need not have it.
-pub fn read_toml<T: DeserializeOwned>(src: &Path, name: &str) -> Result<Option<T>, String> {
+/// Parses an optional TOML file in `src`.
+pub fn read_toml<T: DeserializeOwned>(src: &Path, name: &str) -> Result<Option<T>> {
     let Ok(text) = std::fs::read_to_string(src.join(name)) else { return Ok(None) };
-    toml::from_str(&text).map(Some).map_err(|error| format!("{name}: {error}"))
+    toml::from_str(&text).map(Some).with_context(|| name.to_string())
 }
 
-/// `path` without `.` and `..`, by its text alone: the file need not exist.
+/// Resolves `.` and `..` in `path` lexically, so the file need not exist.
 pub fn normalized(path: &Path) -> PathBuf {
     use std::path::Component;
     let mut parts: Vec<Component<'_>> = Vec::new();

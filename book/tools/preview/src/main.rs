@@ -1,5 +1,6 @@
-//! Writes the introduction as a plain page, and says where it is. `cargo workbook start` runs this first: it is built in
-//! seconds, and the press in minutes. The page lacks what only the press can make: the scene, the times and the links.
+//! Writes the introduction as a plain page, and prints its URL. `cargo workbook start` runs this first,
+//! because it builds in seconds, whereas `cargo book` takes minutes. The page lacks the scene, the times and
+//! the links.
 
 use std::process::ExitCode;
 use std::{env, fs, io};
@@ -25,7 +26,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// The page goes beside this program, into cargo's folder. Returns its address.
+/// Writes the page next to this program, in cargo's target folder, and returns its URL.
 fn write() -> io::Result<String> {
     let path = env::current_exe()?.with_file_name("introduction.html");
     fs::write(&path, page(INTRODUCTION))?;
@@ -51,7 +52,7 @@ fn page(markdown: &str) -> String {
     page
 }
 
-/// A table gets dots in place of a `{{#directive}}`. Elsewhere, the sentence that has one is left out.
+/// Removes directives. In a table, a directive becomes an ellipsis. Elsewhere, its whole sentence is dropped.
 fn without_directives(markdown: &str) -> String {
     let paragraph = |text: &str| {
         if !text.starts_with('|') {
@@ -67,7 +68,7 @@ fn sentences(text: &str) -> impl Iterator<Item = &str> {
     text.split_inclusive(". ").flat_map(|part| part.split_inclusive(".\n"))
 }
 
-/// A `file:` address in one word, so that terminals take all of it for the link.
+/// A `file:` URL without spaces, so that terminals recognise all of it as a link.
 fn address(path: &str) -> String {
     let escaped = |byte: u8| match byte {
         b'\\' if cfg!(windows) => "/".to_string(),
@@ -82,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_introduction_shows_nothing_that_is_meant_for_the_press() {
+    fn the_preview_contains_no_unexpanded_markup() {
         let page = page(INTRODUCTION);
         for raw in ["{{", "}}", ".md\"", "scene = "] {
             assert!(!page.contains(raw), "{raw} in\n{page}");
@@ -97,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_one_word() {
+    fn the_url_is_percent_encoded() {
         assert_eq!(address("/my \"labs\"/ü.html"), "file:///my%20%22labs%22/%C3%BC.html");
     }
 }

@@ -12,8 +12,8 @@ use regex::Regex;
 
 use crate::messages::{self, Form, Message};
 
-/// The fields that `polib` needs in the head of a file.
-const HEAD: [&str; 9] = [
+/// The header fields that `polib` requires.
+const HEADER_FIELDS: [&str; 9] = [
     "Project-Id-Version",
     "POT-Creation-Date",
     "PO-Revision-Date",
@@ -25,10 +25,11 @@ const HEAD: [&str; 9] = [
     "Plural-Forms",
 ];
 
-/// A message that is gone is taken for the earlier wording of a new one if they share so much of their words.
-const ALIKE: f64 = 0.6;
+/// A removed message counts as the earlier wording of a new one if they share at least this fraction of their
+/// words.
+const MIN_SIMILARITY: f64 = 0.6;
 
-/// The translations that count, by their English text. A fuzzy one does not: its English has changed.
+/// The translations, by their English text. Fuzzy entries are left out, because their English has changed.
 pub(crate) type Catalog = BTreeMap<String, String>;
 
 /// The file of a language.
@@ -47,7 +48,8 @@ fn translation(message: &dyn MessageView) -> &str {
     message.msgstr().unwrap_or_default()
 }
 
-/// `polib` passes over a line that it does not understand, and panics without a field of the head. So both are checked first.
+/// Parses a `.po` file. `polib` skips invalid lines, and panics on a missing header field, so both are
+/// checked first.
 fn parse(file: &Path) -> Result<polib::catalog::Catalog, Problem> {
     static LINE: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"^(#.*|(msgid |msgstr )?"([^"\\]|\\["\\nrt])*")?$"#).expect("a fixed pattern")
@@ -58,26 +60,26 @@ fn parse(file: &Path) -> Result<polib::catalog::Catalog, Problem> {
             r#"this line is no text in quotes; within a text, write \" for a quote and \\ for a backslash"#;
         return Err(Problem::new(file, index + 1, what));
     }
-    if let Some(field) = HEAD.iter().find(|field| !text.contains(&format!("\"{field}:"))) {
+    if let Some(field) = HEADER_FIELDS.iter().find(|field| !text.contains(&format!("\"{field}:"))) {
         return Err(Problem::new(file, 1, format!("the head of the file lacks `{field}`")));
     }
     polib::po_file::parse(file).map_err(|error| Problem::new(file, 0, error.to_string()))
 }
 
-/// Writes the file of a language anew, with the messages of today's book in their order. A text that has changed a little keeps its
-/// translation, marked as fuzzy. Returns a line that says what is left to do.
+/// Rewrites the file of a language with the book's current messages, in order. A slightly changed text keeps
+/// its translation, marked as fuzzy. Returns a summary of what is left to translate.
 pub fn update(workspace: &Workspace, language: &str) -> Result<String> {
     let file = file(workspace, language);
     let mut old = parse(&file).map_err(|problem| anyhow!("{}", problem.relative_to(&workspace.root)))?;
     let mut new = polib::catalog::Catalog::new(std::mem::take(&mut old.metadata));
     let messages = messages::all(workspace)?;
     let current: BTreeSet<&str> = messages.iter().map(|message| &*message.english).collect();
-    let gone: Vec<_> =
+    let removed: Vec<_> =
         old.messages().filter(|old| old.is_translated() && !current.contains(old.msgid())).collect();
     let mut left = 0;
     for message in &messages {
         let same = old.find_message(None, &message.english, None).filter(|old| old.is_translated());
-        let found = same.or_else(|| most_alike(&message.english, &gone));
+        let found = same.or_else(|| most_similar(&message.english, &removed));
         let mut flags = MessageFlags::new();
         if found.is_some_and(|old| old.is_fuzzy() || same.is_none()) {
             flags.add_flag("fuzzy");
@@ -89,19 +91,20 @@ pub fn update(workspace: &Workspace, language: &str) -> Result<String> {
     Ok(format!("{}: {left} of {} messages are left to translate", workspace.show(&file), messages.len()))
 }
 
-fn most_alike<'a>(english: &str, gone: &[&'a dyn MessageView]) -> Option<&'a dyn MessageView> {
+fn most_similar<'a>(english: &str, removed: &[&'a dyn MessageView]) -> Option<&'a dyn MessageView> {
     let words: BTreeSet<&str> = english.split_whitespace().collect();
-    let shares = gone.iter().map(|old| {
+    let shares = removed.iter().map(|old| {
         let others: BTreeSet<&str> = old.msgid().split_whitespace().collect();
         (words.intersection(&others).count() as f64 / words.len().max(others.len()) as f64, *old)
     });
-    let best = shares.filter(|(share, _)| *share >= ALIKE).max_by(|one, other| one.0.total_cmp(&other.0));
+    let best =
+        shares.filter(|(share, _)| *share >= MIN_SIMILARITY).max_by(|one, other| one.0.total_cmp(&other.0));
     best.map(|(_, old)| old)
 }
 
 fn entry(message: &Message, translation: &str, flags: MessageFlags) -> polib::message::Message {
     let form = if message.form == Form::Plain { "Plain text." } else { "" };
-    // Without lines, which would change with each edit of a chapter.
+    // Line numbers are left out, because they would change with each edit of a chapter.
     let name = |file: &PathBuf| normalized(&Path::new("src").join(file)).to_string_lossy().replace('\\', "/");
     polib::message::Message::build_singular()
         .with_comments(format!("{} {form}", message.what).trim().into())

@@ -1,5 +1,5 @@
-//! Reads the translations for what a program can find: broken markup, links, placeholders and terms. A message without a
-//! translation is only counted: an author of the English book need not know another language.
+//! Checks translations for broken markup, links, placeholders and terms. Missing translations are only
+//! counted, because an author of the English book need not know another language.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,20 +14,20 @@ use regex::Regex;
 use crate::messages::{self, Form, Message};
 use crate::{catalog, markdown};
 
-/// The file in `book/po` whose table has the terms: English, the word to use, the words not to use.
+/// The file in `book/po` with the table of terms: English, the word to use, and the words to avoid.
 const TERMS: &str = "README.md";
 
-/// A directive, a real brace, or a placeholder.
+/// Matches a directive, an escaped brace, or a placeholder.
 static BRACES: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{\{#[^}]*\}\}|\{\{|\}\}|\{[^{}`]*\}").expect("a fixed pattern"));
 /// The number in the title of an exercise's box, by which the quiz finds the box.
 static EXERCISE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^\*\*[^·*]*?(\d+\.\d+) ?·").expect("a fixed pattern"));
 
-/// What the check of one language has found.
+/// The result of checking one language.
 #[derive(Debug, Default)]
 pub struct Checked {
-    /// What is wrong in its translations.
+    /// The problems in its translations.
     pub problems: Vec<Problem>,
     /// How many messages the book has.
     pub messages: usize,
@@ -35,7 +35,7 @@ pub struct Checked {
     pub untranslated: usize,
 }
 
-/// Checks the file of a language against today's English book.
+/// Checks the file of a language against the current English book.
 pub fn check(workspace: &Workspace, language: &str) -> Result<Checked> {
     let file = catalog::file(workspace, language);
     let catalog = match catalog::read(&file) {
@@ -66,7 +66,7 @@ pub fn check(workspace: &Workspace, language: &str) -> Result<Checked> {
     Ok(checked)
 }
 
-/// Each word in the third column of a table, with the second column of its row.
+/// Each word to avoid, with the word to use instead.
 fn banned(terms: &str) -> Vec<(&str, &str)> {
     let rows = terms.lines().skip_while(|line| !line.ends_with("| not |")).skip(2);
     let rows = rows.take_while(|line| line.starts_with('|')).filter_map(|row| {
@@ -79,36 +79,36 @@ fn banned(terms: &str) -> Vec<(&str, &str)> {
     rows.flatten().collect()
 }
 
-/// What a translation has lost or added.
+/// Describes the markup that a translation has lost or added.
 fn differences(message: &Message, translation: &str) -> Vec<String> {
-    let [english, translated] = [&*message.english, translation].map(|text| kept(text, message.form));
+    let [english, translated] = [&*message.english, translation].map(|text| markup(text, message.form));
     let lost = english.difference(&translated).map(|part| format!("the translation lacks {part}"));
     let added = translated.difference(&english).map(|part| format!("the English has no {part}"));
     lost.chain(added).collect()
 }
 
-/// What must be the same in a message and its translation, each named as a problem would name it.
-fn kept(text: &str, form: Form) -> BTreeSet<String> {
-    let mut kept: BTreeSet<String> =
+/// The markup that a translation must preserve, with each item described as in a problem's message.
+fn markup(text: &str, form: Form) -> BTreeSet<String> {
+    let mut markup: BTreeSet<String> =
         BRACES.find_iter(text).map(|found| format!("placeholder {}", found.as_str())).collect();
     if form == Form::Drawing {
-        return kept;
+        return markup;
     }
-    kept.extend(text.contains('\n').then(|| "line break".into()));
+    markup.extend(text.contains('\n').then(|| "line break".into()));
     if form == Form::Plain {
-        kept.extend(text.split('`').skip(1).step_by(2).map(|code| format!("code `{code}`")));
-        kept.extend((text.matches('`').count() % 2 == 1).then(|| "single backtick".into()));
-        kept.extend(text.contains("**").then(|| "bold text".into()));
-        return kept;
+        markup.extend(text.split('`').skip(1).step_by(2).map(|code| format!("code `{code}`")));
+        markup.extend((text.matches('`').count() % 2 == 1).then(|| "single backtick".into()));
+        markup.extend(text.contains("**").then(|| "bold text".into()));
+        return markup;
     }
-    kept.extend(EXERCISE.captures(text).map(|found| format!("title in bold with `{} ·`", &found[1])));
+    markup.extend(EXERCISE.captures(text).map(|found| format!("title in bold with `{} ·`", &found[1])));
     for (event, _) in markdown::inline(&markdown::as_heading(&markdown::with_tags(text))) {
-        kept.extend(match event {
+        markup.extend(match event {
             Event::Code(code) => Some(format!("code `{code}`")),
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
                 Some(format!("link to {dest_url}"))
             }
-            // A language may stress a word by other means.
+            // A translation may add or drop emphasis.
             Event::InlineHtml(tag)
                 if tag.starts_with("<em ") || ["<em>", "</em>", "</strong>"].contains(&&*tag) =>
             {
@@ -122,16 +122,16 @@ fn kept(text: &str, form: Form) -> BTreeSet<String> {
             _ => None,
         });
     }
-    kept
+    markup
 }
 
-/// The line at which a message begins in the text of its file, however its lines are broken there.
+/// The line at which a message begins in a `.po` file, even if the message is wrapped there.
 fn line_of(text: &str, english: &str) -> usize {
     let lines: Vec<&str> = text.lines().collect();
     let is_at = |index: &usize| {
         let Some(first) = lines[*index].strip_prefix("msgid ") else { return false };
         let more = lines[index + 1..].iter().copied().take_while(|line| line.starts_with('"'));
-        // A text of gettext is one of JSON, too.
+        // A gettext string is also a valid JSON string.
         let parts =
             std::iter::once(first).chain(more).filter_map(|part| serde_json::from_str::<String>(part).ok());
         parts.collect::<String>() == english
@@ -144,10 +144,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_between_two_braces_in_code_are_no_placeholder() {
+    fn text_between_two_braces_in_code_is_not_a_placeholder() {
         assert_eq!(
-            kept("Between `{` and `}`.", Form::Markdown),
-            kept("在 `{` 与 `}` 之间。", Form::Markdown)
+            markup("Between `{` and `}`.", Form::Markdown),
+            markup("在 `{` 与 `}` 之间。", Form::Markdown)
         );
     }
 }

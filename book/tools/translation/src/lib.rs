@@ -1,17 +1,19 @@
-//! The book in other languages, by gettext: one file for each, `book/po/zh-CN.po`.
+//! Translates the book with gettext. Each language has one file, such as `book/po/zh-CN.po`.
 //!
-//! A *message* is an English text that a reader meets: a paragraph, a caption, a button. It is its own key, so a text that
-//! changes loses its translation, and is shown in English until somebody translates it again.
+//! A *message* is an English text that a reader sees: a paragraph, a caption, a button. The text is its own
+//! key, so a changed text is shown in English until it is translated again.
 //!
-//! - `translator` is the language that the preprocessor asks for its words. It also notes the questions, and so `messages` finds
-//!   all that there is to translate by making the book once.
-//! - `markdown` finds the messages of a page, `recordings` those of figures, `forks` those of the promises' experiments, and
-//!   `scripts` those that a page needs while it runs. `template` recognises sentences that have values in them.
-//! - [`build`] writes the pages of all languages, [`update`] brings a file up to date, and [`check`] reads its translations.
+//! - `translator` implements the preprocessor's `Language`. It also records each lookup, so `messages` finds
+//!   all messages by expanding the book once.
+//! - `markdown` finds the messages of a page, `recordings` those of figures, `experiments` those of the
+//!   promises' experiments, and `scripts` those of the page's scripts. `template` recognises sentences that
+//!   contain values.
+//! - [`build`] writes the pages of all languages, [`update`] updates a `.po` file, and [`check`] checks its
+//!   translations.
 
 mod catalog;
 mod check;
-mod forks;
+mod experiments;
 mod markdown;
 mod messages;
 mod recordings;

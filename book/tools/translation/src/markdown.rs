@@ -1,8 +1,9 @@
 //! The passages of a page that are translated one by one: paragraphs, headings, cells and items.
 //!
-//! `mdbook-i18n-helpers` groups a page into messages, and spells each in one way, so that a paragraph keeps its translation when
-//! its lines are broken anew. But we do not let it write the page again: it knows neither mdBook's boxes nor our blocks, and would
-//! translate the comments in listings. A translation replaces only the bytes of its passage.
+//! `mdbook-i18n-helpers` groups a page into messages and normalises them, so a paragraph keeps its
+//! translation when it is rewrapped. We do not let it write the page back, because it knows neither mdBook's
+//! alerts nor our blocks, and would translate the comments in listings. Instead, a translation replaces only
+//! the bytes of its passage.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -17,33 +18,33 @@ fn pattern(text: &str) -> Regex {
     Regex::new(text).expect("a fixed pattern")
 }
 
-/// A paragraph that is one directive. The directive asks for its own words.
+/// Matches a paragraph that consists of directives, which translate their own text.
 static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(\{\{#[^}]*\}\}\s*)+$"));
 static SUMMARY: LazyLock<Regex> = LazyLock::new(|| pattern("<summary>(.+?)</summary>"));
-/// What tells a drawing from a program's output: lines and arrows, or words in columns.
+/// Distinguishes a drawing from program output, by lines and arrows or by words in columns.
 static DRAWN: LazyLock<Regex> = LazyLock::new(|| pattern("[─│▶]|[^ \n] {3,}[a-z]| {9}[a-z]"));
 
 /// A part of a page.
 #[derive(Debug)]
 pub(crate) struct Passage {
-    /// Its bytes in the page.
+    /// Its byte range in the page.
     pub(crate) range: Range<usize>,
-    /// Its message; none if it has no words.
+    /// Its message, or `None` if it has no words.
     pub(crate) english: Option<String>,
-    pub(crate) place: Place,
+    pub(crate) kind: Kind,
 }
 
 #[derive(Debug)]
-pub(crate) enum Place {
+pub(crate) enum Kind {
     Prose,
-    /// With the id that mdBook makes of the English words, unless the heading names one.
+    /// `id` is the ID that mdBook derives from the English text, or `None` if the heading has an explicit ID.
     Heading {
         id: Option<String>,
     },
     Cell {
         is_first: bool,
     },
-    /// The title of a fold.
+    /// The summary of a `<details>` element.
     Summary,
     /// A whole block of `text`.
     Drawing,
@@ -64,7 +65,7 @@ pub(crate) fn passages(page: &str) -> Vec<Passage> {
                 if kind == CodeBlockKind::Fenced("text".into()) {
                     found.extend(drawing(page, range.clone()));
                 }
-                // Something must part the text before the block from the text after it.
+                // A placeholder event keeps the text before and after the block in separate passages.
                 events.push((Event::Rule, range));
             }
             Event::Html(_) => {
@@ -72,7 +73,7 @@ pub(crate) fn passages(page: &str) -> Vec<Passage> {
                 found.extend(title.map(|title| Passage {
                     range: range.start + title.start()..range.start + title.end(),
                     english: Some(title.as_str().replace("<code>", "`").replace("</code>", "`")),
-                    place: Place::Summary,
+                    kind: Kind::Summary,
                 }));
             }
             Event::SoftBreak => events.push((Event::Text(" ".into()), range)),
@@ -88,22 +89,23 @@ pub(crate) fn passages(page: &str) -> Vec<Passage> {
 pub(crate) fn line(text: &str) -> Passage {
     let heading = as_heading(text);
     let events: Vec<_> = inline(&heading).map(|(event, _)| (0, event)).collect();
-    Passage { range: 0..text.len(), english: message(&events), place: Place::Prose }
+    Passage { range: 0..text.len(), english: message(&events), kind: Kind::Prose }
 }
 
-/// Within a heading, no line can begin a list or another block.
+/// Wraps a line in a heading, where it cannot start a list or another block.
 pub(crate) fn as_heading(line: &str) -> String {
     format!("# {line}")
 }
 
-/// The events within a heading, each with its bytes.
+/// The events within a heading, each with its byte range.
 pub(crate) fn inline(heading: &str) -> impl Iterator<Item = (Event<'_>, Range<usize>)> {
     let events = Parser::new_ext(heading, Options::ENABLE_STRIKETHROUGH).into_offset_iter();
     events.skip(1).take_while(|(event, _)| !matches!(event, Event::End(TagEnd::Heading(_))))
 }
 
 fn prose(page: &str, events: &[(Event<'_>, Range<usize>)]) -> Vec<Passage> {
-    // The number beside an event is meant for its line. Here it is its index, which leads back to its bytes.
+    // The library expects a line number with each event. Passing the index instead lets us find the byte
+    // range again.
     let numbered: Vec<_> = events.iter().map(|(event, _)| event.clone()).enumerate().collect();
     let mut ids = Vec::new();
     let mut found = Vec::new();
@@ -113,26 +115,26 @@ fn prose(page: &str, events: &[(Event<'_>, Range<usize>)]) -> Vec<Passage> {
             !matches!(event, Event::Start(Tag::Paragraph) | Event::End(TagEnd::Paragraph))
         });
         let (Some(&(first, _)), Some(&(last, _))) = (group.first(), group.last()) else { continue };
-        // The bytes of an escaped letter begin behind its backslash.
+        // The range of an escaped character starts after its backslash.
         let start = events[first].1.start;
         let range = start - usize::from(page[..start].ends_with('\\'))..events[last].1.end;
-        let place = match &events[..first] {
+        let kind = match &events[..first] {
             [.., (Event::Start(Tag::Heading { id, .. }), _)] => {
-                Place::Heading { id: id.is_none().then(|| unique_id(&page[range.clone()], &mut ids)) }
+                Kind::Heading { id: id.is_none().then(|| unique_id(&page[range.clone()], &mut ids)) }
             }
             [.., (before, _), (Event::Start(Tag::TableCell), _)] => {
-                Place::Cell { is_first: *before == Event::Start(Tag::TableRow) }
+                Kind::Cell { is_first: *before == Event::Start(Tag::TableRow) }
             }
-            _ => Place::Prose,
+            _ => Kind::Prose,
         };
         if !DIRECTIVE.is_match(&page[range.clone()]) {
-            found.push(Passage { range, english: message(&group), place });
+            found.push(Passage { range, english: message(&group), kind });
         }
     }
     found
 }
 
-/// The id of a heading. mdBook numbers one that is `taken`.
+/// The ID of a heading. As in mdBook, an ID that is already `taken` gets a number.
 fn unique_id(title: &str, taken: &mut Vec<String>) -> String {
     let id = Section::of(title).fragment;
     let before = taken.iter().filter(|other| **other == id).count();
@@ -146,17 +148,18 @@ fn message(events: &[(usize, Event<'_>)]) -> Option<String> {
     has_words(&texts.collect::<String>()).then_some(message)
 }
 
-/// A block that is not within a list or a box, if it is a drawing with words in it.
+/// The passage of a top-level `text` block, if it is a drawing that contains words.
 fn drawing(page: &str, range: Range<usize>) -> Option<Passage> {
     let text = page[range.clone()].strip_prefix("```text\n")?.strip_suffix("\n```")?;
     (DRAWN.is_match(text) && has_words(text)).then(|| Passage {
         range,
         english: Some(text.into()),
-        place: Place::Drawing,
+        kind: Kind::Drawing,
     })
 }
 
-/// False for a text that is the same in every language: numbers with units, code, directives, and words of the protocol.
+/// False for a text that is the same in every language: numbers with units, code, directives, and words of
+/// the protocol.
 pub(crate) fn has_words(text: &str) -> bool {
     static NO_WORDS: LazyLock<Regex> =
         LazyLock::new(|| pattern(r"`[^`]*`|\{\{#[^}]*\}\}|[\d ](ms|min|kb|mb|gb)\b"));
@@ -164,23 +167,23 @@ pub(crate) fn has_words(text: &str) -> bool {
     rest.as_bytes().windows(2).any(|pair| pair[0].is_ascii_alphabetic() && pair[1].is_ascii_lowercase())
 }
 
-/// A line of Markdown with tags in place of the stars and underscores of its emphasis.
+/// Replaces the emphasis markers in a line of Markdown by HTML tags.
 ///
-/// CommonMark wants a space or a punctuation mark outside of `**注意。**`, and Chinese has no spaces. So while the line is parsed, a
-/// delimiter beside a Chinese sign has a punctuation mark on both sides.
+/// CommonMark requires a space or punctuation outside of `**注意。**`, and Chinese has no spaces. So a delimiter
+/// next to a Chinese character is temporarily surrounded by punctuation while the line is parsed.
 pub(crate) fn with_tags(line: &str) -> String {
     const MARK: char = '\u{2e31}';
-    let letters: Vec<char> = line.chars().collect();
-    let is_delimiter = |letter: &char| matches!(letter, '*' | '_');
+    let chars: Vec<char> = line.chars().collect();
+    let is_delimiter = |ch: &char| matches!(ch, '*' | '_');
     let mut marked = String::new();
     let mut end = 0;
-    for run in letters.chunk_by(|one, other| is_delimiter(one) == is_delimiter(other)) {
+    for run in chars.chunk_by(|one, other| is_delimiter(one) == is_delimiter(other)) {
         end += run.len();
-        let around = [letters[..end - run.len()].last(), letters.get(end)];
-        let is_marked = is_delimiter(&run[0]) && around.iter().flatten().any(|letter| !letter.is_ascii());
-        let [before, behind] =
-            around.map(|letter| letter.filter(|letter| is_marked && !letter.is_whitespace()).map(|_| &MARK));
-        marked.extend(before.into_iter().chain(run).chain(behind));
+        let around = [chars[..end - run.len()].last(), chars.get(end)];
+        let is_marked = is_delimiter(&run[0]) && around.iter().flatten().any(|ch| !ch.is_ascii());
+        let [before, after] =
+            around.map(|ch| ch.filter(|ch| is_marked && !ch.is_whitespace()).map(|_| &MARK));
+        marked.extend(before.into_iter().chain(run).chain(after));
     }
     let heading = as_heading(&marked);
     let (mut tagged, mut done) = (String::new(), as_heading("").len());
@@ -188,7 +191,7 @@ pub(crate) fn with_tags(line: &str) -> String {
         let (delimiter, tag) = match event {
             Event::Start(Tag::Strong) => (start..start + 2, "<strong>"),
             Event::End(TagEnd::Strong) => (end - 2..end, "</strong>"),
-            // The style sheet stresses Chinese signs in another way than letters.
+            // The style sheet emphasises Chinese characters differently from Latin letters.
             Event::Start(Tag::Emphasis) if heading[start..end].contains(is_wide) => {
                 (start..start + 1, "<em class=\"wide\">")
             }
@@ -211,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_does_not_depend_on_its_lines_or_its_box() {
+    fn a_message_does_not_depend_on_wrapping_or_its_container() {
         let message = "**Predict.** Is _it_ `so`?";
         assert_eq!(messages("> [!TIP]\n> **Predict.** Is\n> *it* `so`?\n"), [message]);
         assert_eq!(messages("- **Predict.**\n  Is *it* `so`?\n"), [message]);
@@ -219,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn code_output_numbers_and_directives_are_no_messages() {
+    fn code_output_numbers_and_directives_are_not_messages() {
         let page = "```rust\n// A comment\n```\n\n```text\nport 7000\n```\n\n{{#figure a \"Its caption\"}}\n\n\
                     | `code` | 10 ms | ASK | {{#default port}} | a word |\n|-|-|-|-|-|\n\n\
                     ```text\none ─▶ two\n```\n\n<details><summary>Answer</summary>\n";

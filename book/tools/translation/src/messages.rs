@@ -1,4 +1,4 @@
-//! All that there is to translate, in the order in which a reader meets it.
+//! Collects all messages, in reading order.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,16 +10,16 @@ use chapters::workspace::Workspace;
 
 use crate::catalog::Catalog;
 use crate::translator::Translator;
-use crate::{forks, scripts, site};
+use crate::{experiments, scripts, site};
 
-/// How a message is written.
+/// The format of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
     /// One line of Markdown.
     Markdown,
     /// One line of text, with `code` in backticks.
     Plain,
-    /// Lines whose letters stand in columns.
+    /// A text drawing, whose columns must stay aligned.
     Drawing,
 }
 
@@ -28,9 +28,9 @@ pub(crate) enum Form {
 pub(crate) struct Message {
     pub(crate) english: String,
     pub(crate) form: Form,
-    /// Where it stands, in words for the translator.
+    /// A note for the translator about where it appears.
     pub(crate) what: String,
-    /// The files that show it, from `book/src`.
+    /// The files that show it, relative to `book/src`.
     pub(crate) files: Vec<PathBuf>,
     /// Its line in the first of them.
     pub(crate) line: usize,
@@ -38,15 +38,15 @@ pub(crate) struct Message {
 
 /// The messages of the book.
 pub(crate) fn all(workspace: &Workspace) -> Result<Vec<Message>> {
-    // Without translations the pages keep their lines, by which the messages are sorted.
+    // An empty catalogue keeps the pages' line numbers, by which the messages are sorted.
     let translator = Translator::new(workspace, Catalog::default())?;
-    let mut loaded = press::pages::load(workspace, None)?;
+    let mut loaded = book::pages::load(workspace, None)?;
     let contents = Contents::collect(&loaded.book, &workspace.src());
     site::describe(&mut loaded.config.book, &translator);
     if let Some(problem) = expand::book(&mut loaded.book, &workspace.src(), &translator).problems.pop() {
         bail!("{}", problem.relative_to(&workspace.root));
     }
-    forks::translated(workspace, &contents, &translator)?;
+    experiments::translated(workspace, &contents, &translator)?;
     scripts::words(workspace, &translator)?;
 
     let mut asked = translator.asked();
@@ -57,25 +57,25 @@ pub(crate) fn all(workspace: &Workspace) -> Result<Vec<Message>> {
     Ok(merged(asked))
 }
 
-/// One message for each English text, at its first place.
+/// Merges duplicates into the first occurrence of each English text.
 fn merged(asked: Vec<Message>) -> Vec<Message> {
     let mut messages: Vec<Message> = Vec::new();
-    let mut places = BTreeMap::new();
-    for again in asked {
-        let place = *places.entry(again.english.clone()).or_insert(messages.len());
-        let Some(first) = messages.get_mut(place) else {
-            messages.push(again);
+    let mut indexes = BTreeMap::new();
+    for duplicate in asked {
+        let index = *indexes.entry(duplicate.english.clone()).or_insert(messages.len());
+        let Some(first) = messages.get_mut(index) else {
+            messages.push(duplicate);
             continue;
         };
-        // What is shown as plain text anywhere must not get any markup.
-        if again.form == Form::Plain {
+        // A message that is shown as plain text anywhere must not contain markup.
+        if duplicate.form == Form::Plain {
             first.form = Form::Plain;
         }
-        if !first.what.contains(&again.what) {
-            first.what = format!("{} {}", first.what, again.what).trim().into();
+        if !first.what.contains(&duplicate.what) {
+            first.what = format!("{} {}", first.what, duplicate.what).trim().into();
         }
-        if !first.files.contains(&again.files[0]) {
-            first.files.extend(again.files);
+        if !first.files.contains(&duplicate.files[0]) {
+            first.files.extend(duplicate.files);
         }
     }
     messages

@@ -1,5 +1,5 @@
-//! The words of figures, plots and tables. Names of hosts, messages of the protocol, states of the code and lines of a log stay
-//! English: the reader will meet them so in a terminal.
+//! Translates figures, plots and tables. Host names, protocol messages, state names and log lines stay
+//! English, as the reader will see them in a terminal.
 
 use std::sync::LazyLock;
 
@@ -14,17 +14,17 @@ use crate::scripts::MOMENT;
 use crate::template;
 use crate::translator::Translator;
 
-/// A note across a figure has room for so many columns. The recording of a scene breaks longer sentences.
+/// The width in columns of a note across a figure. The recording of a scene wraps longer sentences.
 const LINE: usize = 84;
 
-/// What a node or a terminal prints: `+sdown`, `Online ⇨ Waiting`, `MASTER timeout...`, `b> ROLE`.
+/// Matches the output of a node or a terminal: `+sdown`, `Online ⇨ Waiting`, `MASTER timeout...`, `b> ROLE`.
 static PRINTED: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^[+-]|^[A-Z][a-z]|\.\.\.$|^\S+> ").expect("a fixed pattern"));
-/// A message in plain words, of a protocol that a chapter has made up: `who does billing?`.
+/// Matches a plain-language message of a protocol that a chapter has invented: `who does billing?`.
 static SPOKEN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^[a-z][a-z0-9 ]*\??$").expect("a fixed pattern"));
 
-/// The recording with its words in the translator's language.
+/// Translates the text of a recording.
 pub(crate) fn translated(mut recording: Recording, translator: &Translator) -> Recording {
     let translate = |text: &mut String, what: &str| {
         if has_words(text) {
@@ -58,7 +58,7 @@ pub(crate) fn translated(mut recording: Recording, translator: &Translator) -> R
     recording
 }
 
-/// The events, with each sentence that was broken into two notes in one.
+/// Rejoins each sentence that was wrapped into several notes.
 fn joined(events: &[Event]) -> Vec<Event> {
     let mut joined: Vec<Event> = Vec::new();
     for event in events {
@@ -76,7 +76,7 @@ fn joined(events: &[Event]) -> Vec<Event> {
     joined
 }
 
-/// An event with its label translated. A long note becomes several.
+/// Translates the label of an event. A long note is wrapped into several.
 fn event_in(mut event: Event, translator: &Translator) -> Vec<Event> {
     let what = "In a figure: keep it as short. Names of hosts stay.";
     if let Kind::Note { host: None, label } = &event.kind {
@@ -97,7 +97,7 @@ fn event_in(mut event: Event, translator: &Translator) -> Vec<Event> {
     vec![event]
 }
 
-/// A sentence in lines that a figure has room for.
+/// Wraps a sentence into lines that fit a figure.
 fn lines(sentence: &str) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for part in sentence.split_inclusive([' ', '，', '：', '；', '。']) {

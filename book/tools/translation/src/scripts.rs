@@ -1,4 +1,4 @@
-//! The words that a page needs while it runs: those of our scripts, of the engine, and of mdBook's own buttons.
+//! Translates the text that a page needs at run time: that of our scripts, the engine, and mdBook's buttons.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,15 +16,16 @@ use crate::messages::Form;
 use crate::template;
 use crate::translator::Translator;
 
-/// The folders with scripts, from `book/src`.
+/// The folders with scripts, relative to `book/src`.
 const FOLDERS: [&str; 3] = ["play", "quiz", "../theme/translated"];
 
-/// `t("…")` or `tParts("…")`, and a comment for the translator that may follow the text: `t("Cut" /* A verb. */)`.
+/// `t("…")` or `tParts("…")`, and a comment for the translator that may follow the text:
+/// `t("Cut" /* A verb. */)`.
 static CALL: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"\bt(?:Parts)?\(("(?:[^"\\]|\\.)*")(?: /\* (.*?) \*/)?"#).expect("a fixed pattern")
 });
 
-/// What a translator is told about a sentence of the engine.
+/// The translator's note for a sentence of the engine.
 pub(crate) const MOMENT: &str =
     "A line in the log of a scene. The values are names of hosts, keys or numbers.";
 
@@ -32,11 +33,11 @@ pub(crate) const MOMENT: &str =
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Elsewhere {
-    /// What the engine says when something happens.
+    /// The sentences of the engine's moments.
     pub(crate) moments: Vec<String>,
-    /// Its titles and descriptions of scenes and settings.
+    /// The engine's titles and descriptions of scenes and settings.
     scenes: Vec<String>,
-    /// What it says when it cannot do what the reader wants.
+    /// The engine's error messages.
     refusals: Vec<String>,
     /// The words of mdBook's theme.
     mdbook: Vec<String>,
@@ -61,7 +62,7 @@ impl Elsewhere {
     }
 }
 
-/// The script that gives all others their words.
+/// Generates the script that provides the translations to all other scripts.
 pub(crate) fn words(workspace: &Workspace, translator: &Translator) -> Result<String> {
     let mut ours = BTreeMap::new();
     for folder in FOLDERS.map(Path::new) {
@@ -85,7 +86,7 @@ pub(crate) fn words(workspace: &Workspace, translator: &Translator) -> Result<St
         (refusals, "The engine refuses something."),
     ];
     let texts = lists.into_iter().flat_map(|(list, what)| list.iter().map(move |english| (english, what)));
-    // Also those without a translation: otherwise a shorter template would take their sentences.
+    // Untranslated templates are included too, or a shorter template could match their sentences.
     let engine: BTreeMap<_, _> =
         texts.map(|(english, what)| (english, translator.text(english, what))).collect();
     ours.extend(
@@ -96,4 +97,15 @@ pub(crate) fn words(workspace: &Workspace, translator: &Translator) -> Result<St
 
 fn pair<'a>(english: &str, what: &str, translator: &'a Translator) -> Option<(String, &'a str)> {
     Some((english.into(), translator.find(english, Form::Plain, what)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_script_folder_of_this_book_exists() {
+        let src = Workspace::find().unwrap().src();
+        assert!(FOLDERS.iter().all(|folder| src.join(folder).is_dir()), "{FOLDERS:?}");
+    }
 }

@@ -1,50 +1,53 @@
-//! The pages of all languages: English at the top, and each other language in a folder below, with the same files in it.
+//! Builds the pages of all languages: English at the top level, and each other language in a subfolder with
+//! the same files.
 
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow};
+use book::pages::{self, Built};
 use chapters::Workbook;
 use chapters::contents::Contents;
 use chapters::figure::escape;
 use chapters::language::Language;
 use chapters::workspace::Workspace;
 use mdbook_driver::config::BookConfig;
-use press::pages::{self, Built};
 
 use crate::messages::Form;
 use crate::scripts::{self, Elsewhere};
 use crate::translator::Translator;
-use crate::{catalog, forks};
+use crate::{catalog, experiments};
 
-/// The folder, in the theme and beside the pages, with the scripts and styles that a book in several languages needs.
+/// The folder, in the theme and in the output, with the scripts and styles for a multilingual book.
 const ASSETS: &str = "translated";
-/// The script with the words of a language. It is written for each; the others are copied from the theme.
+/// The script with a language's translations. It is generated, whereas the other assets are copied from the
+/// theme.
 const WORDS: &str = "words.js";
-/// What a translated page loads, each before this text of mdBook's. An English page loads only the first.
+/// The assets of a translated page, each with the text before which it is inserted. An English page gets only
+/// the first.
 const INSERTED: [(&str, &str); 5] = [
     ("switch.js", "</body>"),
     ("frame.js", "</body>"),
     (WORDS, "</head>"),
     ("text.css", "</head>"),
-    // An address can begin a search at once.
+    // This must load before mdBook's searcher, because a URL can start a search immediately.
     ("search.js", "<script src=\"searcher"),
 ];
-/// Where the switch goes in mdBook's menu bar.
+/// The position of the language switch in mdBook's menu bar.
 const MENU: &str = "<div class=\"right-buttons\">";
 
 /// The pages of one language.
 struct Edition {
     code: String,
-    /// What the switch calls it.
+    /// Its name in the language switch.
     name: String,
-    /// Its folder, from that of the English pages: `zh-CN/`.
+    /// Its folder, relative to the English pages, such as `zh-CN/`.
     folder: String,
 }
 
 impl Edition {
-    /// The switch that leads to one of its pages.
+    /// The language switch that links to one of its pages.
     fn link(&self, page: &str) -> String {
         let (code, name) = (&self.code, escape(&self.name));
         format!("<a class=\"language\" href=\"{page}\" hreflang=\"{code}\" lang=\"{code}\">{name}</a>")
@@ -69,7 +72,7 @@ pub fn build(workspace: &Workspace, output: Option<&Path>) -> Built {
     built
 }
 
-/// Translates what `book.toml` says about the book. Returns the name of the language.
+/// Translates the title and description in `book.toml`. Returns the name of the language.
 pub(crate) fn describe<'a>(book: &mut BookConfig, translator: &'a Translator) -> Option<&'a str> {
     translator.at(Path::new("../book.toml"), 0);
     book.title = book.title.as_ref().map(|title| translator.text(title, "The title of the book."));
@@ -95,17 +98,17 @@ fn write(workspace: &Workspace, code: &str, output: &Path) -> Result<Edition> {
     book.with_preprocessor(Workbook::new(translator.clone())).build()?;
 
     let contents = Contents::collect(&book.book, &workspace.src());
-    for (name, fork) in forks::translated(workspace, &contents, &translator)? {
-        fs::write(output.join(format!("forks/{name}.json")), serde_json::to_string(&fork)?)?;
+    for (name, recording) in experiments::translated(workspace, &contents, &translator)? {
+        fs::write(output.join(format!("forks/{name}.json")), serde_json::to_string(&recording)?)?;
     }
-    press::offline::write(&output)?;
+    book::offline::write(&output)?;
     fs::create_dir_all(output.join(ASSETS))?;
     fs::write(output.join(ASSETS).join(WORDS), scripts::words(workspace, &translator)?)?;
     Ok(Edition { code: code.into(), name, folder: format!("{code}/") })
 }
 
-/// Gives each page of an edition its switch, its scripts and its styles. All addresses are relative, so that the book can lie
-/// anywhere.
+/// Adds the language switch, scripts and styles to each page of an edition. All URLs are relative, so the
+/// book can be hosted at any path.
 fn finish(workspace: &Workspace, edition: &Edition, all: &[Edition], output: &Path) -> Result<()> {
     let output = output.join(&edition.folder);
     let is_english = edition.folder.is_empty();
@@ -128,12 +131,12 @@ fn finish(workspace: &Workspace, edition: &Edition, all: &[Edition], output: &Pa
         let others = all.iter().filter(|other| other.code != edition.code);
         let links = others.map(|other| other.link(&format!("{up}{}{same}", other.folder)));
         let mut page = page.replacen(MENU, &format!("{MENU}{}", links.collect::<String>()), 1);
-        for (asset, place) in assets {
+        for (asset, marker) in assets {
             let tag = match asset.ends_with(".css") {
                 true => format!("<link rel=\"stylesheet\" href=\"{ASSETS}/{asset}\">"),
                 false => format!("<script src=\"{ASSETS}/{asset}\"></script>"),
             };
-            page = page.replacen(place, &format!("{tag}\n{place}"), 1);
+            page = page.replacen(marker, &format!("{tag}\n{marker}"), 1);
         }
         fs::write(&file, page)?;
     }

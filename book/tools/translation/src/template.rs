@@ -1,17 +1,18 @@
-//! Sentences with values in them. The engine and the experiments say `s1 votes for s2.`, and know nothing of languages. We find
-//! the template `{one} votes for {other}.` that fits, and put the same values into its translation.
+//! Translates sentences that contain values. The engine and the experiments produce only English, such as
+//! `s1 votes for s2.` We find the matching template, `{one} votes for {other}.`, and put the same values into
+//! its translation.
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Piece<'a> {
     Text(&'a str),
-    /// What stands between braces.
+    /// The name between braces.
     Placeholder(&'a str),
 }
 
 /// The value of each placeholder.
 pub(crate) type Values<'a> = Vec<(&'a str, String)>;
 
-/// As in `promises.toml`, two braces are one real brace.
+/// Splits a template. As in `promises.toml`, a doubled brace is a literal brace.
 fn pieces(mut template: &str) -> Vec<Piece<'_>> {
     let mut pieces = Vec::new();
     while let Some(first) = template.chars().next() {
@@ -34,7 +35,8 @@ fn pieces(mut template: &str) -> Vec<Piece<'_>> {
     pieces
 }
 
-/// The template that fits a sentence, with the values. Of several, it is the one that leaves least to its placeholders.
+/// Finds the template that matches a sentence, and the values. If several match, the one with the shortest
+/// values wins.
 pub(crate) fn recognise<'a>(sentence: &str, templates: &'a [String]) -> Option<(&'a str, Values<'a>)> {
     let fitting =
         templates.iter().filter_map(|template| Some((&**template, values(&pieces(template), sentence)?)));
@@ -46,8 +48,8 @@ fn values<'a>(pieces: &[Piece<'a>], sentence: &str) -> Option<Values<'a>> {
         [] => sentence.is_empty().then(Vec::new),
         [Piece::Text(text), rest @ ..] => values(rest, sentence.strip_prefix(text)?),
         [Piece::Placeholder(name), rest @ ..] => (0..=sentence.len()).find_map(|end| {
-            let (value, behind) = sentence.split_at_checked(end)?;
-            let mut values = values(rest, behind)?;
+            let (value, remainder) = sentence.split_at_checked(end)?;
+            let mut values = values(rest, remainder)?;
             values.push((name, value.into()));
             Some(values)
         }),

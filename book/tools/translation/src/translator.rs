@@ -1,4 +1,4 @@
-//! Gives the preprocessor its words in another language, and notes what it was asked for.
+//! Translates text for the preprocessor, and records each lookup.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
@@ -10,7 +10,7 @@ use chapters::language::{Language, is_wide};
 use chapters::workspace::Workspace;
 
 use crate::catalog::Catalog;
-use crate::markdown::{self, Passage, Place};
+use crate::markdown::{self, Kind, Passage};
 use crate::messages::{Form, Message};
 use crate::recordings;
 use crate::scripts::Elsewhere;
@@ -18,10 +18,10 @@ use crate::scripts::Elsewhere;
 /// The page on which the first cell of a row is a term. It is shown in both languages.
 const GLOSSARY: &str = "glossary.md";
 
-/// A cell with so many Chinese signs is marked, and the style sheet keeps its column wide enough to read.
+/// A cell with at least this many Chinese characters gets a class that keeps its column wide enough to read.
 const LONG_CELL: usize = 16;
 
-/// One language.
+/// The translator for one language.
 pub(crate) struct Translator {
     catalog: Catalog,
     pub(crate) elsewhere: Elsewhere,
@@ -40,7 +40,7 @@ impl Translator {
         Ok(Translator { catalog, elsewhere: Elsewhere::read(workspace)?, notes: Mutex::default() })
     }
 
-    /// Every message that it was asked for, as often as it was asked.
+    /// Takes all lookups so far, including duplicates.
     pub(crate) fn asked(&self) -> Vec<Message> {
         std::mem::take(&mut self.notes().asked)
     }
@@ -54,31 +54,31 @@ impl Translator {
     }
 
     fn notes(&self) -> MutexGuard<'_, Notes> {
-        self.notes.lock().expect("nobody panics while holding it")
+        self.notes.lock().expect("the lock is not poisoned")
     }
 
-    /// What takes the place of a passage, whose text in the page is `source`.
-    fn passage(&self, Passage { english, place, .. }: &Passage, source: &str, what: &str) -> String {
+    /// Translates a passage, whose text in the page is `source`.
+    fn passage(&self, Passage { english, kind, .. }: &Passage, source: &str, what: &str) -> String {
         let prose = |what| match english.as_ref().map(|english| self.find(english, Form::Markdown, what)) {
             Some(Some(translation)) => markdown::with_tags(translation),
             Some(None) => untranslated(source),
             None => source.into(),
         };
-        match place {
-            Place::Prose => prose(what),
-            Place::Heading { id: Some(id) } => format!("{} {{#{id}}}", prose("A heading.")),
-            Place::Heading { id: None } => prose("A heading."),
-            Place::Cell { is_first } => {
+        match kind {
+            Kind::Prose => prose(what),
+            Kind::Heading { id: Some(id) } => format!("{} {{#{id}}}", prose("A heading.")),
+            Kind::Heading { id: None } => prose("A heading."),
+            Kind::Cell { is_first } => {
                 let is_term = *is_first && self.notes().file == Path::new(GLOSSARY);
                 cell(&prose("A cell of a table."), source.split("**").nth(1).filter(|_| is_term))
             }
-            Place::Summary => {
+            Kind::Summary => {
                 let found = english
                     .as_ref()
                     .and_then(|english| self.find(english, Form::Plain, "The title of a fold."));
                 found.map_or_else(|| untranslated(source), with_code)
             }
-            Place::Drawing => {
+            Kind::Drawing => {
                 let what = "A drawing. Keep its columns: a Chinese sign takes two. Commands and names from the code stay.";
                 let found = english.as_ref().and_then(|english| self.find(english, Form::Drawing, what));
                 found.map_or_else(|| source.into(), drawing)
@@ -94,7 +94,7 @@ impl Language for Translator {
     }
 
     fn document(&self, english: &str) -> String {
-        // Otherwise it is a text that a directive has brought in, all of which belongs to the directive's line.
+        // With a line number set, the text comes from a directive, and all of it belongs to that line.
         let is_page = self.notes().line == 0;
         let (mut translated, mut done) = (String::new(), 0);
         for passage in markdown::passages(english) {
@@ -123,12 +123,12 @@ impl Language for Translator {
     }
 }
 
-/// English with the mark that the style sheet shows.
+/// Wraps English text so that the style sheet marks it as untranslated.
 fn untranslated(english: &str) -> String {
     format!("<span class=\"untranslated\" lang=\"en\">{english}</span>")
 }
 
-/// A cell of a table, below the English `term` if it does not have that in bold itself.
+/// Formats a table cell. The English `term` is put in front, unless the translation already has it in bold.
 fn cell(text: &str, term: Option<&str>) -> String {
     let mut cell = text.replace("\\|", "|").replace('|', "\\|");
     let is_there =
@@ -136,14 +136,15 @@ fn cell(text: &str, term: Option<&str>) -> String {
     if let Some(term) = term.filter(|term| !is_there(term)) {
         cell = format!("<span class=\"term\" lang=\"en\">{term}</span> {cell}");
     }
-    let is_long = text.chars().filter(|letter| is_wide(*letter)).count() >= LONG_CELL;
+    let is_long = text.chars().filter(|ch| is_wide(*ch)).count() >= LONG_CELL;
     if is_long { format!("<span class=\"long\">{cell}</span>") } else { cell }
 }
 
-/// A drawing as HTML. No font makes a Chinese sign exactly as wide as two letters, so the style sheet does.
+/// Renders a drawing as HTML. No font makes a Chinese character exactly two columns wide, so the style sheet
+/// enforces that.
 fn drawing(text: &str) -> String {
-    let letters: Vec<char> = escape(text).chars().collect();
-    let runs = letters.chunk_by(|one, other| is_wide(*one) == is_wide(*other)).map(|run| {
+    let chars: Vec<char> = escape(text).chars().collect();
+    let runs = chars.chunk_by(|one, other| is_wide(*one) == is_wide(*other)).map(|run| {
         let text: String = run.iter().collect();
         if is_wide(run[0]) { format!("<span class=\"wide\">{text}</span>") } else { text }
     });

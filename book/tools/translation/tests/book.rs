@@ -1,4 +1,4 @@
-//! A small book in two languages: its pages, its file of translations, and the check of that file.
+//! Tests the pages, the `.po` file and the check of a small book in two languages.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -122,7 +122,7 @@ fn has_all(text: &str, parts: &[&str]) {
 }
 
 #[test]
-fn the_chinese_page_has_the_ids_of_the_english_one_and_each_leads_to_the_other() {
+fn both_languages_have_the_same_ids_and_link_to_each_other() {
     let book = Book::new(&CHINESE);
     has_all(
         &book.build(),
@@ -146,7 +146,7 @@ fn the_chinese_page_has_the_ids_of_the_english_one_and_each_leads_to_the_other()
 }
 
 #[test]
-fn a_paragraph_that_has_changed_is_english_with_a_mark_until_it_is_translated_again() {
+fn a_changed_paragraph_is_marked_as_untranslated_until_it_is_translated_again() {
     let book = Book::new(&CHINESE);
     let before = book.check().untranslated;
     book.write("src/a.md", &PAGE.replace("one vote", "two votes"));
@@ -170,7 +170,7 @@ fn a_paragraph_that_has_changed_is_english_with_a_mark_until_it_is_translated_ag
 }
 
 #[test]
-fn the_glossary_has_both_words() {
+fn the_glossary_shows_terms_in_both_languages() {
     let book = Book::new(&[("**epoch**", "**纪元**"), ("**gossip**", "**gossip**（传闻）")]);
     book.write("src/SUMMARY.md", "- [A](a.md)\n- [Glossary](glossary.md)\n");
     book.write("src/glossary.md", "| Term |\n|---|\n| **epoch** |\n| **gossip** |\n");
@@ -180,7 +180,7 @@ fn the_glossary_has_both_words() {
 }
 
 #[test]
-fn what_is_broken_in_a_translation_has_its_line() {
+fn translation_errors_have_line_numbers() {
     for (english, chinese, what) in [
         (BOX, "**预测。**纪元 `3`？", "lacks link to #the-epoch"),
         (BOX, "**预测。**[纪元](#the-epoch) `4`？", "lacks code `3`"),
@@ -201,7 +201,7 @@ fn what_is_broken_in_a_translation_has_its_line() {
 }
 
 #[test]
-fn a_file_that_is_no_gettext_stops_the_build_and_says_where() {
+fn an_invalid_po_file_stops_the_build_with_a_line_number() {
     let book = Book::new(&CHINESE);
     let file = book.read("po/zh-CN.po");
     let line = chapters::problem::line_of(&file, "这个");
@@ -215,7 +215,7 @@ fn a_file_that_is_no_gettext_stops_the_build_and_says_where() {
     }
 }
 
-/// `cargo book serve`, until it goes out of scope.
+/// A running `cargo book serve`, which is killed on drop.
 struct Server(Child);
 
 impl Drop for Server {
@@ -224,7 +224,7 @@ impl Drop for Server {
     }
 }
 
-/// Serves the book, and returns the answers for the address that it names and for the path `other`.
+/// Serves the book, and returns the responses for the printed address and for the path `other`.
 fn served(book: &Book, language: &str, other: &str) -> [String; 2] {
     let mut command = book.command(&["serve", "--port", "0", "--language", language]);
     let mut server = Server(command.stdout(Stdio::piped()).spawn().unwrap());

@@ -6,6 +6,7 @@ pub mod promises;
 pub mod questions;
 pub mod review;
 pub mod section;
+pub mod steps;
 pub mod terminal;
 
 use std::fs;

@@ -100,8 +100,8 @@ impl Generator {
             _ => format!("#[allow(warnings)]\n#[path = {switch:?}]\nmod chosen;\n"),
         };
         self.write_sources("src", sources, choices, usual, &module)?;
-        let code =
-            include_str!("../../../../solutions/switch/src/chosen.rs").replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
+        let code = include_str!("../../../../solutions/switch/src/chosen.rs")
+            .replace("use crate::{AS_REDIS, NAMES};\n", &self.table());
         files::write_if_changed(&switch, &code)
     }
 

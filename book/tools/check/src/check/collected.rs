@@ -1,11 +1,11 @@
-//! Pages that are made from elsewhere: nothing may be missing there, and nothing may be named that does not exist.
+//! Checks the generated pages: they must be complete, and everything that they name must exist.
 
 use std::path::Path;
 
 use super::{load, read};
 use chapters::catalog::Catalog;
 use chapters::differences;
-use chapters::mistakes::{self, Mistakes, Proofs};
+use chapters::mistakes::{self, Evidence, Mistakes};
 use chapters::problem::{Problem, line_of};
 use chapters::syllabus::{self, Syllabus};
 use chapters::times::{self, Times};
@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 /// The directive of a page that collects differences.
 const DIFFERENCES: &str = "{{#differences ";
 
-/// Checks what a file among the chapters says, if the book has that file.
+/// Checks an optional TOML file in `book/src`.
 fn check_file<T: DeserializeOwned>(
     workspace: &Workspace,
     name: &str,
@@ -28,8 +28,8 @@ fn check_file<T: DeserializeOwned>(
     }
 }
 
-/// The index of the syllabus: every cell holds something, and every test exists. That sections, exercises and figures exist is
-/// found when the page is made.
+/// Checks that no cell of the syllabus index is empty, and that its tests exist. Sections, exercises and
+/// figures are checked when the page is rendered.
 pub(super) fn check_syllabus(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, syllabus::FILE, |syllabus: Syllabus, file| {
         let found = syllabus.problems(&workspace.root);
@@ -37,32 +37,37 @@ pub(super) fn check_syllabus(workspace: &Workspace) -> Vec<Problem> {
     })
 }
 
-/// Every common mistake is shown to be one by a run or a test, and those tests exist.
+/// Checks that every common mistake has a run or a test as evidence, and that those tests exist.
 pub(super) fn check_mistakes(workspace: &Workspace) -> Vec<Problem> {
-    check_file(workspace, mistakes::FILE, |proofs: Proofs, file| {
+    check_file(workspace, mistakes::FILE, |evidence: Evidence, file| {
         let Some(book) = load(workspace) else { return Vec::new() };
-        let words = proofs.shown.values().flatten();
-        let missing =
-            words.filter_map(|word| syllabus::missing_test(&workspace.root, word.strip_prefix("test ")?));
-        let wrong = Mistakes::collect(&book.book).problems(&proofs);
+        let references = evidence.shown.values().flatten();
+        let missing = references.filter_map(|reference| {
+            syllabus::missing_test(&workspace.root, reference.strip_prefix("test ")?)
+        });
+        let wrong = Mistakes::collect(&book.book).problems(&evidence);
         wrong.into_iter().chain(missing).map(|what| Problem::new(file, 0, what)).collect()
     })
 }
 
-/// Each module that says what it does in another way than Redis is on a page that collects them, once.
+/// Checks that each module's "Differences from Redis" is shown exactly once.
 pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
     let pages = crate::files(&workspace.src(), "*.md").into_iter().map(|path| (read(&path), path));
     let pages: Vec<_> =
         pages.filter(|(text, _)| text.lines().any(|line| line.starts_with(DIFFERENCES))).collect();
-    // A book without such a page collects nothing.
+    // Such a page is optional.
     let Some((_, page)) = pages.first() else { return Vec::new() };
     let listed: Vec<&str> = pages
         .iter()
         .flat_map(|(text, _)| text.lines())
         .filter_map(|line| line.strip_prefix(DIFFERENCES)?.strip_suffix("}}"))
         .collect();
+    let files = differences::files(&workspace.root);
+    if files.is_empty() {
+        return vec![Problem::new(page, 0, "no module with differences from Redis was found")];
+    }
     let mut problems = Vec::new();
-    for file in differences::files(&workspace.root) {
+    for file in files {
         let what = match listed.iter().filter(|listed| **listed == file).count() {
             0 => format!("`{file}` says what differs from Redis, and no page shows it"),
             1 => continue,
@@ -73,7 +78,7 @@ pub(super) fn check_differences(workspace: &Workspace) -> Vec<Problem> {
     problems
 }
 
-/// Each exercise has its minutes, and there are no others.
+/// Checks that `times.toml` lists exactly the exercises of the catalogues.
 pub(super) fn check_times(workspace: &Workspace) -> Vec<Problem> {
     check_file(workspace, times::FILE, |times: Times, file| {
         let catalog = Catalog::read(&workspace.root);

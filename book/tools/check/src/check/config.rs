@@ -1,9 +1,10 @@
-//! `book.toml`: mdBook drops a whole section with one unknown key in it, and skips a preprocessor that does
-//! not compile.
+//! Checks `book.toml`. mdBook drops a whole section that has one unknown key, and skips a preprocessor that
+//! does not compile.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
+use anyhow::{Result, anyhow};
 use mdbook_driver::book::Book;
 use mdbook_driver::builtin_preprocessors::CmdPreprocessor;
 use mdbook_driver::config::{Config, HtmlConfig};
@@ -25,7 +26,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
             return vec![Problem::new(&file, line_of_error(&text, &message), message)];
         }
     };
-    // mdBook reads this section by the same type, but only logs that it cannot.
+    // mdBook parses this section into the same type, but only logs a failure.
     if let Err(error) = config.get::<HtmlConfig>("output.html") {
         let message = error.root_cause().to_string();
         return vec![Problem::new(
@@ -38,7 +39,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     let mut problem = |needle: &str, what| problems.push(Problem::new(&file, line_of(&text, needle), what));
     for name in config.outputs::<toml::Table>().unwrap_or_default().into_keys().filter(|name| name != "html")
     {
-        problem(&format!("[output.{name}"), format!("[output.{name}]: the press only makes HTML"));
+        problem(&format!("[output.{name}"), format!("[output.{name}]: `cargo book` only makes HTML"));
     }
     let ours = config.get::<toml::Table>(&format!("preprocessor.{}", chapters::NAME)).ok().flatten();
     match ours {
@@ -54,18 +55,18 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
     problems
 }
 
-/// The line that an error is about: by its position, or by the key it names.
+/// Finds the line of an error, from the position or the key in its message.
 pub(super) fn line_of_error(text: &str, message: &str) -> usize {
-    let behind = |start: &str| message.split_once(start).map(|(_, rest)| rest);
-    let by_position = behind("at line ").and_then(|rest| rest.split([',', ' ']).next()?.parse().ok());
+    let after = |start: &str| message.split_once(start).map(|(_, rest)| rest);
+    let by_position = after("at line ").and_then(|rest| rest.split([',', ' ']).next()?.parse().ok());
     let by_key = || {
-        let key = behind("unknown field `")?.split('`').next()?;
+        let key = after("unknown field `")?.split('`').next()?;
         text.lines().position(|line| line.trim_start().starts_with(key)).map(|index| index + 1)
     };
     by_position.or_else(by_key).unwrap_or(0)
 }
 
-/// Runs the commands of `[preprocessor.*]` as plain mdBook does, and compares what ours makes of the book.
+/// Runs the commands of `[preprocessor.*]` as plain mdBook does, and checks the output of ours.
 pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
     let file = workspace.book.join("book.toml");
     let Some(loaded) = load(workspace) else { return Vec::new() };
@@ -78,7 +79,7 @@ pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
         let mut problem = |what: String| problems.push(Problem::new(&file, line, what));
         match external.supports_renderer("html") {
             Ok(true) => {}
-            // mdBook takes any failure for "does not support this renderer", and leaves it out.
+            // mdBook treats any failure as "does not support this renderer", and skips the preprocessor.
             Ok(false) => {
                 problem(format!("mdBook would skip the preprocessor `{name}`: its command fails: {command}"));
                 continue;
@@ -91,14 +92,14 @@ pub(super) fn check_preprocessors(workspace: &Workspace) -> Vec<Problem> {
         if name == chapters::NAME
             && let Err(what) = compare(&loaded, &external)
         {
-            problem(what);
+            problem(format!("{what:#}"));
         }
     }
     problems
 }
 
-/// Our command must make of the book what the preprocessor inside `cargo book` makes of it.
-fn compare(loaded: &mdbook_driver::MDBook, external: &CmdPreprocessor) -> Result<(), String> {
+/// Checks that the external preprocessor produces the same book as the one inside `cargo book`.
+fn compare(loaded: &mdbook_driver::MDBook, external: &CmdPreprocessor) -> Result<()> {
     let mut inside: Book = loaded.book.clone();
     if !expand::book(&mut inside, &loaded.source_dir(), &English).problems.is_empty() {
         // The chapters have problems of their own, and the command would fail on the same ones.
@@ -108,8 +109,8 @@ fn compare(loaded: &mdbook_driver::MDBook, external: &CmdPreprocessor) -> Result
     match external.run(&context, loaded.book.clone()) {
         Ok(outside) if outside == inside => Ok(()),
         Ok(_) => {
-            Err("plain mdBook gets other pages than `cargo book`: the command runs another program".into())
+            Err(anyhow!("plain mdBook gets other pages than `cargo book`: the command runs another program"))
         }
-        Err(error) => Err(format!("the preprocessor fails on this book: {error:#}")),
+        Err(error) => Err(error.context("the preprocessor fails on this book")),
     }
 }

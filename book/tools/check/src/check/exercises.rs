@@ -1,4 +1,4 @@
-//! A verdict sends its reader to a section of the book: that section must be there.
+//! Checks that each exercise links to an existing section, because test reports send the learner there.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use chapters::workspace::Workspace;
 
 pub(super) fn check(workspace: &Workspace, pages: &Pages) -> Vec<Problem> {
     let mut problems = Vec::new();
-    // Without pages the chapters have problems, and those are reported there.
+    // If the build has failed, its problems are reported with the chapters.
     if pages.pages.is_empty() {
         return problems;
     }

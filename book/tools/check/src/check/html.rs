@@ -1,6 +1,6 @@
-//! The rendered pages: every link must lead somewhere, and nothing may come from the network.
+//! Parses the rendered pages, to check that every link resolves and nothing is loaded from the network.
 
-use press::serve::percent_decoded;
+use book::serve::percent_decoded;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,15 +11,15 @@ use html5ever::tokenizer::{
     BufferQueue, Tag, TagKind, Token, TokenSink, TokenSinkResult, Tokenizer, TokenizerOpts,
 };
 
-/// What a page says about itself and others.
+/// The IDs, links and custom elements of a page.
 #[derive(Debug, Default)]
 pub(super) struct Page {
-    /// Every name that a fragment may point to.
+    /// The valid targets of fragments.
     pub(super) ids: BTreeSet<String>,
     links: Vec<Link>,
-    /// The names of its scenes, quizzes and other elements of our own, in their order.
+    /// The tag names of its scenes, quizzes and other custom elements, in order.
     pub(super) elements: Vec<String>,
-    /// How often `{{#` stands in its text.
+    /// The number of times that `{{#` occurs in its text.
     pub(super) directives: usize,
 }
 
@@ -27,24 +27,24 @@ pub(super) struct Page {
 struct Link {
     target: String,
     line: usize,
-    /// False for what the browser loads by itself: style sheets, scripts, images.
+    /// False for resources that the browser loads automatically: style sheets, scripts and images.
     is_anchor: bool,
 }
 
-/// A link that leads nowhere.
+/// A broken link.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Dead {
-    /// The page, from the output folder.
+    /// The page, relative to the output folder.
     pub(super) page: PathBuf,
     /// The line in the rendered page.
     pub(super) line: usize,
-    /// The link as it stands there.
+    /// The target as it is written.
     pub(super) target: String,
-    /// What is wrong with it.
+    /// The reason why it is broken.
     pub(super) what: String,
 }
 
-/// All pages of a rendered book, by their path from the output folder.
+/// All pages of a rendered book, by their path relative to the output folder.
 #[derive(Debug, Default)]
 pub(super) struct Pages {
     /// The HTML pages.
@@ -64,12 +64,12 @@ impl Pages {
         }
     }
 
-    /// Every link that leads nowhere, page by page.
+    /// All broken links, page by page.
     pub(super) fn dead_links(&self) -> Vec<Dead> {
         let mut dead = Vec::new();
         for (page, content) in &self.pages {
             for link in &content.links {
-                if let Some(what) = self.wrong_with(page, link) {
+                if let Some(what) = self.link_error(page, link) {
                     let (page, target) = (page.clone(), link.target.clone());
                     dead.push(Dead { page, line: link.line, target, what });
                 }
@@ -78,7 +78,7 @@ impl Pages {
         dead
     }
 
-    fn wrong_with(&self, page: &Path, link: &Link) -> Option<String> {
+    fn link_error(&self, page: &Path, link: &Link) -> Option<String> {
         let (address, fragment) = link.target.split_once('#').unwrap_or((&link.target, ""));
         let address = address.split('?').next().unwrap_or_default();
         if let Some((scheme, _)) = address.split_once(':')
@@ -92,7 +92,7 @@ impl Pages {
         }
         let target = match percent_decoded(address).as_str() {
             "" => page.to_path_buf(),
-            // Only the page for "not found" is served under foreign addresses and counts from the root.
+            // Only the 404 page uses absolute paths, because it is served at any address.
             absolute if absolute.starts_with('/') => PathBuf::from(absolute.trim_start_matches('/')),
             relative => page.parent().unwrap_or(Path::new("")).join(relative),
         };
@@ -120,7 +120,7 @@ impl Page {
         let input = BufferQueue::default();
         input.push_back(StrTendril::from(text));
         let reader = Tokenizer::new(Reader::default(), TokenizerOpts::default());
-        // Only a script handle would pause it, and our sink never returns one.
+        // The tokenizer pauses only for a script handle, which our sink never returns.
         let _ = reader.feed(&input);
         reader.end();
         let mut page = reader.sink.page.into_inner();
@@ -129,7 +129,7 @@ impl Page {
     }
 }
 
-/// Collects from the stream of tags; the tree is of no interest.
+/// Collects a [`Page`] from the token stream, without building a tree.
 #[derive(Default)]
 struct Reader {
     page: RefCell<Page>,
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn good_links_are_silent() {
+    fn valid_links_are_not_reported() {
         let page = "<h1 id='a b'>A</h1><a name=old></a><a href='#a%20b'></a><a href='sub/b.html#x'></a><a href='https://redis.io'></a><a href='sub/'></a><img src='data:image/png;base64,x'><a href='b.txt#nothing'></a><script>'<a href=nope>'</script>";
         let files = [
             ("a.html", page),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn dead_links_are_named() {
+    fn dead_links_are_reported() {
         let page = "<p>\n<a href='#no'></a>\n<a href='no.html'></a>\n<a href='../x.html'></a>\n<script src='https://cdn.example/x.js'></script>";
         assert_eq!(
             dead(&[("a.html", page)]),

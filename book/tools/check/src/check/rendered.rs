@@ -1,15 +1,15 @@
-//! The chapters as mdBook renders them.
+//! Checks the result of mdBook's build.
 
 use std::path::{Path, PathBuf};
 
 use super::config::line_of_error;
 use super::html::{Dead, Pages};
 use super::read;
+use book::pages::Built;
 use chapters::problem::{Problem, line_of};
 use chapters::workspace::Workspace;
-use press::pages::Built;
 
-/// What the build itself found, and what mdBook only logged.
+/// Reports the problems of the build, including those that mdBook only logs.
 pub(super) fn check(workspace: &Workspace, built: &Built) -> Vec<Problem> {
     let mut problems = built.problems.clone();
     let config = workspace.book.join("book.toml");
@@ -23,7 +23,7 @@ pub(super) fn check(workspace: &Workspace, built: &Built) -> Vec<Problem> {
     problems
 }
 
-/// Links that lead nowhere, and directives that nobody carried out.
+/// Reports broken links, and directives that were not expanded.
 pub(super) fn check_links(workspace: &Workspace, pages: &Pages) -> Vec<Problem> {
     let source_of =
         |page: &Path| Some(workspace.src().join(page.with_extension("md"))).filter(|path| path.is_file());
@@ -38,7 +38,7 @@ pub(super) fn check_links(workspace: &Workspace, pages: &Pages) -> Vec<Problem> 
         }
     }
     let dead = pages.dead_links();
-    // The first page, the print page and the table of contents repeat what the chapters say.
+    // The index page, the print page and the table of contents repeat the chapters' links.
     let (of_chapters, of_others): (Vec<_>, Vec<_>) =
         dead.into_iter().partition(|dead| source_of(&dead.page).is_some());
     let dead = if of_chapters.is_empty() { of_others } else { of_chapters };
@@ -52,7 +52,7 @@ pub(super) fn check_links(workspace: &Workspace, pages: &Pages) -> Vec<Problem> 
     problems
 }
 
-/// The line of the chapter with a link that was found in its page: mdBook turns `.md` into `.html`.
+/// Finds the source line of a rendered link. mdBook has turned `.md` into `.html`.
 fn line_of_link(source: &Path, dead: &Dead) -> usize {
     let text = read(source);
     let as_written = dead.target.replace(".html", ".md");

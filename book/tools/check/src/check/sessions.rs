@@ -1,4 +1,4 @@
-//! The terminal sessions of all chapters, really run.
+//! Runs the terminal sessions of all chapters.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -11,8 +11,9 @@ use chapters::problem::Problem;
 use chapters::session::{self, Block};
 use chapters::workspace::Workspace;
 
-/// How many sessions run side by side: they mostly wait for timers, and each has ports and a folder of its own.
-const LANES: usize = 6;
+/// The number of sessions that run in parallel. They mostly wait for timers, and each has its own ports and
+/// folder.
+const THREADS: usize = 6;
 
 /// The blocks of each session, by its chapter and its name.
 type Sessions = BTreeMap<(PathBuf, String), Vec<Block>>;
@@ -21,8 +22,8 @@ pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     let Some(book) = load(workspace) else { return Vec::new() };
     let mut sessions = Sessions::new();
     for chapter in book.book.chapters() {
-        let is_meant = |path: &&PathBuf| options.only.takes(&path.to_string_lossy());
-        let Some(path) = chapter.source_path.as_ref().filter(is_meant) else { continue };
+        let is_selected = |path: &&PathBuf| options.only.matches(&path.to_string_lossy());
+        let Some(path) = chapter.source_path.as_ref().filter(is_selected) else { continue };
         for block in session::blocks(&chapter.content) {
             sessions.entry((workspace.src().join(path), block.name.clone())).or_default().push(block);
         }
@@ -57,20 +58,23 @@ pub(super) fn check(workspace: &Workspace, options: &Options) -> Vec<Problem> {
     problems
 }
 
-/// Runs them side by side. The longest begin, so that none of them runs alone at the end.
+/// Runs the sessions in parallel. The longest start first, so that none runs alone at the end.
 fn run_all<'a>(runner: &Runner, sessions: &'a Sessions) -> Vec<(&'a (PathBuf, String), Outcome)> {
     let mut waiting: Vec<_> = sessions.iter().collect();
     waiting.sort_by_key(|(_, blocks)| Reverse(blocks.iter().map(|block| block.steps.len()).sum::<usize>()));
     let waiting = Mutex::new(waiting.into_iter());
-    let next = || waiting.lock().expect("nobody panics while holding it").next();
-    let lane = || std::iter::from_fn(next).map(|(id, blocks)| (id, runner.run(blocks))).collect::<Vec<_>>();
+    let next = || waiting.lock().expect("the lock is not poisoned").next();
+    let worker = || std::iter::from_fn(next).map(|(id, blocks)| (id, runner.run(blocks))).collect::<Vec<_>>();
     std::thread::scope(|scope| {
-        let lanes: Vec<_> = (0..LANES).map(|_| scope.spawn(lane)).collect();
-        lanes.into_iter().flat_map(|lane| lane.join().expect("a session reports its problems")).collect()
+        let workers: Vec<_> = (0..THREADS).map(|_| scope.spawn(worker)).collect();
+        workers
+            .into_iter()
+            .flat_map(|worker| worker.join().expect("a session reports its problems"))
+            .collect()
     })
 }
 
-/// `text` with the output of some commands replaced.
+/// Applies the edits to the text of a chapter.
 fn edited(text: &str, edits: &[Edit]) -> String {
     let mut out = String::new();
     for (index, line) in text.lines().enumerate() {

@@ -1,4 +1,4 @@
-//! The recordings under `book/src/traces`, and the measured tables in `measured` below it.
+//! Checks and writes the recordings in `book/src/traces`, and checks the tables in its folder `measured`.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -25,7 +25,7 @@ pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) 
         let file = folder.join(format!("{name}.json"));
         let text = recording.to_json();
         if let Err(what) = Recording::from_json(&text) {
-            problems.push(Problem::new(&file, 0, format!("what is recorded cannot be shown: {what}")));
+            problems.push(Problem::new(&file, 0, format!("what is recorded cannot be shown: {what:#}")));
         }
         match std::fs::read_to_string(&file) {
             Err(_) => problems.push(Problem::new(&file, 0, "not recorded yet: run `cargo book record`")),
@@ -50,15 +50,15 @@ pub(super) fn check(workspace: &Workspace, recordings: Recordings, only: &Only) 
         let what = match Recording::from_json(&super::read(&file)) {
             Ok(Recording::Table(table)) if table.measured.is_some() => continue,
             Ok(_) => "a measured table says with which command, on what machine and when".into(),
-            Err(what) => what,
+            Err(error) => format!("{error:#}"),
         };
         problems.push(Problem::new(&file, 0, what));
     }
     problems
 }
 
-/// Writes every recording that is meant and whose file differs, and removes the files that no recording makes. Returns what it
-/// did, one line each.
+/// Writes the selected recordings that have changed, and removes obsolete files. Returns one line for each
+/// change.
 pub fn write(workspace: &Workspace, recordings: Recordings, only: &Only) -> io::Result<Vec<String>> {
     let folder = workspace.traces();
     std::fs::create_dir_all(&folder)?;
@@ -81,10 +81,10 @@ pub fn write(workspace: &Workspace, recordings: Recordings, only: &Only) -> io::
     Ok(done)
 }
 
-/// The files of the recordings that are meant, with the recordings' names.
+/// The files of the selected recordings, each with the recording's name.
 fn named(folder: &Path, only: &Only) -> Vec<(PathBuf, String)> {
     let name = |file: &PathBuf| file.file_stem().map(|name| name.to_string_lossy().into_owned());
     let files = crate::files(folder, "*.json").into_iter();
     let named = files.filter_map(|file| name(&file).map(|name| (file, name)));
-    named.filter(|(_, name)| only.takes(name)).collect()
+    named.filter(|(_, name)| only.matches(name)).collect()
 }

@@ -1,4 +1,4 @@
-//! The book in its other languages.
+//! Checks the translations of the book.
 
 use chapters::problem::Problem;
 use chapters::workspace::Workspace;
@@ -6,7 +6,7 @@ use translation::Checked;
 
 use super::html::Pages;
 
-/// What is broken in the translations. What is missing there is only a `remark`.
+/// Reports broken translations. Missing ones are only counted in a `remark`.
 pub(super) fn check(workspace: &Workspace, remark: fn(&str)) -> Vec<Problem> {
     let mut found = Vec::new();
     for language in workspace.languages() {
@@ -25,7 +25,8 @@ pub(super) fn check(workspace: &Workspace, remark: fn(&str)) -> Vec<Problem> {
     found
 }
 
-/// Each translated page has the ids of the English one, so that every link and the switch work in both, and the same scenes and quizzes.
+/// Checks that each translated page has the same scenes, quizzes and IDs as the English one. Links and the
+/// language switch rely on the IDs.
 pub(super) fn check_pages(workspace: &Workspace, Pages { pages, .. }: &Pages) -> Vec<Problem> {
     let mut problems = Vec::new();
     for language in workspace.languages() {

@@ -1,7 +1,8 @@
-//! One word for one thing: words that were coined where Redis, or the field, has one of its own.
+//! Finds coined words for which Redis, or the field, has its own term.
 //!
-//! Searched are texts that people read: the chapters, the starters' documentation, what exercises declare, and what suites and tools
-//! print. Code is not: a released type or field keeps its name, and so do the titles of exercises.
+//! It searches the text that learners read: the chapters, the starters' documentation, the exercise files,
+//! and the strings that tests and tools print. Code and exercise titles are exempt, because released names
+//! must stay.
 
 use chapters::catalog::Catalog;
 use chapters::markdown;
@@ -10,7 +11,7 @@ use chapters::workspace::Workspace;
 
 use super::read;
 
-/// What is said, and what to say instead.
+/// Each coined word, and the term to use instead.
 const COINED: [(&str, &str); 21] = [
     ("common past", "shared history"),
     ("cure", "repair, fix"),
@@ -47,9 +48,14 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
         ("solutions/*/exercises/*.toml", declared),
         ("tests/lab-*/*.rs", strings),
         ("tests/score/src/*.rs", strings),
+        ("labs/course/**/*.rs", strings),
         ("labs/workbook/src/**/*.rs", strings),
     ] {
-        for file in crate::files(root, pattern) {
+        let files = crate::files(root, pattern);
+        if files.is_empty() {
+            problems.push(Problem::new(pattern, 0, "the check for coined words finds no such file"));
+        }
+        for file in files {
             for (line, text) in texts(&read(&file)) {
                 let text = titles.iter().fold(text, |text, title| text.replace(title, ""));
                 problems
@@ -64,14 +70,14 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Problem> {
 
 /// The coined words of a line, each once.
 fn coined(text: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let letters = |letter: char| if letter.is_alphabetic() { letter.to_ascii_lowercase() } else { ' ' };
-    let words: String = without_code(text).chars().map(letters).collect();
+    let normalise = |ch: char| if ch.is_alphabetic() { ch.to_ascii_lowercase() } else { ' ' };
+    let words: String = without_code(text).chars().map(normalise).collect();
     let words = format!(" {} ", words.split_whitespace().collect::<Vec<_>>().join(" "));
     COINED.into_iter().filter(move |(word, _)| words.contains(&format!(" {word} ")))
 }
 
-/// Without what stands between backticks, the targets of links, and names: of recordings (`{{#figure NAME "…"}}`), of headings
-/// (`{#id}`) and of values in a string (`{value}`).
+/// Removes code between backticks, link targets, and the names of recordings (`{{#figure NAME "…"}}`),
+/// headings (`{#id}`) and format arguments (`{value}`).
 fn without_code(text: &str) -> String {
     let outside: Vec<&str> = text.split('`').step_by(2).collect();
     let outside = outside.join(" ");
@@ -87,7 +93,7 @@ fn prose(text: &str) -> Vec<(usize, String)> {
     markdown::prose(text).map(|(line, text)| (line, text.to_string())).collect()
 }
 
-/// Documentation comments are Markdown, too. Every other line counts as an empty one.
+/// Extracts the prose of doc comments. Other lines count as empty, which keeps the line numbers.
 fn documentation(text: &str) -> Vec<(usize, String)> {
     let docs = text
         .lines()
@@ -106,7 +112,7 @@ fn declared(text: &str) -> Vec<(usize, String)> {
         .collect()
 }
 
-/// What stands between quotation marks, as far as it fits on a line.
+/// Extracts the string literals that fit on one line.
 fn strings(text: &str) -> Vec<(usize, String)> {
     let is_comment = |text: &str| ["//", "include!"].iter().any(|start| text.trim_start().starts_with(start));
     let quoted = |text: &str| text.split('"').skip(1).step_by(2).collect::<Vec<_>>().join(" ");

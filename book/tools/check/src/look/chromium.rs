@@ -1,7 +1,9 @@
-//! A Chromium without a window, spoken to in its own protocol over a pair of pipes: no port, no further crate.
+//! Controls a headless Chromium with the DevTools protocol over pipes, which needs no port and no extra
+//! crate.
 //!
-//! `--remote-debugging-pipe` lets it read commands at descriptor 3 and write answers to descriptor 4, each a JSON
-//! object that ends with a zero byte. A shell lays our ordinary pipes there.
+//! With `--remote-debugging-pipe`, Chromium reads commands from file descriptor 3 and writes replies to
+//! descriptor 4. Each message is a JSON object followed by a zero byte. A shell redirects our pipes to these
+//! descriptors.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
@@ -16,54 +18,62 @@ use tempfile::TempDir;
 
 use crate::session::on_path;
 
-/// Names under which it is installed.
+/// The names under which Chromium may be installed.
 const NAMES: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 
-/// When it has not answered for so long it never will. Far more than a loaded machine needs.
-const PATIENCE: Duration = Duration::from_secs(180);
+/// How long to wait for a message. This is far more than a loaded machine needs.
+const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// What costs more than our pages do: the pages that the browser has of its own, and a new process for each page that is opened.
-const NEEDLESS: &str = "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,\
+/// Disables features that cost more than our pages do: the browser's internal pages, and a new process for
+/// each page.
+const DISABLED_FEATURES: &str = "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,\
                         PreloadTopChromeWebUI,Translate,OptimizationHints,MediaRouter,\
                         BackForwardCache,RenderDocument,SpareRendererForSitePerProcess";
 
-/// The browser, with one page. Dropping it ends it.
+/// A browser with one tab. Dropping it closes the browser.
 pub struct Chromium {
     child: Child,
     input: ChildStdin,
     messages: Receiver<Value>,
     session: String,
     last_id: u64,
-    /// What happened while an answer was awaited.
+    /// The events that arrived while waiting for a reply.
     events: Vec<Value>,
-    /// Its profile, which goes with it.
+    /// The profile folder, which is deleted with the browser.
     _profile: TempDir,
 }
 
-/// The program, if one is installed.
+/// Finds the Chromium executable.
 pub fn find() -> Option<PathBuf> {
     std::env::var_os("CHROMIUM").map(PathBuf::from).or_else(|| NAMES.into_iter().find_map(on_path))
 }
 
 impl Chromium {
-    /// Starts it, with an empty page.
+    /// Starts the browser with an empty page.
     ///
     /// # Errors
-    /// If there is none, or it does not start.
+    /// If Chromium is not installed, or does not start.
     pub fn start() -> Result<Chromium> {
         let program = find().context("no Chromium found: install `chromium`, or name one in $CHROMIUM")?;
         let profile = tempfile::Builder::new().prefix("book-look-").tempdir()?;
         let mut command = Command::new("sh");
         command.args(["-c", "exec \"$@\" 3<&0 4>&1 >/dev/null 2>&1 </dev/null", "sh"]).arg(program);
-        command.args(["--headless", "--remote-debugging-pipe", "--disable-gpu", "--no-first-run", NEEDLESS]);
+        command.args([
+            "--headless",
+            "--remote-debugging-pipe",
+            "--disable-gpu",
+            "--no-first-run",
+            DISABLED_FEATURES,
+        ]);
         command.args([
             "--disable-site-isolation-trials",
             "--renderer-process-limit=1",
             "--disable-component-update",
         ]);
-        // Its helpers give up if they are not started within 15 seconds, which a loaded machine may need.
-        command.arg(format!("--ipc-connection-timeout={}", PATIENCE.as_secs()));
-        // Nobody else's pages are opened here; in containers its sandbox cannot be set up.
+        // By default its child processes exit if they are not connected within 15 seconds, which a loaded
+        // machine may exceed.
+        command.arg(format!("--ipc-connection-timeout={}", TIMEOUT.as_secs()));
+        // The sandbox cannot be set up in containers, and only our own pages are opened.
         command.args(["--no-sandbox", "--disable-dev-shm-usage", "--disable-background-networking"]);
         command.args(["--disable-extensions", "--disable-sync", "--font-render-hinting=none"]);
         command.arg(format!("--user-data-dir={}", profile.path().display())).arg("about:blank");
@@ -71,14 +81,14 @@ impl Chromium {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("cannot start sh")?;
         let input = child.stdin.take().expect("it is piped");
         let mut output = BufReader::new(child.stdout.take().expect("it is piped"));
-        let (told, messages) = channel();
+        let (sender, messages) = channel();
         std::thread::spawn(move || {
             let mut message = Vec::new();
-            // Ends when the browser does, or when nobody listens any more.
+            // Ends when the browser exits or the receiver is dropped.
             while output.read_until(0, &mut message).is_ok_and(|read| read > 0) {
                 message.pop();
                 let Ok(value) = serde_json::from_slice(&message) else { return };
-                if told.send(value).is_err() {
+                if sender.send(value).is_err() {
                     return;
                 }
                 message.clear();
@@ -92,12 +102,12 @@ impl Chromium {
         for domain in ["Page", "Runtime", "Log"] {
             browser.call(&format!("{domain}.enable"), &json!({}))?;
         }
-        // Before the first page is opened: what is enabled while a page loads can miss its last event.
+        // Enable this before opening a page. Enabling it during a load can miss the final event.
         browser.call("Page.setLifecycleEventsEnabled", &json!({ "enabled": true }))?;
         Ok(browser)
     }
 
-    /// Carries out one command of the protocol.
+    /// Sends one DevTools command, and returns its result.
     ///
     /// # Errors
     /// If it fails, or is not answered.
@@ -123,19 +133,19 @@ impl Chromium {
     }
 
     fn next(&self) -> Result<Value> {
-        match self.messages.recv_timeout(PATIENCE) {
+        match self.messages.recv_timeout(TIMEOUT) {
             Ok(message) => Ok(message),
-            Err(RecvTimeoutError::Timeout) => bail!("the browser has been silent for {PATIENCE:?}"),
+            Err(RecvTimeoutError::Timeout) => bail!("the browser has been silent for {TIMEOUT:?}"),
             Err(RecvTimeoutError::Disconnected) => bail!("the browser has ended"),
         }
     }
 
-    /// Opens a page in a window of this width, and waits until it has loaded. What happened before is forgotten.
+    /// Opens a page in a window of this width, and waits until it has loaded. Earlier events are discarded.
     ///
     /// # Errors
     /// If it cannot be opened.
     pub fn open(&mut self, url: &str, width: u32) -> Result<()> {
-        // Nothing of the page before may still be under way, and complain later.
+        // Unload the previous page first, so that its late errors are not blamed on this one.
         self.load("about:blank")?;
         self.events.clear();
         let metrics = json!({ "width": width, "height": 900, "deviceScaleFactor": 1, "mobile": width < 600 });
@@ -157,7 +167,7 @@ impl Chromium {
         Ok(())
     }
 
-    /// The value of a script, which may be a promise.
+    /// Evaluates a script, and awaits the result if it is a promise.
     ///
     /// # Errors
     /// If it throws.
@@ -170,48 +180,49 @@ impl Chromium {
         }
     }
 
-    /// What the page's scripts and its loading complained about since it was opened.
-    pub fn complaints(&mut self) -> Vec<String> {
-        let mut complaints = Vec::new();
+    /// Takes the errors and warnings that the page has produced since it was opened.
+    pub fn errors(&mut self) -> Vec<String> {
+        let mut errors = Vec::new();
         for event in std::mem::take(&mut self.events) {
             let params = &event["params"];
             match text(&event, "/method") {
                 "Runtime.exceptionThrown" => {
                     let details = &params["exceptionDetails"];
                     let what = text(details, "/exception/description");
-                    complaints.push(format!("a script fails: {} {what}", text(details, "/text")));
+                    errors.push(format!("a script fails: {} {what}", text(details, "/text")));
                 }
                 "Runtime.consoleAPICalled"
                     if ["error", "warning", "assert"].contains(&text(params, "/type")) =>
                 {
-                    let words = params["args"].as_array().into_iter().flatten();
-                    let words: Vec<String> = words
-                        .map(|word| match &word["value"] {
-                            Value::Null => text(word, "/description").to_string(),
-                            Value::String(words) => words.clone(),
+                    let args = params["args"].as_array().into_iter().flatten();
+                    let args: Vec<String> = args
+                        .map(|arg| match &arg["value"] {
+                            Value::Null => text(arg, "/description").to_string(),
+                            Value::String(args) => args.clone(),
                             other => other.to_string(),
                         })
                         .collect();
-                    complaints.push(format!("console {}: {}", text(params, "/type"), words.join(" ")));
+                    errors.push(format!("console {}: {}", text(params, "/type"), args.join(" ")));
                 }
-                // A busy browser asks for the icon of a page when that is gone, and refuses it. That it exists is a matter of links.
+                // A busy browser may request the icon after the page is closed, and then fail. The link check
+                // covers the icon.
                 "Log.entryAdded" if params["entry"].to_string().contains("/favicon") => {}
                 "Log.entryAdded" if ["error", "warning"].contains(&text(params, "/entry/level")) => {
                     let (what, url) = (text(params, "/entry/text"), text(params, "/entry/url"));
-                    // The port is another one each time.
+                    // Drop the host and port, because the port differs in each run.
                     let path = url.splitn(4, '/').nth(3).unwrap_or(url);
-                    complaints.push(format!("the browser says: {what} /{path}"));
+                    errors.push(format!("the browser says: {what} /{path}"));
                 }
                 _ => {}
             }
         }
-        complaints
+        errors
     }
 
-    /// A picture of the whole page or of one area (a `Viewport` of the DevTools protocol), as PNG.
+    /// Takes a PNG screenshot of the whole page, or of one area (a `Viewport` of the DevTools protocol).
     ///
     /// # Errors
-    /// If there is none.
+    /// If the browser returns no image.
     pub fn picture(&mut self, area: Option<Value>) -> Result<Vec<u8>> {
         let mut params = json!({ "format": "png", "captureBeyondViewport": true });
         if let Some(area) = area {
@@ -224,17 +235,17 @@ impl Chromium {
 
 impl Drop for Chromium {
     fn drop(&mut self) {
-        // Asked to, it also ends its helpers and leaves the profile alone; then we can remove that.
+        // A clean shutdown also ends the child processes, so that the profile can be deleted.
         self.session.clear();
-        let asked = self.call("Browser.close", &json!({}));
-        if asked.is_err() {
+        let closed = self.call("Browser.close", &json!({}));
+        if closed.is_err() {
             let _ = self.child.kill();
         }
         let _ = self.child.wait();
     }
 }
 
-/// The text of a field, or nothing.
+/// The string at a JSON pointer, or an empty string.
 fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
     value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }

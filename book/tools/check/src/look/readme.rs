@@ -3,14 +3,15 @@
 use std::path::Path;
 
 use anyhow::Result;
-use press::serve::Site;
+use book::serve::Site;
 
 use super::chromium::Chromium;
 
-/// Where the picture is, from the root of the repository.
+/// The path of the picture, relative to the repository.
 pub const PICTURE: &str = "book/scene.png";
 
-/// Takes the first step of the scene, and plays until it offers the second. The value is the area above the scene's log.
+/// Takes the scene's first step, and plays until the second is offered. Evaluates to the area above the
+/// scene's log.
 const PLAY: &str = r#"(async () => {
     const scene = document.querySelector("ha-play");
     scene.scrollIntoView();
@@ -29,7 +30,7 @@ const PLAY: &str = r#"(async () => {
 /// If there is no browser, or the scene does not play.
 pub fn picture(root: &Path) -> Result<Vec<u8>> {
     let mut browser = Chromium::start()?;
-    let site = Site::listen(root.to_path_buf(), "127.0.0.1", 0)?.still();
+    let site = Site::listen(root.to_path_buf(), "127.0.0.1", 0)?.without_reload();
     site.start();
     browser.open(&format!("http://{}/introduction.html", site.address()?), 820)?;
     let area = browser.value(PLAY)?;

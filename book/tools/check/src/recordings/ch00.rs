@@ -1,6 +1,6 @@
-//! Runs for the foundations and for chapter 0: a client and a server with five milliseconds of wire between them.
+//! Runs for the foundations and for chapter 0: a client and a server with a latency of five milliseconds.
 //!
-//! The server is a toy with a handful of commands, but its decoder and encoder are the ones of the chapter.
+//! The server has only a few commands, but uses the chapter's decoder and encoder.
 
 mod registry;
 
@@ -12,10 +12,10 @@ use sim::Trace;
 use sim::trace::Kind;
 use solution_0::{CommandDecoder, Encoder, Limits};
 
-/// From one end of the wire to the other, in milliseconds.
-const WIRE: u64 = 5;
+/// The one-way latency in milliseconds.
+const LATENCY: u64 = 5;
 
-/// The recordings of this chapter, by the name a page shows them under.
+/// The recordings of this chapter, by name.
 pub(super) fn all() -> Vec<(&'static str, Trace)> {
     vec![
         ("foundations-registry", registry::registry()),
@@ -31,17 +31,17 @@ pub(super) fn all() -> Vec<(&'static str, Trace)> {
     ]
 }
 
-/// A server that takes each read for one command, which nearly always works.
+/// A server that treats each read as one command, which nearly always works.
 fn torn() -> Trace {
     let mut trace = Trace::default();
     let mut store = BTreeMap::new();
     let set = command(&["SET", "name", &"Ada ".repeat(500)]);
-    // What a packet of an Ethernet holds.
+    // The payload of one Ethernet packet.
     let (first, second) = set.split_at(1448);
     for (at, read) in [(5, command(&["SET", "name", "Ada"])), (20, first.to_vec()), (21, second.to_vec())] {
         let mut decoder = CommandDecoder::new();
         let mut out = BytesMut::new();
-        send(&mut trace, at - WIRE, "client", show(&read));
+        send(&mut trace, at - LATENCY, "client", show(&read));
         match decoder.decode(&read, &Limits::DEFAULT) {
             Ok(Some(_)) => answer(decoder.args(&read), &mut store, &mut out),
             _ => Encoder::new(&mut out, Protocol::Resp2).error("ERR this is not a command"),
@@ -51,7 +51,7 @@ fn torn() -> Trace {
     in_order(trace, "One read, one command")
 }
 
-/// Three commands sent at once, which the network delivers in pieces of its own choosing.
+/// Three commands that are sent at once, and arrive in pieces that ignore command boundaries.
 fn pieces() -> Trace {
     let commands =
         [command(&["SET", "name", "Ada"]), command(&["INCR", "visits"]), command(&["GET", "name"])];
@@ -67,15 +67,15 @@ fn pieces() -> Trace {
     in_order(trace, "Three commands in four pieces")
 }
 
-/// What the runs about pipelining do.
+/// The commands of the runs about pipelining.
 const THREE: [&[&str]; 3] = [&["SET", "name", "Ada"], &["INCR", "visits"], &["GET", "name"]];
 
-/// Commands in groups: those of a group are sent together, and answered before the next group is sent.
+/// Sends commands in groups. Each group is sent at once, and answered before the next one is sent.
 fn exchange(title: &str, groups: &[&[&[&str]]]) -> Trace {
     let mut trace = Trace::default();
     let mut store = BTreeMap::new();
     for (index, group) in groups.iter().enumerate() {
-        let at = 2 * WIRE * index as u64;
+        let at = 2 * LATENCY * index as u64;
         let mut out = BytesMut::new();
         for words in *group {
             let (bytes, mut decoder) = (command(words), CommandDecoder::new());
@@ -85,25 +85,25 @@ fn exchange(title: &str, groups: &[&[&[&str]]]) -> Trace {
         }
         let shown: Vec<String> = group.iter().map(|words| words.join(" ")).collect();
         send(&mut trace, at, "client", shown.join(" · "));
-        send(&mut trace, at + WIRE, "server", show(&out));
+        send(&mut trace, at + LATENCY, "server", show(&out));
     }
     in_order(trace, title)
 }
 
-/// A few bytes that announce half an exabyte, and what the decoder keeps for them.
+/// Headers that announce huge sizes, and the memory that the decoder reserves for them.
 fn claims() -> Trace {
     let mut trace = Trace::default();
     let mut server = Server::new(Limits::DEFAULT);
     for (at, piece) in [(5, &b"*1000000000\r\n"[..]), (15, b"$500000000\r\n"), (25, b"hello?")] {
-        server.receive(&mut trace, at - WIRE, piece);
-        server.say_what_it_holds(&mut trace, at);
+        server.receive(&mut trace, at - LATENCY, piece);
+        server.note_memory(&mut trace, at);
     }
     trace.note(Millis(50), None, "another connection, to a server that wants a password first");
     Server::new(Limits::UNAUTHENTICATED).receive(&mut trace, 60, b"*1000000000\r\n");
     in_order(trace, "Claims")
 }
 
-/// What a person types into `telnet`.
+/// Inline commands, as typed into `telnet`.
 fn inline() -> Trace {
     let mut trace = Trace::default();
     let mut server = Server::new(Limits::DEFAULT);
@@ -115,25 +115,25 @@ fn inline() -> Trace {
     in_order(trace, "Typed by hand")
 }
 
-/// The client or the server sends something, which takes the time of the wire.
+/// Records a message from the client or the server, and its arrival.
 fn send(trace: &mut Trace, at: u64, from: &str, label: String) {
     let id = trace.send(Millis(at), from, if from == "client" { "server" } else { "client" }, label);
-    trace.receive(Millis(at + WIRE), id);
+    trace.receive(Millis(at + LATENCY), id);
 }
 
-/// What was written down in any order, in the order of time. A message's number is its place among the events.
+/// Sorts the events by time, and renumbers each message with the index of its send event.
 fn in_order(mut trace: Trace, title: &str) -> Trace {
     trace.events.sort_by_key(|event| event.at);
-    let mut places = BTreeMap::new();
-    for (place, event) in (0..).zip(&mut trace.events) {
+    let mut indexes = BTreeMap::new();
+    for (index, event) in (0..).zip(&mut trace.events) {
         if let Kind::Send { id, .. } | Kind::Receive { id } = &mut event.kind {
-            *id = *places.entry(*id).or_insert(place);
+            *id = *indexes.entry(*id).or_insert(index);
         }
     }
     Trace { title: title.into(), ..trace }
 }
 
-/// Bytes as they are shown: long ones by their beginning and their length.
+/// Formats bytes. Long ones are truncated, and their length is added.
 fn show(bytes: &[u8]) -> String {
     let shown = match bytes.len() {
         ..=64 => show_bytes(bytes),
@@ -148,7 +148,7 @@ fn command(words: &[&str]) -> Vec<u8> {
     bytes.to_vec()
 }
 
-/// One connection to a server that does it right: whatever the pieces are, the bytes decide.
+/// One connection to a correct server, whose replies do not depend on how the bytes are split.
 struct Server {
     limits: Limits,
     decoder: CommandDecoder,
@@ -162,7 +162,7 @@ impl Server {
     }
 
     fn receive(&mut self, trace: &mut Trace, sent: u64, piece: &[u8]) {
-        let at = sent + WIRE;
+        let at = sent + LATENCY;
         send(trace, sent, "client", show(piece));
         self.buffer.extend_from_slice(piece);
         let mut out = BytesMut::new();
@@ -190,12 +190,12 @@ impl Server {
         }
     }
 
-    fn say_what_it_holds(&self, trace: &mut Trace, at: u64) {
-        let (held, kept) = (self.buffer.len(), self.decoder.memory());
+    fn note_memory(&self, trace: &mut Trace, at: u64) {
+        let (held, reserved) = (self.buffer.len(), self.decoder.memory());
         trace.note(
             Millis(at),
             Some("server"),
-            format!("holds {held} bytes received, {kept} bytes set aside"),
+            format!("holds {held} bytes received, {reserved} bytes set aside"),
         );
     }
 }

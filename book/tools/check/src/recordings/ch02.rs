@@ -16,7 +16,7 @@ pub(super) fn all() -> Vec<(&'static str, Recording)> {
     ]
 }
 
-/// What a second without a link costs, against the size of the data set: bytes, and time.
+/// The cost of a one-second outage in bytes and in time, by the size of the data set.
 fn full_or_partial() -> [Plot; 2] {
     let sizes = [64 * KIB, 256 * KIB, MIB, 4 * MIB, 16 * MIB];
     let costs: Vec<_> = sizes.map(|size| (size, experiments::full(size), experiments::partial(size))).into();
@@ -47,7 +47,7 @@ fn full_or_partial() -> [Plot; 2] {
     [bytes, time]
 }
 
-/// What crosses the wire in a full synchronisation, while a mebibyte is written every second.
+/// The bytes that a full synchronisation transfers while clients write 1 MiB per second.
 fn sync_parts() -> Plot {
     let sizes = [4 * MIB, 8 * MIB, 16 * MIB];
     let parts = sizes.map(|size| experiments::parts(size, MIB));
@@ -62,9 +62,9 @@ fn sync_parts() -> Plot {
     .bar("written meanwhile", parts.map(|parts| parts.stream as f64))
 }
 
-/// The smallest backlog that healed an outage, for two rates of writing.
+/// The smallest backlog that allows a partial resynchronisation after an outage, for two write rates.
 fn backlog_size() -> Plot {
-    // Close to both sides of each of TCP's attempts, after one, three, seven and fifteen seconds.
+    // Values just before and after each TCP retransmission, at 1, 3, 7 and 15 seconds.
     let outages = [500, 950, 1050, 2000, 2950, 3050, 5000, 6950, 7050, 10_000, 14_950];
     let mut plot = Plot::new(
         "How large a backlog must be",
@@ -83,16 +83,16 @@ fn backlog_size() -> Plot {
     plot
 }
 
-/// Four rules in circulation, each with a run where it fails.
+/// Four common rules of thumb, each with a run in which it fails.
 fn rules_of_thumb() -> Table {
     let size = |bytes: u64| Unit::Bytes.show(bytes as f64);
     let seconds = Millis::from_secs;
     let busy = experiments::heals(2 * MIB, 5, seconds(5), 64 * KIB);
     let quiet = experiments::heals(1024 * MIB, 5, seconds(5), 8 * KIB);
     let flaps = experiments::flapping(Millis(50), seconds(1));
-    // The whole data set is 8 MiB; a tenth and a fifth of it.
+    // The data set is 8 MiB, and the buffer limit is 5 % of that.
     let [data, ..] = experiments::SETTING;
-    let struggle = experiments::sync_progress(data / 20, seconds(60), seconds(1));
+    let progress = experiments::sync_progress(data / 20, seconds(60), seconds(1));
     let healed = |healed: bool| if healed { "partial sync" } else { "full sync" };
     Table::new(
         "Rules of thumb, and a run where each fails",
@@ -116,10 +116,10 @@ fn rules_of_thumb() -> Table {
     .row([
         "replica buffer: below 20 % of memory".into(),
         format!("{} of data, 1 MiB/s of wire, 64 KiB/s written, limit at 5 %", size(data)).into(),
-        match struggle.in_sync {
+        match progress.in_sync {
             Some(at) => format!("in sync after {}", Unit::Millis.show(at.0 as f64)).into(),
             None => {
-                format!("{} full syncs in a minute, and none is ever finished", struggle.full_syncs).into()
+                format!("{} full syncs in a minute, and none is ever finished", progress.full_syncs).into()
             }
         },
     ])

@@ -7,21 +7,21 @@ use chapters::data::{Axis, Plot, Recording, Shape, Unit, Which};
 
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let limits = [256 * KIB, MIB];
-    let struggles =
+    let runs =
         limits.map(|limit| (limit, experiments::sync_progress(limit, Millis::from_secs(30), Millis(200))));
     vec![
         ("ch03-outgoing", outgoing().into()),
         ("ch03-spread", spread().into()),
         ("ch03-delay", delay().into()),
-        ("ch03-small-buffer", small_buffer(&struggles).into()),
-        ("ch03-small-buffer-sent", small_buffer_sent(&struggles).into()),
+        ("ch03-small-buffer", small_buffer(&runs).into()),
+        ("ch03-small-buffer-sent", small_buffer_sent(&runs).into()),
     ]
 }
 
-/// How many replicas the plots go up to.
+/// The numbers of replicas on the x axis.
 const REPLICAS: [usize; 7] = [1, 2, 3, 4, 6, 9, 12];
 
-/// What leaves the master for each mebibyte written.
+/// The bytes that the master sends for each mebibyte written.
 fn outgoing() -> Plot {
     let counted =
         |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::outgoing(tree, replicas, MIB) as f64));
@@ -35,7 +35,7 @@ fn outgoing() -> Plot {
     .series("tree, 3 replicas each", counted(Tree::Layers(3)))
 }
 
-/// When the last replica has a burst of one mebibyte.
+/// The time until the last replica has received a burst of one mebibyte.
 fn spread() -> Plot {
     let counted =
         |tree| REPLICAS.map(|replicas| (replicas as f64, experiments::spread(tree, replicas, MIB).0 as f64));
@@ -50,7 +50,7 @@ fn spread() -> Plot {
     .series("chain", counted(Tree::Layers(1)))
 }
 
-/// How long a small write takes to each layer.
+/// The time that a small write takes to reach each layer.
 fn delay() -> Plot {
     let layers = experiments::layers(5, 300);
     let points = |value: fn(&experiments::Layer) -> Millis| {
@@ -69,37 +69,37 @@ fn delay() -> Plot {
     .series("99 of 100", points(|layer| layer.slow))
 }
 
-/// What waits at the master for a replica in its first synchronisation, with two limits.
-fn small_buffer(struggles: &[(u64, SyncProgress)]) -> Plot {
+/// The master's pending output for a replica during its first synchronisation, with two buffer limits.
+fn small_buffer(runs: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
         "A limit that is too small, and one that is not",
         Shape::Lines,
         Axis::new("time since the replica was started", Unit::Millis),
         Axis::new("stream that waits for the replica", Unit::Bytes),
     );
-    let plot = struggles.iter().fold(plot, |plot, (limit, struggle)| {
-        let points = struggle.samples.iter().map(|sample| (sample.at.0 as f64, sample.waiting as f64));
-        plot.series(&named(*limit, struggle), points)
+    let plot = runs.iter().fold(plot, |plot, (limit, progress)| {
+        let points = progress.samples.iter().map(|sample| (sample.at.0 as f64, sample.waiting as f64));
+        plot.series(&named(*limit, progress), points)
     });
-    plot.mark(Which::Y, struggles[0].0 as f64, "the small limit")
+    plot.mark(Which::Y, runs[0].0 as f64, "the small limit")
 }
 
-/// What the master has sent for it.
-fn small_buffer_sent(struggles: &[(u64, SyncProgress)]) -> Plot {
+/// The bytes that the master has sent in the same runs.
+fn small_buffer_sent(runs: &[(u64, SyncProgress)]) -> Plot {
     let plot = Plot::new(
         "What the master sends with a limit that is too small, and with one that is not",
         Shape::Lines,
         Axis::new("time since the replica was started", Unit::Millis),
         Axis::new("bytes that the master has sent", Unit::Bytes),
     );
-    struggles.iter().fold(plot, |plot, (limit, struggle)| {
-        let points = struggle.samples.iter().map(|sample| (sample.at.0 as f64, sample.sent as f64));
-        plot.series(&named(*limit, struggle), points)
+    runs.iter().fold(plot, |plot, (limit, progress)| {
+        let points = progress.samples.iter().map(|sample| (sample.at.0 as f64, sample.sent as f64));
+        plot.series(&named(*limit, progress), points)
     })
 }
 
-fn named(limit: u64, struggle: &SyncProgress) -> String {
-    let syncs = match struggle.full_syncs {
+fn named(limit: u64, progress: &SyncProgress) -> String {
+    let syncs = match progress.full_syncs {
         1 => "1 full sync".to_string(),
         count => format!("{count} full syncs"),
     };

@@ -10,7 +10,7 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     Ok(vec![("ch04-three-timers", three_timers(scripts)?.into())])
 }
 
-/// What one sentinel has sent so far, of each kind: before and after the master's death.
+/// The number of commands of each kind that one sentinel has sent, before and after the master dies.
 fn three_timers(scripts: &Scripts) -> Result<Plot> {
     let (trace, ()) = scripts.get("three-timers")?.play(|_| Ok(()))?;
     let death = trace.events.iter().find(|event| matches!(event.kind, Kind::Down { .. }));

@@ -1,4 +1,4 @@
-//! What chapter 5 counts: votes, and orders that a partition loses.
+//! Recordings for chapter 5: the votes needed, and the orders that a partition loses.
 
 use anyhow::{Context, Result};
 use core_types::Millis;
@@ -18,7 +18,7 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     ])
 }
 
-/// The master is cut off, with a client beside it: one run of the experiment that [`losses`] counts.
+/// One run of the scenario that [`losses`] measures: the master and a client are cut off from the rest.
 fn partitioned(scripts: &Scripts) -> Result<Trace> {
     let mut trace = Trace::new("The old master behind a partition");
     let [lasts, every] = [8, 2].map(Millis::from_secs);
@@ -71,7 +71,7 @@ fn losses() -> Table {
     table
 }
 
-/// What one to seven sentinels can lose, by the functions of the lab itself.
+/// How many of one to seven sentinels can fail, computed by the lab's own functions.
 fn quorums() -> Table {
     let mut table = Table::new(
         "Votes needed, and losses survived",

@@ -1,5 +1,5 @@
-//! Numbers for chapter 6: distributing data. All come out of the lab's own functions, and the bytes out of the bus's own
-//! encoder.
+//! Plots and tables of chapter 6. The numbers come from the lab's own functions, and the packet sizes from
+//! the bus encoder.
 
 mod architectures;
 
@@ -12,7 +12,7 @@ use solution_6::{Ring, WIRE_LEN, batches, key_slot, to_wire};
 
 use chapters::data::{Axis, Plot, Recording, Shape, Table, Unit};
 
-/// The recordings of this chapter, by the name a page shows them under.
+/// The recordings of this chapter, by name.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let keys = Keys::new(KEYS);
     vec![
@@ -30,7 +30,7 @@ fn percent(part: usize) -> f64 {
     100.0 * part as f64 / KEYS as f64
 }
 
-/// Keys that live elsewhere after a server has joined, against how many there were.
+/// The share of keys that move when a server joins, by the number of servers.
 fn one_more(keys: &Keys) -> Plot {
     let counts = [2, 3, 4, 5, 6, 8, 10, 13, 16, 20];
     let moved = |scheme| {
@@ -50,7 +50,7 @@ fn one_more(keys: &Keys) -> Plot {
     .formula("1 / (n + 1)", counts.map(|count| (count as f64, 100.0 / (count + 1) as f64)))
 }
 
-/// All schemes beside each other, on five servers.
+/// Compares all schemes on five servers.
 // ANCHOR: comparison
 fn comparison(keys: &Keys) -> Table {
     let mut table = Table::new(
@@ -74,12 +74,12 @@ fn comparison(keys: &Keys) -> Table {
 }
 // ANCHOR_END: comparison
 
-/// To a tenth.
+/// Rounds to one decimal place.
 fn round(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
 }
 
-/// How even ten servers are, against the points that each has.
+/// How evenly keys spread over ten servers, by the number of ring points for each server.
 fn even(keys: &Keys) -> Plot {
     let points = [4, 8, 16, 40, 80, 160, 320, 640, 1280, 2560];
     let rows = points.map(|points| (f64::from(points), compare::compare(Scheme::Ring(points), keys, 10)));
@@ -112,7 +112,8 @@ fn small_ring() -> Table {
     table
 }
 
-/// How often the sender of a hundred commands waits: for each, at each change of node, or once.
+/// The round trips for a hundred commands: unbatched, with a new batch at each change of node, and with one
+/// batch for each node.
 fn pipeline() -> Table {
     let slots: Vec<Slot> = (0..100).map(|number| key_slot(format!("user:{number}").as_bytes())).collect();
     let mut table = Table::new(
@@ -136,7 +137,7 @@ fn pipeline() -> Table {
     table
 }
 
-/// What a heartbeat weighs, by the encoder of the bus; and what it would weigh with four times as many slots.
+/// The size of a heartbeat, and the size that it would have with four times as many slots.
 fn heartbeat() -> Table {
     const MORE_SLOTS: usize = 65_536 / 8;
     let mut table = Table::new(
@@ -151,7 +152,8 @@ fn heartbeat() -> Table {
         ],
     );
     for nodes in [3, 6, 30, 200, 1000] {
-        // A tenth of the nodes, at least three, but not oneself and not whom one talks to.
+        // A heartbeat has entries for a tenth of the nodes, at least three, but never for its sender or
+        // receiver.
         let entries = (nodes / 10).max(3).min(nodes - 2);
         let length = ping(entries);
         let longer = length - WIRE_LEN + MORE_SLOTS;
@@ -168,7 +170,7 @@ fn heartbeat() -> Table {
     table
 }
 
-/// How many bytes a `PING` has with this many gossip entries.
+/// The size in bytes of a `PING` with this many gossip entries.
 fn ping(others: usize) -> usize {
     let mut rng = Rng::new(6);
     let mut id = || NodeId::parse(&rng.hex40()).expect("forty digits");

@@ -1,4 +1,4 @@
-//! What chapter 7 measures: how a newcomer becomes known, and what gossip costs.
+//! Recordings for chapter 7: how a new node becomes known, and what gossip costs.
 
 mod size;
 
@@ -14,7 +14,7 @@ use super::{Recorded, Scripts};
 
 const MEMBERS: [&str; 5] = ["A", "B", "C", "D", "E"];
 
-/// Since when one node knows another one.
+/// For each pair of nodes, the time from which the first knows the second.
 type Known = BTreeMap<(&'static str, &'static str), Millis>;
 
 pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
@@ -23,7 +23,7 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     Ok(all)
 }
 
-/// F is introduced to A. Of the later heartbeats, only those are shown from which their receiver learns of a node.
+/// F meets A. A later heartbeat is shown only if its receiver learns of a node from it.
 fn newcomer(scripts: &Scripts) -> Result<Trace> {
     let script = scripts.get("newcomer")?;
     let (mut trace, known) = script.play(until_all_are_known)?;

@@ -1,7 +1,7 @@
-//! Recordings for chapter 8: a slot that moves while a client is at work, and a rebalance plan.
+//! Recordings for chapter 8: a slot that moves while a client reads from it, and a rebalance plan.
 //!
-//! The nodes are scripted, their decisions are not: what a node answers, what `SETSLOT` does, where the client goes and what
-//! is sent next all come from the lab's functions.
+//! The nodes are simple models, but the lab's functions make all decisions: a node's replies, the effect of
+//! `SETSLOT`, the client's redirections, and the next migration command.
 
 use std::collections::BTreeMap;
 
@@ -15,14 +15,14 @@ use solution_8::{
 
 use chapters::data::{Cell, Recording, Table, Unit};
 
-/// The recordings of this chapter, by the name a page shows them under.
+/// The recordings of this chapter, by name.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     vec![("ch08-one-slot-moves", one_slot_moves().into()), ("ch08-rebalance", rebalanced().into())]
 }
 
 const SLOT: u16 = 9252;
 
-/// A master, as far as one slot is concerned.
+/// A model of a master with a single slot.
 struct Node {
     name: &'static str,
     port: u16,
@@ -30,7 +30,7 @@ struct Node {
     keys: BTreeMap<&'static str, &'static str>,
 }
 
-/// What a node sends back to a client.
+/// A node's reply to a client.
 enum Sent {
     Value(&'static str),
     Error(String),
@@ -101,7 +101,7 @@ impl Migration {
         self.trace.receive(Millis(self.now), id);
     }
 
-    /// The client reads a key, and goes wherever it is sent.
+    /// The client reads a key, and follows all redirections.
     fn read(&mut self, key: &'static str) {
         let short = &key[key.len() - 1..];
         let mut in_flight = self.cache.send(Slot::new(SLOT)).expect("a node is known");
@@ -133,7 +133,7 @@ impl Migration {
         self.now += 1;
     }
 
-    /// The director sends its next order, and hears what came of it.
+    /// The director sends its next migration command, and handles the reply.
     fn direct(&mut self) -> Progress {
         let order = self.transfer.order().expect("it is not done");
         let reply = match order {
@@ -157,9 +157,9 @@ impl Migration {
     fn set_slot(&mut self, at: u16, label: &str, command: SetSlot<u16>) -> Told {
         let name = self.node(at).name;
         self.message("director", name, format!("SETSLOT {label}"));
-        let before = state_word(&self.node(at).state);
+        let before = state_label(&self.node(at).state);
         let reply = self.node(at).set_slot(command);
-        let after = state_word(&self.node(at).state);
+        let after = state_label(&self.node(at).state);
         self.trace.state(Millis(self.now), name, format!("{before} ⇨ {after}"));
         self.message(name, "director", "OK");
         reply
@@ -184,7 +184,7 @@ impl Migration {
     }
 }
 
-/// One slot, two keys, one client. It reads between the director's orders.
+/// A slot with two keys moves, and a client reads between the director's commands.
 fn one_slot_moves() -> Trace {
     let (a, b) = ("{key:test:2}a", "{key:test:2}b");
     let mut migration = Migration::new();
@@ -204,7 +204,7 @@ fn one_slot_moves() -> Trace {
     migration.trace
 }
 
-fn state_word(state: &SlotState<u16>) -> &'static str {
+fn state_label(state: &SlotState<u16>) -> &'static str {
     match (state.owner == Some(state.me), state.moving.to.is_some(), state.moving.from.is_some()) {
         (true, false, _) => "mine",
         (true, true, _) => "mine, leaving",
@@ -214,7 +214,7 @@ fn state_word(state: &SlotState<u16>) -> &'static str {
     }
 }
 
-/// Three even masters and an empty one; then the same with a new one that is twice as big.
+/// Rebalances three equal masters and an empty one, with three sets of weights.
 fn rebalanced() -> Table {
     let mut table = Table::new(
         "Slots before and after",

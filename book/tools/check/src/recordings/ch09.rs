@@ -1,4 +1,4 @@
-//! What chapter 9 counts: the writes that a failover loses.
+//! The recording of chapter 9 that counts the writes lost in a failover.
 
 use anyhow::{Result, ensure};
 use sim::Trace;
@@ -10,10 +10,10 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
     Ok(vec![("ch09-loss", loss(scripts)?.into())])
 }
 
-/// A master is cut off with its client, and replaced. What it has acknowledged meanwhile is lost.
+/// A master is cut off with its client, and replaced. The writes that it acknowledges after the cut are lost.
 fn loss(scripts: &Scripts) -> Result<Trace> {
     let script = scripts.get("loss")?;
-    let (mut trace, kept) = script.play(|run| {
+    let (mut trace, present) = script.play(|run| {
         Ok((1..=8).map(|number| run.drill.holds("R", &format!("{{order:2}}{number}"))).collect::<Vec<_>>())
     })?;
     script.view.apply(&mut trace)?;
@@ -22,9 +22,9 @@ fn loss(scripts: &Scripts) -> Result<Trace> {
         |kind: &Kind| matches!(kind, Kind::Send { to, label, .. } if to == "client 1" && label == "+OK");
     let acknowledged = after_cut.filter(|event| is_ok(&event.kind)).count();
     // The first write was before the cut, and those that follow the acknowledged ones were refused.
-    let lost = kept[1..=acknowledged].iter().filter(|kept| !**kept).count();
+    let lost = present[1..=acknowledged].iter().filter(|present| !**present).count();
     ensure!(
-        kept[0] && lost == acknowledged,
+        present[0] && lost == acknowledged,
         "exactly the writes that M acknowledged after the cut should be lost"
     );
     let outcome =

@@ -1,4 +1,4 @@
-//! What the drills of chapter 10 cost, in numbers.
+//! The tables that measure the drills of chapter 10.
 
 mod disks;
 mod numbers;
@@ -20,7 +20,7 @@ pub(super) fn all(scripts: &Scripts) -> Result<Recorded> {
 mod tests {
     use chapters::data::{Cell, Recording, Table};
 
-    /// A table as the page shows it. `cargo book check` finds that it is what a run of today gives.
+    /// Reads a recorded table. `cargo book check` verifies that it is up to date.
     fn recorded(name: &str) -> Table {
         let file = format!("{}/../../src/traces/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let recording = Recording::from_json(&std::fs::read_to_string(file).unwrap());
@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_page_says_of_the_drills_is_in_their_logbooks() {
+    fn the_drill_logbooks_support_the_chapter_text() {
         let kill = recorded("ch10-kill");
         assert!(when(&kill, "a: `ROLE`: master") < when(&kill, "s2: log: `+odown"), "s2 does not lead");
         let (open, converted) = (when(&kill, "client: hears `OK`"), when(&kill, "master: `ROLE`: slave"));
@@ -69,19 +69,19 @@ mod tests {
     }
 
     #[test]
-    fn what_the_page_says_of_disks_is_in_their_logbooks() {
+    fn the_disk_logbooks_support_the_chapter_text() {
         let slow = recorded("ch10-disk-slow");
-        let [replaced, well, converted] =
+        let [replaced, recovered, converted] =
             ["a: `ROLE`: master", "as fast as ever", "master: `ROLE`: slave"].map(|what| when(&slow, what));
         let since = |at: f64, from: f64| at - from;
         assert!((5000.0..7000.0).contains(&since(replaced, 1000.0)), "{replaced}");
-        assert!((10_000.0..12_000.0).contains(&since(converted, well)), "{well} {converted}");
+        assert!((10_000.0..12_000.0).contains(&since(converted, recovered)), "{recovered} {converted}");
         let lines = rows(&slow);
         let promoted = when(&slow, "a: log: `MASTER MODE");
-        let words = lines.iter().find(|(at, text)| text.starts_with("master: log") && *at <= promoted);
-        assert_eq!(words, None, "it says nothing of its disk");
-        let heard = lines.iter().filter(|(at, text)| text == "client: hears `OK`" && *at > replaced - 1.0);
-        assert_eq!(heard.count(), 5, "it goes on to acknowledge");
+        let log_line = lines.iter().find(|(at, text)| text.starts_with("master: log") && *at <= promoted);
+        assert_eq!(log_line, None, "it says nothing of its disk");
+        let replies = lines.iter().filter(|(at, text)| text == "client: hears `OK`" && *at > replaced - 1.0);
+        assert_eq!(replies.count(), 5, "it goes on to acknowledge");
         let full = recorded("ch10-disk-full");
         let refused = when(&full, "client: hears `MISCONF");
         assert!(when(&full, "master: `PING`: `MISCONF") <= refused && refused < when(&full, "+sdown"));
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_page_says_of_costs_is_counted() {
+    fn the_cost_tables_support_the_chapter_text() {
         let disk = recorded("ch10-slow-disk");
         let ping = |when: &str| numbers(&disk, &format!("`always`: a `PING` {when}"))[3];
         assert!(numbers(&disk, "`everysec`")[3] >= 3000.0 && ping("behind a write") >= 3000.0);
@@ -101,16 +101,16 @@ mod tests {
         for whose in ["the voters': B and C", "the replica's"] {
             let took = numbers(&election, whose);
             let later = took.iter().map(|at| (at - took[0]).round()).collect::<Vec<_>>();
-            // Of 12 s there is none: it stands there in words.
+            // The 12 s column has no number, because that election never ends.
             assert_eq!(later, [0.0, 999.0, 2999.0, 5999.0], "{whose}: later by what the disk takes, once");
         }
-        let ways = recorded("ch10-maintenance");
+        let methods = recorded("ch10-maintenance");
         let [planned, forced, plug] = [
             "`CLUSTER FAILOVER`, then stop it",
             "`CLUSTER FAILOVER FORCE`, then stop it",
             "pull the plug, and wait",
         ]
-        .map(|way| numbers(&ways, way));
+        .map(|method| numbers(&methods, method));
         assert!(planned[0] < 500.0 && planned[2] == 0.0, "{planned:?}");
         assert!(forced[0] < planned[0] && forced[2] > 0.0, "{forced:?}");
         assert!(plug[0] > 6000.0 && plug[2] > 0.0, "{plug:?}");

@@ -1,10 +1,9 @@
 //! The runs behind the book's transcripts and figures, and the numbers behind its plots and tables.
 //!
-//! A chapter's runs are scripts in `book/tools/check/runs`. What is counted, or calls a chapter's code directly, comes
-//! from the chapter's module, whose `all` lists its recordings by name. `cargo book record` writes them to
-//! `book/src/traces/NAME.json`; a chapter shows one with `{{#transcript NAME}}`, `{{#figure NAME "caption"}}`,
-//! `{{#plot NAME "caption"}}` or `{{#table NAME}}`. `cargo book check` records again and fails if a page would
-//! change.
+//! Most runs are scripts in `book/tools/check/runs`. A recording that measures something, or calls a
+//! chapter's code directly, is a function in the chapter's module. `cargo book record` writes each one to
+//! `book/src/traces/NAME.json`, for `{{#transcript}}`, `{{#figure}}`, `{{#plot}}` or `{{#table}}`.
+//! `cargo book check` records them again, and fails if a page would change.
 //!
 //! A run takes its time and its seed from the simulator, so that it is the same on every machine.
 
@@ -48,16 +47,16 @@ const CHAPTERS: [(&str, Record); 11] = [
     ("ch10", ch10::all),
 ];
 
-/// The recordings that are meant, with their names. They show what Redis does, so their nodes have no safeguards.
+/// Makes the selected recordings. They show what Redis does, so their nodes have no safeguards.
 pub fn all(only: &Only) -> Recorded {
     let _as_redis = switch::as_redis().enter();
     let mut all = Vec::new();
-    for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_take_of(chapter)) {
+    for (chapter, record) in CHAPTERS.into_iter().filter(|(chapter, _)| only.may_match_in(chapter)) {
         let recorded =
             Scripts::of(chapter).and_then(|scripts| Ok([scripts.record(only)?, record(&scripts)?]));
         all.extend(recorded.unwrap_or_else(|error| panic!("{chapter}: {error:#}")).into_iter().flatten());
     }
-    all.retain(|(name, _)| only.takes(name));
+    all.retain(|(name, _)| only.matches(name));
     all.extend(played::all(only));
     all
 }

@@ -1,13 +1,16 @@
-//! What the scenes of the chapters tell: each is played as its author means it, one step after the other.
+//! Records each `play` block by taking its steps in order.
 //!
-//! The run stands in for the scene on paper and in browsers without scripts. So it holds what the page would say, and of the
-//! messages only the first word between a client and its node after each turn.
+//! The recording is the scene's fallback in print and in browsers without scripts. It has the scene's
+//! moments, and after each event only the client's next request and reply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use core_types::Millis;
-use serde_json::{Map, Value, json};
+use forks::Interpreter;
+
+use play::stepper::Stepper;
+use serde_json::{Value, json};
 use sim::Trace;
 use sim::trace::Kind;
 
@@ -16,17 +19,17 @@ use chapters::scene::{self, Scene};
 
 use crate::only::Only;
 
-/// Whoever has this name writes from the beginning.
+/// The host with this name writes from the start.
 const CLIENT: &str = "client";
-/// When the page shows a scene first, see `book/src/play/player.js`.
+/// The time at which the page first shows a scene, see `book/src/play/player.js`.
 const BEGIN: u64 = 2000;
-/// A reader needs a moment to see what has happened.
-const MOMENT: u64 = 1000;
-/// What has not come by then does not come.
-const LONGEST: u64 = 60_000;
-/// A longer sentence gets a second line.
-const LINE: usize = 84;
-/// Moments that are also marked on the line of their host, so that the figure has the hosts that decide.
+/// The time that a reader needs to react to an event.
+const REACTION_TIME: u64 = 1000;
+/// The length of a run. A moment that has not occurred by then is an error.
+const RUN_LENGTH: u64 = 60_000;
+/// The maximum length of a line. A longer sentence is wrapped.
+const MAX_LINE_LEN: usize = 84;
+/// Moments that are also shown as a state of their host, so that the figure includes the hosts that decide.
 const STATES: [(&str, &str); 4] = [
     ("election-started", "candidate"),
     ("no-majority", "not elected"),
@@ -34,24 +37,21 @@ const STATES: [(&str, &str); 4] = [
     ("caught-up", "online"),
 ];
 
-/// The run of each scene in the book.
+/// Records the selected scenes of the book.
 pub(super) fn all(only: &Only) -> Vec<(&'static str, Recording)> {
     let chapters = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../src");
     let read = |file| std::fs::read_to_string(file).expect("the chapters can be read");
     let scenes: Vec<Scene> =
         crate::files(&chapters, "*.md").into_iter().flat_map(|file| scene::all(&read(file))).collect();
-    // Names are made here once, and a recording lasts as long as the program.
+    // Leaking is harmless: each name is made once, and is needed until the program ends.
     let name = |scene: &Scene| scene.recording().map(|name| &*name.leak());
-    let meant = scenes.iter().filter_map(|scene| Some((name(scene).filter(|name| only.takes(name))?, scene)));
-    meant.map(|(name, scene)| (name, played(scene).into())).collect()
+    let selected =
+        scenes.iter().filter_map(|scene| Some((name(scene).filter(|name| only.matches(name))?, scene)));
+    selected.map(|(name, scene)| (name, played(scene).into())).collect()
 }
 
-/// What the engine answers.
-fn ask(scene: &Scene, acts: &[Value], until: u64) -> Value {
-    ask_with(scene, &scene.settings, acts, until)
-}
-
-fn ask_with(scene: &Scene, settings: &BTreeMap<String, String>, acts: &[Value], until: u64) -> Value {
+/// Plays the scene in the engine, and returns the run.
+fn ask(scene: &Scene, settings: &BTreeMap<String, String>, acts: &[Value], until: u64) -> Value {
     let request = json!({
         "version": 1, "scene": scene.scene, "seed": 1, "settings": settings, "acts": acts, "until": until,
     });
@@ -61,65 +61,62 @@ fn ask_with(scene: &Scene, settings: &BTreeMap<String, String>, acts: &[Value], 
     run
 }
 
-/// When this moment comes, after `since` and for the nth time. `wanted` is its name, or its name and its host.
-fn moment(run: &Value, wanted: &str, since: u64, times: usize) -> Option<u64> {
+/// The time of the nth occurrence of a moment after the scene is shown. `wanted` is `NAME` or `NAME HOST`.
+fn moment(run: &Value, wanted: &str, times: usize) -> Option<u64> {
     let (name, host) = wanted.split_once(' ').map_or((wanted, None), |(name, host)| (name, Some(host)));
     let is = |moment: &&Value| moment["name"] == name && host.is_none_or(|host| moment["host"] == host);
     let moments = run["moments"].as_array()?.iter().filter(is);
-    moments.filter_map(|moment| moment["at"].as_u64()).filter(|at| *at >= since).nth(times.saturating_sub(1))
+    moments.filter_map(|moment| moment["at"].as_u64()).filter(|at| *at >= BEGIN).nth(times.saturating_sub(1))
 }
 
 fn played(scene: &Scene) -> Trace {
-    let quiet = ask(scene, &[], 0);
-    let hosts: Vec<String> = texts(&quiet["hosts"], "name");
-    let client = hosts.iter().filter(|host| *host == CLIENT);
-    let mut acts: Vec<Value> =
-        client.map(|client| json!({ "at": 0, "do": "load", "client": client, "every": 500 })).collect();
-    let mut now = BEGIN;
-    for step in &scene.steps {
-        if let Some(wanted) = &step.when {
-            let at = moment(&ask(scene, &acts, LONGEST), wanted, now, 1);
-            now = at.unwrap_or_else(|| panic!("`{wanted}` never comes in the scene {:?}", scene.scene))
-                + MOMENT;
-        }
-        now += step.after;
-        acts.extend(step.acts.iter().map(|act| timed(act, now, &hosts)));
-    }
-    let run = ask(scene, &acts, LONGEST);
+    let acts = acts(scene).unwrap_or_else(|error| panic!("the scene {:?}: {error:#}", scene.scene));
+    let now = acts.last().and_then(|act| act["at"].as_u64()).unwrap_or_default().max(BEGIN);
+    let run = ask(scene, &scene.settings, &acts, RUN_LENGTH);
     let end = match scene.settled.as_str() {
-        // No question: something will have come of it by then.
-        "" => now + 10 * MOMENT,
-        settled => moment(&run, settled, BEGIN, scene.times)
+        // Without a question, show the next ten seconds.
+        "" => now + 10 * REACTION_TIME,
+        settled => moment(&run, settled, scene.times)
             .unwrap_or_else(|| panic!("`{settled}` never comes in the scene {:?}", scene.scene)),
     };
     check_second_run(scene, &acts, end);
     to_trace(scene, &run, &acts, end.max(now) + 1)
 }
 
-/// A step's act as a request has it: with its time, and with the names of all other hosts in place of an empty `to`.
-fn timed(act: &Map<String, Value>, at: u64, hosts: &[String]) -> Value {
-    assert_eq!(play::Act::unknown_field(act), None, "an act has an unknown field");
-    let mut act = Value::Object(act.clone());
-    act["at"] = at.into();
-    if let Some(from) = act["from"].as_array().filter(|_| act["to"] == json!([])) {
-        act["to"] = hosts.iter().map(|host| json!(host)).filter(|host| !from.contains(host)).collect();
+/// Takes the steps as a reader would, and returns their acts with their times.
+fn acts(scene: &Scene) -> anyhow::Result<Vec<Value>> {
+    let hosts = texts(&ask(scene, &scene.settings, &[], 0)["hosts"], "name");
+    let mut steps = scene.steps.clone();
+    for step in &mut steps {
+        step.delay += if step.on.is_some() { REACTION_TIME } else { 0 };
+        if let Some(Value::Array(from)) = step.act.get("from").cloned() {
+            let others = hosts.iter().map(|host| json!(host)).filter(|host| !from.contains(host));
+            step.act.entry("to").or_insert_with(|| others.collect());
+        }
     }
-    act
+    steps.iter_mut().take(1).for_each(|first| first.at = BEGIN);
+    let mut nodes = Stepper::new(&json!({ "scene": scene.scene, "settings": scene.settings }), false)?;
+    let load = json!({ "at": 0, "do": "load", "client": CLIENT, "every": 500 });
+    let mut acts = Vec::from_iter(hosts.iter().any(|host| host == CLIENT).then_some(load));
+    acts.iter().filter_map(Value::as_object).try_for_each(|load| nodes.act(load.clone()))?;
+    acts.extend(Interpreter::play_sequence(nodes, "steps", &steps)?.acts);
+    Ok(acts)
 }
 
-/// The second run repeats the acts before the answer. It must come to its own result, and not to that of the first run.
+/// Checks the second run, which repeats the acts before the answer. It must reach its own result, and not
+/// that of the first run.
 fn check_second_run(scene: &Scene, acts: &[Value], answered: u64) {
     let Some(again) = &scene.again else { return };
     let mut settings = scene.settings.clone();
     settings.insert(again.setting.clone(), again.value.clone());
     let before = acts.partition_point(|act| act["at"].as_u64() <= Some(answered));
-    let run = ask_with(scene, &settings, &acts[..before], LONGEST);
+    let run = ask(scene, &settings, &acts[..before], RUN_LENGTH);
     let name = format!("the scene {:?} with `{}`", scene.scene, again.value);
-    assert!(moment(&run, &again.settled, BEGIN, 1).is_some(), "`{}` never comes in {name}", again.settled);
-    assert!(moment(&run, &scene.settled, BEGIN, scene.times).is_none(), "{name} ends like the first run");
+    assert!(moment(&run, &again.settled, 1).is_some(), "`{}` never comes in {name}", again.settled);
+    assert!(moment(&run, &scene.settled, scene.times).is_none(), "{name} ends like the first run");
 }
 
-/// The run as a trace: what is done, what comes of it, and the first word of the client after each.
+/// Converts the run to a trace: the acts, the moments, and the client's first exchange after each of them.
 fn to_trace(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
     let list = |name: &str| run[name].as_array().into_iter().flatten();
     let asked = acts.iter().filter(|act| act["do"] == "ask").map(|act| (0, act));
@@ -127,7 +124,7 @@ fn to_trace(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
         asked.chain(list("moments").map(|moment| (1, moment))).chain(list("events").map(|event| (2, event)));
     let mut all: Vec<(u64, u8, &Value)> =
         all.map(|(order, what)| (what["at"].as_u64().unwrap_or_default(), order, what)).collect();
-    all.retain(|(at, ..)| (BEGIN - MOMENT..=end).contains(at));
+    all.retain(|(at, ..)| (BEGIN - REACTION_TIME..=end).contains(at));
     all.sort_by_key(|(at, order, _)| (*at, *order));
 
     let mut trace = Trace::new(format!("The scene {}, played", scene.scene.as_deref().unwrap_or_default()));
@@ -189,21 +186,21 @@ fn to_trace(scene: &Scene, run: &Value, acts: &[Value], end: u64) -> Trace {
     trace
 }
 
-/// How far the client's next exchange with its node is.
+/// The progress of the client's next request and reply.
 #[derive(Clone, Copy)]
 enum Exchange {
-    /// Something has happened: what the client hears next is worth showing.
+    /// An event has occurred, so the client's next exchange is shown.
     Due,
     Asked,
     Done,
 }
 
-/// A sentence in lines that the figure has room for.
+/// Wraps a sentence into lines that fit the figure.
 fn lines(text: &str) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {
         let last = lines.last_mut().expect("there is one");
-        if last.len() + word.len() >= LINE {
+        if last.len() + word.len() >= MAX_LINE_LEN {
             lines.push(word.into());
         } else {
             last.push_str(if last.is_empty() { "" } else { " " });

@@ -1,7 +1,8 @@
-//! Runs that are written as data: a scene, steps with the engine's acts, and what the page shows of the run.
+//! Scripts: runs that are written as data, with a scene, steps, and a view that selects what the page shows.
 //!
-//! The scripts are in `book/tools/check/runs`, and `book/PAGES.md` describes their fields. They do not run in the page's engine: its
-//! network is irregular on purpose, whereas in a figure every message takes one millisecond.
+//! The scripts are in `book/tools/check/runs`, and `book/PAGES.md` describes their fields. They do not use
+//! the page's engine, because its network has random delays, whereas every message in a figure takes one
+//! millisecond.
 
 mod logbook;
 mod run;
@@ -12,6 +13,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use forks::Values;
+use lessons::steps::Step;
 use serde::Deserialize;
 use sim::Trace;
 use toml::{Table, Value};
@@ -22,12 +24,12 @@ use super::Recorded;
 use crate::only::Only;
 use logbook::Logbook;
 pub(super) use run::Run;
-use run::Step;
+
 use setup::Setup;
 use view::View;
 pub(super) use view::retain;
 
-/// The file of one chapter.
+/// The scripts of one chapter.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Scripts {
@@ -47,11 +49,11 @@ pub(super) struct Script {
     scene: Setup,
     /// The steps that the reader does not see.
     before: Vec<Step>,
-    /// When the figure begins. The times of `steps` and `until` count from here.
+    /// The time at which the figure begins. The times of `steps` and `until` count from here.
     begin: u64,
     steps: Vec<Step>,
     until: u64,
-    /// What must hold at the end, because the page says so.
+    /// The conditions that must hold at the end, because the page relies on them.
     #[serde(rename = "if")]
     conditions: Vec<String>,
     pub(super) view: View,
@@ -69,22 +71,22 @@ impl Scripts {
         toml::from_str(&std::fs::read_to_string(&file)?).with_context(|| file.display().to_string())
     }
 
-    /// Records the scripts under `run` that are meant.
+    /// Records the selected scripts under `run`.
     pub(super) fn record(&self, only: &Only) -> Result<Recorded> {
         let record = |name: &String| {
             let recording =
                 self.get(name).and_then(|script| script.record()).with_context(|| name.clone())?;
-            // Names are made here once, and a recording lasts as long as the program.
+            // Leaking is harmless: each name is made once, and is needed until the program ends.
             Ok((&*name.clone().leak(), recording))
         };
-        self.run.keys().filter(|name| only.takes(name)).map(record).collect()
+        self.run.keys().filter(|name| only.matches(name)).map(record).collect()
     }
 
     pub(super) fn get(&self, name: &str) -> Result<Script> {
         Ok(self.fields(name)?.try_into()?)
     }
 
-    /// A script's own fields, on top of those of the script that it is `like`, or of the common ones.
+    /// A script's own fields, merged over those of the script that `like` names, or over the common ones.
     fn fields(&self, name: &str) -> Result<Table> {
         let own = self.run.get(name).or(self.measured.get(name)).and_then(Value::as_table);
         let mut own = own.with_context(|| format!("there is no script `{name}`"))?.clone();
@@ -96,7 +98,8 @@ impl Scripts {
     }
 }
 
-/// A field of `own` replaces that of `base`. But tables are merged, and a view's patterns are put before those of the base.
+/// A field of `own` replaces that of `base`, except that tables are merged, and a view's patterns are
+/// prepended.
 fn merge(mut base: Table, own: Table) -> Table {
     for (name, value) in own {
         let merged = match (base.remove(&name), value) {
@@ -112,11 +115,12 @@ fn merge(mut base: Table, own: Table) -> Table {
 }
 
 impl Script {
-    /// Plays all steps, and hands the run to `go_on`. The trace has everything from `begin` on, with names in place of IDs.
-    pub(super) fn play<T>(&self, go_on: impl FnOnce(&mut Run<'_>) -> Result<T>) -> Result<(Trace, T)> {
+    /// Plays all steps, and then calls `resume` with the run. The trace starts at `begin`, and has host names
+    /// instead of IDs.
+    pub(super) fn play<T>(&self, resume: impl FnOnce(&mut Run<'_>) -> Result<T>) -> Result<(Trace, T)> {
         let mut trace = Trace::new(&self.title);
         let mut run = self.run(&mut trace)?;
-        let result = go_on(&mut run)?;
+        let result = resume(&mut run)?;
         run.end();
         Ok((trace, result))
     }
@@ -135,11 +139,11 @@ impl Script {
     fn run<'t>(&self, trace: &'t mut Trace) -> Result<Run<'t>> {
         let mut run = Run::new(&self.scene, trace)?;
         run.start_all_but(self.before.iter().chain(&self.steps))?;
-        run.play(&self.before, self.begin).context("`before`")?;
+        run.play("before", &self.before, self.begin)?;
         run.drill.begin_now();
         run.logbook.clone_from(&self.logbook);
-        run.play(&self.steps, self.until).context("`steps`")?;
-        match run.unmet(&self.conditions).map_err(anyhow::Error::msg)? {
+        run.play("steps", &self.steps, self.until)?;
+        match run.unmet(&self.conditions)? {
             Some(why) => bail!(why),
             None => Ok(run),
         }
@@ -158,17 +162,21 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_in_a_script_is_named() {
+    fn errors_in_a_script_are_reported() {
         for (fields, expected) in [
             ("untill = 5", "unknown field `untill`"),
             ("like = 'b'", "no script `b`"),
             ("scene.config.x = ['port 1']", "no host \"x\""),
             ("scene.config.m = ['prot 1']", "prot 1"),
-            ("steps = [{ do = 'kil', host = 'm' }]", "`steps`: step 1: there is no action \"kil\""),
+            ("steps = [{ do = 'kil', host = 'm' }]", "step 1 of `steps`: there is no action \"kil\""),
             ("steps = [{ do = 'kill', hots = 'm' }]", "unknown field `hots`"),
-            ("steps = [{ at = 9 }, { at = 5 }]", "step 2: 5 ms have passed already"),
+            (
+                "steps = [{ repeat = { times = 5, every = 10, burst = 2 } }, { at = 19 }]",
+                "19 ms have passed already",
+            ),
+            ("steps = [{ at = 9 }, { at = 5 }]", "step 2 of `steps`: 5 ms have passed already"),
             ("steps = [{ do = 'ask', host = 'c', command = 'PING' }]", "c has no connection"),
-            ("steps = [{ on = 'm log: never' }]", "`m log: never` does not come"),
+            ("steps = [{ on = 'm log: never' }]", "step 1 of `steps` does not happen"),
             ("view.last = 'm log: never'", "`m log: never` does not come"),
             ("if = ['keys.m == 1']", "the values are 0 and 1"),
         ] {

@@ -1,4 +1,4 @@
-//! Is the output on the page what the program printed?
+//! Compares the output on a page with the output of a program.
 
 use std::sync::LazyLock;
 
@@ -6,10 +6,10 @@ use regex::{Captures, Regex};
 
 use super::ids::Ids;
 
-/// What differs from run to run whatever the page says.
+/// Text that differs between runs in every session.
 static ALWAYS_MASKED: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     let patterns = [
-        // The front of a log line: pid, role, date and time. The role stays.
+        // The prefix of a log line has a PID, a role and a timestamp. Only the role is compared.
         r"^(\d+):[A-Z] ",
         r"^\S+:[A-Z] (\d+ \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3})",
         r"\b(?:pid|PID)[=: ]+(\d+)",
@@ -17,18 +17,18 @@ static ALWAYS_MASKED: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     patterns.iter().map(|pattern| Regex::new(pattern).expect("a fixed pattern")).collect()
 });
 
-/// What may differ from run to run.
+/// The text that may differ between runs.
 #[derive(Debug, Default)]
 pub(super) struct Masks {
-    /// What this session masks.
+    /// The session's own `#mask` patterns.
     pub(super) own: Vec<Regex>,
-    /// Ids may differ, but not those that are known.
+    /// The known IDs, which must match. Unknown IDs may differ.
     pub(super) ids: Ids,
 }
 
-/// `line` with everything replaced that may differ.
+/// Replaces everything in `line` that may differ by a placeholder.
 fn masked(line: &str, masks: &Masks) -> String {
-    let mut line = masks.ids.without_strangers(line.trim_end());
+    let mut line = masks.ids.without_unknown(line.trim_end());
     for mask in ALWAYS_MASKED.iter().chain(&masks.own) {
         let replace = |found: &Captures<'_>| {
             let whole = found.get(0).expect("group 0 is the match");
@@ -42,7 +42,7 @@ fn masked(line: &str, masks: &Masks) -> String {
     line
 }
 
-/// Blank lines at the end say nothing.
+/// Removes trailing blank lines.
 fn without_tail(mut lines: &[String]) -> &[String] {
     while let [before @ .., last] = lines
         && last.trim().is_empty()
@@ -52,7 +52,7 @@ fn without_tail(mut lines: &[String]) -> &[String] {
     lines
 }
 
-/// True if `actual` is what the page expects. `…` on a line of its own stands for any lines.
+/// Whether `actual` is what the page expects. A line `…` matches any number of lines.
 pub(super) fn matches(expected: &[String], actual: &[String], masks: &Masks) -> bool {
     let mask = |lines: &[String]| -> Vec<String> {
         without_tail(lines).iter().map(|line| masked(line, masks)).collect()
@@ -70,7 +70,7 @@ fn matches_masked(expected: &[String], actual: &[String]) -> bool {
     }
 }
 
-/// True if the lines of `expected` occur in `actual` in this order, whatever stands between them.
+/// Whether the lines of `expected` occur in `actual` in this order, with any lines in between.
 pub(super) fn follows(expected: &[String], actual: &[String], masks: &Masks) -> bool {
     let mut actual = actual.iter().map(|line| masked(line, masks));
     without_tail(expected)
@@ -79,7 +79,7 @@ pub(super) fn follows(expected: &[String], actual: &[String], masks: &Masks) -> 
         .all(|line| actual.any(|found| found == masked(line, masks)))
 }
 
-/// Learns which ids stand for those on the page.
+/// Learns the actual ID for each ID on the page.
 pub(super) fn learn_ids(expected: &[String], actual: &[String], masks: &mut Masks) {
     let mut rest = actual;
     for line in without_tail(expected).iter().filter(|line| line.trim() != "…") {
@@ -91,7 +91,7 @@ pub(super) fn learn_ids(expected: &[String], actual: &[String], masks: &mut Mask
     }
 }
 
-/// The first line in which they part, as `expected … got …`.
+/// Describes the first line that differs.
 pub(super) fn difference(expected: &[String], actual: &[String], masks: &Masks) -> String {
     let (expected, actual) = (without_tail(expected), without_tail(actual));
     let same = expected
@@ -106,7 +106,7 @@ pub(super) fn difference(expected: &[String], actual: &[String], masks: &Masks) 
     format!("line {} of the output: the page has {}, the run has {}", same + 1, show(expected), show(actual))
 }
 
-/// What `--bless` writes: `actual`, but lines that differ only in masked places stay as they are on the page.
+/// The output that `--bless` writes. A line that differs only in masked text stays as it is on the page.
 pub(super) fn blessed(expected: &[String], actual: &[String], masks: &Masks) -> Vec<String> {
     let mut old = expected.iter();
     without_tail(actual)
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ellipsis_stands_for_any_lines() {
+    fn an_ellipsis_matches_any_lines() {
         assert!(matches(&lines("a\n…\nd"), &lines("a\nb\nc\nd\n"), &none()));
         assert!(matches(&lines("a\n…"), &lines("a"), &none()));
         assert!(!matches(&lines("a\n…\nd"), &lines("a\nb"), &none()));

@@ -1,7 +1,7 @@
-//! Ids of nodes: those on the page, and which of this run they stand for.
+//! Maps the node IDs on a page to the IDs of the current run.
 //!
-//! An id is new in each run. Where the page shows one in an output, and this run printed another in its place, the one
-//! stands for the other from then on: in later commands, and when later output is compared.
+//! IDs differ in each run. When the page shows an ID in an output, it is paired with the ID that was printed
+//! there. The pair is then used to rewrite later commands and to compare later output.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -15,20 +15,20 @@ static ID: LazyLock<Regex> =
 
 const SHORT: usize = 8;
 
-/// Which id stands for which.
+/// The known pairs of IDs.
 #[derive(Debug, Default)]
 pub(super) struct Ids {
-    /// By the id on the page.
+    /// The actual ID for each ID on the page.
     real: BTreeMap<String, String>,
 }
 
 impl Ids {
-    /// From now on `page` stands for `real`.
+    /// Pairs an ID on the page with an actual ID.
     pub(super) fn learn(&mut self, page: &str, real: &str) {
         self.real.insert(page.to_string(), real.to_string());
     }
 
-    /// Learns from a line of the page and the line that was printed in its place. What is known stays.
+    /// Pairs the IDs in a line of the page with those in the printed line. Existing pairs are not changed.
     pub(super) fn learn_from(&mut self, page: &str, printed: &str) {
         for (page, real) in ID.find_iter(page).zip(ID.find_iter(printed)) {
             let (page, real) = (page.as_str(), real.as_str());
@@ -39,20 +39,20 @@ impl Ids {
         }
     }
 
-    /// A command of the page as it is run.
+    /// Replaces the page's IDs by the actual ones.
     pub(super) fn on_this_machine(&self, text: &str) -> String {
         let known = self.real.iter().map(|(page, real)| (page.as_str(), real.as_str()));
         translate(text, &known.collect::<Vec<_>>())
     }
 
-    /// What was printed, as the page has it.
+    /// Replaces the actual IDs by the page's.
     pub(super) fn on_the_page(&self, text: &str) -> String {
         let known = self.real.iter().map(|(page, real)| (real.as_str(), page.as_str()));
         translate(text, &known.collect::<Vec<_>>())
     }
 
-    /// `line` with a mark for every id that is not known: those may differ.
-    pub(super) fn without_strangers(&self, line: &str) -> String {
+    /// Replaces every unknown ID by a placeholder, because it may differ.
+    pub(super) fn without_unknown(&self, line: &str) -> String {
         let replace = |found: &Captures<'_>| {
             let word = &found[0];
             let is_known =
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_id_stands_for_another_from_where_it_was_printed() {
+    fn an_id_is_mapped_once_it_has_been_printed() {
         let [page, real, other] = ["a", "b", "c"].map(|digit| digit.repeat(40));
         let mut ids = Ids::default();
         ids.learn_from(&format!("M: {page} 7000 {other}"), &format!("M: {real} 7000"));
@@ -92,10 +92,10 @@ mod tests {
             format!("{page}! 7000 (aaaaaaaa...) {other}")
         );
         assert_eq!(
-            ids.without_strangers(&format!("{page} aaaaaaaa... {other} cccccccc...")),
+            ids.without_unknown(&format!("{page} aaaaaaaa... {other} cccccccc...")),
             format!("{page} aaaaaaaa... ‹› ‹›")
         );
-        // What is known stays: another id in its place is a difference.
+        // An existing pair is not replaced, so another ID there is a difference.
         ids.learn_from(&page, &other);
         assert_eq!(ids.on_this_machine(&page), real);
         assert_eq!(ids.on_the_page(&other), other);

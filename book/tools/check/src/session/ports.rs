@@ -1,7 +1,7 @@
-//! The ports of a page, 7000 to 7999, on ports that are free here.
+//! Maps the ports of a page, 7000 to 7999, to free ports.
 //!
-//! A reader may have the nodes of `cargo workbook start` running on 7000 and 7001 while the book is checked.
-//! The stand-ins have four digits too, so that lengths and columns in the output stay what they are.
+//! A reader may have the nodes of `cargo workbook start` on 7000 and 7001 while the book is checked. The
+//! substitutes also have four digits, so that lengths and columns in the output do not change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, TcpListener};
@@ -19,17 +19,18 @@ const COUNT: u16 = 2000;
 /// Two sessions of one process never try the same port.
 static NEXT: AtomicU16 = AtomicU16::new(0);
 
-/// Which port stands for which.
+/// The substitute for each port of a page.
 #[derive(Debug, Default)]
 pub(super) struct Ports {
     real: BTreeMap<u16, u16>,
-    /// Numbers that mean something else: a slot 9252 must not look like a port.
+    /// Numbers on the page that cannot be substitutes. For example, slot 9252 must not be mistaken for a
+    /// port.
     avoid: BTreeSet<u16>,
 }
 
 impl Ports {
-    /// No stand-in is a number that occurs in these texts.
-    pub(super) fn beside<'t>(texts: impl IntoIterator<Item = &'t str>) -> Ports {
+    /// A mapping whose substitutes do not occur in these texts.
+    pub(super) fn avoiding<'t>(texts: impl IntoIterator<Item = &'t str>) -> Ports {
         let numbers = texts.into_iter().flat_map(|text| FOUR_DIGITS.find_iter(text));
         let avoid = numbers.filter_map(|number| number.as_str().parse().ok()).collect();
         Ports { real: BTreeMap::new(), avoid }
@@ -40,7 +41,7 @@ impl Ports {
         *self.real.entry(page).or_insert_with(|| free_port(&self.avoid))
     }
 
-    /// `text` with every port of a page replaced by its stand-in.
+    /// Replaces the page's ports by their substitutes.
     pub(super) fn on_this_machine(&mut self, text: &str) -> String {
         let replace = |found: &Captures<'_>| {
             let page = found[0].parse().expect("four digits");
@@ -49,7 +50,7 @@ impl Ports {
         PAGE_PORT.replace_all(text, replace).into_owned()
     }
 
-    /// `text` with every stand-in replaced by the port of the page.
+    /// Replaces the substitutes by the page's ports.
     pub(super) fn on_the_page(&self, text: &str) -> String {
         let page = |real: &str| {
             self.real.iter().find(|(_, port)| port.to_string() == real).map(|(page, _)| page.to_string())
@@ -59,9 +60,9 @@ impl Ports {
     }
 }
 
-/// A port nobody listens on, and whose cluster bus port (10,000 above) is free as well.
+/// Finds a free port whose cluster bus port (10,000 higher) is free as well.
 fn free_port(avoid: &BTreeSet<u16>) -> u16 {
-    // Two runs of the press at the same time start at different places.
+    // Concurrent checks start their search at different ports.
     let start = (std::process::id() % u32::from(COUNT)) as u16;
     let free = |port: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok();
     (0..COUNT)
@@ -75,15 +76,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_stand_in_is_a_number_of_the_page() {
+    fn substitutes_avoid_the_numbers_on_the_page() {
         let all: String =
             (FIRST..FIRST + COUNT).filter(|port| port % 2 == 0).map(|port| format!("{port} ")).collect();
-        let mut ports = Ports::beside([all.as_str(), "7000"]);
+        let mut ports = Ports::avoiding([all.as_str(), "7000"]);
         assert!((7000..7010).all(|page| ports.real(page) % 2 == 1));
     }
 
     #[test]
-    fn there_and_back() {
+    fn ports_survive_the_round_trip() {
         let mut ports = Ports::default();
         let text = "replicaof 127.0.0.1 7000, bus 17000, ip=::1,port=7001 70001";
         let real = ports.on_this_machine(text);

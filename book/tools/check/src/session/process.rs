@@ -5,12 +5,15 @@ use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 
-/// How long to wait between two looks at something that cannot wake us.
-const PAUSE: Duration = Duration::from_millis(5);
-/// The longest pause. Each look may be a new process, and many of them would take the processor from what is awaited.
-const LONGEST_PAUSE: Duration = Duration::from_millis(100);
+use anyhow::{Context, Result};
 
-/// Time that is left for something.
+/// The minimum interval between two polls.
+const MIN_PAUSE: Duration = Duration::from_millis(5);
+/// The maximum interval. Each poll may start a process, and frequent polls would slow down the awaited
+/// server.
+const MAX_PAUSE: Duration = Duration::from_millis(100);
+
+/// A timeout that has started.
 #[derive(Clone, Copy)]
 pub(super) struct Deadline {
     begin: Instant,
@@ -23,19 +26,19 @@ impl Deadline {
         Deadline { begin: Instant::now(), limit }
     }
 
-    /// None once it has passed.
+    /// The remaining time, or `None` after the deadline.
     pub(super) fn left(self) -> Option<Duration> {
         self.limit.checked_sub(self.begin.elapsed()).filter(|left| !left.is_zero())
     }
 
-    /// Lets a moment pass: a tenth of the time so far. False once the deadline has passed.
+    /// Sleeps for a tenth of the elapsed time, within the limits above. Returns false after the deadline.
     pub(super) fn pause(self) -> bool {
-        let pause = (self.begin.elapsed() / 10).clamp(PAUSE, LONGEST_PAUSE);
+        let pause = (self.begin.elapsed() / 10).clamp(MIN_PAUSE, MAX_PAUSE);
         self.left().map(|left| std::thread::sleep(pause.min(left))).is_some()
     }
 }
 
-/// What was printed so far, and whether more can come.
+/// The output so far, and whether it has ended.
 #[derive(Default)]
 struct Output {
     lines: Vec<String>,
@@ -45,20 +48,20 @@ struct Output {
 /// A running program. Dropping it kills it.
 pub(super) struct Process {
     child: Child,
-    /// What types at it, if it reads.
+    /// Its standard input, if that is a pipe.
     typist: Option<ChildStdin>,
     output: Arc<(Mutex<Output>, Condvar)>,
 }
 
 impl Process {
-    /// Starts `command`, whose output and errors are read together.
-    /// With a pipe as its `input`, lines can be typed at it.
-    pub(super) fn start(mut command: Command, input: Stdio) -> Result<Process, String> {
-        let failed = |error: std::io::Error| format!("cannot start it: {error}");
-        let (reader, writer) = std::io::pipe().map_err(failed)?;
-        command.stdin(input).stdout(writer.try_clone().map_err(failed)?).stderr(writer);
-        let mut child = command.spawn().map_err(failed)?;
-        // The command holds our copies of the pipe's end; while it lives, the reader sees no end.
+    /// Starts `command`, with standard output and standard error merged. If `input` is a pipe, lines can be
+    /// typed.
+    pub(super) fn start(mut command: Command, input: Stdio) -> Result<Process> {
+        let (reader, writer) = std::io::pipe().context("cannot start it")?;
+        command.stdin(input).stdout(writer.try_clone().context("cannot start it")?).stderr(writer);
+        let mut child = command.spawn().context("cannot start it")?;
+        // `command` holds copies of the pipe's write end, which would keep the reader from seeing end of
+        // file.
         drop(command);
         let output = Arc::new((Mutex::new(Output::default()), Condvar::new()));
         let shared = Arc::clone(&output);
@@ -80,32 +83,32 @@ impl Process {
     }
 
     /// Types a line.
-    pub(super) fn type_line(&mut self, line: &str) -> Result<(), String> {
-        let typist = self.typist.as_mut().ok_or("nobody reads what is typed")?;
-        typist.write_all(format!("{line}\n").as_bytes()).map_err(|error| format!("it does not read: {error}"))
+    pub(super) fn type_line(&mut self, line: &str) -> Result<()> {
+        let typist = self.typist.as_mut().context("nobody reads what is typed")?;
+        typist.write_all(format!("{line}\n").as_bytes()).context("it does not read")
     }
 
-    /// Nothing more will be typed; a client ends by that.
+    /// Closes standard input, which makes a client exit.
     pub(super) fn stop_typing(&mut self) {
         self.typist = None;
     }
 
-    /// What Ctrl-C does to it.
+    /// Sends `SIGINT`, as Ctrl-C does.
     pub(super) fn interrupt(&mut self) {
-        let asked = Command::new("kill")
+        let sent = Command::new("kill")
             .args(["-INT", &self.child.id().to_string()])
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .status();
-        // A system without that command: then it ends in another way.
-        if !asked.is_ok_and(|status| status.success()) {
+        // On a system without the `kill` command, kill the process instead.
+        if !sent.is_ok_and(|status| status.success()) {
             let _ = self.child.kill();
         }
     }
 
-    /// Waits until `enough` accepts what was printed, or nothing more can come, or time is up. Returns what
-    /// was printed.
+    /// Waits until `enough` accepts the output, the output ends, or the deadline passes. Returns the output
+    /// so far.
     pub(super) fn output(&self, deadline: Deadline, enough: impl Fn(&[String]) -> bool) -> Vec<String> {
         let (output, changed) = &*self.output;
         let mut guard = output.lock().expect("no reader panics");
@@ -116,7 +119,7 @@ impl Process {
         guard.lines.clone()
     }
 
-    /// Waits for the end. None if it does not come in time.
+    /// Waits for the process to exit. `None` if the deadline passes first.
     pub(super) fn wait(&mut self, deadline: Deadline) -> Option<ExitStatus> {
         loop {
             if let Some(status) = self.ended() {
@@ -128,7 +131,7 @@ impl Process {
         }
     }
 
-    /// How it ended, if it has.
+    /// The exit status, if the process has exited.
     pub(super) fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
@@ -136,7 +139,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // It may have ended by itself; then there is nothing to kill, and `wait` still collects it.
+        // `kill` fails if the process has already exited, but `wait` must still reap it.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,11 +1,12 @@
-//! The programs a session may run: our own, built once, and those that come with Redis, where they are installed.
+//! The programs a session may run: our own, built once, and those that come with Redis, where they are
+//! installed.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 /// The programs of the package `server`.
 const OURS: [&str; 3] = ["ha-server", "ha-cli", "ha-proxy"];
@@ -13,19 +14,19 @@ const OURS: [&str; 3] = ["ha-server", "ha-cli", "ha-proxy"];
 /// Programs that come with Redis. A session that needs one is skipped where it is not installed.
 const OF_REDIS: [&str; 2] = ["redis-server", "redis-cli"];
 
-/// Programs that are servers: they are started and go on, and the page shows a part of their log.
+/// The servers. They keep running, and the page shows a part of their log.
 const SERVERS: [&str; 3] = ["ha-server", "ha-proxy", "redis-server"];
 
-/// Clients whose replies look on the page as on a terminal: numbered lists, quoted strings.
+/// The clients, which get `--no-raw` so that they format replies as on a terminal.
 const CLIENTS: [&str; 2] = ["ha-cli", "redis-cli"];
 
-/// Which program a name in a session stands for.
+/// The executable for each program name in a session.
 #[derive(Clone, Debug, Default)]
 pub struct Programs {
     by_name: BTreeMap<String, Vec<OsString>>,
 }
 
-/// A command line of a page, taken apart.
+/// A parsed command line of a page.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct CommandLine {
     pub(super) program: String,
@@ -33,34 +34,34 @@ pub(super) struct CommandLine {
 }
 
 impl CommandLine {
-    /// Takes `text` apart as a shell would, but runs no shell.
+    /// Splits `text` as a shell would, without running a shell.
     ///
-    /// `cargo run … --bin NAME -- ARGUMENTS` stands for `NAME ARGUMENTS`: that is what a reader types on a
-    /// fresh clone.
-    pub(super) fn parse(text: &str) -> Result<CommandLine, String> {
+    /// `cargo run … --bin NAME -- ARGUMENTS`, which a reader types in a fresh clone, is treated as
+    /// `NAME ARGUMENTS`.
+    pub(super) fn parse(text: &str) -> Result<CommandLine> {
         let text = text.strip_suffix('&').unwrap_or(text).trim();
-        let mut words = shlex::split(text).ok_or_else(|| format!("a quote is never closed in `{text}`"))?;
+        let mut words = shlex::split(text).with_context(|| format!("a quote is never closed in `{text}`"))?;
         if let Some(word) =
             words.iter().find(|word| ["|", ">", "<", "&&", "||", ";", ">>"].contains(&word.as_str()))
         {
-            return Err(format!("a session runs one program at a time and no shell: no `{word}`"));
+            bail!("a session runs one program at a time and no shell: no `{word}`");
         }
         if words.first().is_some_and(|word| word == "cargo") {
             let dashes = words.iter().position(|word| word == "--").unwrap_or(words.len());
             let arguments = words.split_off(dashes);
             if words.iter().any(|word| word.starts_with("--features")) {
-                return Err("a session runs the reference build: no `--features`".into());
+                bail!("a session runs the reference build: no `--features`");
             }
             let bin = words.iter().position(|word| word == "--bin").and_then(|at| words.get(at + 1)).cloned();
-            let bin = bin.ok_or("`cargo run` needs `--bin NAME` here")?;
+            let bin = bin.context("`cargo run` needs `--bin NAME` here")?;
             words = [bin].into_iter().chain(arguments.into_iter().skip(1)).collect();
         }
         let mut words = words.into_iter();
-        let program = words.next().ok_or("an empty command")?;
+        let program = words.next().context("an empty command")?;
         Ok(CommandLine { program, arguments: words.collect() })
     }
 
-    /// It goes on until it is ended.
+    /// Whether the program keeps running until it is stopped.
     pub(super) fn is_server(&self) -> bool {
         SERVERS.contains(&self.program.as_str())
     }
@@ -73,11 +74,12 @@ impl Programs {
         self
     }
 
-    /// Our programs, from the folder `HA_BIN_DIR` or else built with cargo, and those of Redis that are installed.
+    /// Our programs, from the folder `HA_BIN_DIR` or else built with cargo, and those of Redis that are
+    /// installed.
     pub fn find(root: &Path) -> Result<Programs> {
         let folder =
             std::env::var_os("HA_BIN_DIR").map_or_else(|| build(root), |folder| Ok(folder.into()))?;
-        // A session runs in a folder of its own.
+        // Sessions run in another folder, so the path must be absolute.
         let folder = std::path::absolute(folder)?;
         let mut programs = Programs::default();
         for name in OURS {
@@ -94,31 +96,31 @@ impl Programs {
         self.with(name, [path.into_os_string()].into_iter().chain(first))
     }
 
-    /// The program of Redis that a command needs, if it is not there. Any other unknown program is an error when it is
-    /// run.
+    /// The Redis program that a command needs, if it is not installed. Any other unknown program is an error
+    /// when it is run.
     pub(super) fn missing(&self, command: &str) -> Option<String> {
         let program = CommandLine::parse(command).ok()?.program;
         (OF_REDIS.contains(&program.as_str()) && !self.by_name.contains_key(&program)).then_some(program)
     }
 
-    /// A command that runs `name`, and will be given these arguments.
-    pub(super) fn command(&self, name: &str, arguments: &[String]) -> Result<Command, String> {
-        let words = self.by_name.get(name).ok_or_else(|| {
+    /// Prepares a command for the program `name`. The caller adds `arguments`.
+    pub(super) fn command(&self, name: &str, arguments: &[String]) -> Result<Command> {
+        let words = self.by_name.get(name).with_context(|| {
             let known: Vec<&str> = self.by_name.keys().map(String::as_str).collect();
             format!("a session may run {} and not `{name}`", known.join(" and "))
         })?;
-        let (path, first) = words.split_first().ok_or("an empty command")?;
+        let (path, first) = words.split_first().context("an empty command")?;
         let mut command = Command::new(path);
-        // `redis-cli --cluster` decides by this whether to write in colours.
+        // `redis-cli --cluster` prints colours unless the terminal is dumb.
         command.env("TERM", "dumb");
-        // `--cluster` is the first word or none, and its output has one form only.
+        // `--cluster` must be the first argument, and its output does not depend on `--no-raw`.
         let is_cluster = arguments.first().is_some_and(|word| word == "--cluster");
         command.args(first.iter().filter(|word| !is_cluster || *word != "--no-raw"));
         Ok(command)
     }
 }
 
-/// Builds our programs for the development profile, where `cargo test` has them too. Returns their folder.
+/// Builds our programs in the development profile, which `cargo test` shares, and returns their folder.
 fn build(root: &Path) -> Result<PathBuf> {
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args([
@@ -137,7 +139,7 @@ fn build(root: &Path) -> Result<PathBuf> {
     folder.context("package `server` has no programs")
 }
 
-/// Where a program is installed.
+/// Finds a program on the `PATH`.
 pub fn on_path(name: &str) -> Option<PathBuf> {
     std::env::split_paths(&std::env::var_os("PATH")?).find_map(|folder| in_folder(&folder, name))
 }
@@ -151,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_redis_may_be_missing() {
+    fn only_redis_programs_may_be_missing() {
         let programs = Programs::default().with("redis-cli", ["x"]);
         assert_eq!(programs.missing("redis-server --port 7000"), Some("redis-server".into()));
         for here in ["redis-cli -p 7000 PING", "ha-cli PING", "rm x", "'"] {
@@ -160,13 +162,14 @@ mod tests {
     }
 
     #[test]
-    fn command_lines() {
-        let parsed = |text| CommandLine::parse(text).map(|line| (line.program, line.arguments.join("_")));
-        assert_eq!(parsed("ha-cli SET a 'b c'"), Ok(("ha-cli".into(), "SET_a_b c".into())));
-        assert_eq!(parsed("ha-server --port 7000 &"), Ok(("ha-server".into(), "--port_7000".into())));
+    fn command_lines_are_parsed_without_a_shell() {
+        let parsed =
+            |text| CommandLine::parse(text).ok().map(|line| (line.program, line.arguments.join("_")));
+        assert_eq!(parsed("ha-cli SET a 'b c'"), Some(("ha-cli".into(), "SET_a_b c".into())));
+        assert_eq!(parsed("ha-server --port 7000 &"), Some(("ha-server".into(), "--port_7000".into())));
         assert_eq!(
             parsed("cargo run -p server --bin ha-cli -- -p 7000 PING"),
-            Ok(("ha-cli".into(), "-p_7000_PING".into()))
+            Some(("ha-cli".into(), "-p_7000_PING".into()))
         );
         for wrong in [
             "",
@@ -175,7 +178,7 @@ mod tests {
             "cargo run -- x",
             "cargo run --features lab-1 --bin ha-server",
         ] {
-            assert!(parsed(wrong).is_err(), "{wrong}");
+            assert!(parsed(wrong).is_none(), "{wrong}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Runs a session: real processes, real sockets, a time limit for every step.
+//! Runs a session with real processes and sockets, and a timeout for every step.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -6,6 +6,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::process::Stdio;
 use std::time::Duration;
 
+use anyhow::{Context, Result, anyhow, bail};
 use regex::Regex;
 use tempfile::TempDir;
 
@@ -16,21 +17,21 @@ use super::ports::Ports;
 use super::process::{Deadline, Process};
 use super::programs::{CommandLine, Programs};
 
-/// How sessions are run.
+/// The settings for running sessions.
 #[derive(Clone, Debug)]
 pub struct Runner {
-    /// What may be run.
+    /// The programs that sessions may run.
     pub programs: Programs,
-    /// The longest that a single step may take.
+    /// The timeout for one step.
     pub limit: Duration,
 }
 
-/// What came of a session.
+/// The result of a session.
 #[derive(Debug, Default)]
 pub struct Outcome {
-    /// What differs from the page: the line, and what.
+    /// The line and the message of each problem.
     pub problems: Vec<(usize, String)>,
-    /// How the chapter would have to change, for those of them that are a matter of output.
+    /// The edits that would make the chapter match the actual output.
     pub edits: Vec<Edit>,
 }
 
@@ -39,14 +40,14 @@ pub struct Outcome {
 pub struct Edit {
     /// The line of the command.
     pub after: usize,
-    /// The lines to take away.
+    /// The lines to remove.
     pub remove: Vec<usize>,
-    /// The lines to put behind the command.
+    /// The lines to insert after the command.
     pub insert: Vec<String>,
 }
 
 impl Runner {
-    /// Runs the blocks of one session in order. Whatever it starts has ended when this returns.
+    /// Runs the blocks of one session in order. All processes that it starts have ended when this returns.
     pub fn run(&self, blocks: &[Block]) -> Outcome {
         let mut outcome = Outcome::default();
         if let Some((line, program)) = self.missing(blocks) {
@@ -58,10 +59,10 @@ impl Runner {
             }
             return outcome;
         }
-        let mut stage = Stage {
+        let mut session = Session {
             runner: self,
             folder: tempfile::tempdir().expect("the system has a folder for temporary files"),
-            ports: Ports::beside(blocks.iter().map(|block| &*block.text)),
+            ports: Ports::avoiding(blocks.iter().map(|block| &*block.text)),
             servers: BTreeMap::new(),
             background: Vec::new(),
             client: None,
@@ -70,28 +71,28 @@ impl Runner {
             limit: self.limit,
             outcome,
         };
-        // A mask holds for its whole session, also for what stands above it.
+        // A mask applies to its whole session, including earlier steps.
         for step in blocks.iter().flat_map(|block| &block.steps) {
             if let Action::Mask(mask) = &step.action {
-                stage.masks.own.push(mask.clone());
+                session.masks.own.push(mask.clone());
             }
         }
         for block in blocks {
             for step in &block.steps {
-                if let Err(what) = stage.step(block, step) {
-                    // What follows builds on this step: one problem, not twenty.
-                    stage.outcome.problems.push((step.line, what));
-                    return stage.outcome;
+                if let Err(what) = session.step(block, step) {
+                    // Later steps depend on this one, so stop instead of reporting follow-up errors.
+                    session.outcome.problems.push((step.line, format!("{what:#}")));
+                    return session.outcome;
                 }
             }
         }
-        if let Err(what) = stage.end_client() {
-            stage.outcome.problems.push((blocks.last().map_or(0, |block| block.line), what));
+        if let Err(what) = session.end_client() {
+            session.outcome.problems.push((blocks.last().map_or(0, |block| block.line), format!("{what:#}")));
         }
-        stage.outcome
+        session.outcome
     }
 
-    /// The first line that needs a program of Redis that is not there, and its name.
+    /// The first line that needs a Redis program that is not installed, and the program's name.
     fn missing(&self, blocks: &[Block]) -> Option<(usize, String)> {
         let steps = blocks.iter().flat_map(|block| &block.steps);
         steps
@@ -101,7 +102,7 @@ impl Runner {
 }
 
 /// Whether a server listens and has loaded its data.
-fn takes_commands(address: &SocketAddr, limit: Duration) -> bool {
+fn accepts_commands(address: &SocketAddr, limit: Duration) -> bool {
     let Ok(mut connection) = TcpStream::connect_timeout(address, limit) else { return false };
     let mut answer = [0; 8];
     let asked = connection
@@ -111,31 +112,31 @@ fn takes_commands(address: &SocketAddr, limit: Duration) -> bool {
     asked.is_ok() && answer != *b"-LOADING"
 }
 
-/// Ends the output of a command that is interrupted; or stands where one that ran beside the others was, and said more.
+/// The line in a command's output at which the command is interrupted.
 const BREAK: &str = "^C";
 
-/// A session on its way.
-struct Stage<'a> {
+/// A running session.
+struct Session<'a> {
     runner: &'a Runner,
     folder: TempDir,
     ports: Ports,
-    /// By their port on the page.
+    /// The servers, by their port on the page.
     servers: BTreeMap<u16, Process>,
-    /// Commands that end in `&`, without that.
+    /// The background processes, each with its command without the `&`.
     background: Vec<(String, Process)>,
-    /// The client that lines are typed at, and how many lines of its output belong to earlier commands.
+    /// The interactive client, and the number of its output lines that earlier commands have consumed.
     client: Option<(Process, usize)>,
-    /// When the next command is interrupted.
+    /// The condition of `#interrupt`, for the next command.
     interrupt: Option<(String, Regex)>,
     masks: Masks,
-    /// The longest that a step may take.
+    /// The timeout for one step.
     limit: Duration,
     outcome: Outcome,
 }
 
-impl Stage<'_> {
-    /// Carries out one line. An error ends the session; output that differs is only noted.
-    fn step(&mut self, block: &Block, step: &Step) -> Result<(), String> {
+impl Session<'_> {
+    /// Runs one step. An error ends the session, but different output is only recorded as a problem.
+    fn step(&mut self, block: &Block, step: &Step) -> Result<()> {
         match &step.action {
             Action::Shown { command, expected, at, stays } => {
                 self.end_client()?;
@@ -151,7 +152,7 @@ impl Stage<'_> {
                         (self.finish(command, process, expected)?, true)
                     }
                     false if *stays => (self.open(command)?, true),
-                    false if is_interrupted => (self.cut_short(command)?, true),
+                    false if is_interrupted => (self.run_interrupted(command)?, true),
                     false if command.ends_with('&') => (self.in_background(command)?, true),
                     false => (self.once(command)?.0, true),
                 };
@@ -163,21 +164,22 @@ impl Stage<'_> {
             }
             Action::Id { id, command } => {
                 let (output, _) = self.once(command)?;
-                let real = output.iter().flat_map(|line| line.split([' ', '"'])).find(|word| is_id(word));
-                let real = real.ok_or_else(|| format!("`{command}` prints no id: {}", output.join(" / ")))?;
+                let real = output.iter().flat_map(|line| line.split([' ', '"'])).find(|arg| is_id(arg));
+                let real =
+                    real.with_context(|| format!("`{command}` prints no id: {}", output.join(" / ")))?;
                 self.masks.ids.learn(id, real);
             }
             Action::Interrupt { command, until } => self.interrupt = Some((command.clone(), until.clone())),
             Action::Start(command) => match self.start(command, &[])? {
                 (_, false) => {}
                 (output, true) => {
-                    return Err(format!("`{command}` ended at once: {}", output.join(" / ")));
+                    bail!("`{command}` ended at once: {}", output.join(" / "));
                 }
             },
             Action::Run(command) => {
                 let (output, success) = self.once(command)?;
                 if !success {
-                    return Err(format!("`{command}` failed: {}", output.join(" / ")));
+                    bail!("`{command}` failed: {}", output.join(" / "));
                 }
             }
             Action::Wait { command, until } => {
@@ -189,30 +191,30 @@ impl Stage<'_> {
                     }
                     if !deadline.pause() {
                         let output = output.join(" / ");
-                        return Err(format!("`{command}` never said `{until}`; at last it said `{output}`"));
+                        bail!("`{command}` never said `{until}`; at last it said `{output}`");
                     }
                 }
             }
             Action::Kill(port) => {
                 let server = self.servers.remove(port);
-                drop(server.ok_or_else(|| format!("no server was started with port {port}"))?);
+                drop(server.with_context(|| format!("no server was started with port {port}"))?);
             }
             Action::Mask(_) => {}
             Action::Limit(seconds) => self.limit = self.runner.limit.max(Duration::from_secs(*seconds)),
             Action::File { name, content } => {
                 if name.contains(['/', '\\']) || name.starts_with('.') {
-                    return Err(format!("`{name}` is not a plain file name"));
+                    bail!("`{name}` is not a plain file name");
                 }
                 let path = self.folder.path().join(name);
                 let text = std::fs::read_to_string(&path).unwrap_or_default();
                 let content = self.on_this_machine(content);
-                std::fs::write(&path, format!("{text}{content}\n")).map_err(|error| error.to_string())?;
+                std::fs::write(&path, format!("{text}{content}\n"))?;
             }
         }
         Ok(())
     }
 
-    /// Is it what the page shows?
+    /// Compares the output with the page, and records a problem and an edit if they differ.
     fn compare(
         &mut self,
         block: &Block,
@@ -238,11 +240,11 @@ impl Stage<'_> {
         compare::learn_ids(expected, actual, &mut self.masks);
     }
 
-    /// Starts a command as it is run here.
-    fn spawn(&mut self, command: &str, input: Stdio) -> Result<Process, String> {
+    /// Starts a command, with the actual ports and IDs.
+    fn spawn(&mut self, command: &str, input: Stdio) -> Result<Process> {
         let line = CommandLine::parse(command)?;
         let mut program = self.runner.programs.command(&line.program, &line.arguments)?;
-        program.args(line.arguments.iter().map(|word| self.on_this_machine(word)));
+        program.args(line.arguments.iter().map(|arg| self.on_this_machine(arg)));
         program.current_dir(self.folder.path());
         Process::start(program, input)
     }
@@ -252,17 +254,17 @@ impl Stage<'_> {
         self.ports.on_this_machine(&text)
     }
 
-    /// Starts a client that stays. It says nothing before something is typed.
-    fn open(&mut self, command: &str) -> Result<Vec<String>, String> {
+    /// Starts an interactive client. It prints nothing until a line is typed.
+    fn open(&mut self, command: &str) -> Result<Vec<String>> {
         self.client = Some((self.spawn(command, Stdio::piped())?, 0));
         Ok(Vec::new())
     }
 
-    /// Types a line, and waits for the output that the page shows. What comes later counts as that of the next line, or is
-    /// complained of at the end.
-    fn type_line(&mut self, line: &str, expected: &[String]) -> Result<Vec<String>, String> {
+    /// Types a line, and waits for the output that the page shows. Later output is attributed to the next
+    /// line, or reported when the client ends.
+    fn type_line(&mut self, line: &str, expected: &[String]) -> Result<Vec<String>> {
         let line = self.on_this_machine(line);
-        let (mut process, seen) = self.client.take().ok_or("the client has ended")?;
+        let (mut process, seen) = self.client.take().context("the client has ended")?;
         process.type_line(&line)?;
         let output = process.output(Deadline::after(self.limit), |lines| {
             lines.len() > seen && compare::matches(expected, &self.on_page(&lines[seen..]), &self.masks)
@@ -271,47 +273,42 @@ impl Stage<'_> {
         Ok(self.on_page(&output[seen..]))
     }
 
-    /// Ends the client that lines were typed at, if there is one.
-    fn end_client(&mut self) -> Result<(), String> {
+    /// Ends the interactive client, if there is one.
+    fn end_client(&mut self) -> Result<()> {
         let Some((mut process, seen)) = self.client.take() else { return Ok(()) };
         process.stop_typing();
         let output = process.output(Deadline::after(self.limit), |_| false);
         match self.on_page(&output).get(seen) {
             None => Ok(()),
-            Some(line) => Err(format!("the client above prints more than the page shows: `{line}`")),
+            Some(line) => Err(anyhow!("the client above prints more than the page shows: `{line}`")),
         }
     }
 
-    /// Starts a command that runs beside the others, until the session ends.
-    fn in_background(&mut self, command: &str) -> Result<Vec<String>, String> {
+    /// Starts a command in the background. It runs until it is interrupted or the session ends.
+    fn in_background(&mut self, command: &str) -> Result<Vec<String>> {
         let process = self.spawn(command, Stdio::null())?;
         let shown = command.trim_end_matches('&').trim().to_owned();
         self.background.push((shown, process));
         Ok(Vec::new())
     }
 
-    /// Interrupts a command that has run beside the others, and returns all that it has said.
-    fn finish(
-        &mut self,
-        command: &str,
-        mut process: Process,
-        expected: &[String],
-    ) -> Result<Vec<String>, String> {
+    /// Interrupts a background command, and returns all of its output.
+    fn finish(&mut self, command: &str, mut process: Process, expected: &[String]) -> Result<Vec<String>> {
         if let Some(status) = process.ended() {
-            let said = process.output(Deadline::after(self.limit), |_| false);
-            let said = self.on_page(&said).join(" / ");
-            return Err(format!("`{command}` ended ({status}) before it was interrupted: {said}"));
+            let printed = process.output(Deadline::after(self.limit), |_| false);
+            let printed = self.on_page(&printed).join(" / ");
+            bail!("`{command}` ended ({status}) before it was interrupted: {printed}");
         }
-        // What it shall have said by now may still be on its way.
+        // The output that is expected before the interrupt may not have arrived yet.
         let awaited = expected.iter().take_while(|line| line.trim() != BREAK).cloned().collect::<Vec<_>>();
-        let is_said = |lines: &[String]| compare::matches(&awaited, &self.on_page(lines), &self.masks);
-        let before = process.output(Deadline::after(self.limit), is_said).len();
+        let is_printed = |lines: &[String]| compare::matches(&awaited, &self.on_page(lines), &self.masks);
+        let before = process.output(Deadline::after(self.limit), is_printed).len();
         process.interrupt();
         let deadline = Deadline::after(self.limit);
         let mut output = process.output(deadline, |_| false);
-        process.wait(deadline).ok_or_else(|| format!("`{command}` does not end when it is interrupted"))?;
+        process.wait(deadline).with_context(|| format!("`{command}` does not end when it is interrupted"))?;
         let mut after = output.split_off(before);
-        // On a terminal the `^C` stands on the line that the program then ends.
+        // A terminal echoes `^C` without a newline, so a newline from the program only ends that line.
         if after.first().is_some_and(String::is_empty) {
             after.remove(0);
         }
@@ -320,26 +317,26 @@ impl Stage<'_> {
         Ok(self.on_page(&output))
     }
 
-    /// Runs a command and interrupts it when it is time.
-    fn cut_short(&mut self, command: &str) -> Result<Vec<String>, String> {
+    /// Runs a command, and interrupts it when the condition of `#interrupt` holds.
+    fn run_interrupted(&mut self, command: &str) -> Result<Vec<String>> {
         let (question, until) = self
             .interrupt
             .take()
-            .ok_or("when is it interrupted? Put `#interrupt command ~ regex` above it")?;
+            .context("when is it interrupted? Put `#interrupt command ~ regex` above it")?;
         let deadline = Deadline::after(self.limit);
         let mut process = self.spawn(command, Stdio::null())?;
         while !self.once(&question)?.0.iter().any(|line| until.is_match(line)) {
             if let Some(status) = process.ended() {
-                return Err(format!("`{command}` had ended ({status}) before `{question}` said `{until}`"));
+                bail!("`{command}` had ended ({status}) before `{question}` said `{until}`");
             }
             if !deadline.pause() {
-                return Err(format!("`{question}` never said `{until}` while `{command}` ran"));
+                bail!("`{question}` never said `{until}` while `{command}` ran");
             }
         }
         process.interrupt();
         let output = process.output(deadline, |_| false);
         if process.wait(deadline).is_none_or(|status| status.success()) {
-            return Err(format!("`{command}` came to its end before it was interrupted"));
+            bail!("`{command}` came to its end before it was interrupted");
         }
         let mut output = self.on_page(&output);
         output.push(BREAK.into());
@@ -347,40 +344,40 @@ impl Stage<'_> {
     }
 
     /// Runs a command to its end. Returns its output with the page's ports, and whether it succeeded.
-    fn once(&mut self, command: &str) -> Result<(Vec<String>, bool), String> {
+    fn once(&mut self, command: &str) -> Result<(Vec<String>, bool)> {
         let deadline = Deadline::after(self.limit);
         let mut process = self.spawn(command, Stdio::null())?;
         let output = process.output(deadline, |_| false);
         let status = process
             .wait(deadline)
-            .ok_or_else(|| format!("`{command}` was stopped after {} s", self.limit.as_secs_f32()))?;
+            .with_context(|| format!("`{command}` was stopped after {} s", self.limit.as_secs_f32()))?;
         Ok((self.on_page(&output), status.success()))
     }
 
-    /// What was printed, with the ports and ids of the page.
+    /// Replaces the actual ports and IDs in the output by those of the page.
     fn on_page(&self, output: &[String]) -> Vec<String> {
         output.iter().map(|line| self.masks.ids.on_the_page(&self.ports.on_the_page(line))).collect()
     }
 
-    /// Starts a server and waits until it takes commands and has printed what is expected. True if it has
-    /// ended instead: then that was all of its output.
-    fn start(&mut self, command: &str, expected: &[String]) -> Result<(Vec<String>, bool), String> {
+    /// Starts a server, and waits until it accepts commands and has printed the expected lines. Returns its
+    /// output, and true if it has exited instead.
+    fn start(&mut self, command: &str, expected: &[String]) -> Result<(Vec<String>, bool)> {
         let line = CommandLine::parse(command)?;
         let mut program = self.runner.programs.command(&line.program, &line.arguments)?;
         let page_port = self.port_of(&line)?;
         let port = self.ports.real(page_port);
         if self.servers.get_mut(&page_port).is_some_and(|server| server.ended().is_none()) {
-            return Err(format!("a server with port {page_port} is still running"));
+            bail!("a server with port {page_port} is still running");
         }
-        // Each server has a folder of its own, as if on a machine of its own: no shared dump.rdb.
+        // Each server gets its own folder, so that servers do not share a dump.rdb.
         let home = self.folder.path().join(page_port.to_string());
-        std::fs::create_dir_all(&home).map_err(|error| error.to_string())?;
+        std::fs::create_dir_all(&home)?;
         program.current_dir(home);
-        for (index, word) in line.arguments.iter().enumerate() {
-            let in_folder = self.folder.path().join(word);
-            match index == 0 && !word.starts_with('-') && in_folder.is_file() {
+        for (index, arg) in line.arguments.iter().enumerate() {
+            let in_folder = self.folder.path().join(arg);
+            match index == 0 && !arg.starts_with('-') && in_folder.is_file() {
                 true => program.arg(in_folder),
-                false => program.arg(self.ports.on_this_machine(word)),
+                false => program.arg(self.ports.on_this_machine(arg)),
             };
         }
         let deadline = Deadline::after(self.limit);
@@ -391,12 +388,12 @@ impl Stage<'_> {
                 let output = process.output(deadline, |_| false);
                 return Ok((self.on_page(&output), true));
             }
-            // A listening socket that belongs to somebody else would be a different port: `ports` saw to it.
-            if takes_commands(&address, self.limit) {
+            // The port was free when it was chosen, so the listener is our server.
+            if accepts_commands(&address, self.limit) {
                 break;
             }
             if !deadline.pause() {
-                return Err(format!("`{command}` takes no commands"));
+                bail!("`{command}` takes no commands");
             }
         }
         let output =
@@ -405,13 +402,13 @@ impl Stage<'_> {
         Ok((self.on_page(&output), false))
     }
 
-    /// The port that a server is told to use, by flag or in its configuration file.
-    fn port_of(&self, line: &CommandLine) -> Result<u16, String> {
-        let words = &line.arguments;
-        let by_flag = words.iter().position(|word| word == "--port").and_then(|at| words.get(at + 1));
+    /// The port of a server, from its flags or its configuration file.
+    fn port_of(&self, line: &CommandLine) -> Result<u16> {
+        let args = &line.arguments;
+        let by_flag = args.iter().position(|arg| arg == "--port").and_then(|at| args.get(at + 1));
         let by_file = || {
-            let text = std::fs::read_to_string(self.folder.path().join(words.first()?)).ok()?;
-            // A proxy's pools have an address each; the first one tells the proxy from others.
+            let text = std::fs::read_to_string(self.folder.path().join(args.first()?)).ok()?;
+            // Each pool of a proxy has an address, and the first one identifies the proxy.
             let port = text.lines().find_map(|line| {
                 let listens = || line.strip_prefix("listen = ")?.trim_matches('"').rsplit(':').next();
                 line.strip_prefix("port ").or_else(listens)
@@ -420,6 +417,6 @@ impl Stage<'_> {
         };
         let port = by_flag.cloned().or_else(by_file).and_then(|port| port.parse().ok());
         port.filter(|port| (7000..8000).contains(port))
-            .ok_or_else(|| "a server in a session has a port between 7000 and 7999".into())
+            .context("a server in a session has a port between 7000 and 7999")
     }
 }

@@ -1,4 +1,4 @@
-//! From a scene's question to its answer: nothing is hidden, and no press is without effect.
+//! Plays each scene from its question to its answer: nothing is hidden, and every button has an effect.
 
 use serde_json::json;
 
@@ -6,20 +6,20 @@ use crate::reader::{Reader, elements};
 
 #[test]
 fn a_reader_gets_from_each_question_to_its_answer() {
-    // One browser for all: to start it takes longer than most of these checks.
+    // All cases share one browser, because starting it takes longer than most of them.
     let Some(mut reader) = Reader::new() else { return };
-    every_answer_is_whole_and_play_goes_on_from_it(&mut reader);
+    every_answer_is_fully_visible_and_the_run_can_continue(&mut reader);
     a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(&mut reader);
-    acting_starts_time_and_a_run_that_goes_another_way_says_so(&mut reader);
-    the_picture_shows_what_the_answer_says(&mut reader);
-    paper_has_no_controls(&mut reader);
+    an_action_starts_the_run_and_a_deviating_run_is_reported(&mut reader);
+    the_picture_matches_the_answer(&mut reader);
+    print_hides_the_controls(&mut reader);
 }
 
 fn open(reader: &mut Reader, page: &str) {
     reader.visit(&(format!("{page}.html"), 0), 1440, "");
 }
 
-fn every_answer_is_whole_and_play_goes_on_from_it(reader: &mut Reader) {
+fn every_answer_is_fully_visible_and_the_run_can_continue(reader: &mut Reader) {
     let mut right = Vec::new();
     for scene in elements("ha-play").iter().filter(|(page, _)| page != "sandbox.html") {
         reader.visit(scene, 360, "");
@@ -31,7 +31,7 @@ fn every_answer_is_whole_and_play_goes_on_from_it(reader: &mut Reader) {
         reader.holds("hiddenLines() === 0");
         reader.holds("!part('.play').closest('.scene').nextElementSibling.matches('.outcome:not([open])')");
 
-        // A frame's time stamp can be earlier than the click. Here it always is.
+        // A frame's timestamp can be earlier than the click. Force that case.
         reader.value("{ const real = requestAnimationFrame; window.requestAnimationFrame = call => real(now => call(now - 50)); null }");
         reader.click("part('.play-toggle')");
         reader.value("until(() => now() > player().settled.at + 200)");
@@ -42,11 +42,11 @@ fn every_answer_is_whole_and_play_goes_on_from_it(reader: &mut Reader) {
                 "stepUntil(() => player().block.again.results.every(text => answer().includes(text)))",
             );
         }
-        reader.is_calm();
+        reader.assert_no_errors();
     }
-    for place in 1..=3 {
-        let count = right.iter().filter(|answer| **answer == place).count();
-        assert!(2 * count <= right.len(), "choice {place} is right in most questions");
+    for choice in 1..=3 {
+        let count = right.iter().filter(|answer| **answer == choice).count();
+        assert!(2 * count <= right.len(), "choice {choice} is right in most questions");
     }
 }
 
@@ -67,7 +67,7 @@ fn a_guess_survives_a_reload_and_arrow_keys_stay_in_the_scene(reader: &mut Reade
     reader.holds("[...part('.recorded').querySelectorAll('text')].some(text => text.textContent === 's1')");
 }
 
-fn acting_starts_time_and_a_run_that_goes_another_way_says_so(reader: &mut Reader) {
+fn an_action_starts_the_run_and_a_deviating_run_is_reported(reader: &mut Reader) {
     open(reader, "introduction");
     for replica in ["replica-1", "replica-2"] {
         reader.click(&format!("part('[data-host={replica}]')"));
@@ -81,8 +81,8 @@ fn acting_starts_time_and_a_run_that_goes_another_way_says_so(reader: &mut Reade
     reader.value("until(() => !answer() && lines().length === 0)");
 }
 
-fn the_picture_shows_what_the_answer_says(reader: &mut Reader) {
-    // A vote travels for two milliseconds: it is seen only because time stops for it.
+fn the_picture_matches_the_answer(reader: &mut Reader) {
+    // A vote is in flight for only two milliseconds, so the player pauses to show it.
     open(reader, "ch09-election");
     reader.value("hurry()");
     reader.click("first()");
@@ -100,7 +100,7 @@ fn the_picture_shows_what_the_answer_says(reader: &mut Reader) {
     reader.holds("['A', 'B'].every(host => part(`[data-host=${host}]`).textContent.includes('CLUSTERDOWN'))");
 }
 
-fn paper_has_no_controls(reader: &mut Reader) {
+fn print_hides_the_controls(reader: &mut Reader) {
     for (page, load) in
         [("ch06-distributing-data.html", "experiment()"), ("ch05-failing-over.html", "scene(0)")]
     {

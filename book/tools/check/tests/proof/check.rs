@@ -1,4 +1,4 @@
-//! `check` finds each kind of mistake in a small book that has just this one.
+//! `check` finds each kind of error in a small book that has only that error.
 
 use chapters::data::Recording;
 use proof::check::{self, Options, Part};
@@ -22,6 +22,17 @@ fn a_good_book_has_no_problems() {
     book.write("code/a.rs", "// ANCHOR: x\nfn a() {}\n// ANCHOR_END: x\n");
     book.write("solutions/wire/exercises/0.1.toml", "id = \"0.1\"\nchapter = \"a.html#second-part\"\n");
     book.write("solutions/wire/promises.toml", "promise = []\n");
+    assert_eq!(book.check(&[Part::Words]).len(), 6, "each pattern that matches no file is reported");
+    for folder in [
+        "labs/lab-0/src",
+        "labs/given/a/src",
+        "labs/course",
+        "labs/workbook/src",
+        "tests/lab-0",
+        "tests/score/src",
+    ] {
+        book.write(&format!("{folder}/a.rs"), "");
+    }
     assert_eq!(
         book.check_with(Options { recordings: |_| Vec::new(), ..Options::default() }),
         Vec::<String>::new()
@@ -29,7 +40,7 @@ fn a_good_book_has_no_problems() {
 }
 
 #[test]
-fn a_mistake_in_a_chapter_has_its_line() {
+fn errors_in_a_chapter_have_line_numbers() {
     for (text, part, line, what) in [
         ("```rust\n{{#include ../../code/none.rs}}\n```", Part::Chapters, 4, "none.rs"),
         ("```rust\n{{#include SUMMARY.md:nope}}\n```", Part::Chapters, 4, "ANCHOR: nope"),
@@ -48,21 +59,21 @@ fn a_mistake_in_a_chapter_has_its_line() {
 }
 
 #[test]
-fn what_mdbook_only_logs() {
-    // An HTML tag that is never closed is a warning of mdBook 0.5 and nothing else.
+fn mdbook_warnings_are_reported() {
+    // mdBook 0.5 only logs a warning for an unclosed HTML tag.
     let book = SmallBook::new("# A\n\n<div>\n\ntext\n");
     one(&book.check(&[Part::Chapters]), "book/book.toml: mdBook says: ", "unclosed HTML tag `<div>`");
 }
 
 #[test]
-fn a_chapter_that_is_not_there() {
+fn a_missing_chapter_is_reported() {
     let book = SmallBook::new("# A\n");
     book.write("book/src/SUMMARY.md", "# Summary\n\n- [A](a.md)\n- [B](b.md)\n");
     one(&book.check(&[Part::Chapters]), "book/book.toml: mdBook gives up: ", "b.md");
 }
 
 #[test]
-fn an_unknown_key() {
+fn an_invalid_book_toml_is_reported() {
     let book = SmallBook::new("# A\n");
     let good = format!("{CONFIG}{}", preprocessor(&our_command()));
     book.write("book/book.toml", &good.replace("smart-punctuation", "smart-punktuation"));
@@ -78,7 +89,7 @@ fn an_unknown_key() {
 }
 
 #[test]
-fn an_older_mdbook_is_told_what_it_takes() {
+fn an_older_mdbook_gets_an_error_with_the_required_version() {
     let sent =
         r#"[{"root": "/", "config": {}, "renderer": "html", "mdbook_version": "0.4.52"}, {"sections": []}]"#;
     let error = chapters::preprocess(sent.as_bytes(), Vec::new()).unwrap_err().to_string();
@@ -86,9 +97,10 @@ fn an_older_mdbook_is_told_what_it_takes() {
 }
 
 #[test]
-fn a_preprocessor_that_mdbook_would_skip() {
+fn a_preprocessor_that_mdbook_would_skip_is_reported() {
     let book = SmallBook::new("# A\n");
-    // Like a program that does not compile: cargo fails, and mdBook takes it for "renderer not supported".
+    // Simulates a preprocessor that does not compile: cargo fails, and mdBook treats that as "renderer not
+    // supported".
     let command = "cargo run --quiet --manifest-path none/Cargo.toml -- preprocess";
     book.write("book/book.toml", &format!("{CONFIG}{}", preprocessor(command)));
     one(
@@ -101,7 +113,7 @@ fn a_preprocessor_that_mdbook_would_skip() {
 }
 
 #[test]
-fn a_recording_that_is_stale_missing_or_left_over() {
+fn stale_missing_and_obsolete_recordings_are_reported() {
     fn recordings(_: &Only) -> Vec<(&'static str, Recording)> {
         let mut trace = Trace::table("calls");
         trace.call("f(1)", "2");
@@ -126,7 +138,7 @@ fn a_recording_that_is_stale_missing_or_left_over() {
 }
 
 #[test]
-fn a_measured_table_without_its_source() {
+fn a_measured_table_without_its_origin_is_reported() {
     let book = SmallBook::new("# A\n");
     let check = || book.check(&[Part::Traces]);
     let head = r#"{"kind":"table","title":"t","columns":[{"name":"n"}],"rows":[[1]]"#;
@@ -138,7 +150,7 @@ fn a_measured_table_without_its_source() {
 }
 
 #[test]
-fn an_exercise_without_its_section() {
+fn an_exercise_with_a_missing_section_is_reported() {
     let book = SmallBook::new("# A\n\n## Two\n");
     let declare = |chapter: &str| {
         book.write("solutions/wire/exercises/0.1.toml", &format!("id = \"0.1\"\nchapter = \"{chapter}\"\n"));
@@ -151,7 +163,7 @@ fn an_exercise_without_its_section() {
 }
 
 #[test]
-fn an_exercise_without_its_minutes() {
+fn an_exercise_without_a_time_estimate_is_reported() {
     let book = SmallBook::new("# A\n\n{{#times}}\n\n## Two\n");
     let pace =
         "[pace]\nwords_a_minute = 200\nseconds_a_line = 2\nseconds_a_drawing = 30\nseconds_a_command = 15\n";
@@ -171,7 +183,7 @@ fn an_exercise_without_its_minutes() {
 }
 
 #[test]
-fn a_row_of_the_syllabus_that_leads_nowhere() {
+fn broken_syllabus_references_are_reported() {
     let book = SmallBook::new("# A\n\n{{#syllabus}}\n\n## Two\n\n```session s\n```\n");
     let row = |read: &str, task: &str, shown: &str| {
         let text = format!(
@@ -190,11 +202,12 @@ fn a_row_of_the_syllabus_that_leads_nowhere() {
 }
 
 #[test]
-fn a_module_that_the_page_of_differences_leaves_out() {
+fn a_module_missing_from_the_differences_page_is_reported() {
     let book = SmallBook::new("# A\n\n{{#differences solutions/x/src/lib.rs}}\n");
     let docs = "//! X.\n//!\n//! # Differences from Redis\n//!\n//! - One.\n";
     let check = || book.check(&[Part::Chapters, Part::Differences]);
-    one(&check(), "book/src/a.md:3: ", "solutions/x/src/lib.rs");
+    one(&book.check(&[Part::Chapters]), "book/src/a.md:3: ", "solutions/x/src/lib.rs");
+    one(&book.check(&[Part::Differences]), "book/src/a.md: ", "no module");
     book.write("solutions/x/src/lib.rs", docs);
     assert_eq!(check(), Vec::<String>::new());
     book.write("solutions/x/src/y.rs", &docs.replace("One", "Two"));
@@ -206,7 +219,7 @@ fn a_module_that_the_page_of_differences_leaves_out() {
 }
 
 #[test]
-fn a_missing_translation_is_no_problem_and_a_broken_one_is() {
+fn a_broken_translation_is_reported_but_a_missing_one_is_not() {
     let book = SmallBook::new("# A\n\nOne <a id=\"x\"></a>word.\n\nSee [it](#x).\n");
     let real = chapters::workspace::Workspace::find().unwrap();
     for asset in ["switch.js", "frame.js", "search.js", "text.css"] {

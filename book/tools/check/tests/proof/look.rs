@@ -1,12 +1,12 @@
-//! `look` finds what only a browser sees.
+//! `look` finds the problems that only a browser can detect.
 
-use press::pages;
+use book::pages;
 use proof::look::{self, Options};
 
 use crate::reader::has_chromium;
 use crate::small_book::SmallBook;
 
-/// What is wrong with the one page that has `name` in its name, in a book of one chapter.
+/// Builds a book of one chapter, and returns the problems of the page whose name contains `name`.
 fn look_at(name: &str, chapter: &str) -> anyhow::Result<Vec<String>> {
     let book = SmallBook::new(chapter);
     let output = book.path("out");
@@ -17,27 +17,27 @@ fn look_at(name: &str, chapter: &str) -> anyhow::Result<Vec<String>> {
     Ok(problems.iter().map(ToString::to_string).collect())
 }
 
-/// `None` if there is no browser to look with.
-fn complaints(chapter: &str) -> Option<Vec<String>> {
+/// The problems of a chapter, or `None` if no browser is installed.
+fn problems_of(chapter: &str) -> Option<Vec<String>> {
     has_chromium().then(|| look_at("a.html", chapter).expect("a browser that answers"))
 }
 
 #[test]
-fn a_good_page_is_silent() {
+fn a_good_page_has_no_problems() {
     let figure = "<figure id=\"f\"><div><svg viewBox=\"0 0 300 60\" width=\"300\"><title>t</title><text x=\"10\" y=\"20\" font-size=\"12\" fill=\"currentColor\">one</text><text x=\"10\" y=\"40\" font-size=\"12\" fill=\"currentColor\">two</text></svg></div></figure>";
     let scrolling = "<div style=\"overflow-x:auto\"><p style=\"width:3000px\">wide</p></div>";
-    let Some(found) = complaints(&format!("# A\n\nText.\n\n{figure}\n\n{scrolling}\n")) else { return };
+    let Some(found) = problems_of(&format!("# A\n\nText.\n\n{figure}\n\n{scrolling}\n")) else { return };
     assert_eq!(found, Vec::<String>::new());
 }
 
 #[test]
-fn each_mistake_is_named() {
+fn each_kind_of_problem_is_reported() {
     let figure = "<figure id=\"f\"><div><svg viewBox=\"0 0 300 60\" width=\"300\"><text x=\"10\" y=\"20\" font-size=\"6\" fill=\"currentColor\">small</text><text x=\"100\" y=\"20\" font-size=\"12\" fill=\"currentColor\" fill-opacity=\"0.1\">faint</text><text x=\"10\" y=\"50\" font-size=\"12\" fill=\"currentColor\">below</text><text x=\"14\" y=\"51\" font-size=\"12\" fill=\"currentColor\">above</text></svg></div></figure>";
     let script = "<script>console.error('told', 7); undefined_function();</script>";
     let chapter = format!(
         "# A\n\n<p style=\"width:700px\">wide</p>\n\n<img src=\"data:image/png;base64,AAAA\" alt=\"x\">\n\n{figure}\n\n{script}\n"
     );
-    let Some(found) = complaints(&chapter) else { return };
+    let Some(found) = problems_of(&chapter) else { return };
     for (what, views) in [
         ("a picture is missing: data:image/png;base64,AAAA", "light-wide"),
         ("pixels beyond the page: wide", "light-narrow"),
@@ -59,8 +59,8 @@ fn each_mistake_is_named() {
 }
 
 #[test]
-fn a_page_that_does_not_exist_is_no_page_that_looks_right() {
-    // Before any browser is looked for.
+fn an_unknown_page_name_is_an_error() {
+    // The name is checked first, so this test needs no browser.
     let error = look_at("nonsense", "# A\n").expect_err("there is no such page").to_string();
     assert!(error.contains("`nonsense`") && error.contains("a.html"), "{error}");
 }

@@ -1,9 +1,10 @@
-//! The checks of the book, and its pages in a browser. Without Chromium the tests that need it say so and pass, unless it is demanded.
+//! Tests the book's checks, and its pages in a browser. Without Chromium the browser tests are skipped,
+//! unless `HA_REQUIRE_CHROMIUM` is set.
 //!
-//! - On a `small_book` with one mistake: `check`, `sessions` and `look` find it.
-//! - On the real book, in a `reader`'s browser: `scenes`, `answers`, `promises`, `quiz`, `recorded` and `translated`.
-//!   Of what is the same code for all pages they try examples; with `HA_BOOK_ALL=1` they try everything.
-//! - `shells`: each command of the book arrives in each shell.
+//! - `check`, `sessions` and `look` find a planted error in a `small_book`.
+//! - `scenes`, `answers`, `promises`, `quiz`, `recorded` and `translated` use the real book in a browser
+//!   (`reader`). Code that all pages share is tested on examples, or on every page with `HA_BOOK_ALL=1`.
+//! - `shells`: bash, zsh and fish parse each command of the book alike.
 
 mod answers;
 mod check;

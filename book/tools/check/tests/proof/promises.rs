@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use press::serve::Site;
+use book::serve::Site;
 use serde_json::json;
 
 use crate::reader::{PAGES, Reader, elements, on_disk, serve};
@@ -11,8 +11,8 @@ use crate::reader::{PAGES, Reader, elements, on_disk, serve};
 const HELPERS: &str = include_str!("promises.js");
 const FAILOVER: &str = "ch05-failing-over.html";
 
-/// The promises that are taken away by hand, and get a player: one whose node panics, and one in chapters 5 and 9, with sentinels
-/// and in a cluster.
+/// The promises that are tested with real clicks and the player: one whose node panics, and one that exists
+/// in chapters 5 (sentinels) and 9 (cluster).
 const EXAMPLES: [&str; 2] = ["limited-trust", "a-majority-of-all"];
 
 fn open(reader: &mut Reader, page: &str, address: &str, element: &str) {
@@ -34,15 +34,15 @@ fn every_promise_can_be_taken_away_and_played() {
         open(&mut reader, &page.0, "", "ha-promises");
         let ids: Vec<String> =
             serde_json::from_value(reader.value("promises().map(({ id }) => id)")).unwrap();
-        for (place, id) in ids.iter().enumerate() {
+        for (index, id) in ids.iter().enumerate() {
             if proof::is_all_wanted() || EXAMPLES.contains(&id.as_str()) {
-                reader.click(&format!("toggle({place})"));
-                reader.value(&format!("checkFork({place}, true)"));
+                reader.click(&format!("toggle({index})"));
+                reader.value(&format!("checkFork({index}, true)"));
             } else {
-                reader.value(&format!("toggle({place}).click(); checkFork({place}, false)"));
+                reader.value(&format!("toggle({index}).click(); checkFork({index}, false)"));
             }
-            reader.is_calm();
-            reader.value(&format!("toggle({place}).focus()"));
+            reader.assert_no_errors();
+            reader.value(&format!("toggle({index}).focus()"));
             reader.press(&["Enter"]);
             reader.holds("part('.away, .fork') === null && location.hash === ''");
         }
@@ -56,14 +56,14 @@ fn every_promise_can_be_taken_away_and_played() {
 }
 
 #[test]
-fn the_riddles_of_each_chapter_can_be_told_apart() {
+fn the_riddles_of_each_chapter_are_distinguishable() {
     let Some(mut reader) = Reader::new() else { return };
     let pages = elements("ha-riddle");
     assert_eq!(pages.len(), 9, "chapters 1 to 9");
     for page in pages {
         open(&mut reader, &page.0, "", "ha-riddle");
         println!("{}: {}", page.0, reader.value("checkRiddles()"));
-        reader.is_calm();
+        reader.assert_no_errors();
     }
 
     open(&mut reader, FAILOVER, "#riddle=cut.of", "ha-riddle");
@@ -83,9 +83,9 @@ fn the_riddles_of_each_chapter_can_be_told_apart() {
     assert_eq!(reader.value("address()"), address);
 }
 
-/// No promise's wrong answer loops on demand. So the worker itself loops or traps, in runs with a certain command.
+/// No wrong answer loops on demand, so the test patches the worker to loop or trap on a certain command.
 #[test]
-fn a_node_that_panics_or_loops_ends_its_run_and_the_page_goes_on() {
+fn a_node_that_panics_or_loops_ends_its_run_without_breaking_the_page() {
     let Some(mut reader) = Reader::new() else { return };
     let begun = "self.postMessage({ begun: true });";
     let faulty = format!(
@@ -107,6 +107,6 @@ fn a_node_that_panics_or_loops_ends_its_run_and_the_page_goes_on() {
         open(&mut reader, FAILOVER, "#without-a-majority-of-all", "ha-promises");
         reader.value("checkEnd('PANIC', 'a node panics')");
         reader.value("checkEnd('LOOP', 'a node computes without end')");
-        reader.is_calm();
+        reader.assert_no_errors();
     }
 }

@@ -1,4 +1,4 @@
-//! The questions of the book, answered in Chromium. The pages come from a disk, as for a reader without Rust.
+//! Answers the book's quizzes in Chromium. The pages are opened from disk, as by a reader without Rust.
 
 use std::fs;
 
@@ -12,7 +12,7 @@ const CHAPTER: &str = "ch05-failing-over.html";
 const EXERCISE: &str = "select('[data-exercise=\"5.2\"]')";
 
 fn open(reader: &mut Reader, page: &str, width: u32) {
-    assert_eq!(reader.browser.complaints(), [""; 0]);
+    assert_eq!(reader.browser.errors(), [""; 0]);
     reader.open(page, width);
 }
 
@@ -31,28 +31,28 @@ fn names(reader: &mut Reader, role: &str) -> Vec<String> {
     nodes.iter().map(|node| node["name"]["value"].as_str().unwrap_or_default().to_string()).collect()
 }
 
-/// One test, because the browser takes longer to start than a part takes to run.
+/// All cases share one test, because starting the browser takes longer than any of them.
 #[test]
-fn the_quiz_in_the_page() {
+fn the_quiz_works_in_a_browser() {
     let Some(reader) = &mut Reader::new() else { return };
     let served = std::mem::replace(&mut reader.url, on_disk(&PAGES));
     reader.helpers = include_str!("quiz.js");
-    // The quiz needs neither the player nor the engine: `load.js` takes them for loaded.
+    // The quiz needs neither the player nor the engine, so this flag stops `load.js` from loading them.
     reader.call("Page.addScriptToEvaluateOnNewDocument", json!({"source": "window.isPlayLoading = true"}));
     by_keyboard_with_a_screen_reader(reader);
-    the_rules_are_those_of_the_terminal(reader);
+    the_review_rules_match_the_terminal_quiz(reader);
     trying_every_choice_earns_nothing(reader);
-    ten_are_mixed_and_hard_ones_come_back(reader);
+    a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader);
     the_overview_counts_promises(reader);
     storage_is_damaged_or_refused(reader);
     on_a_phone(reader);
-    // A page from a disk cannot look into another tab.
+    // A page from disk cannot access another tab.
     reader.url = served;
     in_two_tabs(reader);
 }
 
 #[test]
-fn questions_are_below_their_exercises_and_in_no_text() {
+fn questions_appear_below_their_exercises_but_not_in_print_or_search() {
     let read = |pattern| fs::read_to_string(proof::files(&PAGES, pattern).remove(0)).unwrap();
     let (whole, index) = (read("print.html"), read("searchindex*.js"));
     assert_eq!(whole.matches("data-mixed").count(), 11);
@@ -90,7 +90,7 @@ fn by_keyboard_with_a_screen_reader(reader: &mut Reader) {
     reader.holds("part('[role=status]').textContent === ''");
 }
 
-fn the_rules_are_those_of_the_terminal(reader: &mut Reader) {
+fn the_review_rules_match_the_terminal_quiz(reader: &mut Reader) {
     let at = 1_000_000_000;
     let (mut cases, mut expected) = (Vec::new(), Vec::new());
     for record in (0..6).flat_map(|streak| [0, 2].map(|misses| Record { streak, misses, at })) {
@@ -110,7 +110,7 @@ fn trying_every_choice_earns_nothing(reader: &mut Reader) {
     reader.holds("anHourPasses(); play(true).length === understood() && understood() >= 3");
 }
 
-fn ten_are_mixed_and_hard_ones_come_back(reader: &mut Reader) {
+fn a_mixed_round_has_ten_questions_and_repeats_missed_ones(reader: &mut Reader) {
     begin(reader, 800);
     reader.value(
         "select('[data-mixed]'); var chaptersOf = round => round.map(one => one.exercise[0]).sort().join('')",

@@ -1,10 +1,10 @@
-//! A reader with a browser. The book is built once for all tests, and served below a folder as on a static host.
+//! A browser for the tests. The book is built once, and served from a subfolder as on a static host.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use book::serve::Site;
 use chapters::workspace::Workspace;
-use press::serve::Site;
 use proof::look::chromium::{self, Chromium};
 use serde_json::{Value, json};
 
@@ -17,14 +17,14 @@ pub(crate) static PAGES: LazyLock<PathBuf> = LazyLock::new(|| {
     output
 });
 
-/// A page, and the place of a scene among those of the page.
+/// A page, and the index of a scene on it.
 pub(crate) type Scene = (String, usize);
 
 pub(crate) struct Reader {
     pub(crate) browser: Chromium,
     /// The address of the book's folder.
     pub(crate) url: String,
-    /// The script with what the tests do in a page.
+    /// A script with helper functions, which is run in each page.
     pub(crate) helpers: &'static str,
 }
 
@@ -38,10 +38,10 @@ impl Reader {
         })
     }
 
-    /// Opens a page at a scene, and waits until that can be played.
-    pub(crate) fn visit(&mut self, (page, place): &Scene, width: u32, address: &str) {
+    /// Opens a page at a scene, and waits until the scene is ready.
+    pub(crate) fn visit(&mut self, (page, index): &Scene, width: u32, address: &str) {
         self.open(&format!("{page}{address}"), width);
-        self.value(&format!("scene({place})"));
+        self.value(&format!("scene({index})"));
     }
 
     pub(crate) fn open(&mut self, page: &str, width: u32) {
@@ -59,18 +59,18 @@ impl Reader {
         assert!(self.value(condition) == true, "{condition} in {}", self.value("location.href"));
     }
 
-    /// Asserts that the text of an expression has these words.
+    /// Asserts that the value of an expression contains this text.
     #[track_caller]
-    pub(crate) fn shows(&mut self, expression: &str, words: &str) {
+    pub(crate) fn shows(&mut self, expression: &str, expected: &str) {
         let text = self.value(&format!("String({expression})"));
-        assert!(text.as_str().is_some_and(|text| text.contains(words)), "no {words:?} in {text}");
+        assert!(text.as_str().is_some_and(|text| text.contains(expected)), "no {expected:?} in {text}");
     }
 
     pub(crate) fn call(&mut self, method: &str, params: Value) -> Value {
         self.browser.call(method, &params).expect(method)
     }
 
-    /// Presses and releases keys, as a hand does.
+    /// Presses and releases keys with real input events.
     pub(crate) fn press(&mut self, keys: &[&str]) {
         const CODES: [(&str, u32); 4] = [("Tab", 9), ("Enter", 13), ("ArrowLeft", 37), ("ArrowRight", 39)];
         for key in keys {
@@ -82,7 +82,7 @@ impl Reader {
         }
     }
 
-    /// Clicks where an element is.
+    /// Clicks the centre of an element.
     pub(crate) fn click(&mut self, element: &str) {
         let at = self.value(&format!("middle({element})"));
         for kind in ["mousePressed", "mouseReleased"] {
@@ -91,10 +91,10 @@ impl Reader {
         }
     }
 
-    /// Nothing has complained, and nothing is too wide.
+    /// Asserts that the page has logged no errors, and that nothing is too wide.
     #[track_caller]
-    pub(crate) fn is_calm(&mut self) {
-        assert_eq!(self.browser.complaints(), [""; 0], "{}", self.value("location.href"));
+    pub(crate) fn assert_no_errors(&mut self) {
+        assert_eq!(self.browser.errors(), [""; 0], "{}", self.value("location.href"));
         self.holds("tooWide() === 0");
     }
 }
@@ -111,22 +111,23 @@ pub(crate) fn has_chromium() -> bool {
 /// Serves the pages as they were built, for as long as the tests run. Returns their address.
 pub(crate) fn serve(site: Site) -> String {
     let url = format!("http://{}/", site.address().expect("an address"));
-    site.still().start();
+    site.without_reload().start();
     url
 }
 
-/// The address of pages for a reader without a server.
+/// The `file:` URL of the pages.
 pub(crate) fn on_disk(pages: &Path) -> String {
     format!("file://{}/", pages.display())
 }
 
-/// Each of these elements in the English book: its page, and its place there. The first page and the one to print have them once more.
+/// Finds each element with this tag name in the English book. The index and print pages are skipped, because
+/// they are copies.
 pub(crate) fn elements(name: &str) -> Vec<Scene> {
     let mut found = Vec::new();
     for file in proof::files(&PAGES, "*.html") {
         let page = file.file_name().expect("a name").to_string_lossy().into_owned();
         let count = std::fs::read_to_string(&file).expect("a page").matches(&format!("<{name}")).count();
-        found.extend((0..count).map(|place| (page.clone(), place)));
+        found.extend((0..count).map(|index| (page.clone(), index)));
     }
     found.retain(|(page, _)| !["index.html", "print.html"].contains(&page.as_str()));
     assert!(!found.is_empty(), "the book has {name}");

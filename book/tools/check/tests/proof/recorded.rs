@@ -1,17 +1,17 @@
-//! The page of `cargo workbook show`: a run of whole nodes that is over, in the player.
+//! The page of `cargo workbook show`, which replays a recorded run in the player.
 
 use std::path::Path;
 
+use book::serve::{Recorded, Site};
 use core_types::Millis;
 use drill::{REST, Schedule, cut, kill, mend_all, pause, restart, resume, say};
-use press::serve::{Recorded, Site};
 use serde_json::{Value, json};
 use sim::Trace;
 use sim::nodes::drills::{Deployment, Drill, summary};
 
 use crate::reader::{PAGES, Reader, serve};
 
-/// Plays a day on which another node takes over, as the harness of lab 10 does, and keeps it as that does.
+/// Plays a failover, and writes the run in the format of lab 10's harness.
 fn record(file: &Path) {
     let day = Schedule::new()
         .at(Millis(1000), say("client", "SET order:1 <b>lamp</b>"))
@@ -38,7 +38,7 @@ fn record(file: &Path) {
 }
 
 #[test]
-fn a_recorded_run_can_be_watched_and_nothing_else() {
+fn a_recorded_run_can_be_watched_but_not_changed() {
     let Some(mut reader) = Reader::new() else { return };
     let file = tempfile::NamedTempFile::new().expect("a file");
     record(file.path());
@@ -51,7 +51,8 @@ fn a_recorded_run_can_be_watched_and_nothing_else() {
         }
         reader.value("first().click(); until(() => now() > 0)");
         reader.value("player().pause()");
-        // What the picture shows at a moment of the run: the second master, a link that is cut, who is down.
+        // The picture shows the state at each time: the second master, a cut link, and the hosts that are
+        // down.
         for (at, picture, crosses) in [
             (1500, "client, SET order:1, OK; s1", false),
             (1500, "replica-1, follows master", false),
@@ -68,8 +69,8 @@ fn a_recorded_run_can_be_watched_and_nothing_else() {
         reader.shows("lines()", "+switch-master");
         reader.value("player().jump(1e6)");
         reader.shows("lines()", "Here the rule is broken: it is there.");
-        // There is nothing to be done to it.
+        // A recorded run has no controls for actions.
         reader.holds("part('.play-hands, .play-terminal, .play-share') === null");
-        reader.is_calm();
+        reader.assert_no_errors();
     }
 }

@@ -1,18 +1,19 @@
-//! Every scene of the book, played in Chromium as a reader does it: by mouse, by keyboard, on a telephone, and at random.
+//! Plays every scene of the book in Chromium: by mouse, by keyboard, on a phone, and at random.
 
 use serde_json::json;
 
 use crate::reader::{PAGES, Reader, Scene, elements, on_disk};
 
-/// Pages whose scenes an address finds in different ways: one of two by its name, and any scene in the sandbox.
+/// Pages whose scenes a shared URL finds in different ways: one of two scenes by name, and any scene in the
+/// sandbox.
 const EXAMPLES: [&str; 2] = ["ch03-trees.html", "sandbox.html"];
 
 #[test]
-fn every_scene_is_played_and_shared() {
+fn every_scene_can_be_played_and_shared() {
     let Some(mut reader) = Reader::new() else { return };
     for scene in elements("ha-play") {
         println!("{scene:?}");
-        // By mouse, wide: start, step back, go on differently.
+        // By mouse in a wide window: start, step back, and continue with another action.
         reader.visit(&scene, 1280, "");
         reader.click("first()");
         reader.value("until(() => lines().length > 0 || now() > 2500)");
@@ -29,11 +30,11 @@ fn every_scene_is_played_and_shared() {
         // The figure of all messages is drawn when it is opened.
         reader.value("part('.play-spacetime').parentElement.open = true");
         reader.value("until(() => part('.play-spacetime .play-arrow') !== null)");
-        reader.is_calm();
+        reader.assert_no_errors();
 
         if proof::is_all_wanted() || EXAMPLES.contains(&&*scene.0) {
             its_address_shows_the_same_run(&mut reader, &scene);
-            by_keyboard_alone_on_a_telephone(&mut reader, &scene);
+            by_keyboard_on_a_phone(&mut reader, &scene);
         }
     }
 }
@@ -43,17 +44,17 @@ fn its_address_shows_the_same_run(reader: &mut Reader, scene: &Scene) {
     let address = reader.value("address()");
     reader.visit(scene, 1280, address.as_str().expect("a text"));
     assert_eq!(reader.value("shown()"), shown, "{scene:?}");
-    reader.is_calm();
+    reader.assert_no_errors();
 }
 
-fn by_keyboard_alone_on_a_telephone(reader: &mut Reader, scene: &Scene) {
+fn by_keyboard_on_a_phone(reader: &mut Reader, scene: &Scene) {
     reader.visit(scene, 360, "");
     reader.value("before(first())");
     reader.press(&["Tab"]);
     reader.holds("document.activeElement === first()");
     reader.press(&["Enter"]);
     reader.value("until(() => now() > 2500)");
-    reader.is_calm();
+    reader.assert_no_errors();
 }
 
 #[test]
@@ -67,7 +68,7 @@ fn every_experiment_answers_its_question_and_follows_its_controls() {
         assert!(status.as_str().is_some_and(|status| status.len() > 50), "{page}: {status}");
         let seen = reader.value("tried()");
         assert!(seen.as_array().is_some_and(|seen| seen.len() == 3), "{page}: {seen}");
-        reader.is_calm();
+        reader.assert_no_errors();
     }
 }
 
@@ -79,11 +80,11 @@ fn a_book_that_is_opened_from_a_disk_can_be_played() {
     reader.visit(&scene, 1280, "");
     reader.click("first()");
     reader.value("until(() => now() > 2500)");
-    reader.is_calm();
+    reader.assert_no_errors();
 }
 
 #[test]
-fn an_address_that_cannot_be_read_says_so_and_shows_the_scene_from_its_beginning() {
+fn an_invalid_url_shows_an_error_and_resets_the_scene() {
     let Some(mut reader) = Reader::new() else { return };
     let scene = elements("ha-play").remove(0);
     for (address, what) in [
@@ -96,12 +97,12 @@ fn an_address_that_cannot_be_read_says_so_and_shows_the_scene_from_its_beginning
         reader.visit(&scene, 1280, address);
         reader.shows("part('[role=status]').textContent", what);
         assert_eq!(reader.value("lines()"), json!([]), "{address}");
-        reader.is_calm();
+        reader.assert_no_errors();
     }
 }
 
 #[test]
-fn a_run_survives_its_address_and_becomes_a_schedule() {
+fn a_run_round_trips_through_its_url_and_exports_as_a_schedule() {
     let Some(mut reader) = Reader::new() else { return };
     let scene = elements("ha-play").remove(0);
     reader.visit(&scene, 1280, "");
@@ -116,10 +117,9 @@ fn a_run_survives_its_address_and_becomes_a_schedule() {
     assert_eq!(schedule, json!(wanted));
 }
 
-/// `PLAY_SEEDS=200` plays as many as are wanted before something is released.
 #[test]
-fn whatever_a_reader_does_at_random_the_player_goes_on() {
-    let seeds = std::env::var("PLAY_SEEDS").map_or(2, |seeds| seeds.parse().expect("PLAY_SEEDS is a number"));
+fn the_player_survives_random_input() {
+    let seeds = if proof::is_all_wanted() { 3 } else { 2 };
     let Some(mut reader) = Reader::new() else { return };
     let scenes = elements("ha-play");
     for seed in 1..=seeds {
@@ -127,6 +127,6 @@ fn whatever_a_reader_does_at_random_the_player_goes_on() {
         reader.visit(scene, if seed % 2 == 0 { 360 } else { 1280 }, "");
         let slowest = reader.value(&format!("random({seed}, 50)"));
         println!("seed {seed}, {scene:?}: the page was busy for {slowest} ms at most");
-        reader.is_calm();
+        reader.assert_no_errors();
     }
 }

@@ -1,4 +1,4 @@
-//! The terminal sessions are really run, and nothing they start stays.
+//! Terminal sessions run real processes, and leave none behind.
 
 use std::net::TcpStream;
 use std::time::Duration;
@@ -6,7 +6,8 @@ use std::time::Duration;
 use crate::small_book::SmallBook;
 
 const LONG: Duration = Duration::from_secs(20);
-/// For a step that is meant to run out of time. `#limit 20` gives the steps around it more, and `#limit 0` returns to this.
+/// The timeout for a step that is expected to time out. `#limit 20` raises it for the other steps, and
+/// `#limit 0` restores it.
 const SHORT: Duration = Duration::from_secs(2);
 
 const GOOD: &str = "\
@@ -51,12 +52,12 @@ Could not connect to Redis at 127.0.0.1:7001: Connection refused
 ";
 
 #[test]
-fn a_page_that_tells_the_truth() {
+fn a_correct_page_has_no_problems() {
     assert_eq!(SmallBook::new(GOOD).sessions(false, LONG), Vec::<String>::new());
 }
 
 #[test]
-fn output_that_differs_is_named_and_blessed() {
+fn different_output_is_reported_and_can_be_blessed() {
     let wrong = GOOD.replace("\nhello\n", "\ngood bye\nand more\n").replace("  (nil)", "  nothing");
     let book = SmallBook::new(&wrong);
     assert_eq!(
@@ -70,7 +71,7 @@ fn output_that_differs_is_named_and_blessed() {
     assert_eq!(book.read("book/src/a.md"), GOOD);
 }
 
-/// Asserts that a session has one problem, and that it says this.
+/// Asserts that a session has exactly one problem, which contains `what`.
 #[track_caller]
 fn has_problem(chapter: &str, limit: Duration, what: &str) {
     let problems = SmallBook::new(chapter).sessions(false, limit);
@@ -89,19 +90,19 @@ fn a_command_that_hangs_is_stopped() {
 }
 
 #[test]
-fn a_wait_in_vain_ends() {
+fn a_wait_times_out() {
     let what = "a.md:7: session s: `ha-cli -p 7000 GET a` never said `x`";
     has_problem(&with_server("#wait ha-cli -p 7000 GET a ~ x"), SHORT, what);
 }
 
 #[test]
-fn a_server_that_ends_at_once() {
+fn a_server_that_exits_immediately_is_reported() {
     has_problem(
         &with_server("#start ha-server --port 7001 --nonsense"),
         LONG,
         "ended at once: *** FATAL CONFIG ***",
     );
-    // Where the page shows it, it is output like any other.
+    // If the page shows the command, its error is compared like any other output.
     let shown = "# A\n\n```session s\n$ ha-server --port 7000 --nonsense\n*** FATAL CONFIG *** [\"--port\", \"7000\", \"--nonsense\"]\n```\n";
     assert_eq!(SmallBook::new(shown).sessions(false, LONG), Vec::<String>::new());
 }
@@ -118,7 +119,7 @@ fn other_programs_are_not_run() {
 }
 
 #[test]
-fn nothing_stays_behind_an_error() {
+fn no_server_survives_a_failed_session() {
     let book = SmallBook::new("");
     let file = book.path("port.txt");
     book.write(
@@ -162,12 +163,12 @@ before
 ";
 
 #[test]
-fn clients_stay_ids_stand_for_others_and_commands_are_interrupted() {
+fn interactive_clients_ids_and_interrupts_work() {
     assert_eq!(SmallBook::new(LONGER).sessions(false, LONG), Vec::<String>::new());
 }
 
 #[test]
-fn what_is_not_so_is_found_there_too() {
+fn wrong_output_is_found_with_ids_and_interactive_clients() {
     for (from, to, what) in [
         (
             "mine\n$ ha-cli -p 7001",
@@ -184,13 +185,13 @@ fn what_is_not_so_is_found_there_too() {
 }
 
 #[test]
-fn a_client_says_no_more_than_the_page() {
-    // The client answers twice; the page shows the first line only, and goes on.
-    // Whether the second line comes together with the first one, or behind it, is up to the machine: both problems name it.
+fn extra_output_of_a_client_is_reported() {
+    // The reply has two lines, and the page shows only the first. The second may arrive with the first or
+    // later, which gives different problems, but both quote it.
     has_problem(&with_server("$ ha-cli -p 7000\n127.0.0.1:7000> INFO\n# Replication"), SHORT, " `port:7000`");
 }
 
-const BESIDE: &str = "\
+const BACKGROUND: &str = "\
 # A
 
 ```session s
@@ -208,14 +209,15 @@ before
 ";
 
 #[test]
-fn a_command_that_ran_beside_the_others_is_interrupted_and_compared_at_last() {
-    assert_eq!(SmallBook::new(BESIDE).sessions(false, LONG), Vec::<String>::new());
-    has_problem(&BESIDE.replace("before", "never said"), SHORT, "the page has `never said`");
+fn a_background_command_is_interrupted_and_its_output_compared() {
+    assert_eq!(SmallBook::new(BACKGROUND).sessions(false, LONG), Vec::<String>::new());
+    has_problem(&BACKGROUND.replace("before", "never said"), SHORT, "the page has `never said`");
 }
 
 #[test]
 fn a_session_with_redis_is_skipped_where_it_is_not_installed() {
-    // The pretend programs have no `redis-server`. What stands there would be wrong, and so is what comes before it.
+    // The fake programs include no `redis-server`. The whole session must be skipped, including the wrong
+    // output before it.
     let chapter = "# A\n\n```session s\n#start ha-server --port 7000\n$ ha-cli -p 7000 GET a\nwrong\n$ redis-server --port 7001 &\n```\n";
     let problems = SmallBook::new(chapter).sessions(false, LONG);
     match std::env::var("HA_REQUIRE_REDIS").as_deref() {

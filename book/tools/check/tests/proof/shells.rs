@@ -1,6 +1,6 @@
-//! Every command that a reader can copy arrives in zsh and fish as it does in bash.
+//! Every command that a reader can copy gets the same arguments in zsh and fish as in bash.
 //!
-//! Nothing is really run: the only programs on the path are stand-ins that write down their name and their words. A shell
+//! Nothing is really run: the only programs on the path are stubs that log their name and arguments. A shell
 //! that is not installed is skipped, unless `HA_REQUIRE_SHELLS` is set.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,21 +15,21 @@ use chapters::{markdown, session};
 use proof::files;
 use regex::Regex;
 
-/// Programs that commands name. `mark` comes after each command.
+/// The programs that get a stub. `mark` runs after each command, to separate the log.
 const PROGRAMS: &str = "mark cargo workbook mdbook ha-server ha-cli ha-proxy redis-server redis-cli valkey-server git sh bash \
                         grep cut head xargs kill echo printf rustup apt brew python3 npx tclsh diff";
 
-/// Programs that a shell has itself, or wraps.
+/// The programs that a shell has built in, or wraps in a function.
 const BUILT_IN: [&str; 4] = ["kill", "echo", "printf", "grep"];
 
-const STAND_IN: &str = r#"#!/bin/sh
+const STUB: &str = r#"#!/bin/sh
 words=${0##*/}
 for word in "$@"; do words="$words [$word]"; done
 printf '%s\n' "$words" >> "$WORDS"
 printf 'reply\n'
 "#;
 
-/// A shell as it is without any settings, that takes commands as if they were typed.
+/// An interactive shell without any user configuration.
 struct Shell {
     name: &'static str,
     flags: &'static [&'static str],
@@ -44,44 +44,45 @@ impl Shell {
         proof::session::on_path(self.name)
     }
 
-    /// What is typed for a program in `stand_ins` to take the place of one that the shell has itself.
-    fn replaces(&self, program: &str, stand_ins: &Path) -> String {
-        let path = stand_ins.join(program);
+    /// A function definition that makes the stub in `stubs` override a built-in program.
+    fn override_builtin(&self, program: &str, stubs: &Path) -> String {
+        let path = stubs.join(program);
         match self.name {
             "fish" => format!("function {program}; {} $argv; end\n", path.display()),
             _ => format!("{program}() {{ {} \"$@\"; }}\n", path.display()),
         }
     }
 
-    /// fish reads all that comes from a file before it begins, so that one mistake would hide all others.
-    fn types(&self, command: &str) -> String {
+    /// The script line for a command. fish parses its whole input first, so without `eval` one syntax error
+    /// would hide all others.
+    fn script_line(&self, command: &str) -> String {
         match self.name {
             "fish" => format!("eval '{}'\n", command.replace('\\', r"\\").replace('\'', r"\'")),
             _ => format!("{command}\n"),
         }
     }
 
-    /// The words that arrive for each of these commands.
-    fn arriving(&self, commands: &[&str]) -> Vec<BTreeSet<String>> {
+    /// The program invocations that each command causes.
+    fn invocations(&self, commands: &[&str]) -> Vec<BTreeSet<String>> {
         let folder = tempfile::tempdir().expect("a folder");
-        let (stand_ins, words) = (folder.path().join("bin"), folder.path().join("words"));
-        fs::create_dir_all(&stand_ins).expect("a folder for programs");
-        // For commands with a pattern in the place of a file.
+        let (stubs, words) = (folder.path().join("bin"), folder.path().join("words"));
+        fs::create_dir_all(&stubs).expect("a folder for programs");
+        // Some commands have a glob that must match a file.
         fs::create_dir_all(folder.path().join("target/cluster")).expect("a folder for logs");
         fs::write(folder.path().join("target/cluster/master.log"), "").expect("a log");
         for program in PROGRAMS.split_whitespace() {
-            make_program(&stand_ins.join(program));
+            make_program(&stubs.join(program));
         }
-        let mut script: String = BUILT_IN.iter().map(|name| self.replaces(name, &stand_ins)).collect();
+        let mut script: String = BUILT_IN.iter().map(|name| self.override_builtin(name, &stubs)).collect();
         for command in commands {
-            script += &self.types(command);
+            script += &self.script_line(command);
             script += "wait\nmark\n";
         }
         fs::write(folder.path().join("script"), script + "exit\n").expect("a script");
         let mut shell = Command::new(self.path().expect("an installed shell"));
         shell.args(self.flags).current_dir(folder.path()).stdout(Stdio::null()).stderr(Stdio::null());
         shell.stdin(fs::File::open(folder.path().join("script")).expect("the script"));
-        shell.env("PATH", &stand_ins).env("HOME", folder.path()).env("WORDS", &words).env("TERM", "dumb");
+        shell.env("PATH", &stubs).env("HOME", folder.path()).env("WORDS", &words).env("TERM", "dumb");
         shell.status().expect("the shell runs");
         let words = fs::read_to_string(&words).unwrap_or_default();
         words.split("mark\n").map(|words| words.lines().map(str::to_owned).collect()).collect()
@@ -89,11 +90,11 @@ impl Shell {
 }
 
 fn make_program(path: &Path) {
-    fs::write(path, STAND_IN).expect("a stand-in");
+    fs::write(path, STUB).expect("a stand-in");
     fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("a stand-in that can be run");
 }
 
-/// Commands in the blocks of a page, as the reader sees them, with the steps that are folded away.
+/// The commands in a page's blocks as the reader sees them, including the collapsed steps.
 fn in_blocks(text: &str) -> Vec<String> {
     static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"<span class="command( more)?">(.*?)</span>"#).expect("a fixed pattern")
@@ -123,7 +124,7 @@ fn in_sentences(text: &str) -> Vec<String> {
     COMMAND.captures_iter(text).map(|found| found[1].to_owned()).collect()
 }
 
-/// Commands that a program prints without backticks: to the end of the line, or up to a remark behind two spaces.
+/// The commands that a program prints without backticks. They end at the end of the line, or at two spaces.
 fn printed(source: &str) -> Vec<String> {
     static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"[ "](cargo (?:workbook|test|run|book|suite)(?: [^ "`\\]+)*)"#).expect("a fixed pattern")
@@ -135,7 +136,7 @@ fn printed(source: &str) -> Vec<String> {
     found.map(|command| FILLED_IN.replace_all(&command, "1").into_owned()).collect()
 }
 
-/// All commands that people are told to type, and where.
+/// All commands that readers are asked to type, each with its file.
 fn commands() -> BTreeMap<String, PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "book/README.md", "book/PAGES.md"]
@@ -143,11 +144,22 @@ fn commands() -> BTreeMap<String, PathBuf> {
         .chain(["ARCHITECTURE.md", "labs/README.md", "solutions/README.md", "tests/README.md"])
         .map(|page| root.join(page))
         .collect();
-    pages.extend(files(&root, "book/src/*.md"));
-    let folders =
-        ["labs/workbook/src", "tests/score/src", "book/tools/cli/src", "solutions/server/src/cli", "labs/given"];
-    let mut sources = folders.map(|folder| files(&root.join(folder), "**/*.rs")).concat();
-    sources.extend(files(&root, "solutions/**/*.toml"));
+    let matching = |pattern: &str| {
+        let found = files(&root, pattern);
+        assert!(!found.is_empty(), "no file matches {pattern}");
+        found
+    };
+    pages.extend(matching("book/src/*.md"));
+    let folders = [
+        "labs/workbook/src",
+        "labs/course",
+        "tests/score/src",
+        "book/tools/cli/src",
+        "solutions/server/src/cli",
+        "labs/given",
+    ];
+    let mut sources = folders.map(|folder| matching(&format!("{folder}/**/*.rs"))).concat();
+    sources.extend(matching("solutions/**/*.toml"));
     let mut commands = BTreeMap::new();
     let mut add = |found: Vec<String>, path: &Path| {
         commands.extend(found.into_iter().map(|command| (command, path.to_owned())));
@@ -158,7 +170,7 @@ fn commands() -> BTreeMap<String, PathBuf> {
     }
     for path in &sources {
         let text = fs::read_to_string(path).expect("a source");
-        // What a module says of itself is for authors, and not printed.
+        // Module documentation is for authors, and is never printed.
         let text: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("//!")).collect();
         let text = text.join("\n");
         add([in_sentences(&text), printed(&text)].concat(), path);
@@ -166,28 +178,28 @@ fn commands() -> BTreeMap<String, PathBuf> {
     commands
 }
 
-/// What each shell does in a way of its own, although the words arrive.
+/// Detects a command whose arguments are the same in each shell, but whose output differs.
 fn not_portable(command: &str) -> Option<String> {
     command.contains("jobs -").then(|| "each shell lists its jobs in another form".to_owned())
 }
 
 #[test]
-fn commands_arrive_in_every_shell() {
+fn commands_get_the_same_arguments_in_every_shell() {
     let commands = commands();
     let typed: Vec<&str> = commands.keys().map(String::as_str).collect();
     assert!(typed.len() > 300, "only {} commands were found", typed.len());
-    let mut complaints: Vec<String> = Vec::new();
-    let mut complain = |command: &str, what: &str| {
-        complaints.push(format!("{}: `{command}`: {what}", commands[command].display()));
+    let mut errors: Vec<String> = Vec::new();
+    let mut report = |command: &str, what: &str| {
+        errors.push(format!("{}: `{command}`: {what}", commands[command].display()));
     };
-    let expected = BASH.arriving(&typed);
+    let expected = BASH.invocations(&typed);
     for (at, command) in typed.iter().enumerate() {
         let own = ["export", "wait", "cd"].iter().any(|word| command.starts_with(word));
         if expected.get(at).is_none_or(BTreeSet::is_empty) && !own {
-            complain(command, "nothing arrives in bash. Is its program in PROGRAMS?");
+            report(command, "nothing arrives in bash. Is its program in PROGRAMS?");
         }
         if let Some(why) = not_portable(command) {
-            complain(command, &why);
+            report(command, &why);
         }
     }
     for shell in OTHERS {
@@ -197,26 +209,26 @@ fn commands_arrive_in_every_shell() {
             eprintln!("SKIPPED commands in {}: not installed", shell.name);
             continue;
         }
-        let arriving = shell.arriving(&typed);
+        let invocations = shell.invocations(&typed);
         for (at, command) in typed.iter().enumerate() {
-            if arriving.get(at) != expected.get(at) {
-                complain(
+            if invocations.get(at) != expected.get(at) {
+                report(
                     command,
-                    &format!("{} gets {:?}, bash {:?}", shell.name, arriving.get(at), expected.get(at)),
+                    &format!("{} gets {:?}, bash {:?}", shell.name, invocations.get(at), expected.get(at)),
                 );
             }
         }
     }
-    assert!(complaints.is_empty(), "{}", complaints.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
-fn a_command_for_one_shell_only_is_noticed() {
+fn a_non_portable_command_is_detected() {
     let wrong = ["cargo test  # all", "for lab in 1 2; do cargo test -p lab-$lab; done"];
-    let expected = BASH.arriving(&wrong);
+    let expected = BASH.invocations(&wrong);
     for (shell, at) in [(&OTHERS[0], 0), (&OTHERS[1], 1)] {
         if shell.path().is_some() {
-            assert_ne!(shell.arriving(&wrong)[at], expected[at], "{}: {}", shell.name, wrong[at]);
+            assert_ne!(shell.invocations(&wrong)[at], expected[at], "{}: {}", shell.name, wrong[at]);
         }
     }
     let text = "````text\n```session s\n$ no\n```\n````\n\n```console\n$ cargo a \\\n    b\n```\n`kill -9` and `ls`\n";

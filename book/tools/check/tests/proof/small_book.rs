@@ -8,7 +8,7 @@ use proof::check::{self, Options, Part};
 use proof::session::Programs;
 use tempfile::TempDir;
 
-/// A configuration with nothing wrong in it.
+/// A valid `book.toml`.
 pub(crate) const CONFIG: &str = "\
 [book]
 title = \"A small book\"
@@ -20,7 +20,7 @@ create-missing = false
 smart-punctuation = true
 ";
 
-/// What plain mdBook needs beside it.
+/// The section that plain mdBook also needs.
 pub(crate) fn preprocessor(command: &str) -> String {
     format!("\n[preprocessor.{}]\nbefore = [\"links\"]\ncommand = '{command}'\n", chapters::NAME)
 }
@@ -67,17 +67,17 @@ impl SmallBook {
         Workspace::at(self.folder.path())
     }
 
-    /// What `check` says about one part.
+    /// The problems that `check` finds in these parts.
     pub(crate) fn check(&self, parts: &[Part]) -> Vec<String> {
         self.check_with(Options { parts: parts.to_vec(), recordings: |_| Vec::new(), ..Options::default() })
     }
 
-    /// What `check` says.
+    /// The problems that `check` finds.
     pub(crate) fn check_with(&self, options: Options) -> Vec<String> {
         check::run(&self.workspace(), &options).iter().map(ToString::to_string).collect()
     }
 
-    /// What the sessions say, with our pretend programs.
+    /// The problems of the sessions, run with the fake programs.
     pub(crate) fn sessions(&self, bless: bool, limit: Duration) -> Vec<String> {
         let as_program = |word: &str| [pretend(), word.into()];
         let programs = Some(

@@ -1,5 +1,5 @@
-//! The Chinese book in a browser. A text whose English has changed is English there, and that must not fail these tests: so they
-//! ask whether a part of the page is mostly Chinese, and not for its words.
+//! Tests the Chinese book in a browser. Text whose English has changed is shown in English, which must not
+//! fail these tests. So they check that a part of the page is mostly Chinese, and not its exact words.
 
 use chapters::workspace::Workspace;
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ use crate::reader::{PAGES, Reader, on_disk};
 
 const FAILOVER: &str = "ch05-failing-over.html";
 
-/// True if most of the texts, or of the elements, have Chinese signs.
+/// Defines functions that test whether most texts, or most elements, contain Chinese characters.
 const IS_CHINESE: &str = r"void Object.assign(window, {
     areChinese: texts => 2 * texts.filter(text => /\p{Script=Han}/u.test(text)).length > texts.length,
     isChinese: selector => areChinese([...document.querySelectorAll(selector)].map(element => element.textContent)),
@@ -20,8 +20,8 @@ fn the_chinese_book_works_below_any_path_and_from_a_disk() {
     let Some(mut reader) = Reader::new() else { return };
     for url in [reader.url.clone(), on_disk(&PAGES)] {
         reader.url = url;
-        a_scene_is_played_in_chinese_and_its_guess_holds_in_english(&mut reader);
-        forks_riddles_and_questions_are_chinese(&mut reader);
+        a_guess_in_a_chinese_scene_carries_over_to_english(&mut reader);
+        experiments_riddles_and_questions_are_chinese(&mut reader);
         the_switch_stays_at_the_section(&mut reader);
         words_without_spaces_are_found(&mut reader);
     }
@@ -32,7 +32,7 @@ fn open(reader: &mut Reader, page: &str, address: &str) {
     reader.value(IS_CHINESE);
 }
 
-fn a_scene_is_played_in_chinese_and_its_guess_holds_in_english(reader: &mut Reader) {
+fn a_guess_in_a_chinese_scene_carries_over_to_english(reader: &mut Reader) {
     open(reader, FAILOVER, "");
     reader.value("scene(0)");
     reader.click("part('.play-question').elements[player().block.answer - 1]");
@@ -41,15 +41,15 @@ fn a_scene_is_played_in_chinese_and_its_guess_holds_in_english(reader: &mut Read
     reader.holds(
         "['.play-log .act', '.play-log .moment', '.play button', '.play-host .role'].every(isChinese)",
     );
-    reader.is_calm();
-    // Some browsers have a storage for each file on a disk.
+    reader.assert_no_errors();
+    // Some browsers have separate storage for each file on disk.
     if reader.url.starts_with("http") {
         reader.visit(&(FAILOVER.into(), 0), 360, "");
         reader.holds("part('.play-question').elements[player().block.answer - 1].checked");
     }
 }
 
-fn forks_riddles_and_questions_are_chinese(reader: &mut Reader) {
+fn experiments_riddles_and_questions_are_chinese(reader: &mut Reader) {
     open(reader, FAILOVER, "#without-a-majority-of-all");
     reader.value("element('ha-promises')");
     reader.holds("isChinese('.fork p') && isChinese('.promise-toggle')");
@@ -59,14 +59,14 @@ fn forks_riddles_and_questions_are_chinese(reader: &mut Reader) {
     reader.holds("isChinese('.riddle-choices button') && isChinese('.riddle-experiment p')");
     reader.value("document.querySelector('ha-quiz[data-mixed] button').click()");
     reader.holds("isChinese('ha-quiz summary') && isChinese('ha-quiz form button')");
-    // The question on the screen is drawn by lot, and its choices may be commands or numbers: all questions count.
+    // The visible question is random, and its choices may be commands or numbers, so check all questions.
     let questions = "haQuiz.bank.chapters.flatMap(chapter => chapter.questions)";
     reader.holds(&format!("areChinese({questions}.map(question => question.situation))"));
     reader.holds(&format!(
         "areChinese({questions}.flatMap(question => question.choices.map(one => one.text)))"
     ));
     reader.holds("isChinese('#mdbook-help-popup p')");
-    reader.is_calm();
+    reader.assert_no_errors();
 }
 
 fn the_switch_stays_at_the_section(reader: &mut Reader) {
@@ -82,7 +82,7 @@ fn the_switch_stays_at_the_section(reader: &mut Reader) {
 
 fn words_without_spaces_are_found(reader: &mut Reader) {
     let words = [("部分重同步", "ch02-"), ("哨兵", "ch04-"), ("脑裂", "ch05-"), ("PSYNC", "ch01-")];
-    // The index is the same on a disk: one word shows that it is loaded from there.
+    // The search index is the same on disk, so one word suffices there.
     for (word, page) in &words[..if reader.url.starts_with("http") { words.len() } else { 1 }] {
         open(reader, "introduction.html", &format!("?search={word}"));
         reader.value("until(() => document.querySelector('#mdbook-searchresults li')).then(() => null)");
@@ -95,11 +95,11 @@ fn words_without_spaces_are_found(reader: &mut Reader) {
 }
 
 #[test]
-fn what_the_engine_says_is_in_the_list_for_translators() {
+fn every_engine_text_is_listed_for_translators() {
     let elsewhere = Elsewhere::read(&Workspace::find().expect("we are in it")).expect("the list");
     let ask = |request: Value| serde_json::from_str::<Value>(&play::run(&request.to_string())).expect("JSON");
     let list = |value: &Value| value.as_array().unwrap_or_else(|| panic!("no list: {value}")).clone();
-    let mut said = Vec::new();
+    let mut texts = Vec::new();
     for scene in list(&ask(json!({ "version": 1, "scenes": true }))) {
         let host = &scene["hosts"][0]["name"];
         let acts = json!([
@@ -109,10 +109,10 @@ fn what_the_engine_says_is_in_the_list_for_translators() {
         ]);
         let run =
             ask(json!({ "version": 1, "scene": scene["name"], "seed": 1, "until": 12_000, "acts": acts }));
-        said.extend([&scene["title"], &scene["about"], &run["answers"][0]["text"]].map(Value::clone));
-        said.extend(list(&scene["settings"]).iter().map(|setting| setting["label"].clone()));
-        said.extend(list(&run["moments"]).iter().map(|moment| moment["text"].clone()));
+        texts.extend([&scene["title"], &scene["about"], &run["answers"][0]["text"]].map(Value::clone));
+        texts.extend(list(&scene["settings"]).iter().map(|setting| setting["label"].clone()));
+        texts.extend(list(&run["moments"]).iter().map(|moment| moment["text"].clone()));
     }
-    said.retain(|text| !elsewhere.knows(text.as_str().expect("a text")));
-    assert!(said.is_empty(), "book/po/{} lacks {said:#?}", Elsewhere::FILE);
+    texts.retain(|text| !elsewhere.knows(text.as_str().expect("a text")));
+    assert!(texts.is_empty(), "book/po/{} lacks {texts:#?}", Elsewhere::FILE);
 }

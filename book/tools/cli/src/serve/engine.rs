@@ -1,7 +1,7 @@
-//! The scenes' engine for the book's own pages: they ask here in place of their worker, and get the same answers.
+//! Runs the engine natively, so that scenes can use the learner's code. Pages then send their requests here
+//! instead of to their worker.
 //!
-//! It is a program of its own, with the learner's layers. Without those, pages do all by themselves: nothing has to be built
-//! for them.
+//! The engine is a separate program, and is built only with `--mine`.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
@@ -14,24 +14,24 @@ use tiny_http::{Method, Request, Response};
 
 use super::{header, respond};
 
-/// Where pages ask.
+/// The path to which pages send their requests.
 pub(super) const PATH: &str = "/play/run";
 
 const SCRIPT: &str = "<script>document.documentElement.dataset.playEngine = \"/play/run\";</script>\n";
 
-/// More than the engine reads.
-const LONGEST: u64 = 8 * 1024 * 1024;
+/// The maximum size of a request body, which is above the engine's own limit.
+const MAX_BODY_LEN: u64 = 8 * 1024 * 1024;
 
-/// Takes requests to the engine's thread. The thread ends with the last one of these.
+/// A handle to the engine's thread. The thread ends when the last handle is dropped.
 #[derive(Clone)]
 pub(super) struct Engine {
     requests: Sender<(String, Request)>,
-    /// Where the server listens.
+    /// The address of the HTTP server.
     address: SocketAddr,
 }
 
 impl Engine {
-    /// Only for a server that other machines cannot reach.
+    /// Starts the engine, but only if the server listens on a loopback address.
     pub(super) fn start(address: SocketAddr, mut program: Command) -> Option<Engine> {
         if !address.ip().is_loopback() {
             return None;
@@ -47,25 +47,25 @@ impl Engine {
                     Ok(answer) => {
                         Response::from_string(answer).with_header(header("Content-Type", "application/json"))
                     }
-                    // It has ended: the page says so.
+                    // The engine has exited, and the page shows this error.
                     Err(why) => {
                         refuse(request, 500, &format!("the engine has ended: {why}\n"));
                         return;
                     }
                 };
-                // The page may be gone; then its answer is of no use.
+                // Ignore errors from a page that has been closed.
                 let _ = respond(request, answer);
             }
         });
         Some(Engine { requests, address })
     }
 
-    /// What a page is told, so that it asks here. The player looks for this before it starts a worker.
+    /// The script that makes a page use this engine. The player checks for it before it starts a worker.
     pub(super) fn script(&self, request: &Request) -> &'static str {
         if self.host(request).is_some() { SCRIPT } else { "" }
     }
 
-    /// Answers a page of this book, and nobody else's.
+    /// Answers a request, if it comes from a page of this book.
     pub(super) fn answer(&self, mut request: Request) {
         if *request.method() != Method::Post {
             return refuse(request, 405, "only POST\n");
@@ -74,8 +74,8 @@ impl Engine {
             return refuse(request, 403, "only for the pages of this book\n");
         }
         let mut text = String::new();
-        let read = request.as_reader().take(LONGEST + 1).read_to_string(&mut text);
-        if read.is_err() || text.len() as u64 > LONGEST {
+        let read = request.as_reader().take(MAX_BODY_LEN + 1).read_to_string(&mut text);
+        if read.is_err() || text.len() as u64 > MAX_BODY_LEN {
             return refuse(request, 400, "not a request to the engine\n");
         }
         if let Err(gone) = self.requests.send((text, request)) {
@@ -83,22 +83,22 @@ impl Engine {
         }
     }
 
-    /// Under which of its own names a request asks for this server. A page that came under another name, through a
-    /// proxy perhaps, plays its scenes itself.
+    /// The `Host` header, if it names this server directly. A page that was loaded under another name,
+    /// perhaps through a proxy, uses its own worker.
     pub(super) fn host<'a>(&self, request: &'a Request) -> Option<&'a str> {
         let names = [format!("localhost:{}", self.address.port()), self.address.to_string()];
         field(request, "Host").filter(|host| names.iter().any(|name| name == host))
     }
 
-    /// A page of another site can send requests here, but not under our name: its own stands in `Origin`, and if its
-    /// name leads to this machine, that name stands in `Host`.
+    /// Rejects cross-site requests. Another site's page has its own name in `Origin`, and with DNS rebinding
+    /// also in `Host`.
     fn is_ours(&self, request: &Request) -> bool {
         let origin = field(request, "Origin").and_then(|origin| origin.strip_prefix("http://"));
         origin.is_some() && origin == self.host(request)
     }
 }
 
-/// The engine of this book, built first if need be, with the learner's layers of these labs.
+/// The command that builds and runs the engine, with the learner's code for these labs.
 pub(super) fn program(root: &Path, mine: &[u32]) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(["run", "--quiet", "--profile", "reader", "--package", "play"]);
@@ -109,7 +109,7 @@ pub(super) fn program(root: &Path, mine: &[u32]) -> Command {
     command
 }
 
-/// The program that runs. It ends with the end of its input.
+/// The engine's process. It exits when its input is closed.
 struct Player {
     process: Child,
     answers: BufReader<std::process::ChildStdout>,
@@ -120,14 +120,14 @@ impl Player {
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let answers = BufReader::new(process.stdout.take().context("it has no output")?);
         let mut player = Player { process, answers };
-        // It answers when it is built.
+        // Wait for a first answer, which arrives when the build is done.
         player.answer("{}")?;
         Ok(player)
     }
 
     fn answer(&mut self, request: &str) -> Result<String> {
         let input = self.process.stdin.as_mut().context("it has no input")?;
-        // A request is one line, however the page has written it.
+        // The engine reads one request per line.
         writeln!(input, "{}", request.replace(['\r', '\n'], " "))?;
         let mut answer = String::new();
         let length = self.answers.read_line(&mut answer)?;
@@ -136,7 +136,7 @@ impl Player {
     }
 }
 
-/// A field of a request's head, if it is there once.
+/// The value of a header that occurs exactly once.
 fn field<'a>(request: &'a Request, name: &'static str) -> Option<&'a str> {
     let mut fields = request.headers().iter().filter(|field| field.field.equiv(name));
     fields.next().map(|field| field.value.as_str()).filter(|_| fields.next().is_none())

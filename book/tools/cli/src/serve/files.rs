@@ -1,13 +1,13 @@
-//! From the path of a request to a file below one folder, and never to one outside it.
+//! Maps a request path to a file, which is always below the served folder.
 
 use std::path::{Path, PathBuf};
 
-/// What a request asks for.
+/// The target of a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
     /// This file.
     File(PathBuf),
-    /// A folder, but without the slash at the end that its links count from. This is the URL to redirect to.
+    /// A folder without its trailing slash, which relative links need. The value is the URL to redirect to.
     Folder(String),
     /// Nothing that we serve.
     Nothing,
@@ -20,7 +20,7 @@ pub(super) fn find(root: &Path, url: &str) -> Found {
     let Some(below) = path.strip_prefix('/') else { return Found::Nothing };
     let mut file = root.to_path_buf();
     for part in below.split('/').filter(|part| !part.is_empty()) {
-        // `..`, hidden files, and what other systems read as a drive or a separator.
+        // Reject `..`, hidden files, and Windows drive letters and separators.
         if part.starts_with('.') && part != ".nojekyll" || part.contains(['\\', ':', '\0']) {
             return Found::Nothing;
         }
@@ -28,12 +28,12 @@ pub(super) fn find(root: &Path, url: &str) -> Found {
     }
     if file.is_dir() {
         if !below.is_empty() && !below.ends_with('/') {
-            // To a browser, a location that starts with `//` names another host.
+            // A browser would read a location that starts with `//` as another host.
             return Found::Folder(format!("/{}/{query}", encoded.trim_start_matches('/')));
         }
         file.push("index.html");
     }
-    // A symbolic link could still lead out.
+    // A symbolic link could still point outside the folder.
     let inside = match (file.canonicalize(), root.canonicalize()) {
         (Ok(file), Ok(root)) => file.starts_with(root) && file.is_file(),
         _ => false,
@@ -63,7 +63,7 @@ pub(super) fn content_type(path: &Path) -> &'static str {
     }
 }
 
-/// `%C3%A9` as `é`; what is no such code stays.
+/// Decodes percent-encoding, such as `%C3%A9` to `é`. Invalid sequences are left unchanged.
 pub fn percent_decoded(text: &str) -> String {
     let hex = |byte: &u8| (*byte as char).to_digit(16);
     let bytes = text.as_bytes();
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_lies_below_is_found() {
+    fn only_files_below_the_root_are_found() {
         let outer = tempfile::tempdir().unwrap();
         std::fs::write(outer.path().join("secret.txt"), "").unwrap();
         let root = outer.path().join("book");
@@ -120,7 +120,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_symbolic_link_does_not_lead_out() {
+    fn a_symbolic_link_cannot_escape_the_root() {
         let outer = tempfile::tempdir().unwrap();
         std::fs::write(outer.path().join("secret.txt"), "").unwrap();
         let root = outer.path().join("book");

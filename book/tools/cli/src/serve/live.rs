@@ -1,7 +1,7 @@
-//! Tells the pages in the browser about a new build.
+//! Live reload: notifies open pages of a new build.
 //!
-//! Each page asks `/-live?VERSION` and gets its answer when there is a newer version. A page in the background
-//! does not ask: browsers allow few connections to one host, and many tabs would use them up.
+//! Each page long-polls `/-live?VERSION`, and gets a reply when there is a newer version. Background tabs do
+//! not poll, because browsers allow only a few connections to one host.
 
 use std::sync::Mutex;
 
@@ -9,13 +9,13 @@ use tiny_http::{Request, Response};
 
 use super::respond;
 
-/// Where pages ask.
+/// The path that pages poll.
 pub(super) const PATH: &str = "/-live";
 
-/// More than this many waiting pages are not plausible; the oldest is told to ask again.
-const MOST_WAITING: usize = 64;
+/// The maximum number of pending polls. Beyond it, the oldest is answered and has to poll again.
+const MAX_WAITING: usize = 64;
 
-/// The state of the book, and the pages that wait for another.
+/// The state of the last build, and the pending polls.
 #[derive(Default)]
 pub(super) struct Live {
     state: Mutex<State>,
@@ -25,7 +25,7 @@ pub(super) struct Live {
 struct State {
     /// Counts the builds.
     version: u64,
-    /// What is wrong with the last one.
+    /// The problems of the last build.
     problems: Vec<String>,
     waiting: Vec<Request>,
 }
@@ -35,41 +35,41 @@ impl State {
         serde_json::json!({ "version": self.version, "problems": self.problems }).to_string()
     }
 
-    fn tell(&self, request: Request) {
-        // The page may be gone; then nobody needs to know.
+    fn reply(&self, request: Request) {
+        // Ignore errors from a page that has been closed.
         let _ = respond(request, Response::from_string(self.json()));
     }
 }
 
 impl Live {
-    /// There is a new build, or one that failed.
+    /// Publishes the result of a build to all pending polls.
     pub(super) fn show(&self, problems: Vec<String>) {
-        let mut state = self.state.lock().expect("nobody panics while holding it");
+        let mut state = self.state.lock().expect("the lock is not poisoned");
         state.version += 1;
         state.problems = problems;
         for request in std::mem::take(&mut state.waiting) {
-            state.tell(request);
+            state.reply(request);
         }
     }
 
-    /// Answers a page that knows `version`, now or later.
+    /// Answers a poll as soon as the current version differs from `version`.
     pub(super) fn answer_when_newer(&self, version: u64, request: Request) {
-        let mut state = self.state.lock().expect("nobody panics while holding it");
+        let mut state = self.state.lock().expect("the lock is not poisoned");
         if version != state.version {
-            state.tell(request);
+            state.reply(request);
             return;
         }
-        if state.waiting.len() >= MOST_WAITING {
+        if state.waiting.len() >= MAX_WAITING {
             let oldest = state.waiting.remove(0);
-            state.tell(oldest);
+            state.reply(oldest);
         }
         state.waiting.push(request);
     }
 
-    /// The script that a page needs for this.
+    /// The live-reload script for a page.
     pub(super) fn script(&self) -> String {
-        let state = self.state.lock().expect("nobody panics while holding it").json();
-        // Inside a script, `</` would end it.
+        let state = self.state.lock().expect("the lock is not poisoned").json();
+        // Escape `<`, because `</` could end the script element.
         let state = state.replace('<', "\\u003c");
         format!("<script>(function (live, path) {{{SCRIPT}}})({state}, \"{PATH}\");</script>\n")
     }

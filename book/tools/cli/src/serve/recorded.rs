@@ -1,4 +1,4 @@
-//! A run that failed, on a page of its own: `cargo workbook show` serves the book with it.
+//! The page that shows a failed run for `cargo workbook show`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -7,18 +7,18 @@ use anyhow::{Context, Result};
 use chapters::figure::{escape, with_code};
 use serde_json::Value;
 
-/// Where the page is.
+/// The path of the page.
 pub(super) const PAGE: &str = "/run.html";
 
-/// Where the player asks for the run.
+/// The path from which the player loads the run.
 pub(super) const FILE: &str = "/run.json";
 
-/// What the harness of the labs has written where `SCORE_RUNS` says.
+/// A run that a lab's harness has written to the location in `SCORE_RUNS`.
 #[derive(Clone, Debug)]
 pub struct Recorded {
     text: Arc<str>,
     title: Arc<str>,
-    /// What stands on the page.
+    /// The HTML content of the page.
     main: Arc<str>,
 }
 
@@ -26,7 +26,7 @@ impl Recorded {
     /// Reads the file.
     ///
     /// # Errors
-    /// If there is no run in it.
+    /// If the file does not contain a run.
     pub fn read(path: &Path) -> Result<Recorded> {
         let wrong = || format!("{} holds no recorded run", path.display());
         let text = std::fs::read_to_string(path).with_context(wrong)?;
@@ -57,16 +57,17 @@ impl Recorded {
         &self.text
     }
 
-    /// The page, in the frame of the one for "not found": that has the book around it, and no place among the chapters.
+    /// Renders the page. `frame` is the 404 page, which has the book's layout but is not a chapter.
     pub(super) fn page(&self, frame: &str) -> String {
-        // That page is shown below any address, and finds its files by this. Here it would lead links within the page astray.
+        // The 404 page has a base URL because it is served at any path. Here that would break links within
+        // the page.
         let frame = frame.replacen("<base href=\"/\">", "", 1);
         let frame = with_inside(&frame, "<title>", "</title>", &self.title);
         with_inside(&frame, "<main>", "</main>", &self.main)
     }
 }
 
-/// `page` with something else between two tags.
+/// Replaces the content between two tags.
 fn with_inside(page: &str, begin: &str, end: &str, inside: &str) -> String {
     let found = page.split_once(begin).and_then(|(before, rest)| Some((before, rest.split_once(end)?.1)));
     found.map_or_else(|| page.into(), |(before, after)| format!("{before}{begin}{inside}{end}{after}"))
@@ -83,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_has_the_book_around_it_and_text_stays_text() {
+    fn the_page_uses_the_book_layout_and_escapes_text() {
         let run = read(
             r#"{"exercise": "10.1", "title": "<A day>", "rule": "`OK` & gone", "happened": "What was seen:",
                 "details": ["</main>"], "yours": ["1ms  <b>"], "trace": {"events": []}}"#,

@@ -1,4 +1,4 @@
-//! Waits until something changes that the book is made from.
+//! Watches the book's source files.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,16 +12,16 @@ use notify::{Event, RecommendedWatcher, RecursiveMode, Watcher};
 use super::folder_of;
 use chapters::workspace::Workspace;
 
-/// Editors write a file in several steps, and a checkout writes many files: wait until it is quiet this long.
-const QUIET: Duration = Duration::from_millis(120);
+/// The debounce interval. Editors save a file in several steps, and a checkout writes many files.
+const DEBOUNCE: Duration = Duration::from_millis(120);
 
 /// The watched files and folders.
 pub(super) struct Watch {
     watcher: RecommendedWatcher,
     events: Receiver<notify::Result<Event>>,
-    /// Everything below these counts.
+    /// The folders that are watched recursively.
     trees: Vec<PathBuf>,
-    /// These count, and their neighbours don't.
+    /// The single files that are watched.
     files: BTreeSet<PathBuf>,
     folders: BTreeSet<PathBuf>,
 }
@@ -43,26 +43,26 @@ impl Watch {
         Ok(watch)
     }
 
-    /// Watches these files too. Their folders are what is really watched: an editor may replace a file by a
-    /// new one of the same name.
+    /// Adds files to watch. The watch is set on their folders, because an editor may save by replacing the
+    /// file.
     pub(super) fn also(&mut self, files: &[PathBuf]) {
         for file in files {
             let inside = self.trees.iter().any(|tree| file.starts_with(tree));
             let folder = folder_of(file);
             if !inside && self.files.insert(file.clone()) && self.folders.insert(folder.to_path_buf()) {
-                // A folder that is missing is an error of the chapter, and was reported there.
+                // A missing folder was already reported as an error of the chapter.
                 let _ = self.watcher.watch(folder, RecursiveMode::NonRecursive);
             }
         }
     }
 
-    /// Waits for a change and then for quiet. Returns one of the changed files.
+    /// Waits for a change, and then until changes stop. Returns one of the changed files.
     pub(super) fn wait(&self) -> Result<PathBuf> {
         loop {
             let Ok(event) = self.events.recv() else { bail!("the file watcher ended") };
             let Some(changed) = self.relevant(event) else { continue };
             loop {
-                match self.events.recv_timeout(QUIET) {
+                match self.events.recv_timeout(DEBOUNCE) {
                     Ok(_) => {}
                     Err(RecvTimeoutError::Timeout) => return Ok(changed),
                     Err(RecvTimeoutError::Disconnected) => bail!("the file watcher ended"),
@@ -84,7 +84,7 @@ impl Watch {
     }
 }
 
-/// Swap and backup files of editors.
+/// Whether this is an editor's swap or backup file.
 fn is_scratch(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     name.starts_with('.') || name.starts_with('#') || name.ends_with('~') || name == "4913"
@@ -95,9 +95,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_of_a_chapter_or_an_included_source_is_seen_and_its_neighbours_are_not() {
+    fn only_chapters_and_included_sources_trigger_a_rebuild() {
         let root = tempfile::tempdir().unwrap();
-        // On some systems the temporary folder is a link, and events name what it points to.
+        // On some systems the temporary folder is a symbolic link, and events use the resolved path.
         let root = root.path().canonicalize().unwrap();
         let workspace = Workspace::at(&root);
         for folder in ["book/src", "book/theme", "code"] {

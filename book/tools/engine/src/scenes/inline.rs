@@ -5,34 +5,35 @@ use std::cell::RefCell;
 use drill::Settings;
 
 use super::Setup;
-use crate::fields::{Fields, Invalid, quoted};
+use crate::error::{Error, invalid};
+use crate::fields::{Fields, quoted};
 use crate::hosts::{Hosts, Kind, Role};
 
 const FIELDS: [&str; 7] = ["hosts", "config", "quorum", "keys", "value-bytes", "data-bytes", "rates"];
-const MOST_HOSTS: usize = 12;
-const LONGEST_NAME: usize = 16;
-const MOST_NAMES: usize = 1000;
-const MOST_LINES: usize = 32;
-const LONGEST_LINE: usize = 200;
-const LARGEST_VALUE: u64 = 64 * 1024;
-const MOST_DATA: u64 = 4 * 1024 * 1024;
-const FASTEST_RATE: u64 = 1 << 30;
+const MAX_HOSTS: usize = 12;
+const MAX_NAME_LEN: usize = 16;
+const MAX_NAMES: usize = 1000;
+const MAX_LINES: usize = 32;
+const MAX_LINE_LEN: usize = 200;
+const MAX_VALUE_BYTES: u64 = 64 * 1024;
+const MAX_DATA_BYTES: u64 = 4 * 1024 * 1024;
+const MAX_RATE: u64 = 1 << 30;
 
 impl Setup {
-    pub(crate) fn read(scene: &Fields<'_>) -> Result<Setup, Invalid> {
+    pub(crate) fn read(scene: &Fields<'_>) -> Result<Setup, Error> {
         if let Some(other) = scene.0.keys().find(|name| !FIELDS.contains(&name.as_str())) {
-            return Err(format!("there is no field {}, only {}.", quoted(other), FIELDS.join(", ")));
+            return Err(invalid!("there is no field {}, only {}.", quoted(other), FIELDS.join(", ")));
         }
-        let quorum = scene.number_up_to("quorum", MOST_HOSTS as u64)? as usize;
+        let quorum = scene.number_up_to("quorum", MAX_HOSTS as u64)? as usize;
         let mut setup = Setup {
             name: "",
             seed: 1,
-            hosts: Hosts::read(&scene.texts("hosts", MOST_HOSTS)?, intern)?,
+            hosts: Hosts::read(&scene.texts("hosts", MAX_HOSTS)?, intern)?,
             config: Settings::new(),
             quorum: (quorum > 0).then_some(quorum),
             keys: if scene.0.contains_key("keys") { one_line(scene.text("keys")?)? } else { "order:" }.into(),
-            value_bytes: scene.number_up_to("value-bytes", LARGEST_VALUE)? as usize,
-            data_bytes: scene.number_up_to("data-bytes", MOST_DATA)?,
+            value_bytes: scene.number_up_to("value-bytes", MAX_VALUE_BYTES)? as usize,
+            data_bytes: scene.number_up_to("data-bytes", MAX_DATA_BYTES)?,
             rates: Vec::new(),
             mistakes: Vec::new(),
         };
@@ -42,8 +43,8 @@ impl Setup {
         }
         if let Some(rates) = scene.object("rates")? {
             for name in rates.0.keys() {
-                match (setup.hosts.find(name)?, rates.number_up_to(name, FASTEST_RATE)?) {
-                    (host, 0) => return Err(format!("the rate of {host} is 0: cut its links instead.")),
+                match (setup.hosts.find(name)?, rates.number_up_to(name, MAX_RATE)?) {
+                    (host, 0) => return Err(invalid!("the rate of {host} is 0: cut its links instead.")),
                     rate => setup.rates.push(rate),
                 }
             }
@@ -51,13 +52,13 @@ impl Setup {
         Ok(setup)
     }
 
-    /// A host's own lines come last, so that they win.
-    fn read_config(&self, config: &Fields<'_>) -> Result<Settings, Invalid> {
+    /// A host's own lines come last, so that they override the common ones.
+    fn read_config(&self, config: &Fields<'_>) -> Result<Settings, Error> {
         let (mut common, mut own) = (Settings::new(), Settings::new());
-        for whose in config.0.keys() {
-            for line in config.texts(whose, MOST_LINES)? {
+        for target in config.0.keys() {
+            for line in config.texts(target, MAX_LINES)? {
                 let line = one_line(line)?;
-                match whose.as_str() {
+                match target.as_str() {
                     "nodes" => common = common.nodes(line),
                     "sentinels" => common = common.sentinels(line),
                     host => own = own.of(self.hosts.find(host)?, line),
@@ -67,16 +68,16 @@ impl Setup {
         Ok(common.and(&own))
     }
 
-    fn check_hosts(&self) -> Result<(), Invalid> {
+    fn check_hosts(&self) -> Result<(), Error> {
         let shards = self.hosts.count(Role::ClusterMaster);
         if shards + self.hosts.count(Role::Master) == 0 {
-            return Err("it needs a master.".into());
+            return Err(invalid!("it needs a master."));
         }
         if shards > 0 && self.data_bytes > 0 {
-            return Err("a cluster starts empty: leave out \"data-bytes\".".into());
+            return Err(invalid!("a cluster starts empty: leave out \"data-bytes\"."));
         }
-        for (place, &(name, role)) in self.hosts.0.iter().enumerate() {
-            let earlier = || self.hosts.kinds().take(place);
+        for (index, &(name, role)) in self.hosts.0.iter().enumerate() {
+            let earlier = || self.hosts.kinds().take(index);
             let of_cluster = matches!(
                 role,
                 Role::ClusterMaster | Role::ClusterReplicaOf(_) | Role::ClusterClient | Role::Operator
@@ -96,35 +97,35 @@ impl Setup {
                 Role::Operator if shards < 2 => "needs two cluster masters",
                 _ => continue,
             };
-            return Err(format!("{name} {why}."));
+            return Err(invalid!("{name} {why}."));
         }
         Ok(())
     }
 }
 
-fn one_line(text: &str) -> Result<&str, Invalid> {
-    if text.len() > LONGEST_LINE || text.contains(['\r', '\n']) {
-        return Err(format!("a text is one line of at most {LONGEST_LINE} bytes."));
+fn one_line(text: &str) -> Result<&str, Error> {
+    if text.len() > MAX_LINE_LEN || text.contains(['\r', '\n']) {
+        return Err(invalid!("a text is one line of at most {MAX_LINE_LEN} bytes."));
     }
     Ok(text)
 }
 
-/// Keeps each host's name once and for ever, because every recorded state refers to it.
-fn intern(name: &str) -> Result<&'static str, Invalid> {
+/// Leaks each host name once, because every recorded state refers to it.
+fn intern(name: &str) -> Result<&'static str, Error> {
     thread_local! {
         static NAMES: RefCell<Vec<&'static str>> = const { RefCell::new(Vec::new()) };
     }
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-    if !is_plain || !(1..=LONGEST_NAME).contains(&name.len()) {
-        return Err(format!(
-            "a host's name has 1 to {LONGEST_NAME} letters, digits or hyphens, unlike {}.",
+    if !is_plain || !(1..=MAX_NAME_LEN).contains(&name.len()) {
+        return Err(invalid!(
+            "a host's name has 1 to {MAX_NAME_LEN} letters, digits or hyphens, unlike {}.",
             quoted(name)
         ));
     }
     NAMES.with_borrow_mut(|names| match names.iter().find(|known| **known == name) {
         Some(known) => Ok(*known),
-        None if names.len() == MOST_NAMES => {
-            Err("this engine has seen too many hosts: reload the page.".into())
+        None if names.len() == MAX_NAMES => {
+            Err(invalid!("this engine has seen too many hosts: reload the page."))
         }
         None => {
             let name = &*String::from(name).leak();

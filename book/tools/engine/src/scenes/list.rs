@@ -1,26 +1,26 @@
-//! The scenes themselves, in the order of the chapters.
+//! The preset scenes, in the order of the chapters.
 
 use core_types::Millis;
 
-use super::{Place, Preset, Setting};
+use super::{Preset, Setting, Target};
 use crate::hosts::Role;
 
 /// A master with one replica and a client.
 const PAIR: &[(&str, Role)] =
     &[("master", Role::Master), ("replica", Role::ReplicaOf("master")), ("client", Role::ClientOf("master"))];
 
-/// Nodes write to their disks before they answer. So a write is only ever lost by the failure that the scene shows.
-const SAFE: [&str; 2] = ["appendonly yes", "appendfsync always"];
+/// Nodes sync each write before they reply, so only the failure that the scene shows can lose a write.
+const DURABLE: [&str; 2] = ["appendonly yes", "appendfsync always"];
 
 /// A master and its replica close a connection that has been silent for five seconds.
-const SHORT_SILENCE: [&str; 2] = ["repl-timeout 5", "repl-ping-replica-period 1"];
+const SHORT_TIMEOUT: [&str; 2] = ["repl-timeout 5", "repl-ping-replica-period 1"];
 
 const BACKLOG: Setting = Setting {
     name: "repl-backlog-size",
     label: "How much of the stream of writes a node remembers",
     value: "16kb",
     values: &["16kb", "1mb"],
-    place: Place::Nodes,
+    target: Target::Nodes,
 };
 
 const MIN_REPLICAS: Setting = Setting {
@@ -28,7 +28,7 @@ const MIN_REPLICAS: Setting = Setting {
     label: "How many replicas must answer a master, or it refuses writes",
     value: "0",
     values: &["0", "1", "2"],
-    place: Place::Nodes,
+    target: Target::Nodes,
 };
 
 const DOWN_AFTER: Setting = Setting {
@@ -36,7 +36,7 @@ const DOWN_AFTER: Setting = Setting {
     label: "Milliseconds without an answer until a sentinel considers a node down",
     value: "5000",
     values: &["1000", "5000", "15000"],
-    place: Place::Sentinels,
+    target: Target::Sentinels,
 };
 
 const NODE_TIMEOUT: Setting = Setting {
@@ -44,7 +44,7 @@ const NODE_TIMEOUT: Setting = Setting {
     label: "Milliseconds without an answer until a node suspects another one",
     value: "2000",
     values: &["1000", "2000", "5000"],
-    place: Place::Nodes,
+    target: Target::Nodes,
 };
 
 const FULL_COVERAGE: Setting = Setting {
@@ -52,7 +52,7 @@ const FULL_COVERAGE: Setting = Setting {
     label: "If one slot has no master that is up, no slot is served",
     value: "yes",
     values: &["yes", "no"],
-    place: Place::Nodes,
+    target: Target::Nodes,
 };
 
 pub(super) const ALL: &[Preset] = &[
@@ -67,11 +67,11 @@ pub(super) const ALL: &[Preset] = &[
             label: "The master writes its data to disk, too",
             value: "no",
             values: &["no", "yes"],
-            place: Place::Of("master"),
+            target: Target::Of("master"),
         }],
         nodes: &["appendfsync always"],
         length: Millis(30_000),
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "full-sync",
@@ -79,10 +79,10 @@ pub(super) const ALL: &[Preset] = &[
         about: "A client writes 4 KB at a time, and a replica follows the master. Cut the link between the two for ten seconds. \
                 Does the replica receive only what it has missed, or everything?",
         hosts: PAIR,
-        nodes: &SHORT_SILENCE,
+        nodes: &SHORT_TIMEOUT,
         settings: &[BACKLOG],
         keys: ("page:", 4096),
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "endless-sync",
@@ -97,12 +97,12 @@ pub(super) const ALL: &[Preset] = &[
             label: "How much may wait for a replica before the master closes the connection",
             value: "replica 16kb 0 0",
             values: &["replica 16kb 0 0", "replica 256kb 0 0"],
-            place: Place::Nodes,
+            target: Target::Nodes,
         }],
         keys: ("page:", 4096),
         rate: Some(("master", 32 * 1024)),
         data_bytes: 256 * 1024,
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "promotion",
@@ -115,10 +115,10 @@ pub(super) const ALL: &[Preset] = &[
             ("replica-2", Role::ReplicaOf("master")),
             ("client", Role::ClientOf("master")),
         ],
-        nodes: &SHORT_SILENCE,
+        nodes: &SHORT_TIMEOUT,
         settings: &[BACKLOG],
         keys: ("page:", 4096),
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "dead-or-slow",
@@ -133,9 +133,9 @@ pub(super) const ALL: &[Preset] = &[
             ("s3", Role::Sentinel),
             ("client", Role::ClientOf("master")),
         ],
-        nodes: &SAFE,
+        nodes: &DURABLE,
         settings: &[DOWN_AFTER],
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "lost-write",
@@ -151,9 +151,9 @@ pub(super) const ALL: &[Preset] = &[
             ("s3", Role::Sentinel),
             ("client", Role::ClientOf("master")),
         ],
-        nodes: &SAFE,
+        nodes: &DURABLE,
         settings: &[MIN_REPLICAS, DOWN_AFTER],
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "quorum",
@@ -167,18 +167,18 @@ pub(super) const ALL: &[Preset] = &[
             ("s2", Role::Sentinel),
             ("s3", Role::Sentinel),
         ],
-        nodes: &SAFE,
+        nodes: &DURABLE,
         settings: &[
             Setting {
                 name: "quorum",
                 label: "How many sentinels must agree that the master is down",
                 value: "1",
                 values: &["1", "2", "3"],
-                place: Place::Quorum,
+                target: Target::Quorum,
             },
             DOWN_AFTER,
         ],
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "gossip",
@@ -195,7 +195,7 @@ pub(super) const ALL: &[Preset] = &[
         nodes: &["cluster-require-full-coverage no"],
         settings: &[NODE_TIMEOUT],
         length: Millis(20_000),
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "moving-slot",
@@ -213,11 +213,11 @@ pub(super) const ALL: &[Preset] = &[
             label: "How a node names another one when it redirects a client",
             value: "hostname",
             values: &["hostname", "ip"],
-            place: Place::Nodes,
+            target: Target::Nodes,
         }],
         keys: ("{book}:", 0),
         length: Millis(20_000),
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "two-candidates",
@@ -234,7 +234,7 @@ pub(super) const ALL: &[Preset] = &[
         ],
         settings: &[NODE_TIMEOUT],
         length: Millis(30_000),
-        ..PLAIN
+        ..DEFAULT
     },
     Preset {
         name: "lone-majority",
@@ -249,12 +249,12 @@ pub(super) const ALL: &[Preset] = &[
         ],
         settings: &[FULL_COVERAGE, NODE_TIMEOUT],
         length: Millis(30_000),
-        ..PLAIN
+        ..DEFAULT
     },
 ];
 
-/// What most scenes have in common.
-const PLAIN: Preset = Preset {
+/// The defaults of a scene.
+const DEFAULT: Preset = Preset {
     name: "",
     title: "",
     about: "",

@@ -14,13 +14,13 @@ use super::Setup;
 use crate::hosts::{Kind, Role};
 
 impl Setup {
-    /// Does a slot move in this scene?
+    /// Whether a slot moves in this scene.
     pub(crate) fn moves_slots(&self) -> bool {
         self.hosts.count(Role::Operator) > 0
     }
 
-    /// Starts all hosts, and returns when they know each other. A scene shows what Redis does, so its hosts have no
-    /// safeguards.
+    /// Starts all hosts, and returns when they know each other. A scene shows what Redis does, so its hosts
+    /// have no safeguards.
     pub(crate) fn start(&self, trace: &'static mut Trace) -> Result<Drill<'static>, Broken> {
         let _as_redis = switch::as_redis().enter();
         let quorum = self.quorum.unwrap_or(self.hosts.count(Role::Sentinel) / 2 + 1);
@@ -113,7 +113,7 @@ impl Setup {
         Ok(cluster.drill)
     }
 
-    /// Tells an operator which slot to move, from the first of two masters to the second.
+    /// Makes the operator move the slot of the clients' keys from the first master to the second.
     fn assign_slot(
         &self,
         drill: &mut Drill<'_>,

@@ -1,9 +1,9 @@
-//! Requests, and what is read in answers.
+//! Helpers that build requests and parse answers.
 
 use play::Engine;
 use serde_json::{Value, json};
 
-/// An act: what is done at which time, and to whom.
+/// Builds an act from its time, its name and its other fields.
 pub(crate) fn act(at: u64, what: &str, more: Value) -> Value {
     let mut act = json!({ "at": at, "do": what });
     for (name, value) in more.as_object().expect("an object") {
@@ -17,19 +17,19 @@ pub(crate) fn request(scene: &str, seed: u64, settings: Value, acts: &[Value], u
     json!({ "version": 1, "scene": scene, "seed": seed, "settings": settings, "acts": acts, "until": until })
 }
 
-/// The answer of an engine that remembers nothing.
+/// The answer of an engine with an empty cache.
 pub(crate) fn fresh(request: &Value) -> String {
     Engine::new().run(&request.to_string())
 }
 
-/// An answer that is a run.
+/// Parses an answer, which must not be an error.
 pub(crate) fn read(answer: &str) -> Value {
     let run: Value = serde_json::from_str(answer).expect("an answer is JSON");
     assert!(run.get("error").is_none(), "{answer}");
     run
 }
 
-/// All scenes, as the page hears of them.
+/// The list of all scenes.
 pub(crate) fn scenes() -> Vec<Value> {
     let list = fresh(&json!({ "version": 1, "scenes": true }));
     serde_json::from_str::<Vec<Value>>(&list).expect("a list")

@@ -1,4 +1,4 @@
-//! Readers who press everything.
+//! Plays random actions in every scene.
 
 use core_types::Rng;
 use play::Engine;
@@ -43,7 +43,7 @@ const COMMANDS: [&str; 34] = [
     "SET a \"",
 ];
 
-/// What some reader does in a scene: so many acts in the time until `until`, by seed.
+/// A request with `acts` random acts before the time `until`.
 pub(crate) fn reader(scene: &Value, seed: u64, acts: u64, until: u64) -> Value {
     let mut rng = Rng::new(seed);
     let names = |kind: &str| -> Vec<String> {
@@ -97,14 +97,14 @@ pub(crate) fn reader(scene: &Value, seed: u64, acts: u64, until: u64) -> Value {
     request(text(scene, "name"), seed, settings, &acts.collect::<Vec<_>>(), until)
 }
 
-/// How many readers there are in each scene.
-pub(crate) fn runs(usual: u64) -> u64 {
-    std::env::var("PLAY_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(usual)
+/// The number of random runs for each scene.
+pub(crate) fn runs() -> u64 {
+    if std::env::var_os("HA_BOOK_ALL").is_some() { 3 } else { 1 }
 }
 
 #[test]
-fn whatever_a_reader_does_can_be_played() {
-    let runs = runs(1);
+fn random_actions_never_fail_a_run() {
+    let runs = runs();
     for scene in scenes() {
         for seed in 0..runs {
             let request = reader(&scene, seed, 50, 60_000);

@@ -1,4 +1,4 @@
-//! What needs no cluster.
+//! The experiments that need no cluster.
 
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ pub(crate) fn all() -> Vec<Value> {
 }
 
 #[test]
-fn with_modulo_nearly_all_pages_move_and_otherwise_only_to_the_new_server() {
+fn modulo_moves_most_pages_but_ring_and_slots_move_pages_only_to_the_new_server() {
     for (way, count) in [("modulo", 4), ("ring", 4), ("slots", 4), ("ring", 9)] {
         let answer = read(&fresh(&servers(way, count)));
         let [before, after] = ["before", "after"].map(|name| answer[name].as_array().expect("a list"));
@@ -33,7 +33,7 @@ fn with_modulo_nearly_all_pages_move_and_otherwise_only_to_the_new_server() {
             assert!(moved.len() * 10 > before.len() * 7, "{}", moved.len());
         } else {
             assert!(
-                !moved.is_empty() && moved.iter().all(|place| **place == json!(count)),
+                !moved.is_empty() && moved.iter().all(|server| **server == json!(count)),
                 "{way}: {moved:?}"
             );
         }
@@ -41,7 +41,7 @@ fn with_modulo_nearly_all_pages_move_and_otherwise_only_to_the_new_server() {
 }
 
 #[test]
-fn one_cut_shows_each_customer_the_name_of_another() {
+fn a_split_command_shifts_all_later_replies_of_a_naive_server() {
     let whole = ["Ada", "Grace", "Edsger", "Ada", "Grace", "Edsger"];
     let command = read(&fresh(&reads(0)))["command"].as_str().expect("a text").len();
     for cut in 0..=command + 1 {

@@ -1,12 +1,12 @@
-//! The engine as the page uses it: by requests and answers.
+//! Tests the engine through requests and answers, as the page uses it.
 //!
-//! - `stories`: what each scene is for, played, and the moments that must be told.
-//! - `chaos`: readers who press everything. `PLAY_RUNS=200` plays so many of them in each scene.
-//! - `experiments`: what needs no cluster.
-//! - `memory`: a run that goes on is the run that was played at once.
-//! - `wrong`: requests that cannot be played get one sentence.
-//! - `page`: the engine that is checked in plays the same runs as this crate. It needs Node.js, and so it is ignored here:
-//!   `cargo test --package play -- --ignored`.
+//! - `stories`: each scene produces the moments that its chapter relies on.
+//! - `chaos`: random actions in each scene, with more seeds if `HA_BOOK_ALL` is set.
+//! - `experiments`: the experiments that need no cluster.
+//! - `memory`: a run that is played in parts equals one that is played at once.
+//! - `wrong`: an invalid request gets a one-sentence error.
+//! - `page`: the committed `engine.wasm` plays the same runs as this crate. It needs Node.js, so it runs only
+//!   with `cargo test --package play -- --ignored`.
 
 mod ask;
 mod chaos;

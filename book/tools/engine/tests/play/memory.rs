@@ -14,7 +14,7 @@ fn in_pieces(engine: &mut Engine, whole: &Value) -> Vec<Value> {
     while after < until {
         let next = (after + 700).min(until);
         let mut request = whole.clone();
-        // What the reader will do is not known yet.
+        // The page does not know the reader's future actions.
         let acts = whole["acts"].as_array().expect("a list");
         let known = acts.iter().filter(|act| act["at"].as_u64() <= Some(next));
         request["acts"] = known.cloned().collect();
@@ -29,8 +29,8 @@ fn in_pieces(engine: &mut Engine, whole: &Value) -> Vec<Value> {
 }
 
 #[test]
-fn a_run_that_goes_on_is_the_run_that_was_played_at_once() {
-    for (scene, seed) in scenes().iter().flat_map(|scene| (0..runs(1)).map(move |seed| (scene, seed))) {
+fn a_run_played_in_parts_equals_one_played_at_once() {
+    for (scene, seed) in scenes().iter().flat_map(|scene| (0..runs()).map(move |seed| (scene, seed))) {
         let whole = reader(scene, seed, 10, 9000);
         let mut engine = Engine::new();
         let pieces = in_pieces(&mut engine, &whole);
@@ -47,7 +47,7 @@ fn a_run_that_goes_on_is_the_run_that_was_played_at_once() {
         let joined = by_key(&mut pieces.iter().flat_map(|piece| piece["writes"].as_array().expect("a list")));
         assert_eq!(joined, by_key(&mut run["writes"].as_array().expect("a list").iter()), "{whole}");
 
-        // A step back, and on from there differently.
+        // Rewind, and then continue with other actions.
         let mut back = whole.clone();
         back["until"] = json!(4000);
         assert_eq!(engine.run(&back.to_string()), fresh(&back));

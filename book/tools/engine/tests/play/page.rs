@@ -1,4 +1,4 @@
-//! The engine that is checked in for the page. Node.js runs WebAssembly as browsers do, at their speed.
+//! Compares the committed `engine.wasm` with this crate. Node.js runs WebAssembly as browsers do.
 
 use std::io::Write;
 use std::path::Path;
@@ -10,13 +10,13 @@ use crate::ask::{fresh, scenes};
 use crate::chaos::reader;
 use crate::{experiments, stories};
 
-/// What a node tells of its own machine and memory: a page has 32 bits.
-const OWN: [&str; 5] =
+/// The fields of replies that depend on the platform: WebAssembly has 32 bits.
+const PLATFORM_FIELDS: [&str; 5] =
     ["arch_bits:", "used_memory_overhead:", "mem_clients_normal:", "mem_cluster_links:", "tot-mem="];
 
-/// An answer without what may differ.
-fn without_own(answer: &str) -> String {
-    OWN.iter().fold(answer.to_string(), |text, name| {
+/// Removes the values of the platform-dependent fields.
+fn without_platform_fields(answer: &str) -> String {
+    PLATFORM_FIELDS.iter().fold(answer.to_string(), |text, name| {
         let mut parts = text.split(name);
         let begin = parts.next().unwrap_or_default().to_string();
         parts.fold(begin, |text, part| {
@@ -27,15 +27,15 @@ fn without_own(answer: &str) -> String {
 
 #[test]
 #[ignore = "needs Node.js: cargo test --package play -- --ignored"]
-fn the_page_plays_the_same_runs() {
-    let room = Path::new(env!("CARGO_MANIFEST_DIR"));
+fn the_committed_wasm_plays_the_same_runs() {
+    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut requests = vec![json!({ "version": 1, "scenes": true }), json!({ "version": 1 })];
     requests.extend(experiments::all());
     requests.extend(stories::all().into_iter().map(|story| story.request));
     requests.extend(scenes().iter().map(|scene| reader(scene, 1, 50, 30_000)));
     let mut node = Command::new("node")
-        .arg(room.join("tests/play/engine.mjs"))
-        .arg(room.join("../../src/play/engine.wasm"))
+        .arg(package.join("tests/play/engine.mjs"))
+        .arg(package.join("../../src/play/engine.wasm"))
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
@@ -48,12 +48,14 @@ fn the_page_plays_the_same_runs() {
     let answers = String::from_utf8(output.stdout).expect("answers are text");
     let mut answers = answers.lines();
     for request in requests {
-        let (ours, theirs) =
-            (without_own(&fresh(&request)), without_own(answers.next().unwrap_or("nothing")));
+        let (ours, theirs) = (
+            without_platform_fields(&fresh(&request)),
+            without_platform_fields(answers.next().unwrap_or("nothing")),
+        );
         if ours != theirs {
-            let place = ours.bytes().zip(theirs.bytes()).take_while(|(one, other)| one == other).count();
+            let offset = ours.bytes().zip(theirs.bytes()).take_while(|(one, other)| one == other).count();
             let near = |text: &str| {
-                String::from_utf8_lossy(&text.as_bytes()[place.saturating_sub(80)..])
+                String::from_utf8_lossy(&text.as_bytes()[offset.saturating_sub(80)..])
                     .chars()
                     .take(160)
                     .collect::<String>()

@@ -1,23 +1,24 @@
-//! What each scene is for, played as its chapter asks for it.
+//! Plays each scene as its chapter intends.
 
 use serde_json::{Value, json};
 
 use crate::ask::{act, fresh, read, request, scenes, text};
 
-/// A run, and what it must tell.
+/// A request, and the moments that its run must have.
 pub(crate) struct Story {
     pub(crate) request: Value,
-    /// Names of moments, with a host if that matters, in this order; others may stand between them.
-    tells: &'static [&'static str],
-    /// Names of moments that must not come.
+    /// The moments that must occur in this order, each with a host if that matters. Others may come in
+    /// between.
+    expected: &'static [&'static str],
+    /// The moments that must not occur.
     never: &'static [&'static str],
 }
 
-/// All stories: at least one of each scene.
+/// All stories. Each scene has at least one.
 pub(crate) fn all() -> Vec<Story> {
-    let story = |scene, settings, acts: &[Value], until, tells, never| {
+    let story = |scene, settings, acts: &[Value], until, expected, never| {
         let request = request(scene, 1, settings, acts, until);
-        Story { request, tells, never }
+        Story { request, expected, never }
     };
     let load = |at, every| act(at, "load", json!({ "client": "client", "every": every }));
     let host = |at, what, host| act(at, what, json!({ "host": host }));
@@ -181,16 +182,16 @@ pub(crate) fn all() -> Vec<Story> {
 }
 
 #[test]
-fn every_scene_tells_what_it_is_for() {
+fn every_scene_produces_its_expected_moments() {
     let stories = all();
-    for Story { request, tells, never } in &stories {
+    for Story { request, expected, never } in &stories {
         let run = read(&fresh(request));
         let moments = run["moments"].as_array().expect("a list").iter();
         let moments: Vec<String> =
             moments.map(|moment| format!("{} {}", text(moment, "name"), text(moment, "host"))).collect();
         let is = |moment: &String, name: &str| moment == name || moment.split(' ').next() == Some(name);
         let mut rest = moments.iter();
-        for name in *tells {
+        for name in *expected {
             assert!(rest.any(|moment| is(moment, name)), "{name} is missing in {moments:?}\nof {request}");
         }
         for name in *never {
@@ -204,7 +205,7 @@ fn every_scene_tells_what_it_is_for() {
 }
 
 #[test]
-fn a_scene_is_quiet_until_somebody_acts() {
+fn nothing_happens_in_a_scene_without_actions() {
     for scene in scenes() {
         let run = read(&fresh(&request(text(&scene, "name"), 1, json!({}), &[], 60_000)));
         assert_eq!(run["moments"], json!([]), "{scene}");

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use crate::ask::{act, fresh, read, request, text};
 
 #[test]
-fn what_cannot_be_played_gets_one_sentence() {
+fn an_invalid_request_gets_a_one_sentence_error() {
     let good =
         request("lost-write", 1, json!({}), &[act(1, "kill", json!({ "host": "master" }))], 10).to_string();
     let with = |name: &str, value: Value| {
@@ -62,7 +62,7 @@ fn what_cannot_be_played_gets_one_sentence() {
 }
 
 #[test]
-fn a_terminal_says_what_it_does_not_do() {
+fn the_terminal_explains_why_it_refuses_a_command() {
     for (command, expected) in [
         ("SHUTDOWN NOSAVE", "kill the host instead"),
         ("debug sleep 100", "freeze its host"),
@@ -76,8 +76,8 @@ fn a_terminal_says_what_it_does_not_do() {
         let acts = [act(100, "ask", json!({ "host": "master", "command": command }))];
         let run = read(&fresh(&request("lost-write", 1, json!({}), &acts, 200)));
         assert_eq!(run["answers"].as_array().map(Vec::len), Some(1), "{command}");
-        let said = text(&run["answers"][0], "text");
-        assert!(said.contains(expected) && !said.contains('\n'), "{command}: {said}");
+        let output = text(&run["answers"][0], "text");
+        assert!(output.contains(expected) && !output.contains('\n'), "{command}: {output}");
         let master = &run["states"].as_array().expect("states")[0];
         assert_eq!((text(master, "host"), &master["up"]), ("master", &json!(true)));
     }

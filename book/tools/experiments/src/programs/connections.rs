@@ -1,7 +1,8 @@
-//! A whole node, and clients that choose each byte of each packet. The input has one packet for each second.
+//! A node whose clients control every byte that they send. The input has one packet for each second.
 
 use std::collections::BTreeMap;
 
+use anyhow::Result;
 use core_types::{Millis, show_bytes};
 use node::config::Config;
 use node::{ConnId, Effect, Node, Peer};
@@ -18,7 +19,7 @@ struct Input {
 }
 
 /// Writes `CLIENT sends: BYTES`, then `CLIENT gets: BYTES` or `CLIENT waits`, and `CLIENT is disconnected`.
-pub(super) fn exchange(setup: &Setup<'_>, journal: &mut Journal) -> Result<(), String> {
+pub(super) fn exchange(setup: &Setup<'_>, journal: &mut Journal) -> Result<()> {
     let Input { packets } = setup.input()?;
     let mut node = Node::new(Config::default(), setup.seed, Millis::ZERO);
     // A client with `None` was disconnected, and does not connect again.
@@ -48,9 +49,10 @@ pub(super) fn exchange(setup: &Setup<'_>, journal: &mut Journal) -> Result<(), S
     Ok(())
 }
 
-/// Gives each packet to the decoder of a new connection, because a node does not report the memory of its decoders.
-/// Writes `CLIENT sends N bytes`, and `CLIENT waits: N bytes reserved in all` if the command is incomplete.
-pub(super) fn decoder_memory(setup: &Setup<'_>, journal: &mut Journal) -> Result<(), String> {
+/// Gives each packet to the decoder of a new connection, because a node does not report the memory of its
+/// decoders. Writes `CLIENT sends N bytes`, and `CLIENT waits: N bytes reserved in all` if the command is
+/// incomplete.
+pub(super) fn decoder_memory(setup: &Setup<'_>, journal: &mut Journal) -> Result<()> {
     let Input { packets } = setup.input()?;
     let mut reserved = 0;
     for (now, (client, bytes)) in (1..).map(Millis::from_secs).zip(&packets) {

@@ -1,12 +1,13 @@
-//! A client, a proxy, and a pool of whole nodes on a ring. The input has one action for each second.
+//! A client, a proxy, and a pool of nodes on a hash ring. The input has one action for each second.
 
 mod proxy_host;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use anyhow::{Context, Result, anyhow};
 use core_types::{Endpoint, Frame, Millis};
-use play::stepper::Stop;
+
 use proxy::config::Config;
 use serde::Deserialize;
 use sim::nodes::drills::ScriptedClient;
@@ -30,11 +31,11 @@ struct Input {
 enum Action {
     /// The client sends this command.
     Send(String),
-    /// The client writes so many pages.
+    /// The client writes this many pages.
     WritePages(usize),
-    /// The client asks how many of them exist.
+    /// The client asks how many of the first pages exist.
     CountPages(usize),
-    /// Looks at the servers, to see which one has this key.
+    /// Finds the server that has this key.
     Locate(String),
     /// A new server starts, and the proxy restarts with it in its pool.
     Add(String),
@@ -44,17 +45,13 @@ enum Action {
 struct Pool {
     world: World<'static>,
     servers: Vec<String>,
-    /// The proxy reads this at each start.
+    /// The proxy's configuration, which it reads at each start.
     config: Rc<RefCell<Config>>,
     proxy: HostId,
     client: HostId,
 }
 
-pub(super) fn run(setup: &Setup<'_>, journal: &mut Journal) -> Result<(), String> {
-    play(setup, journal).map_err(|(Stop::Invalid(why) | Stop::Broken(why))| why)
-}
-
-fn play(setup: &Setup<'_>, journal: &mut Journal) -> Result<(), Stop> {
+pub(super) fn run(setup: &Setup<'_>, journal: &mut Journal) -> Result<()> {
     let Input { servers, actions } = setup.input()?;
     let mut pool = Pool::start(servers, setup.seed)?;
     for action in actions {
@@ -66,7 +63,7 @@ fn play(setup: &Setup<'_>, journal: &mut Journal) -> Result<(), Stop> {
 }
 
 impl Pool {
-    fn start(servers: Vec<String>, seed: u64) -> Result<Pool, Stop> {
+    fn start(servers: Vec<String>, seed: u64) -> Result<Pool> {
         let mut world = World::new(seed, Profile::default(), None);
         for name in &servers {
             add_server(&mut world, name);
@@ -79,8 +76,8 @@ impl Pool {
         Ok(Pool { world, servers, config, proxy, client })
     }
 
-    /// Does the action, and returns its line for the journal.
-    fn act(&mut self, action: Action) -> Result<String, Stop> {
+    /// Performs the action, and returns its journal line.
+    fn act(&mut self, action: Action) -> Result<String> {
         Ok(match action {
             Action::Send(command) => format!("{command}: {}", show(&self.send(&command)?)),
             Action::WritePages(count) => {
@@ -107,17 +104,18 @@ impl Pool {
             }
             Action::Kill(name) => {
                 let host = self.world.hosts().find(|id| self.world.name(*id) == name);
-                self.world.inflict(Fault::Kill(host.ok_or_else(|| format!("there is no host `{name}`"))?))?;
+                self.world
+                    .inflict(Fault::Kill(host.with_context(|| format!("there is no host `{name}`"))?))?;
                 format!("killed {name}")
             }
         })
     }
 
-    fn send(&mut self, command: &str) -> Result<Frame, Stop> {
+    fn send(&mut self, command: &str) -> Result<Frame> {
         let client = self.client;
         let reply =
             |world: &World<'_>| Some(world.get::<ScriptedClient>(client)?.said().last()?.answer.clone()?.1);
-        self.world.act(client, |customer: &mut ScriptedClient, io| customer.say(io, command))?;
+        self.world.act(client, |client: &mut ScriptedClient, io| client.say(io, command))?;
         self.world.run_to(PACE, "The proxy answers.", |world| reply(world).is_some())?;
         Ok(reply(&self.world).expect("the world has run until the reply came"))
     }
@@ -129,13 +127,13 @@ fn add_server(world: &mut World<'_>, name: &str) -> HostId {
     })
 }
 
-fn proxy_config(servers: &[String]) -> Result<Config, String> {
+fn proxy_config(servers: &[String]) -> Result<Config> {
     let servers: Vec<_> = servers.iter().map(|name| format!("{name}:{PORT}:1 {name}")).collect();
     Config::parse(&format!("[shop]\nlisten = 'proxy:{PORT}'\nhash = 'md5'\nservers = {servers:?}"))
-        .map_err(|error| error.to_string())
+        .map_err(|error| anyhow!("{error}"))
 }
 
-/// A reply on one line.
+/// Formats a reply on one line.
 fn show(reply: &Frame) -> String {
     match reply {
         Frame::Array(values) => values.iter().map(show).collect::<Vec<_>>().join(", "),

@@ -1,11 +1,11 @@
-//! How numbers are written.
+//! Formats numbers with their units.
 
 use super::Unit;
 
 const KIB: f64 = 1024.0;
 
 impl Unit {
-    /// `value` as a person writes it, with its unit: three digits say enough.
+    /// Formats `value` with this unit, to about three significant digits.
     pub fn show(self, value: f64) -> String {
         match self {
             Unit::Number => number(value),
@@ -18,7 +18,7 @@ impl Unit {
         }
     }
 
-    /// True if its numbers grow by factors of two rather than ten.
+    /// Whether the unit scales by powers of two rather than ten.
     pub fn is_binary(self) -> bool {
         matches!(self, Unit::Bytes | Unit::BytesPerSecond)
     }
@@ -28,7 +28,7 @@ fn bytes(value: f64) -> String {
     let (mut value, mut names) = (value, ["B", "KiB", "MiB", "GiB", "TiB"].iter());
     let mut name = names.next().expect("a first name");
     for larger in names {
-        // Rounded, it would be written as 1024 of the smaller unit.
+        // From 1023.5 on, rounding would give 1024 of the smaller unit.
         if value.abs() < KIB - 0.5 {
             break;
         }
@@ -73,14 +73,14 @@ fn number(value: f64) -> String {
     text
 }
 
-/// Three digits, without zeroes that say nothing.
+/// Rounds to about three digits, and removes trailing zeroes after the decimal point.
 fn digits(value: f64) -> String {
-    let places = match value.abs() {
+    let decimals = match value.abs() {
         large if large >= 99.95 => 0,
         middle if middle >= 9.995 => 1,
         _ => 2,
     };
-    let text = format!("{value:.places$}");
+    let text = format!("{value:.decimals$}");
     match text.contains('.') {
         true => text.trim_end_matches('0').trim_end_matches('.').to_string(),
         false => text,
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_written_as_a_person_would() {
+    fn numbers_are_rounded_and_get_a_fitting_unit() {
         for (unit, value, shown) in [
             (Unit::Bytes, 0.0, "0 B"),
             (Unit::Bytes, 1023.0, "1023 B"),

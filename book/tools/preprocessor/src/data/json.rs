@@ -1,5 +1,6 @@
-//! Recordings as JSON: one event, one series or one row per line, so that two of them can be compared.
+//! Recordings as JSON, with one event, series or row per line, so that diffs are readable.
 
+use anyhow::{Error, Result, anyhow};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -8,7 +9,7 @@ use trace::Trace;
 use super::{Plot, Recording, Table};
 
 impl Recording {
-    /// The text of its file. Ends with a line break.
+    /// The content of the recording's file, with a final newline.
     pub fn to_json(&self) -> String {
         match self {
             Recording::Run(trace) => trace.to_json(),
@@ -20,27 +21,27 @@ impl Recording {
     /// Reads what [`Recording::to_json`] wrote.
     ///
     /// # Errors
-    /// What is wrong with it, in words.
-    pub fn from_json(text: &str) -> Result<Recording, String> {
-        let value: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    /// If the text is not a valid recording.
+    pub fn from_json(text: &str) -> Result<Recording> {
+        let value: Value = serde_json::from_str(text)?;
         match value.get("kind").and_then(Value::as_str) {
-            None => Trace::from_json(text).map(Recording::Run),
+            None => Trace::from_json(text).map(Recording::Run).map_err(Error::msg),
             Some("plot") => read(value, Plot::check),
             Some("table") => read(value, Table::check),
-            Some(other) => Err(format!("a recording of unknown kind \"{other}\"")),
+            Some(other) => Err(anyhow!("a recording of unknown kind \"{other}\"")),
         }
     }
 }
 
 fn read<T: DeserializeOwned + Into<Recording>>(
     value: Value,
-    check: fn(&T) -> Result<(), String>,
-) -> Result<Recording, String> {
-    let content = serde_json::from_value(value).map_err(|error| error.to_string())?;
+    check: fn(&T) -> Result<()>,
+) -> Result<Recording> {
+    let content = serde_json::from_value(value)?;
     check(&content).map(|()| content.into())
 }
 
-/// One line for each field, and for each element of a field that is a list of lists or objects.
+/// Writes one line for each field, and for each element of a list of lists or objects.
 fn lines(kind: &str, content: &impl Serialize) -> String {
     let mut value = serde_json::to_value(content).expect("plain data");
     shorten_numbers(&mut value);
@@ -60,7 +61,7 @@ fn lines(kind: &str, content: &impl Serialize) -> String {
     text
 }
 
-/// A number that is whole is written without `.0`.
+/// Makes integers serialise without `.0`.
 fn shorten_numbers(value: &mut Value) {
     match (value.as_f64(), value) {
         (Some(number), value) if number == number as i64 as f64 => *value = json!(number as i64),
@@ -94,7 +95,7 @@ mod tests {
         });
         for recording in [plot.into(), bars.into(), table.into(), Recording::Run(Trace::new("d"))] {
             let text = recording.to_json();
-            assert_eq!(Recording::from_json(&text), Ok(recording), "{text}");
+            assert_eq!(Recording::from_json(&text).unwrap(), recording, "{text}");
         }
     }
 
@@ -109,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_shown_is_an_error() {
+    fn invalid_recordings_are_rejected() {
         for wrong in [
             r#"{"kind":"pie"}"#,
             r#"{"kind":"table","title":"","columns":[{"name":"a"}],"rows":[]}"#,

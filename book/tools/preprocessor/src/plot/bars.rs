@@ -1,4 +1,5 @@
-//! Plots with bars. They lie on their side: a category's name has a row of its own above its bars, however long it is.
+//! Bar charts. Bars are horizontal, and each category's name has its own row above them, so names can be
+//! long.
 
 use super::scale::Scale;
 use super::{Canvas, ROW, WIDTH, width};
@@ -6,34 +7,36 @@ use crate::data::{Plot, Shape};
 
 /// Thickness of a bar.
 const BAR: f64 = 15.0;
-/// An emptier stretch between categories.
+/// The space between categories.
 const GAP: f64 = 8.0;
 
 pub(super) fn draw(canvas: &mut Canvas, plot: &Plot) {
-    let values = |place: usize| {
-        let points =
-            plot.series.iter().map(move |series| series.points.iter().find(|point| point.0 == place as f64));
+    let values = |category: usize| {
+        let points = plot
+            .series
+            .iter()
+            .map(move |series| series.points.iter().find(|point| point.0 == category as f64));
         points.map(|point| point.map(|point| point.1))
     };
-    let sum = |place: usize| values(place).flatten().sum::<f64>();
-    let longest = |place: usize| values(place).flatten().fold(0.0, f64::max);
-    let places = 0..plot.categories.len();
+    let sum = |category: usize| values(category).flatten().sum::<f64>();
+    let longest = |category: usize| values(category).flatten().fold(0.0, f64::max);
+    let categories = 0..plot.categories.len();
     let ends: Vec<f64> = match plot.shape {
-        Shape::Stacked => places.clone().map(sum).collect(),
-        _ => places.clone().map(longest).collect(),
+        Shape::Stacked => categories.clone().map(sum).collect(),
+        _ => categories.clone().map(longest).collect(),
     };
-    // Room for the number that stands behind the longest bar.
+    // Reserve space for the number after the longest bar.
     let written =
         plot.series.iter().flat_map(|series| &series.points).map(|point| point.1).chain(ends.clone());
-    let room = written.map(|value| width(&plot.y.unit.show(value))).fold(0.0, f64::max) + 12.0;
-    let scale = Scale::new(&plot.y, ends.iter().copied().chain([0.0]), 4, true).between(1.0, WIDTH - room);
+    let margin = written.map(|value| width(&plot.y.unit.show(value))).fold(0.0, f64::max) + 12.0;
+    let scale = Scale::new(&plot.y, ends.iter().copied().chain([0.0]), 4, true).between(1.0, WIDTH - margin);
 
     let (top, first_bar) = (canvas.y, canvas.shapes.len());
-    for place in places {
+    for category in categories {
         canvas.y += ROW;
-        canvas.text("plot-category", "start", 0.0, canvas.y - 3.0, &plot.categories[place], 1.0);
+        canvas.text("plot-category", "start", 0.0, canvas.y - 3.0, &plot.categories[category], 1.0);
         let mut from = 0.0;
-        for (index, value) in values(place).enumerate() {
+        for (index, value) in values(category).enumerate() {
             let Some(value) = value else { continue };
             let (left, right) = (scale.at(from), scale.at(from + value));
             canvas.begin(plot, index);

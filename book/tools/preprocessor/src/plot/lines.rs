@@ -1,4 +1,4 @@
-//! Plots with two axes.
+//! Line and step plots.
 
 use std::fmt::Write;
 
@@ -8,8 +8,8 @@ use crate::data::{Plot, Series, Shape, Which};
 
 /// Height of the area with the lines.
 const AREA: f64 = 210.0;
-/// With more points than this a series is drawn without marks at them.
-const MARKED: usize = 24;
+/// A series with more points than this is drawn without markers.
+const MAX_MARKERS: usize = 24;
 
 pub(super) fn draw(canvas: &mut Canvas, plot: &Plot) {
     let points = || plot.series.iter().flat_map(|series| &series.points);
@@ -42,7 +42,8 @@ pub(super) fn draw(canvas: &mut Canvas, plot: &Plot) {
     canvas.y += 8.0;
 }
 
-/// Lines across with their words: those of upright ones each in a row of its own above, so that they cannot meet.
+/// Draws the marks. Each vertical mark has its label in a separate row above the plot, so that labels cannot
+/// overlap.
 fn marks(
     canvas: &mut Canvas,
     plot: &Plot,
@@ -57,10 +58,10 @@ fn marks(
                 let at = x.at(mark.at);
                 row += ROW;
                 canvas.line("plot-mark", (at, row - 4.0), (at, bottom), STYLE);
-                let room = WIDTH - at - CHAR;
-                let (anchor, place) =
-                    if width(&mark.label) <= room { ("start", at + 5.0) } else { ("end", at - 5.0) };
-                canvas.text("plot-mark-label", anchor, place, row, &mark.label, 0.9);
+                let space = WIDTH - at - CHAR;
+                let (anchor, position) =
+                    if width(&mark.label) <= space { ("start", at + 5.0) } else { ("end", at - 5.0) };
+                canvas.text("plot-mark-label", anchor, position, row, &mark.label, 0.9);
             }
             Which::Y if y.covers(mark.at) => {
                 let at = y.at(mark.at);
@@ -74,9 +75,9 @@ fn marks(
 
 fn path(canvas: &mut Canvas, shape: Shape, index: usize, series: &Series, (x, y): (&Scale, &Scale)) {
     let mut d = String::new();
-    for (place, &(across, up)) in series.points.iter().enumerate() {
+    for (position, &(across, up)) in series.points.iter().enumerate() {
         let (across, up) = (x.at(across), y.at(up));
-        let _ = match (place, shape) {
+        let _ = match (position, shape) {
             (0, _) => write!(d, "M{across:.1} {up:.1}"),
             (_, Shape::Steps) => write!(d, "H{across:.1}V{up:.1}"),
             _ => write!(d, "L{across:.1} {up:.1}"),
@@ -87,7 +88,7 @@ fn path(canvas: &mut Canvas, shape: Shape, index: usize, series: &Series, (x, y)
         "<path class=\"plot-line\" d=\"{d}\" stroke-linejoin=\"round\" {}/>",
         dashes(index, series)
     );
-    if !series.formula && series.points.len() <= MARKED {
+    if !series.formula && series.points.len() <= MAX_MARKERS {
         for &(across, up) in &series.points {
             canvas.point(index, (x.at(across), y.at(up)));
         }

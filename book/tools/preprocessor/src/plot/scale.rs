@@ -1,4 +1,4 @@
-//! From numbers to places, and where the ticks are.
+//! Maps values to coordinates, and chooses the ticks.
 
 use crate::data::Axis;
 
@@ -7,14 +7,14 @@ pub(super) struct Scale {
     /// The numbers that get a tick, in order.
     pub(super) ticks: Vec<f64>,
     log: bool,
-    /// The numbers at both ends, and their places.
+    /// The value and the coordinate at each end.
     from: (f64, f64),
     to: (f64, f64),
 }
 
 impl Scale {
-    /// A scale for `values`, with about `count` ticks. Places are still to be set, with [`Scale::between`]. If it is
-    /// `tight` it ends with the values and not at a tick.
+    /// A scale for `values` with about `count` ticks. [`Scale::between`] sets its coordinates. A `tight`
+    /// scale ends at the last value instead of at a tick.
     pub(super) fn new(axis: &Axis, values: impl Iterator<Item = f64>, count: usize, tight: bool) -> Scale {
         let (low, high) =
             values.fold((f64::MAX, f64::MIN), |(low, high), value| (low.min(value), high.max(value)));
@@ -28,14 +28,14 @@ impl Scale {
         Scale { ticks, log: axis.log, from: (first, 0.0), to: (last, 1.0) }
     }
 
-    /// The same scale from one place to another.
+    /// Sets the coordinates of both ends.
     pub(super) fn between(mut self, from: f64, to: f64) -> Scale {
         self.from.1 = from;
         self.to.1 = to;
         self
     }
 
-    /// The place of a number.
+    /// The coordinate of a value.
     pub(super) fn at(&self, value: f64) -> f64 {
         let measure = |value: f64| if self.log { value.log2() } else { value };
         let span = measure(self.to.0) - measure(self.from.0);
@@ -49,7 +49,7 @@ impl Scale {
     }
 }
 
-/// Multiples of a round number. They begin at zero, unless all values are far from it.
+/// Ticks at multiples of a round number. They begin at zero, unless all values are far from it.
 fn multiples(axis: &Axis, low: f64, high: f64, count: usize) -> Vec<f64> {
     let low = if low >= 0.0 && low <= high * 0.4 { 0.0 } else { low };
     let span = if high > low { high - low } else { high.abs().max(1.0) };
@@ -62,10 +62,10 @@ fn multiples(axis: &Axis, low: f64, high: f64, count: usize) -> Vec<f64> {
         ten * factor.unwrap_or(10.0)
     };
     let (from, to) = ((low / step).floor() as i64, (high / step - 1e-9).ceil() as i64);
-    (from..=to.max(from + 1)).map(|place| place as f64 * step).collect()
+    (from..=to.max(from + 1)).map(|index| index as f64 * step).collect()
 }
 
-/// Powers of two or ten, at equal distances.
+/// Evenly spaced ticks at powers of two or ten.
 fn powers(axis: &Axis, low: f64, high: f64, count: usize) -> Vec<f64> {
     let base: f64 = if axis.unit.is_binary() { 2.0 } else { 10.0 };
     let power = |value: f64| value.log2() / base.log2();
@@ -73,7 +73,7 @@ fn powers(axis: &Axis, low: f64, high: f64, count: usize) -> Vec<f64> {
     let to = to.max(from + 1);
     let stride = ((to - from) as usize).div_ceil(count).max(1);
     let ticks = (to - from) as usize;
-    (0..=ticks.div_ceil(stride)).map(|place| base.powi(from + (place * stride) as i32)).collect()
+    (0..=ticks.div_ceil(stride)).map(|index| base.powi(from + (index * stride) as i32)).collect()
 }
 
 #[cfg(test)]
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn places_follow_the_numbers() {
+    fn values_map_to_proportional_coordinates() {
         let scale =
             Scale::new(&Axis::new("", Unit::Number), [0.0, 8.0].into_iter(), 5, true).between(100.0, 20.0);
         assert_eq!([0.0, 4.0, 8.0].map(|value| scale.at(value)), [100.0, 60.0, 20.0]);

@@ -1,5 +1,5 @@
-//! The three architectures on the same work: 20 clients and 10,000 keys on three servers. Who decides is the code of the
-//! labs; here messages are counted.
+//! Compares three architectures on the same workload: 20 clients and 10,000 keys on three servers. The labs'
+//! code makes the decisions, and this module counts the messages.
 
 use std::collections::BTreeSet;
 
@@ -13,13 +13,13 @@ const CLIENTS: usize = 20;
 const PROXIES: usize = 2;
 const KEYS: usize = 10_000;
 const SERVERS: usize = 3;
-/// Commands with so many keys, and how many of them.
-const TOGETHER: usize = 10;
-/// A proxy ejects a server after so many failures.
+/// The number of keys in one `MGET`.
+const MGET_KEYS: usize = 10;
+/// A proxy ejects a server after this many failures.
 const FAILURES: u32 = 3;
-const MGETS: usize = KEYS / TOGETHER;
+const MGETS: usize = KEYS / MGET_KEYS;
 
-/// One of the costs.
+/// Selects one of the costs.
 type Cost = fn(&Costs) -> usize;
 
 /// What one architecture costs.
@@ -27,23 +27,23 @@ type Cost = fn(&Costs) -> usize;
 struct Costs {
     /// Requests on the wire for a `GET` of each key.
     gets: usize,
-    /// Connections at one server, at most.
+    /// The largest number of connections at one server.
     connections: usize,
     /// Requests on the wire for the `MGET`s.
     mgets: usize,
     /// How many `MGET`s a client cannot send as they are.
     refused: usize,
-    /// A fourth server joins: keys that live elsewhere,
+    /// Keys that move when a fourth server joins.
     moved: usize,
-    /// those of them that are not found there,
+    /// Moved keys that are not found at their new server.
     lost: usize,
-    /// the parties that must be given a new configuration,
+    /// Processes that need a new configuration after the join.
     reconfigured: usize,
-    /// and the requests on the wire for a `GET` of each key.
+    /// Requests on the wire for a `GET` of each key after the join.
     after_join: usize,
-    /// One of three servers dies: of a `GET` of each key so many fail,
+    /// `GET`s that fail after one of three servers dies.
     failed: usize,
-    /// and so many do not find their key.
+    /// `GET`s that miss their key after one of three servers dies.
     not_found: usize,
 }
 
@@ -87,36 +87,36 @@ fn pool(servers: usize, auto_eject: bool) -> Pool {
     Pool::new(compare::servers(servers), Distribution::Ketama, hash, None, settings)
 }
 
-fn place(pool: &Pool, key: &[u8]) -> usize {
+fn server_of(pool: &Pool, key: &[u8]) -> usize {
     pool.server_of(key).expect("one of them is in")
 }
 
-/// What an `MGET` becomes: one request for each server that has something of it.
+/// The number of requests for an `MGET`: one for each server that has some of its keys.
 fn parts(pool: &Pool, first: usize) -> usize {
     let mut command = ArgsBuf::from_parts([b"MGET"]);
-    (first..first + TOGETHER).for_each(|number| command.push(&key(number)));
-    match route(command.as_args(), |key| place(pool, key)) {
+    (first..first + MGET_KEYS).for_each(|number| command.push(&key(number)));
+    match route(command.as_args(), |key| server_of(pool, key)) {
         Route::Forward(_) => 1,
         Route::Split { parts, .. } => parts.len(),
         other => unreachable!("an MGET is divided: {other:?}"),
     }
 }
 
-/// The busiest server of these connections.
+/// The number of connections at the busiest server.
 fn busiest(connections: &BTreeSet<(usize, usize)>) -> usize {
     let of = |server| connections.iter().filter(|(_, other)| *other == server).count();
     (0..SERVERS).map(of).max().unwrap_or(0)
 }
 
-/// How many keys live elsewhere once there is a fourth server. Nobody takes them there.
+/// The number of keys that map to another server once a fourth one joins. Their data is not migrated.
 fn moved(before: &Pool, after: &Pool) -> usize {
-    keys().filter(|(_, key)| place(before, key) != place(after, key)).count()
+    keys().filter(|(_, key)| server_of(before, key) != server_of(after, key)).count()
 }
 
 fn on_a_ring() -> Costs {
     let (three, four) = (pool(SERVERS, false), pool(SERVERS + 1, false));
-    let connections = keys().map(|(client, key)| (client, place(&three, &key))).collect();
-    let divided: Vec<usize> = (0..MGETS).map(|number| parts(&three, number * TOGETHER)).collect();
+    let connections = keys().map(|(client, key)| (client, server_of(&three, &key))).collect();
+    let divided: Vec<usize> = (0..MGETS).map(|number| parts(&three, number * MGET_KEYS)).collect();
     let moved = moved(&three, &four);
     Costs {
         gets: KEYS,
@@ -127,35 +127,35 @@ fn on_a_ring() -> Costs {
         lost: moved,
         reconfigured: CLIENTS,
         after_join: KEYS,
-        // Nobody has told the clients yet.
-        failed: keys().filter(|(_, key)| place(&three, key) == SERVERS - 1).count(),
+        // The clients still have the old server list.
+        failed: keys().filter(|(_, key)| server_of(&three, key) == SERVERS - 1).count(),
         not_found: 0,
     }
 }
 
 fn by_proxy() -> Costs {
     let (three, four) = (pool(SERVERS, true), pool(SERVERS + 1, true));
-    let connections = keys().map(|(client, key)| (client % PROXIES, place(&three, &key))).collect();
+    let connections = keys().map(|(client, key)| (client % PROXIES, server_of(&three, &key))).collect();
     let moved = moved(&three, &four);
     let (mut failed, mut not_found) = (0, 0);
     let mut pools = vec![three.clone(); PROXIES];
     for (client, key) in keys() {
         let pool = &mut pools[client % PROXIES];
-        let server = place(pool, &key);
+        let server = server_of(pool, &key);
         if server == SERVERS - 1 {
-            // So short a time that nobody is tried again.
+            // Time stands still, so an ejected server is never retried.
             pool.failed(Millis(1), server);
             failed += 1;
         } else {
             pool.answered(server);
-            not_found += usize::from(server != place(&three, &key));
+            not_found += usize::from(server != server_of(&three, &key));
         }
     }
     assert!(pools.iter().all(|pool| !Health::is_in(pool.health(SERVERS - 1))));
     Costs {
         gets: 2 * KEYS,
         connections: busiest(&connections),
-        mgets: (0..MGETS).map(|number| 1 + parts(&three, number * TOGETHER)).sum(),
+        mgets: (0..MGETS).map(|number| 1 + parts(&three, number * MGET_KEYS)).sum(),
         refused: 0,
         moved,
         lost: moved,
@@ -166,15 +166,15 @@ fn by_proxy() -> Costs {
     }
 }
 
-/// A cluster: whose each slot is, and who is dead. Replica `n` of master `n` is number `n + 10`.
+/// A model of a cluster. The replica of master `n` is node `n + 10`.
 struct Cluster {
     owner: Vec<usize>,
     dead: Option<usize>,
-    /// Who has the keys of each slot.
+    /// The nodes that have the keys of each slot.
     holders: Vec<Vec<usize>>,
 }
 
-/// What came of a `GET` of each key.
+/// The result of a `GET` of each key.
 #[derive(Default)]
 struct Read {
     requests: usize,
@@ -196,7 +196,7 @@ impl Cluster {
         Cluster { owner, dead: None, holders }
     }
 
-    /// `CLUSTER SETSLOT` and `MIGRATE`, for one slot: its keys go along.
+    /// Moves one slot with its keys, as `CLUSTER SETSLOT` and `MIGRATE` do.
     fn migrate(&mut self, slot: usize, to: usize) {
         self.owner[slot] = to;
         self.holders[slot] = vec![to, to + 10];
@@ -208,7 +208,7 @@ impl Cluster {
         self.owner.iter_mut().filter(|owner| **owner == dead).for_each(|owner| *owner = dead + 10);
     }
 
-    /// What a client reads when it asks for the table.
+    /// The slot table that a client gets.
     fn topology(&self) -> Topology {
         let mut shards: Vec<Shard> = Vec::new();
         for (slot, owner) in self.owner.iter().enumerate() {
@@ -280,10 +280,10 @@ fn in_a_cluster() -> Costs {
     let gets = cluster.get_all(&mut caches).requests;
     let connections = keys().map(|(client, key)| (client, cluster.owner[key_slot(&key).index()])).collect();
 
-    // An MGET as it is, and what becomes of it if a library takes it apart: one command for each slot.
+    // Count the `MGET`s that are refused, and the commands if a library splits them by slot.
     let (mut mgets, mut refused) = (0, 0);
-    for first in (0..KEYS).step_by(TOGETHER) {
-        let slots: Vec<Slot> = (first..first + TOGETHER).map(|number| key_slot(&key(number))).collect();
+    for first in (0..KEYS).step_by(MGET_KEYS) {
+        let slots: Vec<Slot> = (first..first + MGET_KEYS).map(|number| key_slot(&key(number))).collect();
         let node = cluster.owner[slots[0].index()];
         refused += usize::from(
             cluster.ask(node, &Asked::about(slots.clone(), true)) == solution_8::Route::CrossSlot,
@@ -291,7 +291,7 @@ fn in_a_cluster() -> Costs {
         mgets += slots.into_iter().collect::<BTreeSet<Slot>>().len();
     }
 
-    // The last quarter of each master's slots goes to a fourth. Its keys go along.
+    // The last quarter of each master's slots migrates to a fourth master.
     let mut grown = Cluster::new();
     for range in compare::even(SERVERS) {
         let count = range.last.index() - range.first.index() + 1;
@@ -324,16 +324,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_pays_in_its_own_coin() {
+    fn each_architecture_has_its_expected_costs() {
         let [ring, proxy, cluster] = [on_a_ring(), by_proxy(), in_a_cluster()];
-        // The proxy: every request twice, few connections.
+        // A proxy doubles the requests, but needs few connections.
         assert_eq!((ring.gets, proxy.gets, cluster.gets), (KEYS, 2 * KEYS, KEYS + CLIENTS));
         assert_eq!((ring.connections, proxy.connections, cluster.connections), (CLIENTS, PROXIES, CLIENTS));
-        // The ring's keys are elsewhere and nobody has taken them there; the cluster's have moved.
+        // With a ring, moved keys are lost. A cluster migrates them.
         assert!(ring.moved == proxy.moved && ring.lost == ring.moved && ring.moved > KEYS / 5);
         assert!(cluster.moved > KEYS / 5 && cluster.lost == 0);
         assert!(cluster.after_join > KEYS, "somebody must have been redirected");
-        // A death: errors, misses, or neither.
+        // A dead server causes errors with a ring, misses with a proxy, and neither in a cluster.
         assert!(ring.failed > KEYS / 5 && ring.not_found == 0);
         assert!(proxy.failed == PROXIES * FAILURES as usize && proxy.not_found > KEYS / 5);
         assert_eq!((cluster.failed, cluster.not_found), (0, 0));

@@ -1,5 +1,5 @@
-//! What gossip costs and how fast it is, from the runs at size. Those take minutes and are kept in a file; here the small
-//! ones among them are run again.
+//! The bandwidth and speed of gossip in large clusters. These runs take minutes, so their results are stored
+//! in a file. Only the small ones are repeated here, to check that file.
 
 use core_types::Millis;
 use sim::nodes::experiments::gossip::record::{Outcome, Run, of, plan};
@@ -8,7 +8,7 @@ use solution_7::Plan;
 
 use chapters::data::{Axis, Cell, Plot, Recording, Shape, Table, Unit};
 
-/// Numbers of the runs at size.
+/// The plots and tables of the large runs.
 pub(super) fn all() -> Vec<(&'static str, Recording)> {
     let differences: Vec<String> = plan().into_iter().filter_map(Run::difference).collect();
     assert!(
@@ -39,7 +39,7 @@ fn deaths(run: Run) -> Vec<Detection> {
     }
 }
 
-/// 200 nodes on 20 machines, beside what was published.
+/// The traffic of 200 nodes on 20 machines, compared with published figures.
 fn bandwidth() -> Table {
     let sizes = [TIMEOUT, Millis::from_secs(20)].map(|timeout| of(200, timeout));
     let mut table = Table::new(
@@ -64,7 +64,7 @@ fn bandwidth() -> Table {
     table
 }
 
-/// What one node sends, against how many there are.
+/// The traffic of one node, by cluster size.
 fn bandwidth_curve() -> Plot {
     const SIZES: [usize; 6] = [6, 20, 50, 100, 200, 300];
     let sends = |nodes: usize, hearsay| {
@@ -72,8 +72,8 @@ fn bandwidth_curve() -> Plot {
         let Traffic { out, inside, .. } = traffic(Run::Bare(size, hearsay));
         (nodes as f64, (out + inside) * 8.0 * size.machines as f64 / nodes as f64)
     };
-    // All of them on machines of their own: everything it sends goes out.
-    let most = |nodes: usize| (nodes as f64, Plan::new(nodes, 1, TIMEOUT).bits_out());
+    // With one node on each machine, all traffic leaves the machine.
+    let upper_bound = |nodes: usize| (nodes as f64, Plan::new(nodes, 1, TIMEOUT).bits_out());
     Plot::new(
         "What one node sends",
         Shape::Lines,
@@ -81,11 +81,11 @@ fn bandwidth_curve() -> Plot {
         Axis::log("sent by one node, timeout 15 s", Unit::BitsPerSecond),
     )
     .series("no ping saved", [20, 50, 100, 200].map(|nodes| sends(nodes, Hearsay::Ignored)))
-    .formula("at most", SIZES.map(most))
+    .formula("at most", SIZES.map(upper_bound))
     .series("pings saved by gossip", SIZES.map(|nodes| sends(nodes, Hearsay::Believed)))
 }
 
-/// From a death until it is known, against how many nodes there are.
+/// The time until a dead node is detected, by cluster size.
 fn spread() -> Plot {
     let runs = plan().into_iter().filter_map(|run| match run {
         Run::Deaths(size, _) => Some((size.nodes as f64, deaths(run))),

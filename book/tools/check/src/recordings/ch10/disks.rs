@@ -1,4 +1,4 @@
-//! What a slow disk costs: the time of a write, and that of an election.
+//! The effect of a slow disk on writes and on elections.
 
 use anyhow::Result;
 use core_types::{Endpoint, Millis, Role};
@@ -9,7 +9,7 @@ use sim::{HostId, Profile, World};
 use crate::recordings::script::{Run, Scripts};
 use chapters::data::{Cell, Table, Unit};
 
-/// How long a write waits for its `OK`, by what is promised and what the disk takes.
+/// How long a write waits for its `OK`, by `appendfsync` policy and disk latency.
 pub(super) fn slow_disk() -> Table {
     let mut table = Table::new(
         "How long a write waits for its OK",
@@ -22,50 +22,52 @@ pub(super) fn slow_disk() -> Table {
         ],
     );
     for (name, fsync) in [("`always`", Fsync::Always), ("`everysec`", Fsync::EverySec), ("`no`", Fsync::No)] {
-        let [a, b, c, d] = PACES.map(|pace| Cell::from(slowest(fsync, Busy::All(Millis(pace)))[0].0));
+        let [a, b, c, d] =
+            LATENCIES.map(|latency| Cell::from(slowest(fsync, Slow::All(Millis(latency)))[0].0));
         table = table.row([name.into(), a, b, c, d]);
     }
     for (name, fsync) in [("`always`", Fsync::Always), ("`everysec`", Fsync::EverySec)] {
-        let [a, b, c, d] = PACES.map(|pace| Cell::from(slowest(fsync, Busy::Syncs(Millis(pace)))[0].0));
+        let [a, b, c, d] =
+            LATENCIES.map(|latency| Cell::from(slowest(fsync, Slow::Syncs(Millis(latency)))[0].0));
         table = table.row([format!("{name}, if only `fsync` takes so long").into(), a, b, c, d]);
     }
-    for (place, name) in [(1, "`always`: a `PING` behind a write"), (2, "`always`: a `PING` between two")] {
+    for (index, name) in [(1, "`always`: a `PING` behind a write"), (2, "`always`: a `PING` between two")] {
         let [a, b, c, d] =
-            PACES.map(|pace| Cell::from(slowest(Fsync::Always, Busy::All(Millis(pace)))[place].0));
+            LATENCIES.map(|latency| Cell::from(slowest(Fsync::Always, Slow::All(Millis(latency)))[index].0));
         table = table.row([name.into(), a, b, c, d]);
     }
     table
 }
 
-/// What takes so long.
+/// Which disk operations are slow.
 #[derive(Clone, Copy)]
-enum Busy {
-    /// Whatever the disk is asked for: the system has no memory to spare.
+enum Slow {
+    /// All operations, as when the system has no memory left for its page cache.
     All(Millis),
-    /// Only to have it on the disk itself.
+    /// Only `fsync`.
     Syncs(Millis),
 }
 
-/// How long a disk takes for each thing.
-const PACES: [u64; 4] = [1, 50, 500, 3000];
+/// The disk latencies in milliseconds.
+const LATENCIES: [u64; 4] = [1, 50, 500, 3000];
 
-/// The longest of twenty writes, one every 700 ms; of twenty pings that somebody else sends behind them; and of twenty that
-/// are sent when no write is under way.
-fn slowest(fsync: Fsync, busy: Busy) -> [Millis; 3] {
+/// The worst latency of twenty writes, one every 700 ms; of a second client's pings right after them; and of
+/// its pings between writes.
+fn slowest(fsync: Fsync, slow_operations: Slow) -> [Millis; 3] {
     let mut world = World::new(1, Profile::calm(), None);
     let settings = Config { appendonly: true, appendfsync: fsync, ..config(None) };
     let node = world.add("node", &[PORT], move |boot| {
         let mut host = NodeHost::with_files(settings.clone(), boot);
-        match busy {
-            Busy::All(pace) => host = host.with_slow_disk((pace, pace), 1),
-            Busy::Syncs(pace) => host.slow_syncs(pace),
+        match slow_operations {
+            Slow::All(latency) => host = host.with_slow_disk((latency, latency), 1),
+            Slow::Syncs(latency) => host.slow_syncs(latency),
         }
         host
     });
     let [writer, checker] = ["writer", "checker"]
         .map(|name| world.add(name, &[], |boot| Client::new(Endpoint::new("node", PORT), boot)));
     world.start(node).expect("no rule is broken");
-    // It makes its files first, each a matter of some of those times.
+    // The node first creates its files, which takes several slow operations.
     pass(&mut world, 40_000);
     for client in [writer, checker] {
         world.start(client).expect("no rule is broken");
@@ -84,7 +86,7 @@ fn slowest(fsync: Fsync, busy: Busy) -> [Millis; 3] {
         let between = say(&mut world, checker, "PING");
         await_answer(&mut world, checker, between);
         let took = [took[0], took[1], world.now().since(begin)];
-        longest = std::array::from_fn(|place| longest[place].max(took[place]));
+        longest = std::array::from_fn(|index| longest[index].max(took[index]));
         pass(&mut world, 700);
     }
     longest
@@ -94,7 +96,7 @@ fn pass(world: &mut World<'_>, millis: u64) {
     world.run_for(Millis(millis)).expect("no rule is broken");
 }
 
-/// Sends a command, and says how many answers the client has when this one is answered.
+/// Sends a command. Returns the client's reply count once this command is answered.
 fn say(world: &mut World<'_>, client: HostId, command: &str) -> u64 {
     let sent = world.act(client, |client: &mut Client, io| client.send(io, command));
     assert_eq!(sent.expect("no rule is broken"), Some(true), "it is connected");
@@ -109,7 +111,8 @@ fn await_answer(world: &mut World<'_>, client: HostId, answers: u64) {
     }
 }
 
-/// How long after its master's death a replica has its place, by whose disk is slow and what it takes for each sync.
+/// The time from a master's death until its replica is promoted, by which disks are slow and their `fsync`
+/// latency.
 pub(super) fn election(scripts: &Scripts) -> Result<Table> {
     let mut table = Table::new(
         "How long an election takes",
@@ -134,9 +137,10 @@ pub(super) fn election(scripts: &Scripts) -> Result<Table> {
     Ok(table)
 }
 
-/// A dies. How long after that its replica is a master; `None` if it is not within two minutes.
+/// Kills A, and returns the time until its replica is a master, or `None` after two minutes.
 fn elected(run: &mut Run<'_>, slow: &[&str], each: Millis) -> Result<Option<Millis>> {
-    // A process writes its file anew the first time, and overwrites it from then on. These have run for a while.
+    // A node's first save creates `nodes.conf`, and later ones overwrite it. Save once, as long-running nodes
+    // would have.
     for name in ["A", "B", "C", "a", "b", "c"] {
         run.order(name, "CLUSTER SAVECONFIG")?;
     }

@@ -1,4 +1,4 @@
-//! What a cluster's gossip costs, and what it costs to take a master off its machine.
+//! The bandwidth of gossip, and the cost of taking a master out of service.
 
 use anyhow::{Context, Result};
 use core_types::Millis;
@@ -8,7 +8,7 @@ use solution_7::Plan;
 use crate::recordings::script::{Run, Scripts};
 use chapters::data::{Table, Unit};
 
-/// What leaves a machine, by how a thousand nodes, or fewer, are arranged.
+/// The gossip traffic that leaves one machine, for several cluster layouts.
 pub(super) fn bandwidth() -> Table {
     let mut table = Table::new(
         "What leaves one machine, at most",
@@ -28,16 +28,16 @@ pub(super) fn bandwidth() -> Table {
     table
 }
 
-/// How a master leaves its machine.
+/// A way to take a master out of service.
 #[derive(Clone, Copy)]
-enum Way {
+enum Method {
     Kill,
-    /// What was on its way is lost too.
+    /// A power failure, which also loses the data in flight.
     Power,
     Failover(&'static str),
 }
 
-/// Ways to take a master off its machine, with a client that writes.
+/// Compares the ways to take a master out of service while a client writes.
 pub(super) fn maintenance(scripts: &Scripts) -> Result<Table> {
     let mut table = Table::new(
         "A master leaves its machine",
@@ -48,32 +48,33 @@ pub(super) fn maintenance(scripts: &Scripts) -> Result<Table> {
             ("of those lost", Unit::Number),
         ],
     );
-    let ways = [
-        ("`CLUSTER FAILOVER`, then stop it", Way::Failover("CLUSTER FAILOVER")),
-        ("`CLUSTER FAILOVER FORCE`, then stop it", Way::Failover("CLUSTER FAILOVER FORCE")),
-        ("`CLUSTER FAILOVER TAKEOVER`, then stop it", Way::Failover("CLUSTER FAILOVER TAKEOVER")),
-        ("`kill -9`, and wait", Way::Kill),
-        ("pull the plug, and wait", Way::Power),
+    let methods = [
+        ("`CLUSTER FAILOVER`, then stop it", Method::Failover("CLUSTER FAILOVER")),
+        ("`CLUSTER FAILOVER FORCE`, then stop it", Method::Failover("CLUSTER FAILOVER FORCE")),
+        ("`CLUSTER FAILOVER TAKEOVER`, then stop it", Method::Failover("CLUSTER FAILOVER TAKEOVER")),
+        ("`kill -9`, and wait", Method::Kill),
+        ("pull the plug, and wait", Method::Power),
     ];
     let script = scripts.get("maintenance")?;
-    for (name, way) in ways {
-        let (_, [gap, acknowledged, lost]) = script.play(|run| leave(run, way))?;
+    for (name, method) in methods {
+        let (_, [gap, acknowledged, lost]) = script.play(|run| stop_master(run, method))?;
         table = table.row([name.into(), gap.into(), acknowledged.into(), lost.into()]);
     }
     Ok(table)
 }
 
-/// The longest gap between two acknowledged writes of the shard, how many writes there were, and how many are nowhere.
-fn leave(run: &mut Run<'_>, way: Way) -> Result<[u64; 3]> {
+/// Returns the longest gap between two acknowledged writes, the number of acknowledged writes, and the number
+/// of lost ones.
+fn stop_master(run: &mut Run<'_>, method: Method) -> Result<[u64; 3]> {
     let [master, replica, writer] = ["A", "a", "writer"].map(|name| run.drill.id(name));
-    // The replica gets its master's stream a little late, as one does that is busy or far away.
+    // The replica lags a little, as a busy or distant one does.
     run.drill.world.set_latency(master, replica, (Millis(100), Millis(100)));
     run.wait(1000)?;
     let begin = run.drill.world.clock(writer);
-    match way {
-        Way::Kill => {}
-        Way::Power => run.drill.happen(&drill::cut(&["A"], &["B", "C", "a", "b", "c"]))?,
-        Way::Failover(command) => {
+    match method {
+        Method::Kill => {}
+        Method::Power => run.drill.happen(&drill::cut(&["A"], &["B", "C", "a", "b", "c"]))?,
+        Method::Failover(command) => {
             run.order("a", command)?;
             // The operator checks that A is a replica before the machine is switched off.
             run.wait_for("A log: Configuration change detected")?;
@@ -81,7 +82,7 @@ fn leave(run: &mut Run<'_>, way: Way) -> Result<[u64; 3]> {
         }
     }
     run.drill.happen(&drill::kill("A"))?;
-    run.wait(if matches!(way, Way::Failover(_)) { 2000 } else { 12_000 })?;
+    run.wait(if matches!(method, Method::Failover(_)) { 2000 } else { 12_000 })?;
     run.drill.world.act(writer, |writer: &mut ClusterClient, _| writer.stop())?;
     run.wait(2000)?;
     let acknowledged =

@@ -1,6 +1,7 @@
-//! What an operator sees while something is broken: what logs say, what changes in `INFO`, and what a client hears.
+//! A logbook is a table of what an operator sees during a fault: log lines, changes in `INFO`, and the
+//! replies that clients get.
 
-use anyhow::{Error, Result};
+use anyhow::Result;
 use core_types::{Frame, Millis};
 use forks::Values;
 use forks::pattern::Captures;
@@ -16,15 +17,15 @@ use super::View;
 use super::run::enlarge;
 
 /// How often the operator polls the nodes, and the clients send their command.
-const EVERY: Millis = Millis(100);
+const POLL_INTERVAL: Millis = Millis(100);
 
-/// A table of what was seen, by time.
+/// A table of observations, sorted by time.
 #[derive(Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Logbook {
     watch: Vec<Watch>,
     clients: Vec<Load>,
-    /// When, who, and what.
+    /// The time, the host and the text of each row.
     #[serde(skip)]
     rows: Vec<(Millis, String, String)>,
 }
@@ -35,21 +36,22 @@ pub(super) struct Logbook {
 struct Watch {
     host: String,
     command: String,
-    /// The fields of the reply that count; `ROLE` and `PING` need none. `field>2` counts only as above 2 or not.
+    /// The fields of the reply to watch; `ROLE` and `PING` need none. `field>2` watches only whether the
+    /// value is above 2.
     #[serde(default)]
     fields: Vec<String>,
-    /// What each field held; `None` before the first poll.
+    /// The last value of each field; `None` before the first poll.
     #[serde(skip)]
-    held: Option<Vec<String>>,
-    /// Whether the process ran; `None` before the first poll.
+    last: Option<Vec<String>>,
+    /// Whether the process was running at the last poll; `None` before the first poll.
     #[serde(skip)]
-    answers: Option<bool>,
-    /// Whether it has held its reply back.
+    is_running: Option<bool>,
+    /// Whether the node delayed its reply at the last poll.
     #[serde(skip)]
-    waits: bool,
+    is_delayed: bool,
 }
 
-/// A client that repeats a command, with `{n}` counting up. The table gets a row when it hears something new.
+/// A client that repeats a command, with `{n}` counting up. The table gets a row when the reply changes.
 #[derive(Clone, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 struct Load {
@@ -58,30 +60,30 @@ struct Load {
     value_bytes: Option<usize>,
     #[serde(skip)]
     round: u64,
-    /// How many replies it had when it last sent the command; `None` if it had no connection.
+    /// The client's reply count when it last sent the command; `None` if it had no connection.
     #[serde(skip)]
     answered: Option<u64>,
     #[serde(skip)]
-    heard: Option<String>,
+    outcome: Option<String>,
 }
 
 impl Logbook {
-    /// The operator does something. It gets a row of its own.
-    pub(super) fn did(&mut self, now: Millis, what: String) {
+    /// Adds a row for an action of the operator.
+    pub(super) fn add_action(&mut self, now: Millis, what: String) {
         self.rows.push((now, "you".into(), what));
     }
 
-    /// Lets so much time pass, and polls again and again.
+    /// Advances by `time`, and polls at each interval.
     pub(super) fn watch_for(&mut self, drill: &mut Drill<'_>, time: Millis) -> Result<()> {
         let end = drill.now() + time;
         while drill.now() < end {
-            drill.wait(EVERY.min(end.since(drill.now())))?;
+            drill.wait(POLL_INTERVAL.min(end.since(drill.now())))?;
             let now = drill.now();
             for watch in &mut self.watch {
                 self.rows.extend(watch.poll(drill)?.into_iter().map(|text| (now, watch.host.clone(), text)));
             }
             for load in &mut self.clients {
-                self.rows.extend(load.news(drill).map(|text| (now, load.host.clone(), text)));
+                self.rows.extend(load.changed_outcome(drill).map(|text| (now, load.host.clone(), text)));
                 load.send(drill)?;
             }
         }
@@ -97,7 +99,7 @@ impl Logbook {
                 self.rows.push((event.at, host, format!("log: `{}`", short_ids(&label))));
             }
         }
-        // Within one millisecond, what was done comes before what was seen.
+        // Within one millisecond, actions come before observations.
         self.rows.sort_by_key(|(at, who, _)| (*at, who != "you"));
         self.rows.dedup();
         let columns = [("after", Unit::Millis), ("who", Unit::Number), ("what one sees", Unit::Number)];
@@ -112,41 +114,41 @@ impl Logbook {
 }
 
 impl Watch {
-    /// What has changed since the last poll.
+    /// Polls the node, and describes the changes since the last poll.
     fn poll(&mut self, drill: &mut Drill<'_>) -> Result<Vec<String>> {
         let (id, command) = (drill.id(&self.host), self.command.as_str());
-        let answers = drill.world.is_up(id) && !drill.world.is_paused(id);
+        let is_running = drill.world.is_up(id) && !drill.world.is_paused(id);
         let mut seen = Vec::new();
-        if self.answers.replace(answers) == Some(!answers) {
-            seen.push(if answers { "answers".into() } else { "does not answer".into() });
+        if self.is_running.replace(is_running) == Some(!is_running) {
+            seen.push(if is_running { "answers".into() } else { "does not answer".into() });
         }
-        if !answers {
+        if !is_running {
             return Ok(seen);
         }
         let reply =
             drill.world.act(id, |node: &mut NodeHost, io| node.order(io, command))?.unwrap_or_default();
         // An earlier write waits for the disk, and the reply waits for that write.
-        let waits = reply.is_empty();
-        if std::mem::replace(&mut self.waits, waits) != waits {
-            seen.push(if waits { "does not answer at once".into() } else { "answers at once".into() });
+        let is_delayed = reply.is_empty();
+        if std::mem::replace(&mut self.is_delayed, is_delayed) != is_delayed {
+            seen.push(if is_delayed { "does not answer at once".into() } else { "answers at once".into() });
         }
-        if waits {
+        if is_delayed {
             return Ok(seen);
         }
-        let holds: Vec<String> = match command {
+        let values: Vec<String> = match command {
             "ROLE" => vec![role(&reply)],
             "PING" => vec![format!("`{}`", shortened(reply.trim_start_matches(['+', '-']).trim_end()))],
             _ => self.fields.iter().map(|field| value(&reply, field)).collect(),
         };
-        for (place, (before, after)) in self.held.iter().flatten().zip(&holds).enumerate() {
+        for (index, (before, after)) in self.last.iter().flatten().zip(&values).enumerate() {
             if before != after && !after.is_empty() {
-                seen.push(match self.fields.get(place).filter(|field| !field.contains('>')) {
+                seen.push(match self.fields.get(index).filter(|field| !field.contains('>')) {
                     Some(field) => format!("`{command}`: `{field}:{after}`"),
                     None => format!("`{command}`: {after}"),
                 });
             }
         }
-        self.held = Some(holds);
+        self.last = Some(values);
         Ok(seen)
     }
 }
@@ -155,7 +157,7 @@ impl Load {
     fn send(&mut self, drill: &mut Drill<'_>) -> Result<()> {
         self.round += 1;
         let command = Captures::from([("n".into(), self.round.to_string())]).fill(&self.command);
-        let command = enlarge(command.map_err(Error::msg)?, self.value_bytes);
+        let command = enlarge(command?, self.value_bytes);
         let id = drill.id(&self.host);
         let sent = drill
             .world
@@ -164,10 +166,10 @@ impl Load {
         Ok(())
     }
 
-    /// What became of the last command, if that differs from the one before.
-    fn news(&mut self, drill: &Drill<'_>) -> Option<String> {
+    /// Describes the outcome of the last command, if it differs from the previous one.
+    fn changed_outcome(&mut self, drill: &Drill<'_>) -> Option<String> {
         let client = drill.world.get::<Client>(drill.id(&self.host)).filter(|_| self.round > 0)?;
-        let heard = match self.answered.filter(|_| client.is_connected()) {
+        let outcome = match self.answered.filter(|_| client.is_connected()) {
             None => "nothing: no connection".into(),
             Some(before) if before == client.answered => "nothing: it waits".into(),
             Some(_) => match &client.replies.back()?.1 {
@@ -178,12 +180,12 @@ impl Load {
                 }
             },
         };
-        let before = self.heard.replace(heard.clone())?;
-        (before != heard).then(|| format!("hears {heard}"))
+        let before = self.outcome.replace(outcome.clone())?;
+        (before != outcome).then(|| format!("hears {outcome}"))
     }
 }
 
-/// Of a replication ID, eight digits are enough.
+/// Shortens each replication ID to eight digits.
 fn short_ids(label: &str) -> String {
     let is_id = |word: &str| word.len() >= 40 && word.bytes().take(40).all(|byte| byte.is_ascii_hexdigit());
     let short =
@@ -191,7 +193,7 @@ fn short_ids(label: &str) -> String {
     label.split(' ').map(short).collect::<Vec<_>>().join(" ")
 }
 
-/// What `ROLE` says, without offsets.
+/// Formats a `ROLE` reply without its offsets.
 fn role(reply: &str) -> String {
     let words: Vec<&str> = reply.lines().filter(|line| !line.starts_with(['*', '$'])).collect();
     match words[..] {
@@ -203,10 +205,10 @@ fn role(reply: &str) -> String {
     }
 }
 
-/// The beginning of a long error.
+/// Truncates a long error message at a word boundary.
 fn shortened(text: &str) -> String {
-    const MOST: usize = 72;
-    match text.char_indices().nth(MOST) {
+    const MAX_LEN: usize = 72;
+    match text.char_indices().nth(MAX_LEN) {
         None => text.into(),
         Some((end, _)) => {
             format!("{} …", text[..end].rsplit_once(' ').map_or(&text[..end], |(start, _)| start))
@@ -214,15 +216,15 @@ fn shortened(text: &str) -> String {
     }
 }
 
-/// The value of a field, wherever it is in the text: `name:value` in a line, or `name=value` among others.
+/// Finds the value of a field, written as `name:value` on a line or as `name=value` in a list.
 fn value(text: &str, field: &str) -> String {
     if let Some((field, limit)) = field.split_once('>') {
-        let held = value(text, field);
-        if held.is_empty() {
-            return held;
+        let last = value(text, field);
+        if last.is_empty() {
+            return last;
         }
-        let [held, limit] = [held.as_str(), limit].map(|number| number.parse::<i64>().unwrap_or_default());
-        return match (held > limit, limit) {
+        let [last, limit] = [last.as_str(), limit].map(|number| number.parse::<i64>().unwrap_or_default());
+        return match (last > limit, limit) {
             (true, _) => format!("`{field}` above {limit}"),
             (false, 0) => format!("`{field}:0`"),
             (false, _) => format!("`{field}` at most {limit}"),

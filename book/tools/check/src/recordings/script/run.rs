@@ -1,10 +1,10 @@
-//! Plays the steps of a script, one after the other.
+//! The simulated world in which a script's steps run.
 
-use std::collections::BTreeMap;
-
-use anyhow::{Context, Error, Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use core_types::{ArgsBuf, Endpoint, Millis};
-use forks::Values;
+use forks::{Interpreter, Stage, Values};
+use lessons::steps::Step;
+use play::stepper::Entry;
 use play::{Act, Hosts, Role};
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -15,42 +15,22 @@ use sim::{Fault, HostId, Trace};
 
 use super::logbook::Logbook;
 use super::setup::{Setup, with_ids};
-use super::view::{Patterns, label_mut};
+use super::view::{label_mut, line};
 
-/// A line that has not come after so many milliseconds does not come.
-const LONGEST_WAIT: u64 = 30_000;
-
-/// A step waits for `at`, `on` and `delay`, acts, and then shows `say`. All fields are optional.
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "kebab-case")]
-pub(super) struct Step {
-    at: Option<u64>,
-    on: Option<String>,
-    delay: Option<u64>,
-    /// This host starts now, and not with the others.
-    start: Option<String>,
-    /// The connections between two hosts break.
-    reset: Option<[String; 2]>,
-    /// A client turns to a node. It connects half a second later, as after any loss of its connection.
-    connect: Option<[String; 2]>,
-    /// How many bytes a second a host can send from now on.
-    rates: BTreeMap<String, u64>,
-    /// All other fields: an act of the engine.
-    #[serde(flatten)]
-    act: Map<String, Value>,
-    /// The last word of the command is repeated so many times, to make a large value.
-    value_bytes: Option<usize>,
-    repeat: Option<Repeat>,
-    say: Option<String>,
-}
-
-/// A step acts so many `times`, `burst` of them at once, with a pause of `every` milliseconds in between.
-#[derive(Clone, Copy, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Repeat {
-    times: u64,
-    every: u64,
-    burst: Option<u64>,
+/// The acts that only a script has. All others are those of the engine.
+#[derive(Deserialize)]
+#[serde(tag = "do", rename_all = "lowercase")]
+enum ScriptAct {
+    /// The host starts now, and not with the others.
+    Start { host: String },
+    /// The connections between two hosts are reset.
+    Reset { host: String, peer: String },
+    /// A client switches to another node. It connects half a second later, as after any lost connection.
+    Connect { host: String, peer: String },
+    /// Limits the bytes per second that a host can send.
+    Rate { host: String, bytes: u64 },
+    #[serde(other)]
+    Engine,
 }
 
 /// A script that is being played.
@@ -58,20 +38,21 @@ pub(crate) struct Run<'t> {
     pub(crate) drill: Drill<'t>,
     hosts: Hosts,
     pub(super) logbook: Option<Logbook>,
-    /// Counts the repetitions of a step, from 1.
-    round: u64,
 }
 
 impl<'t> Run<'t> {
     pub(super) fn new(scene: &Setup, trace: &'t mut Trace) -> Result<Run<'t>> {
         let (drill, hosts) = scene.build(trace)?;
-        Ok(Run { drill, hosts, logbook: None, round: 0 })
+        Ok(Run { drill, hosts, logbook: None })
     }
 
-    /// Starts the hosts that none of these steps starts. Sentinels and the nodes of a cluster start at odd intervals, because
-    /// their timers would otherwise all fire together, and then get time to find each other.
+    /// Starts the hosts that no step starts. Sentinels and cluster nodes start at staggered times, so that
+    /// their timers do not all fire together, and then get time to discover each other.
     pub(super) fn start_all_but<'s>(&mut self, steps: impl Iterator<Item = &'s Step>) -> Result<()> {
-        let later: Vec<&str> = steps.filter_map(|step| step.start.as_deref()).collect();
+        let later: Vec<&str> = steps
+            .filter(|step| step.act.get("do").is_some_and(|act| act == "start"))
+            .filter_map(|step| step.act.get("host")?.as_str())
+            .collect();
         let mut hosts = self.hosts.0.clone();
         hosts.retain(|(name, _)| !later.contains(name));
         let is_cluster = self.hosts.count(Role::ClusterMaster) > 0;
@@ -91,80 +72,31 @@ impl<'t> Run<'t> {
         Ok(())
     }
 
-    /// Takes the steps, and goes on until then, unless it is later already.
-    pub(super) fn play(&mut self, steps: &[Step], until: u64) -> Result<()> {
-        for (place, step) in steps.iter().enumerate() {
-            self.take(step).with_context(|| format!("step {}", place + 1))?;
-        }
-        self.wait_until(until.max(self.drill.now().0))
+    /// Takes the steps in order, and then advances to `until` if that is later. `name` is the list's name in
+    /// errors.
+    pub(super) fn play(&mut self, name: &str, steps: &[Step], until: u64) -> Result<()> {
+        Interpreter::play_sequence(&mut *self, name, steps)?;
+        self.wait_until(until)
     }
 
-    fn take(&mut self, step: &Step) -> Result<()> {
-        if let Some(field) = Act::unknown_field(&step.act) {
-            bail!("unknown field `{field}`");
+    fn engine_act(&mut self, mut act: Map<String, Value>) -> Result<()> {
+        let value_bytes = act.remove("value-bytes").map(serde_json::from_value).transpose()?;
+        Act::check_fields(&act)?;
+        if let Some(Value::String(command)) = act.get_mut("command") {
+            *command = enlarge(std::mem::take(command), value_bytes);
         }
-        step.at.map(|at| self.wait_until(at)).transpose()?;
-        step.on.as_ref().map(|pattern| self.wait_for(pattern)).transpose()?;
-        step.delay.map(|delay| self.wait(delay)).transpose()?;
-        let Repeat { times, every, burst } =
-            step.repeat.unwrap_or(Repeat { times: 1, every: 0, burst: None });
-        for done in 0..times {
-            if done > 0 && done.is_multiple_of(burst.unwrap_or(1)) {
-                self.wait(every)?;
-            }
-            self.round = done + 1;
-            self.act(step)?;
-        }
-        step.say.as_ref().map_or(Ok(()), |text| self.say(step, text))
-    }
-
-    fn act(&mut self, step: &Step) -> Result<()> {
-        step.start.as_ref().map(|host| self.start(host)).transpose()?;
-        if let Some([one, other]) = &step.reset {
-            self.drill.world.inflict(Fault::Reset(self.id(one)?, self.id(other)?))?;
-        }
-        if let Some([client, node]) = &step.connect {
-            let node = Endpoint::new(node, PORT);
-            self.drill.world.act(self.id(client)?, |client: &mut Client, io| client.retarget(io, node))?;
-        }
-        for (host, rate) in &step.rates {
-            self.drill.world.set_bandwidth(self.id(host)?, Some(*rate));
-        }
-        if !step.act.contains_key("do") {
-            return Ok(());
-        }
-        let mut fields = Value::Object(step.act.clone());
-        if let Some(command) = fields["command"].as_str() {
-            fields["command"] = enlarge(self.fill(command).map_err(Error::msg)?, step.value_bytes).into();
-        }
-        match Act::read(&fields, &self.hosts).map_err(Error::msg)? {
+        match Act::read(&act.into(), &self.hosts)? {
             Act::Fault(event) => Ok(self.drill.happen(&event)?),
             Act::FillDisk(host, full) => self.with_node(&host, |node| node.fill_disk(full)),
             Act::SlowDisk(host, each) => self.with_node(&host, |node| node.slow_syncs(each)),
-            Act::Ask(host, _, words) if self.hosts.is_client(&host) => self.send(&host, words),
+            Act::Ask(host, _, args) if self.hosts.is_client(&host) => self.send(&host, args),
             Act::Ask(host, command, _) => self.order(&host, &command).map(drop),
             Act::Write(_) | Act::Load(..) => bail!("a script names what it writes: use `ask`, with `repeat`"),
         }
     }
 
-    /// Shows a step's words: in the logbook, in place of the words for an act on links, or as a remark.
-    fn say(&mut self, step: &Step, text: &str) -> Result<()> {
-        let text = self.fill(text).map_err(Error::msg)?;
-        if let Some(logbook) = &mut self.logbook {
-            logbook.did(self.drill.now(), text);
-        } else if step.act.contains_key("from") {
-            let mut kinds = self.trace().events.iter_mut().map(|event| &mut event.kind);
-            let fault = kinds.rfind(|kind| matches!(kind, Kind::Fault { .. }));
-            *fault.context("`from` belongs to an act on links")? = Kind::Fault { label: text };
-        } else {
-            let host = step.act.get("host").filter(|_| !step.act.contains_key("do"));
-            self.note(host.and_then(Value::as_str), &text);
-        }
-        Ok(())
-    }
-
     fn id(&self, name: &str) -> Result<HostId> {
-        Ok(self.drill.id(self.hosts.find(name).map_err(Error::msg)?))
+        Ok(self.drill.id(self.hosts.find(name)?))
     }
 
     fn trace(&mut self) -> &mut Trace {
@@ -175,16 +107,16 @@ impl<'t> Run<'t> {
         Ok(self.drill.world.start(self.id(host)?)?)
     }
 
-    fn send(&mut self, client: &str, words: ArgsBuf) -> Result<()> {
+    fn send(&mut self, client: &str, args: ArgsBuf) -> Result<()> {
         let sent = self
             .drill
             .world
-            .act(self.id(client)?, |client: &mut Client, io| client.send_command(io, words))?;
+            .act(self.id(client)?, |client: &mut Client, io| client.send_command(io, args))?;
         ensure!(sent == Some(true), "{client} has no connection");
         Ok(())
     }
 
-    /// Changes something at a node.
+    /// Calls `change` with a running node.
     pub(crate) fn with_node(&mut self, host: &str, change: impl FnOnce(&mut NodeHost)) -> Result<()> {
         let done = self.drill.world.act(self.id(host)?, |node: &mut NodeHost, _| change(node))?;
         done.with_context(|| format!("{host} is down"))
@@ -197,7 +129,7 @@ impl<'t> Run<'t> {
         reply.with_context(|| format!("{host} is down"))
     }
 
-    /// A remark beside a host, or about the whole run.
+    /// Adds a note beside a host, or about the whole run.
     pub(crate) fn note(&mut self, host: Option<&str>, text: &str) {
         let now = self.drill.world.now();
         self.trace().note(now, host, text);
@@ -211,26 +143,19 @@ impl<'t> Run<'t> {
     }
 
     fn wait_until(&mut self, at: u64) -> Result<()> {
-        match at.checked_sub(self.drill.now().0).with_context(|| format!("{at} ms have passed already"))? {
+        match at.saturating_sub(self.drill.now().0) {
             0 => Ok(()),
             left => self.wait(left),
         }
     }
 
-    /// Lets time pass until a new line of the journal matches the pattern.
+    /// Advances until a new journal line matches the pattern.
     pub(crate) fn wait_for(&mut self, pattern: &str) -> Result<()> {
-        let wanted = Patterns::parse([pattern])?;
-        for _ in 0..LONGEST_WAIT {
-            let read = self.trace().events.len();
-            self.wait(1)?;
-            if wanted.first_in(&self.trace().events[read..]).is_some() {
-                return Ok(());
-            }
-        }
-        bail!("`{pattern}` does not come")
+        self.play("wait_for", &[Step { on: Some(pattern.into()), ..Step::default() }], 0)
     }
 
-    /// Cuts the trace at the figure's beginning. There and in the logbook, names replace the IDs and addresses of hosts.
+    /// Cuts the trace at the start of the figure, and replaces IDs and addresses by host names in the trace
+    /// and the logbook.
     pub(super) fn end(mut self) -> Option<Logbook> {
         let is_cluster = self.hosts.count(Role::ClusterMaster) > 0;
         let mut names = Vec::new();
@@ -257,11 +182,70 @@ pub(super) fn enlarge(command: String, times: Option<usize>) -> String {
     }
 }
 
+impl Stage for &mut Run<'_> {
+    fn now(&self) -> u64 {
+        self.drill.now().0
+    }
+
+    fn advance(&mut self, limit: u64, is_listening: bool) -> Result<Vec<Entry>> {
+        if !is_listening {
+            return self.wait_until(limit).map(|()| Vec::new());
+        }
+        let (read, at) = (self.trace().events.len(), limit.min(self.now() + 1));
+        self.wait_until(at)?;
+        let lines = self.trace().events[read..].iter().filter_map(|event| line(&event.kind));
+        Ok(lines.map(|text| Entry { at, text, reply_to: None }).collect())
+    }
+
+    fn act(&mut self, act: Map<String, Value>) -> Result<()> {
+        if !act.contains_key("do") {
+            // Without an act, `host` only positions the step's text.
+            return Ok(Act::check_fields(&act)?);
+        }
+        match serde_json::from_value(act.clone().into())? {
+            ScriptAct::Start { host } => self.start(&host)?,
+            ScriptAct::Reset { host, peer } => {
+                let fault = Fault::Reset(self.id(&host)?, self.id(&peer)?);
+                self.drill.world.inflict(fault)?;
+            }
+            ScriptAct::Connect { host, peer } => {
+                let (client, node) = (self.id(&host)?, Endpoint::new(&peer, PORT));
+                self.drill.world.act(client, |client: &mut Client, io| client.retarget(io, node))?;
+            }
+            ScriptAct::Rate { host, bytes } => {
+                let host = self.id(&host)?;
+                self.drill.world.set_bandwidth(host, Some(bytes));
+            }
+            ScriptAct::Engine => self.engine_act(act)?,
+        }
+        Ok(())
+    }
+
+    /// Shows the text as a logbook row, as the label of a link fault, or as a note.
+    fn show(&mut self, step: &Step, text: String) -> Result<()> {
+        let now = self.drill.now();
+        if let Some(logbook) = &mut self.logbook {
+            logbook.add_action(now, text);
+        } else if step.act.contains_key("from") {
+            let mut kinds = self.trace().events.iter_mut().map(|event| &mut event.kind);
+            let fault = kinds.rfind(|kind| matches!(kind, Kind::Fault { .. }));
+            *fault.context("`from` belongs to an act on links")? = Kind::Fault { label: text };
+        } else {
+            let host = step.act.get("host").filter(|_| !step.act.contains_key("do"));
+            self.note(host.and_then(Value::as_str), &text);
+        }
+        Ok(())
+    }
+
+    fn measure(&self, name: &str) -> Option<String> {
+        self.value(name)
+    }
+}
+
 impl Values for Run<'_> {
     fn value(&self, name: &str) -> Option<String> {
         let node = |host| self.drill.node(self.hosts.find(host).ok()?);
         match name.split_once('.') {
-            None if name == "n" => Some(self.round.to_string()),
             Some(("offset", host)) => Some(node(host)?.replication_offset().0.to_string()),
             Some(("keys", host)) => Some(node(host)?.keyspace().len(0).to_string()),
             _ => None,

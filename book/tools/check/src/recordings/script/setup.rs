@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context, Error, Result, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use core_types::{Endpoint, LogLevel, Millis, Slot};
 use node::config::Config;
 use play::{Hosts, Role};
@@ -14,7 +14,7 @@ use sim::{Profile, Trace, World};
 
 const BUS_PORT: u16 = 17_000;
 /// The time between two writes of a `cluster client`.
-const WRITE_PACE: (Millis, Millis) = (Millis(10), Millis(10));
+const WRITE_INTERVAL: (Millis, Millis) = (Millis(10), Millis(10));
 
 /// `hosts`, `config`, `quorum` and `keys` are as in a scene of the engine.
 #[derive(Default, Deserialize)]
@@ -24,9 +24,9 @@ pub(super) struct Setup {
     config: BTreeMap<String, Vec<String>>,
     quorum: Option<usize>,
     keys: String,
-    /// What the hosts' clocks show at the start.
+    /// The initial time of the hosts' clocks.
     clock: u64,
-    /// How many bytes one direction of a connection holds.
+    /// The buffer size in bytes for each direction of a connection.
     buffer: Option<usize>,
     /// The configuration epochs of cluster masters. By default they are 1, 2, 3, …
     epochs: BTreeMap<String, usize>,
@@ -38,9 +38,9 @@ impl Setup {
     /// Puts all hosts into a world. None of them runs yet.
     pub(super) fn build<'t>(&self, trace: &'t mut Trace) -> Result<(Drill<'t>, Hosts)> {
         let texts: Vec<&str> = self.hosts.iter().map(String::as_str).collect();
-        let hosts = Hosts::read(&texts, |name| Ok(String::from(name).leak())).map_err(Error::msg)?;
+        let hosts = Hosts::read(&texts, |name| Ok(String::from(name).leak()))?;
         for name in self.config.keys().filter(|name| !["nodes", "sentinels"].contains(&name.as_str())) {
-            hosts.find(name).map_err(Error::msg).context("`config`")?;
+            hosts.find(name).context("`config`")?;
         }
         let calm = Profile::calm();
         let profile =
@@ -57,7 +57,7 @@ impl Setup {
                     let seeds: Vec<_> = with_ids(&hosts).map(|(node, _)| Endpoint::new(node, PORT)).collect();
                     let keys = self.keys.clone();
                     world.add(name, &[], move |boot| {
-                        ClusterClient::new(&keys, seeds.clone(), WRITE_PACE, boot)
+                        ClusterClient::new(&keys, seeds.clone(), WRITE_INTERVAL, boot)
                     })
                 }
                 Role::Operator => bail!("a script has no operator: send its commands with `ask`"),
@@ -95,7 +95,7 @@ impl Setup {
         }))
     }
 
-    /// The script's lines come last, so that they win.
+    /// Builds a host's configuration. The script's lines come last, so that they override the defaults.
     fn config_file(&self, hosts: &Hosts, name: &str, role: Role) -> String {
         let sentinels = hosts.count(Role::Sentinel);
         let mut lines = vec![format!("port {PORT}"), "repl-diskless-sync-delay 0".into()];
@@ -122,11 +122,12 @@ impl Setup {
             lines.push(format!("replica-announce-ip {name}"));
         }
         let group = if role == Role::Sentinel { "sentinels" } else { "nodes" };
-        lines.extend([group, name].iter().filter_map(|whose| self.config.get(*whose)).flatten().cloned());
+        lines.extend([group, name].iter().filter_map(|target| self.config.get(*target)).flatten().cloned());
         lines.join("\n")
     }
 
-    /// A node's `nodes.conf`. It names all other nodes, so that a run begins with a cluster that has formed.
+    /// Builds a node's `nodes.conf`. It lists all other nodes, so the cluster is already formed when the run
+    /// begins.
     fn nodes_file(&self, hosts: &Hosts, me: &str) -> Result<String> {
         let knows = |name: &str| (name == self.newcomer) == (me == self.newcomer);
         let owns_slots =
@@ -136,7 +137,7 @@ impl Setup {
         let epoch = |name| rank(name).map_or(0, |rank| self.epochs.get(name).copied().unwrap_or(rank + 1));
         let first_slot = |rank: usize| rank * usize::from(Slot::COUNT) / masters.len();
         let (mut lines, mut newest) = (Vec::new(), 0);
-        for (place, &(name, role)) in hosts.0.iter().enumerate().filter(|(_, (name, _))| knows(name)) {
+        for (index, &(name, role)) in hosts.0.iter().enumerate().filter(|(_, (name, _))| knows(name)) {
             let Some(id) = id_of(hosts, name) else { continue };
             let (flag, master, epoch) = match role {
                 Role::ClusterReplicaOf(master) => (
@@ -146,7 +147,7 @@ impl Setup {
                 ),
                 _ => ("master", "-".into(), epoch(name)),
             };
-            let address = format!("10.0.0.{}:{PORT}@{BUS_PORT}", place + 1);
+            let address = format!("10.0.0.{}:{PORT}@{BUS_PORT}", index + 1);
             let myself = if name == me { "myself," } else { "" };
             let slots = rank(name).map(|rank| format!(" {}-{}", first_slot(rank), first_slot(rank + 1) - 1));
             let slots = slots.unwrap_or_default();
@@ -157,7 +158,8 @@ impl Setup {
     }
 }
 
-/// The hosts that others know by an ID: sentinels, or the nodes of a cluster. The IDs have the order of the hosts.
+/// The hosts that have an ID (sentinels and cluster nodes), with their IDs. The IDs sort in the order of the
+/// hosts.
 pub(super) fn with_ids(hosts: &Hosts) -> impl Iterator<Item = (&'static str, String)> {
     let has_id = |role| matches!(role, Role::Sentinel | Role::ClusterMaster | Role::ClusterReplicaOf(_));
     let names = hosts.0.iter().filter(move |(_, role)| has_id(*role)).map(|(name, _)| *name);

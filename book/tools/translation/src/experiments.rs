@@ -1,5 +1,5 @@
-//! The recorded forks in another language. Their sentences have the values of a run in them; the messages are the templates in
-//! `promises.toml` that they were made from.
+//! Translates the recorded experiments. Their sentences contain the values of a run, so the messages are the
+//! templates in `promises.toml` that produced them.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ use crate::markdown::has_words;
 use crate::template;
 use crate::translator::Translator;
 
-/// The fields of an experiment that a reader sees, in their order, with what a translator is told about them.
+/// The fields of an experiment that a reader sees, in order, each with a note for the translator.
 const FIELDS: [(&str, &str); 5] = [
     ("change", "An experiment: what is different without the promise."),
     ("say", "An experiment: a step. Names of hosts stay."),
@@ -22,7 +22,7 @@ const FIELDS: [(&str, &str); 5] = [
     ("outcome", "An experiment: how one run ends, as a headline."),
 ];
 
-/// Each fork with its name.
+/// Translates all recorded experiments, and returns each with its name.
 pub(crate) fn translated(
     workspace: &Workspace,
     contents: &Contents,
@@ -34,25 +34,25 @@ pub(crate) fn translated(
         else {
             continue;
         };
-        // After the chapter's text, and before its questions.
+        // These messages sort after the chapter's text and before its questions.
         translator.at(Path::new(&page.path), usize::MAX - 1);
         for promise in lessons::promises::load(&workspace.root, chapter).map_err(|what| anyhow!(what))? {
             let name = forks::name(chapter, &promise.id);
             let file = forks::folder(&workspace.root).join(format!("{name}.json"));
-            // `cargo book check` reports a fork that is missing.
+            // `cargo book check` reports a missing recording.
             let (Some(experiment), Ok(text)) = (promise.experiment, std::fs::read_to_string(&file)) else {
                 continue;
             };
-            let mut fork =
+            let mut recording =
                 serde_json::from_str(&text).with_context(|| format!("cannot read {}", file.display()))?;
-            translate(&mut fork, &experiment.into(), translator);
-            translated.push((name, fork));
+            translate(&mut recording, &experiment.into(), translator);
+            translated.push((name, recording));
         }
     }
     Ok(translated)
 }
 
-fn translate(fork: &mut Fork, experiment: &toml::Value, translator: &Translator) {
+fn translate(recording: &mut Fork, experiment: &toml::Value, translator: &Translator) {
     let (mut english, mut translations) = (Vec::new(), Vec::new());
     for (field, what) in FIELDS {
         for text in texts(experiment, field).into_iter().filter(|text| has_words(&template::words(text))) {
@@ -61,21 +61,21 @@ fn translate(fork: &mut Fork, experiment: &toml::Value, translator: &Translator)
         }
     }
     let bytes = translator.text("{count} bytes", "A size in a sentence of an experiment.");
-    for sentence in sentences(fork) {
+    for sentence in sentences(recording) {
         let Some((found, mut values)) = template::recognise(sentence, &english) else { continue };
         for (_, size) in values.iter_mut().filter(|(name, _)| name.ends_with(":bytes")) {
             if let Some(count) = size.strip_suffix(" bytes") {
                 *size = fill(&bytes, &[("count", count)]);
             }
         }
-        let place = english.iter().position(|template| template == found).expect("it is one of them");
-        *sentence = template::fill(&translations[place], &values);
+        let index = english.iter().position(|template| template == found).expect("it is one of them");
+        *sentence = template::fill(&translations[index], &values);
     }
 }
 
-/// All that a reader sees of a fork in words.
-fn sentences(fork: &mut Fork) -> Vec<&mut String> {
-    let Fork { change, shared, question, with, without, despite } = fork;
+/// All sentences of a recorded experiment.
+fn sentences(recording: &mut Fork) -> Vec<&mut String> {
+    let Fork { change, shared, question, with, without, despite } = recording;
     let mut sentences = vec![change, question];
     sentences.extend(shared.iter_mut().map(|line| &mut line.text));
     for side in [with, without].into_iter().chain(despite.values_mut()) {
@@ -85,7 +85,7 @@ fn sentences(fork: &mut Fork) -> Vec<&mut String> {
     sentences
 }
 
-/// Every text under this name, however deep it lies.
+/// All strings under the key `field`, at any depth.
 fn texts<'a>(value: &'a toml::Value, field: &str) -> Vec<&'a str> {
     match value {
         toml::Value::Array(items) => items.iter().flat_map(|item| texts(item, field)).collect(),
@@ -102,16 +102,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_sentence_of_this_books_forks_has_a_message() {
+    fn each_sentence_of_the_recorded_experiments_has_a_message() {
         let workspace = Workspace::find().unwrap();
         let messages = crate::messages::all(&workspace).unwrap().into_iter();
         let catalog = messages.map(|message| (message.english.clone(), format!("译{}", message.english)));
         let translator = Translator::new(&workspace, catalog.collect()).unwrap();
         let contents =
-            Contents::collect(&press::pages::load(&workspace, None).unwrap().book, &workspace.src());
-        let mut forks = translated(&workspace, &contents, &translator).unwrap();
-        assert!(!forks.is_empty());
-        let all = forks.iter_mut().flat_map(|(_, fork)| sentences(fork));
+            Contents::collect(&book::pages::load(&workspace, None).unwrap().book, &workspace.src());
+        let mut recordings = translated(&workspace, &contents, &translator).unwrap();
+        assert!(!recordings.is_empty());
+        let all = recordings.iter_mut().flat_map(|(_, recording)| sentences(recording));
         let english: Vec<_> =
             all.filter(|sentence| has_words(sentence) && !sentence.starts_with('译')).collect();
         assert!(english.is_empty(), "{english:#?}");
