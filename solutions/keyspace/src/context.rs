@@ -297,7 +297,7 @@ impl Ctx<'_> {
     /// Returns `length + more`, or an error if a string may not be that long.
     ///
     /// The limit applies only to clients, not to commands from a master or the append-only file.
-    pub(crate) fn grown(&self, length: usize, more: usize) -> Result<usize, Refusal> {
+    pub(crate) fn grown(&self, length: usize, more: usize) -> Result<usize, ErrorReply> {
         let limit = if self.is_propagated() { isize::MAX as usize } else { self.keyspace.longest_string };
         length.checked_add(more).filter(|grown| *grown <= limit).ok_or_else(|| errors::TOO_LONG.into())
     }
@@ -309,27 +309,41 @@ impl Ctx<'_> {
 }
 
 /// The result of a handler: `Ok` if it has replied, otherwise the error to reply with.
-pub(crate) type Outcome = Result<(), Refusal>;
+pub(crate) type Outcome = Result<(), ErrorReply>;
 
-/// The text of an error reply, starting with its error code.
+/// An error reply to a client: one line that starts with an error code, such as `ERR`.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Refusal(pub(crate) Cow<'static, str>);
+pub struct ErrorReply(Cow<'static, str>);
 
-impl From<&'static str> for Refusal {
-    fn from(text: &'static str) -> Refusal {
-        Refusal(Cow::Borrowed(text))
+impl std::ops::Deref for ErrorReply {
+    type Target = str;
+    fn deref(&self) -> &str {
+        &self.0
     }
 }
 
-impl From<String> for Refusal {
-    fn from(text: String) -> Refusal {
+impl From<ErrorReply> for String {
+    fn from(error: ErrorReply) -> String {
+        error.0.into_owned()
+    }
+}
+
+impl From<&'static str> for ErrorReply {
+    fn from(text: &'static str) -> ErrorReply {
+        ErrorReply(Cow::Borrowed(text))
+    }
+}
+
+impl From<String> for ErrorReply {
+    fn from(text: String) -> ErrorReply {
         // The text may quote client input, and an error reply must be a single line.
-        Refusal(Cow::Owned(text.replace(['\r', '\n'], " ")))
+        let has_newline = text.contains('\r') || text.contains('\n');
+        ErrorReply(Cow::Owned(if has_newline { text.replace(['\r', '\n'], " ") } else { text }))
     }
 }
 
-impl From<WrongType> for Refusal {
-    fn from(_: WrongType) -> Refusal {
+impl From<WrongType> for ErrorReply {
+    fn from(_: WrongType) -> ErrorReply {
         errors::WRONG_TYPE.into()
     }
 }
@@ -337,7 +351,7 @@ impl From<WrongType> for Refusal {
 /// Runs a handler and replies with its error, if any.
 #[inline]
 pub(crate) fn run(ctx: &mut Ctx<'_>, args: Args<'_>, handler: impl Fn(&mut Ctx<'_>, Args<'_>) -> Outcome) {
-    if let Err(Refusal(text)) = handler(ctx, args) {
+    if let Err(ErrorReply(text)) = handler(ctx, args) {
         ctx.reply.error(&text);
     }
 }

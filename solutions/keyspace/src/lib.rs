@@ -51,7 +51,7 @@ mod usage;
 mod value;
 mod zset;
 
-pub use context::{Ctx, Effects, TimeoutReply, Wait};
+pub use context::{Ctx, Effects, ErrorReply, TimeoutReply, Wait};
 pub use db::Db;
 pub use events::{Classes, Event};
 pub use evict::Evict;
@@ -67,7 +67,7 @@ pub use set::{Members, Set};
 pub use shared_bytes::SharedBytes;
 pub use slots::SlotOf;
 pub use snapshot::Snapshot;
-pub use spec::{CommandSpec, Flags, Keys, tips};
+pub use spec::{CommandSpec, Flags, KeyAccess, Keys, tips};
 pub use table::{COMMANDS, Handler};
 pub use undo::Undo;
 pub use usage::Usage;

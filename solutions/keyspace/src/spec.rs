@@ -286,6 +286,22 @@ impl CommandSpec {
         }
         self.key_flags.get(nth).or(self.key_flags.last()).expect("a command with keys has key flags")
     }
+
+    /// The permission that a call needs for its `nth` key, counting from 0.
+    pub fn access_to_key(&self, args: Args<'_>, nth: usize) -> KeyAccess {
+        let flags = self.flags_of_key(args, nth);
+        let write = flags.iter().any(|flag| matches!(*flag, "insert" | "delete" | "update"));
+        KeyAccess { read: flags.contains(&"access"), write }
+    }
+}
+
+/// How a command uses the value of a key. With neither flag, it only reads metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KeyAccess {
+    /// The reply reveals the value.
+    pub read: bool,
+    /// The value may change.
+    pub write: bool,
 }
 
 /// `MIGRATE` has either one key, or an empty key and a list after `KEYS` (`migrateGetKeys` in Redis's

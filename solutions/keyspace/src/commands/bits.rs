@@ -4,14 +4,14 @@ use core_types::Args;
 
 use super::strings::overwrite;
 use super::{Ctx, integer, store};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::value::{Digits, Str, Value};
 use crate::{Classes, errors};
 
 const NOT_AN_OFFSET: &str = "ERR bit offset is not an integer or out of range";
 
 /// Parses argument `index` as a bit offset. Returns the byte index and the mask within that byte.
-fn offset(ctx: &Ctx<'_>, args: Args<'_>, index: usize) -> Result<(usize, u8), Refusal> {
+fn offset(ctx: &Ctx<'_>, args: Args<'_>, index: usize) -> Result<(usize, u8), ErrorReply> {
     let offset =
         integer(args, index).ok().and_then(|offset| usize::try_from(offset).ok()).ok_or(NOT_AN_OFFSET)?;
     ctx.grown(offset >> 3, 1).map_err(|_| NOT_AN_OFFSET)?;
@@ -64,7 +64,7 @@ struct BitRange {
 impl BitRange {
     /// Parses the range that starts at argument `first`, for a string of `length` bytes. Negative indexes
     /// count from the end.
-    fn parse(args: Args<'_>, first: usize, length: usize) -> Result<BitRange, Refusal> {
+    fn parse(args: Args<'_>, first: usize, length: usize) -> Result<BitRange, ErrorReply> {
         let start = if args.len() > first { integer(args, first)? } else { 0 };
         let in_bits = match args.len() > first + 2 {
             true if args.is(first + 2, "BIT") => true,

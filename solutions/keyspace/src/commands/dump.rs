@@ -2,7 +2,7 @@ use core_types::{Args, ArgsBuf, show_bytes};
 
 use super::times::{self, Unit};
 use super::{Ctx, integer};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::rdb::{self, BadDump, RdbErrorKind};
 use crate::usage::AccessStats;
 use crate::value::Digits;
@@ -24,7 +24,7 @@ struct RestoreOptions {
 }
 
 impl RestoreOptions {
-    fn parse(args: Args<'_>) -> Result<RestoreOptions, Refusal> {
+    fn parse(args: Args<'_>) -> Result<RestoreOptions, ErrorReply> {
         let mut options = RestoreOptions::default();
         let mut index = 4;
         while index < args.len() {
@@ -52,7 +52,7 @@ impl RestoreOptions {
 }
 
 /// The error for a valid payload of an unsupported type. It starts with the text of Redis's error.
-fn unsupported(key: &[u8], kind: &str) -> Refusal {
+fn unsupported(key: &[u8], kind: &str) -> ErrorReply {
     let key = show_bytes(key);
     format!("ERR Bad data format: key \"{key}\" is a {kind}, a type that does not exist here").into()
 }

@@ -2,7 +2,7 @@ use core_types::{Args, Millis};
 
 use super::times::{self, Unit};
 use super::{Ctx, integer};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::value::Digits;
 use crate::{Classes, errors};
 
@@ -32,7 +32,7 @@ struct Condition {
 }
 
 impl Condition {
-    fn parse(args: Args<'_>) -> Result<Condition, Refusal> {
+    fn parse(args: Args<'_>) -> Result<Condition, ErrorReply> {
         let mut condition = Condition::default();
         for (index, option) in args.iter().enumerate().skip(3) {
             match () {

@@ -1,7 +1,7 @@
 use core_types::Args;
 
 use super::{Ctx, database};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::{Classes, errors};
 
 pub(crate) fn del(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
@@ -49,7 +49,7 @@ pub(crate) fn renamenx(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-fn rename_key(ctx: &mut Ctx<'_>, args: Args<'_>, replace: bool) -> Result<bool, Refusal> {
+fn rename_key(ctx: &mut Ctx<'_>, args: Args<'_>, replace: bool) -> Result<bool, ErrorReply> {
     let (from, to) = (&args[1], &args[2]);
     ctx.write(from).ok_or(errors::NO_SUCH_KEY)?;
     if from == to {

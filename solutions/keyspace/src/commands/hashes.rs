@@ -1,7 +1,7 @@
 use core_types::Args;
 
 use super::{Ctx, integer, remove, reply_item};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::extended::Extended;
 use crate::hash::Hash;
 use crate::packed::Item;
@@ -14,7 +14,7 @@ fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Opti
 }
 
 /// Looks up a key for writing, and checks that it holds a hash.
-fn find(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, Refusal> {
+fn find(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, ErrorReply> {
     let position = ctx.write(key);
     found(ctx.keyspace, ctx.db, position)?;
     Ok(position)
@@ -58,7 +58,7 @@ pub(crate) fn hmset(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
     Ok(())
 }
 
-fn set_fields(ctx: &mut Ctx<'_>, args: Args<'_>, command: &str) -> Result<usize, Refusal> {
+fn set_fields(ctx: &mut Ctx<'_>, args: Args<'_>, command: &str) -> Result<usize, ErrorReply> {
     if !args.len().is_multiple_of(2) {
         return Err(errors::arity(command).into());
     }

@@ -3,7 +3,7 @@
 use core_types::Args;
 
 use super::{Ctx, integer};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::errors;
 use crate::value::Value;
 
@@ -20,7 +20,7 @@ struct Query {
 }
 
 impl Query {
-    fn parse(args: Args<'_>) -> Result<Query, Refusal> {
+    fn parse(args: Args<'_>) -> Result<Query, ErrorReply> {
         let mut query = Query::default();
         let mut index = 3;
         while index < args.len() {
@@ -64,7 +64,7 @@ struct Lengths {
 }
 
 impl Lengths {
-    fn new(a: &[u8], b: &[u8], max_bytes: usize) -> Result<Lengths, Refusal> {
+    fn new(a: &[u8], b: &[u8], max_bytes: usize) -> Result<Lengths, ErrorReply> {
         let width = b.len() + 1;
         let cells = width.checked_mul(a.len() + 1);
         let size =

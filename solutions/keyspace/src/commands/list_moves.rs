@@ -15,13 +15,13 @@ use core_types::Args;
 use super::lists::{create_list, pop_event, push_event, take};
 use super::times::timeout;
 use super::{Ctx, NUMKEYS, at_least};
-use crate::context::{Outcome, Refusal, TimeoutReply};
+use crate::context::{ErrorReply, Outcome, TimeoutReply};
 use crate::list::End;
 use crate::value::Digits;
 use crate::{Classes, errors};
 
 /// Parses `LEFT` or `RIGHT`.
-fn end(args: Args<'_>, index: usize) -> Result<End, Refusal> {
+fn end(args: Args<'_>, index: usize) -> Result<End, ErrorReply> {
     if args.is(index, "LEFT") {
         Ok(End::Front)
     } else if args.is(index, "RIGHT") {
@@ -43,7 +43,7 @@ fn pop_name(end: End) -> &'static [u8] {
 fn first_list<'k>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'k [u8]>,
-) -> Result<Option<(&'k [u8], usize)>, Refusal> {
+) -> Result<Option<(&'k [u8], usize)>, ErrorReply> {
     for key in keys {
         if let Some(position) = ctx.write(key) {
             ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;
@@ -101,8 +101,8 @@ pub(crate) fn blmpop(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 pub(super) fn parse_many<E>(
     args: Args<'_>,
     first: usize,
-    end: fn(Args<'_>, usize) -> Result<E, Refusal>,
-) -> Result<(impl Iterator<Item = &[u8]> + Clone, E, usize), Refusal> {
+    end: fn(Args<'_>, usize) -> Result<E, ErrorReply>,
+) -> Result<(impl Iterator<Item = &[u8]> + Clone, E, usize), ErrorReply> {
     let keys = at_least(args, first, 1, NUMKEYS)?;
     let index = keys.saturating_add(first + 1);
     let end = end(args, index)?;
@@ -164,7 +164,7 @@ pub(crate) fn brpoplpush(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 
 /// Moves an element from list `args[1]` to list `args[2]`, which may be the same, and replies with it.
 /// Returns false if the source does not exist.
-fn move_element(ctx: &mut Ctx<'_>, args: Args<'_>, from: End, to: End) -> Result<bool, Refusal> {
+fn move_element(ctx: &mut Ctx<'_>, args: Args<'_>, from: End, to: End) -> Result<bool, ErrorReply> {
     let (source, target) = (&args[1], &args[2]);
     let Some(position) = ctx.write(source) else { return Ok(false) };
     ctx.keyspace.db(ctx.db).at(position).1.value.as_list()?;

@@ -1,7 +1,7 @@
 use core_types::Args;
 
 use super::{Ctx, NOT_POSITIVE, at_least, integer, remove, reply_item, span};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::list::{End, List};
 use crate::packed::Item;
 use crate::value::Value;
@@ -218,10 +218,10 @@ struct Search {
 }
 
 impl Search {
-    fn parse(args: Args<'_>) -> Result<Search, Refusal> {
+    fn parse(args: Args<'_>) -> Result<Search, ErrorReply> {
         let mut search = Search { backward: false, skip: 0, count: None, max_len: usize::MAX };
         // Zero means no limit.
-        let limit = |index, error: &'static str| -> Result<usize, Refusal> {
+        let limit = |index, error: &'static str| -> Result<usize, ErrorReply> {
             let number = at_least(args, index, 0, error)?;
             Ok(if number == 0 { usize::MAX } else { number })
         };

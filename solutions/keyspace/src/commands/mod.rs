@@ -27,18 +27,18 @@ pub(crate) mod zsets;
 
 use core_types::{Args, Reply};
 
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::number::parse_i64;
 use crate::value::{Digits, Value};
 use crate::{Classes, Ctx, Item, WrongType, errors};
 
 /// Parses argument `index` as a 64-bit integer.
-fn integer(args: Args<'_>, index: usize) -> Result<i64, Refusal> {
+fn integer(args: Args<'_>, index: usize) -> Result<i64, ErrorReply> {
     parse_i64(&args[index]).ok_or_else(|| errors::NOT_AN_INTEGER.into())
 }
 
 /// Parses argument `index` as a database number.
-fn database(ctx: &Ctx<'_>, args: Args<'_>, index: usize) -> Result<usize, Refusal> {
+fn database(ctx: &Ctx<'_>, args: Args<'_>, index: usize) -> Result<usize, ErrorReply> {
     // Redis parses a C `int` here, and has a separate error for larger numbers.
     let number = i32::try_from(integer(args, index)?).map_err(|_| errors::NOT_AN_INT)?;
     match usize::try_from(number) {
@@ -52,13 +52,13 @@ const NUMKEYS: &str = "ERR numkeys should be greater than 0";
 const NEGATIVE_LIMIT: &str = "ERR LIMIT can't be negative";
 
 /// Parses argument `index` as an integer of at least `min`. Fails with the error `text` otherwise.
-fn at_least(args: Args<'_>, index: usize, min: i64, text: &'static str) -> Result<usize, Refusal> {
+fn at_least(args: Args<'_>, index: usize, min: i64, text: &'static str) -> Result<usize, ErrorReply> {
     let number = parse_i64(&args[index]).filter(|number| *number >= min);
     number.and_then(|number| usize::try_from(number).ok()).ok_or_else(|| text.into())
 }
 
 /// Parses argument `index` as an integer from `low` to `high`.
-fn within(args: Args<'_>, index: usize, low: i64, high: i64) -> Result<i64, Refusal> {
+fn within(args: Args<'_>, index: usize, low: i64, high: i64) -> Result<i64, ErrorReply> {
     let number = integer(args, index)?;
     if (low..=high).contains(&number) {
         Ok(number)

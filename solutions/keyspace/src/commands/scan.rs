@@ -3,7 +3,7 @@ use std::ops::Range;
 use core_types::{Args, ExpiredKey, Reply};
 
 use super::{Ctx, integer};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::errors;
 use crate::glob::matches;
 use crate::number::parse_cursor;
@@ -33,7 +33,7 @@ pub(super) struct ScanOptions<'a> {
 
 impl<'a> ScanOptions<'a> {
     /// Parses the options from argument `first` on. `TYPE` is accepted only if `keys` is true.
-    pub(super) fn parse(args: Args<'a>, first: usize, keys: bool) -> Result<ScanOptions<'a>, Refusal> {
+    pub(super) fn parse(args: Args<'a>, first: usize, keys: bool) -> Result<ScanOptions<'a>, ErrorReply> {
         let mut options = ScanOptions { count: 10, pattern: None, type_name: None };
         let mut index = first;
         while index < args.len() {
@@ -71,7 +71,7 @@ impl<'a> ScanOptions<'a> {
 }
 
 /// Parses argument `index` as a cursor.
-pub(super) fn cursor(args: Args<'_>, index: usize) -> Result<u64, Refusal> {
+pub(super) fn cursor(args: Args<'_>, index: usize) -> Result<u64, ErrorReply> {
     parse_cursor(&args[index]).ok_or_else(|| "ERR invalid cursor".into())
 }
 

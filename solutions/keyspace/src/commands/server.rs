@@ -1,7 +1,7 @@
 use core_types::Args;
 
 use super::{Ctx, database};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::errors;
 use crate::number::parse_i64;
 
@@ -11,7 +11,7 @@ pub(crate) fn dbsize(ctx: &mut Ctx<'_>, _args: Args<'_>) -> Outcome {
 }
 
 /// `SYNC` and `ASYNC` behave the same: memory is freed incrementally, and no client waits for it.
-fn check_flush(args: Args<'_>) -> Result<(), Refusal> {
+fn check_flush(args: Args<'_>) -> Result<(), ErrorReply> {
     match args.len() {
         1 => Ok(()),
         2 if args.is(1, "SYNC") || args.is(1, "ASYNC") => Ok(()),

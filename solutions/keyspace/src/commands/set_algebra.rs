@@ -3,7 +3,7 @@
 use core_types::Args;
 
 use super::{Ctx, NEGATIVE_LIMIT, NUMKEYS, at_least, store};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::value::{Digits, Value};
 use crate::{Classes, Item, Keyspace, Set, errors};
 
@@ -20,7 +20,7 @@ use Operation::{Difference, Intersection, Union};
 fn look_up<'a>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'a [u8]> + Clone,
-) -> Result<Vec<Option<usize>>, Refusal> {
+) -> Result<Vec<Option<usize>>, ErrorReply> {
     for key in keys.clone() {
         if let Some(position) = ctx.read(key) {
             ctx.keyspace.db(ctx.db).at(position).1.value.as_set()?;

@@ -1,17 +1,21 @@
 use core_types::{Args, ArgsBuf};
 
 use super::{Ctx, NOT_POSITIVE, at_least, draw, remove, reply_item};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::value::Value;
 use crate::{Classes, Keyspace, Set, errors};
 
 /// The set at `position`, or `None` for a missing key.
-fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Option<&Set>, Refusal> {
+fn found(keyspace: &Keyspace, db: usize, position: Option<usize>) -> Result<Option<&Set>, ErrorReply> {
     Ok(position.map(|position| keyspace.db(db).at(position).1.value.as_set()).transpose()?)
 }
 
 /// Adds members to a set, creating it if needed. Returns the number of new members.
-fn add<'m>(ctx: &mut Ctx<'_>, key: &[u8], members: impl Iterator<Item = &'m [u8]>) -> Result<usize, Refusal> {
+fn add<'m>(
+    ctx: &mut Ctx<'_>,
+    key: &[u8],
+    members: impl Iterator<Item = &'m [u8]>,
+) -> Result<usize, ErrorReply> {
     let position = ctx.write(key).unwrap_or_else(|| ctx.create(key, Value::Set(Set::new())));
     let (compact, seed) = (ctx.keyspace.compact, ctx.keyspace.hash_seed);
     let set = ctx.keyspace.db_mut(ctx.db).at_mut(position).value.as_set_mut()?;

@@ -3,7 +3,7 @@
 use core_types::Args;
 
 use super::{Ctx, integer, store};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::list::End;
 use crate::score::parse_weight;
 use crate::value::{Digits, Value};
@@ -23,7 +23,7 @@ struct Query<'a> {
 }
 
 impl<'a> Query<'a> {
-    fn parse(args: Args<'a>, may_store: bool) -> Result<Query<'a>, Refusal> {
+    fn parse(args: Args<'a>, may_store: bool) -> Result<Query<'a>, ErrorReply> {
         let mut query = Query { limit: -1, ..Query::default() };
         let mut index = 2;
         while index < args.len() {
@@ -130,7 +130,7 @@ fn sort_key(ctx: &mut Ctx<'_>, args: Args<'_>, may_store: bool) -> Outcome {
     Ok(())
 }
 
-fn load(value: &Value) -> Result<Vec<Text>, Refusal> {
+fn load(value: &Value) -> Result<Vec<Text>, ErrorReply> {
     let text = |item: Item<'_>| item.to_vec();
     Ok(match value {
         Value::List(list) => list.iter().map(text).collect(),

@@ -4,7 +4,7 @@ use core_types::{Args, Millis};
 
 use super::times::{self, Unit};
 use super::{Ctx, integer};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::value::{Digits, Str, Value};
 use crate::{Classes, errors};
 
@@ -13,7 +13,7 @@ pub(crate) fn get(ctx: &mut Ctx<'_>, args: Args<'_>) -> Outcome {
 }
 
 /// Replies with the string at `key`, or null. Returns the key's position.
-fn reply_value(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, Refusal> {
+fn reply_value(ctx: &mut Ctx<'_>, key: &[u8]) -> Result<Option<usize>, ErrorReply> {
     let found = ctx.read(key);
     match found {
         Some(position) => {
@@ -85,7 +85,7 @@ struct SetOptions<'a> {
 }
 
 impl<'a> SetOptions<'a> {
-    fn parse(args: Args<'a>) -> Result<SetOptions<'a>, Refusal> {
+    fn parse(args: Args<'a>) -> Result<SetOptions<'a>, ErrorReply> {
         let mut options = SetOptions::default();
         let mut index = 3;
         while index < args.len() {
@@ -116,7 +116,7 @@ fn time_option<'a>(
     excluded: bool,
     args: Args<'a>,
     index: usize,
-) -> Result<(Unit, &'a [u8]), Refusal> {
+) -> Result<(Unit, &'a [u8]), ErrorReply> {
     match (unit, args.get(index + 1)) {
         (Some(unit), Some(time)) if !excluded && before.is_none_or(|(other, _)| other == unit) => {
             Ok((unit, time))
@@ -337,7 +337,7 @@ pub(super) fn overwrite<R>(
     found: Option<usize>,
     range: Range<usize>,
     change: impl FnOnce(&mut [u8]) -> R,
-) -> Result<R, Refusal> {
+) -> Result<R, ErrorReply> {
     let length = range.end;
     // The allocation can fail even if the length is within the limit.
     let out_of_memory = |_| errors::TOO_LONG;

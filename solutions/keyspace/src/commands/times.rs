@@ -1,7 +1,7 @@
 use core_types::{Args, ExpiredKey, Millis};
 
 use crate::Ctx;
-use crate::context::Refusal;
+use crate::context::ErrorReply;
 use crate::errors;
 use crate::extended::Extended;
 use crate::number::parse_i64;
@@ -44,7 +44,7 @@ pub(super) fn millis(instant: i64) -> Millis {
 }
 
 /// Parses the expiry of `SET`, `SETEX` or `GETEX`. Unlike for `EXPIRE`, it must be positive.
-pub(super) fn expiry(ctx: &Ctx<'_>, text: &[u8], unit: Unit, command: &str) -> Result<Millis, Refusal> {
+pub(super) fn expiry(ctx: &Ctx<'_>, text: &[u8], unit: Unit, command: &str) -> Result<Millis, ErrorReply> {
     let time = parse_i64(text).ok_or(errors::NOT_AN_INTEGER)?;
     match unit.instant(time, ctx.now) {
         Some(instant) if time > 0 && instant > 0 => Ok(millis(instant)),
@@ -53,7 +53,7 @@ pub(super) fn expiry(ctx: &Ctx<'_>, text: &[u8], unit: Unit, command: &str) -> R
 }
 
 /// Parses the timeout of a blocking command, in fractional seconds, and returns the deadline. 0 means none.
-pub(super) fn timeout(ctx: &Ctx<'_>, text: &[u8]) -> Result<Option<Millis>, Refusal> {
+pub(super) fn timeout(ctx: &Ctx<'_>, text: &[u8]) -> Result<Option<Millis>, ErrorReply> {
     let seconds = Extended::parse(text).ok_or("ERR timeout is not a float or out of range")?;
     let millis = (seconds.to_f64() * 1000.0).ceil();
     // In Redis, a timeout that overflows 64 bits wraps around and is rejected as negative.

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use super::set_algebra::Operation::{self, Difference, Intersection, Union};
 use super::zsets::reply_members;
 use super::{Ctx, NEGATIVE_LIMIT, at_least, integer, store};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::score::parse_score;
 use crate::value::{Digits, Value, WrongType};
 use crate::{Classes, Item, Keyspace, Set, Zset, errors};
@@ -109,7 +109,7 @@ fn parse(
     first: usize,
     operation: Operation,
     form: Form,
-) -> Result<(Query, Vec<Option<usize>>), Refusal> {
+) -> Result<(Query, Vec<Option<usize>>), ErrorReply> {
     let count = integer(args, first)?;
     if count < 1 {
         let operation = match operation {
@@ -145,7 +145,7 @@ fn parse_options(
     keys: usize,
     operation: Operation,
     form: Form,
-) -> Result<Query, Refusal> {
+) -> Result<Query, ErrorReply> {
     let mut query = Query {
         operation,
         weights: vec![1.0; keys],

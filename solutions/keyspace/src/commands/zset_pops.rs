@@ -6,7 +6,7 @@ use super::list_moves::parse_many;
 use super::times::timeout;
 use super::zsets::found;
 use super::{Ctx, NOT_POSITIVE, at_least};
-use crate::context::{Outcome, Refusal, TimeoutReply};
+use crate::context::{ErrorReply, Outcome, TimeoutReply};
 use crate::value::Digits;
 use crate::{Classes, errors};
 
@@ -18,7 +18,7 @@ enum End {
 }
 
 impl End {
-    fn parse(args: Args<'_>, index: usize) -> Result<End, Refusal> {
+    fn parse(args: Args<'_>, index: usize) -> Result<End, ErrorReply> {
         match () {
             () if args.is(index, "MIN") => Ok(End::Min),
             () if args.is(index, "MAX") => Ok(End::Max),
@@ -56,7 +56,7 @@ enum Shape {
 }
 
 /// Pops up to `count` members from an existing sorted set, and replies with them. Returns their number.
-fn pop(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize, shape: Shape) -> Result<usize, Refusal> {
+fn pop(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize, shape: Shape) -> Result<usize, ErrorReply> {
     let position = ctx.write(key);
     let zset = found(ctx.keyspace, ctx.db, position)?.expect("the key has just been found");
     let len = zset.len();
@@ -96,7 +96,7 @@ fn pop(ctx: &mut Ctx<'_>, key: &[u8], end: End, count: usize, shape: Shape) -> R
 fn first_found<'a>(
     ctx: &mut Ctx<'_>,
     keys: impl Iterator<Item = &'a [u8]>,
-) -> Result<Option<&'a [u8]>, Refusal> {
+) -> Result<Option<&'a [u8]>, ErrorReply> {
     for key in keys {
         let position = ctx.write(key);
         if found(ctx.keyspace, ctx.db, position)?.is_some() {

@@ -4,7 +4,7 @@ use core_types::Args;
 
 use super::zsets::{found, reply_members};
 use super::{Ctx, integer, remove, span, store};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::score::{LexRange, ScoreRange};
 use crate::value::{Digits, Value};
 use crate::zset::Range;
@@ -29,7 +29,7 @@ enum Bounds<'a> {
 }
 
 impl<'a> Bounds<'a> {
-    fn parse(by: By, args: Args<'a>, first: usize, last: usize) -> Result<Bounds<'a>, Refusal> {
+    fn parse(by: By, args: Args<'a>, first: usize, last: usize) -> Result<Bounds<'a>, ErrorReply> {
         let (Some(min), Some(max)) = (args.get(first), args.get(last)) else {
             return Err(errors::SYNTAX.into());
         };
@@ -79,7 +79,7 @@ struct Implied {
 
 impl<'a> Query<'a> {
     /// Parses the range at argument `first`, and the options after it.
-    fn parse(args: Args<'a>, first: usize, implied: Implied) -> Result<Query<'a>, Refusal> {
+    fn parse(args: Args<'a>, first: usize, implied: Implied) -> Result<Query<'a>, ErrorReply> {
         let Implied { mut by, mut backward, store } = implied;
         let (mut with_scores, mut offset, mut limit) = (false, 0, -1);
         let mut index = first + 2;

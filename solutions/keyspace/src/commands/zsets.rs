@@ -1,7 +1,7 @@
 use core_types::{Args, Protocol, Reply};
 
 use super::{Ctx, remove};
-use crate::context::{Outcome, Refusal};
+use crate::context::{ErrorReply, Outcome};
 use crate::score::parse_score;
 use crate::value::{Digits, Value};
 use crate::{Classes, Item, Keyspace, Zset, errors};
@@ -11,7 +11,7 @@ pub(super) fn found(
     keyspace: &Keyspace,
     db: usize,
     position: Option<usize>,
-) -> Result<Option<&Zset>, Refusal> {
+) -> Result<Option<&Zset>, ErrorReply> {
     Ok(position.map(|position| keyspace.db(db).at(position).1.value.as_zset()).transpose()?)
 }
 
@@ -79,7 +79,7 @@ impl AddOptions {
     }
 
     /// The new score of a member whose score was `before`, or `None` if the options forbid the update.
-    fn score(&self, before: Option<f64>, given: f64) -> Result<Option<f64>, Refusal> {
+    fn score(&self, before: Option<f64>, given: f64) -> Result<Option<f64>, ErrorReply> {
         let Some(before) = before else { return Ok((!self.if_present).then_some(given)) };
         if self.if_absent {
             return Ok(None);
