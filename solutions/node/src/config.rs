@@ -66,6 +66,8 @@ use crate::table::Names;
 pub const NAME: &str = "ha-server";
 /// Our own version. `INFO` and snapshots report the Redis version that we are compatible with.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The Redis release whose behaviour we follow. Clients and other nodes read it.
+pub const REDIS_VERSION: &str = "7.0.15";
 
 /// Every directive's value. `Config::default()` is what an empty file gives.
 #[derive(Clone, PartialEq, Eq, Debug)]

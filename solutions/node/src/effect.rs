@@ -121,6 +121,17 @@ impl fmt::Debug for FileId {
     }
 }
 
+/// The source of a node's [`FileId`]s.
+#[derive(Default)]
+pub(crate) struct FileIds(u64);
+
+impl FileIds {
+    pub(crate) fn allocate(&mut self) -> FileId {
+        self.0 += 1;
+        FileId(self.0)
+    }
+}
+
 /// A file operation. Paths are relative to the directive `dir`, and missing directories are created. The
 /// driver performs the operations strictly in order, and reports results through `Node::file_event`.
 ///

@@ -45,7 +45,10 @@ pub mod config;
 mod digest;
 mod effect;
 mod meters;
+mod migrate;
 mod node;
+mod persistence;
+mod propagated;
 mod quoted;
 pub mod replication;
 mod reply;
@@ -54,9 +57,10 @@ mod table;
 
 pub use bus_node::{BusEffect, BusNode};
 pub use cluster::{ClusterView, MemberView};
+pub use config::REDIS_VERSION;
 pub use effect::{ConnId, ConnectError, Effect, FileEffect, FileEvent, FileId, Peer, ProgramEnd};
 pub use meters::{Host, Meters, OomScore};
-pub use node::{Node, REDIS_VERSION, Watched, WatchedReplica};
+pub use node::{Node, Watched, WatchedReplica};
 
 /// The layers of the node: the reference solutions, or the learner's crate under that lab's feature. With the
 /// feature `switch`, the reference solutions include their known mistakes.

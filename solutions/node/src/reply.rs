@@ -1,13 +1,19 @@
 //! Common reply shapes, built from the primitives of [`Reply`].
 
 use core_types::Reply;
+use keyspace::ErrorReply;
 
 pub(crate) trait ReplyExt: Reply {
     /// Writes `+OK` or the error.
-    fn done(&mut self, outcome: Result<(), impl AsRef<str>>) {
+    fn done(&mut self, outcome: Result<(), impl Into<ErrorReply>>) {
+        self.status(outcome.map(|()| "OK").map_err(Into::into));
+    }
+
+    /// Writes the status or the error.
+    fn status(&mut self, outcome: Result<&str, ErrorReply>) {
         match outcome {
-            Ok(()) => self.simple("OK"),
-            Err(text) => self.error(text.as_ref()),
+            Ok(status) => self.simple(status),
+            Err(error) => self.error(&error),
         }
     }
 

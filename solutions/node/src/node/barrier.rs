@@ -62,6 +62,23 @@ impl Barrier {
         number <= self.durable[record as usize]
     }
 
+    /// Holds the connection's output from position `from` until the change is durable.
+    pub(crate) fn hold_from(&mut self, conn: &mut Conn, from: u64, change: Change) {
+        if !self.is_durable(change) {
+            conn.holds.add(from, change);
+            self.held.insert(conn.id);
+        }
+    }
+
+    /// How many bytes of a connection's output may be sent now.
+    pub(crate) fn free_output(&self, conn: &Conn) -> usize {
+        match conn.holds.first(self) {
+            _ if conn.connecting => 0,
+            Some(from) => (from.saturating_sub(conn.sent) as usize).min(conn.out.len()),
+            None => conn.out.len(),
+        }
+    }
+
     /// Is any output of this connection held?
     pub(crate) fn holds(&self, conn: ConnId) -> bool {
         self.held.contains(&conn)
@@ -102,14 +119,6 @@ impl Holds {
 }
 
 impl Node {
-    /// Holds the connection's output from position `from` until the change is durable.
-    pub(crate) fn hold_from(&mut self, conn: &mut Conn, from: u64, change: Change) {
-        if !self.barrier.is_durable(change) {
-            conn.holds.add(from, change);
-            self.barrier.held.insert(conn.id);
-        }
-    }
-
     /// Holds new output until all data writes so far are durable. It may be the reply to a write, or to a
     /// read that saw one.
     pub(crate) fn hold_output(&mut self, conn: &mut Conn) {
@@ -118,25 +127,18 @@ impl Node {
         if end > from
             && let Some(written) = self.persistence.aof.durability_target()
         {
-            self.hold_from(conn, from, Change(Record::AppendOnly, written));
+            self.barrier.hold_from(conn, from, Change(Record::AppendOnly, written));
             // A write is only durable if our ownership of its slot is durable too.
             let taken_over = self.cluster.as_ref().map_or(0, |cluster| cluster.taken_over());
-            self.hold_from(conn, from, Change(Record::NodesOnDisk, taken_over));
-        }
-    }
-
-    /// How many bytes of a connection's output may be sent now.
-    pub(crate) fn free_output(&self, conn: &Conn) -> usize {
-        match conn.holds.first(&self.barrier) {
-            _ if conn.connecting => 0,
-            Some(from) => (from.saturating_sub(conn.sent) as usize).min(conn.out.len()),
-            None => conn.out.len(),
+            self.barrier.hold_from(conn, from, Change(Record::NodesOnDisk, taken_over));
         }
     }
 
     /// Is some of this connection's output held for a file? If so, more will follow what is pending now.
     pub fn holds_back(&self, id: ConnId) -> bool {
-        self.conns.get(id).is_some_and(|conn| !conn.connecting && self.free_output(conn) < conn.out.len())
+        self.conns
+            .get(id)
+            .is_some_and(|conn| !conn.connecting && self.barrier.free_output(conn) < conn.out.len())
     }
 
     /// Marks a record as durable up to this change, and releases the output that waited for it.
@@ -171,15 +173,10 @@ impl Node {
         let is_due = |answer: &mut Answer| answer.change.0 == record && answer.change.1 <= number;
         let due: Vec<Answer> = self.barrier.answers.extract_if(.., is_due).collect();
         for answer in due {
-            let Some(mut conn) = self.conns.take(answer.conn) else { continue };
-            if self.unblock(&mut conn).is_some() {
-                match error {
-                    None => conn.out.extend_from_slice(&answer.text),
-                    Some(text) => conn.encoder().error(text),
-                }
-            }
-            self.finish(conn);
-            self.blocking.resume(answer.conn);
+            self.end_wait(answer.conn, |_, conn, _| match error {
+                None => conn.out.extend_from_slice(&answer.text),
+                Some(text) => conn.encoder().error(text),
+            });
         }
     }
 }

@@ -17,25 +17,25 @@
 
 use std::collections::VecDeque;
 
-use core_types::{ArgsBuf, Millis, Reply};
+use core_types::{ArgsBuf, Reply};
 
 use crate::effect::{ConnId, ConnectError};
+use crate::migrate::Migration;
 use crate::node::Node;
-use crate::node::cluster::Migration;
 use crate::node::conn::{Conn, Kind, Replies};
 
 /// A suspended transaction, and the work that is deferred until it ends.
 pub(crate) struct BlockedTransaction {
     /// The client that sent `EXEC`.
-    client: ConnId,
+    pub(super) client: ConnId,
     /// The commands that have not run yet.
-    rest: std::vec::IntoIter<ArgsBuf>,
+    pub(super) rest: std::vec::IntoIter<ArgsBuf>,
     /// The client has turned replies off.
     mute: bool,
     /// The deferred events, in order.
     events: VecDeque<Event>,
     /// Other clients' finished migrations. Their keys must not be deleted in the middle of the transaction.
-    arrived: Vec<Migration>,
+    pub(super) arrived: Vec<Migration>,
 }
 
 /// An event that is deferred while a transaction is blocked.
@@ -72,46 +72,28 @@ impl Node {
         }));
     }
 
-    /// Saves the remaining commands if the transaction is blocked. Returns false if it is not.
-    pub(crate) fn put_aside(&mut self, rest: &mut std::vec::IntoIter<ArgsBuf>) -> bool {
-        let Some(blocked) = &mut self.blocked_transaction else { return false };
-        blocked.rest = std::mem::take(rest);
-        true
-    }
-
-    /// Keys have arrived. True if they are another client's than the one whose transaction waits: they wait,
-    /// too.
-    pub(crate) fn arrived_too_early(&self, client: ConnId) -> bool {
-        self.blocked_transaction.as_ref().is_some_and(|blocked| blocked.client != client)
-    }
-
-    pub(crate) fn let_wait(&mut self, migration: Migration) {
-        if let Some(blocked) = &mut self.blocked_transaction {
-            blocked.arrived.push(migration);
-        }
-    }
-
     /// Resumes the blocked transaction with the reply to its `MIGRATE`, then handles the deferred events.
-    pub(crate) fn resume_transaction(&mut self, answer: impl FnOnce(&mut dyn Reply)) -> bool {
-        let Some(blocked) = self.blocked_transaction.take() else { return false };
+    pub(crate) fn resume_transaction(&mut self, answer: impl FnOnce(&mut dyn Reply)) {
+        let Some(blocked) = self.blocked_transaction.take() else { return };
         let BlockedTransaction { client, rest, mute, events, arrived } = *blocked;
         // The connection exists even if its peer has closed it, because that event is deferred too.
-        let Some(mut conn) = self.conns.take(client) else { return false };
-        self.unblock(&mut conn);
-        let begin = conn.out.len();
-        answer(&mut conn.encoder());
-        self.run_queue(&mut conn, rest);
-        if mute {
-            conn.out.truncate(begin);
-        }
+        self.with_conn(client, |node, conn| {
+            node.unblock(conn);
+            let begin = conn.out.len();
+            answer(&mut conn.encoder());
+            node.run_queue(conn, rest);
+            if mute {
+                conn.out.truncate(begin);
+            }
+            if !node.has_blocked_transaction() {
+                conn.last_write_offset = node.replication.offset();
+                node.watches.settle(conn);
+            }
+        });
         if let Some(again) = &mut self.blocked_transaction {
             (again.mute, again.events, again.arrived) = (mute, events, arrived);
-            self.finish(conn);
-            return true;
+            return;
         }
-        conn.last_write_offset = self.replication.offset();
-        self.watches.settle(&mut conn);
-        self.finish(conn);
         self.blocking.resume(client);
         self.serve_waiting();
         arrived.into_iter().for_each(|migration| self.finish_migration(migration));
@@ -119,7 +101,6 @@ impl Node {
         for event in events {
             self.handle_deferred(event);
         }
-        true
     }
 
     fn handle_deferred(&mut self, event: Event) {
@@ -139,10 +120,5 @@ impl Node {
         if let Some(blocked) = &mut self.blocked_transaction {
             blocked.events.push_back(event);
         }
-    }
-
-    /// When a node that stands still has to look at the clock.
-    pub(crate) fn blocked_transaction_deadline(&self) -> Option<Millis> {
-        self.blocked_transaction.as_ref().and_then(|_| self.migrate_deadline())
     }
 }

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use core_types::{Args, ArgsBuf, Millis, Offset, Reply, SlotSet};
-use keyspace::{TimeoutReply, Value, Wait};
+use keyspace::{Keyspace, TimeoutReply, Value, Wait};
 
 use crate::effect::ConnId;
 use crate::layers::offsets;
@@ -36,6 +36,8 @@ pub(super) struct Blocking {
     pub(super) slots: SlotSet,
     /// Keys that have received elements, and whose blocked clients have not been retried yet.
     ready: VecDeque<Key>,
+    /// Ready keys for which a client was skipped, because it would write a key that `MIGRATE` is sending.
+    skipped: Vec<Key>,
     /// Unblocked clients whose buffered input has not been executed yet.
     resumed: VecDeque<ConnId>,
     /// `resume_clients` is running. This prevents recursion.
@@ -140,6 +142,27 @@ impl Blocking {
         self.ready.extend(keys);
     }
 
+    /// The number of blocked clients that have a timeout.
+    pub(crate) fn clients_with_deadline(&self) -> usize {
+        self.deadlines.len()
+    }
+
+    /// The earliest timeout.
+    pub(crate) fn deadline(&self) -> Option<Millis> {
+        self.deadlines.first_key_value().map(|((deadline, _), _)| *deadline)
+    }
+
+    /// Marks every awaited key that exists as ready, after whole databases were replaced.
+    pub(super) fn recheck(&mut self, keyspace: &Keyspace) {
+        self.ready
+            .extend(self.waiting.keys().filter(|(db, key)| keyspace.db(*db).find(key).is_some()).cloned());
+    }
+
+    /// Marks the skipped keys as ready again, after a migration has ended.
+    pub(super) fn retry_skipped(&mut self) {
+        self.ready.extend(self.skipped.drain(..));
+    }
+
     /// Schedules the client's buffered input to run after the current command.
     pub(super) fn resume(&mut self, client: ConnId) {
         self.resumed.push_back(client);
@@ -158,59 +181,50 @@ impl Node {
             while let Some((ticket, id)) = self.blocking.next_waiting(&key, served)
                 && self.keyspace.db(key.0).find(&key.1).is_some()
             {
-                self.retry_blocked(id, &key);
+                if self.with_conn(id, |node, conn| node.retry_blocked(conn, &key)) == Some(true) {
+                    self.blocking.resume(id);
+                }
                 served = ticket;
             }
         }
     }
 
-    /// Marks every awaited key that exists as ready, after whole databases were replaced.
-    pub(crate) fn recheck_waiting(&mut self) {
-        let existing =
-            self.blocking.waiting.keys().filter(|(db, key)| self.keyspace.db(*db).find(key).is_some());
-        self.blocking.ready.extend(existing.cloned());
-    }
-
     /// Retries a blocked command for one ready key only. Its other keys became ready later, if at all, and
     /// are handled in their own turn.
-    fn retry_blocked(&mut self, id: ConnId, key: &Key) {
-        let Some(mut conn) = self.conns.take(id) else { return };
-        if let Some(blocked) = conn.blocked.take() {
-            let name = self
-                .config
-                .commands
-                .lookup(blocked.command.as_args().name())
-                .map_or("", |known| known.spec.name);
-            let attempt = attempt(name, blocked.command.as_args(), &key.1);
-            let later = self.pass_over(key.0, blocked.command.as_args(), key);
-            let fits = !later
-                && self.keyspace.db(key.0).get(&key.1).is_some_and(|entry| {
-                    let sorted = name.starts_with("bz");
-                    matches!((&entry.value, sorted), (Value::List(_), false) | (Value::Zset(_), true))
-                });
-            let begin = conn.out.len();
-            let tried = fits.then(|| self.config.commands.resolve(attempt.as_args(), false).ok()).flatten();
-            if let Some(call) = tried {
-                self.run_unmonitored(&mut conn, call, attempt.as_args(), true);
-            }
-            if tried.is_none() || conn.blocked.is_some() {
-                // Still blocked. The client keeps its position in all queues, and its deadline.
-                if let Some(again) = conn.blocked.replace(blocked) {
-                    self.blocking.dequeue(&again);
-                }
-            } else {
-                conn.blocked = Some(blocked);
-                self.unblock(&mut conn);
-                if conn.replies == Replies::Off {
-                    conn.out.truncate(begin);
-                }
-            }
+    /// Returns true if the client is no longer blocked.
+    fn retry_blocked(&mut self, conn: &mut Conn, key: &Key) -> bool {
+        let Some(blocked) = conn.blocked.take() else { return true };
+        let args = blocked.command.as_args();
+        let spec = self.config.commands.lookup(args.name()).map(|known| known.spec);
+        let name = spec.map_or("", |spec| spec.name);
+        let attempt = attempt(name, args, &key.1);
+        let later = spec.is_some_and(|spec| self.migrations.writes_key_in_flight(key.0, spec, args));
+        if later {
+            self.blocking.skipped.push(key.clone());
         }
-        let resumed = conn.blocked.is_none();
-        self.finish(conn);
-        if resumed {
-            self.blocking.resume(id);
+        let fits = !later
+            && self.keyspace.db(key.0).get(&key.1).is_some_and(|entry| {
+                let sorted = name.starts_with("bz");
+                matches!((&entry.value, sorted), (Value::List(_), false) | (Value::Zset(_), true))
+            });
+        let begin = conn.out.len();
+        let tried = fits.then(|| self.config.commands.resolve(attempt.as_args(), false).ok()).flatten();
+        if let Some(call) = tried {
+            self.run_unmonitored(conn, call, attempt.as_args(), true);
         }
+        if tried.is_none() || conn.blocked.is_some() {
+            // Still blocked. The client keeps its position in all queues, and its deadline.
+            if let Some(again) = conn.blocked.replace(blocked) {
+                self.blocking.dequeue(&again);
+            }
+            return false;
+        }
+        conn.blocked = Some(blocked);
+        self.unblock(conn);
+        if conn.replies == Replies::Off {
+            conn.out.truncate(begin);
+        }
+        true
     }
 
     /// Removes the client from all queues.
@@ -233,49 +247,39 @@ impl Node {
         }
     }
 
-    /// The number of blocked clients that have a timeout.
-    pub(crate) fn clients_with_deadline(&self) -> usize {
-        self.blocking.deadlines.len()
-    }
-
-    /// The earliest timeout.
-    pub(crate) fn wait_deadline(&self) -> Option<Millis> {
-        self.blocking.deadlines.first_key_value().map(|((deadline, _), _)| *deadline)
-    }
-
     /// Unblocks a client with its timeout reply, or with `error`. Returns false if it was not blocked.
     pub(crate) fn abort_wait(&mut self, id: ConnId, error: Option<&str>) -> bool {
-        let Some(mut conn) = self.conns.take(id) else { return false };
-        let blocked = self.unblock(&mut conn);
-        if let Some(blocked) = &blocked {
-            let mut reply = conn.encoder();
-            match (error, &blocked.on_timeout) {
-                (Some(text), _) => reply.error(text),
-                (None, OnTimeout::Fixed(answer)) => answer.write(&mut reply),
-                (None, OnTimeout::Acks(offset)) => {
-                    reply.integer(self.replication.replicas_at(*offset) as i64);
+        self.end_wait(id, |node, conn, blocked| match (error, &blocked.on_timeout) {
+            (Some(text), _) => {
+                conn.encoder().error(text);
+                node.stats.count_error(text.as_bytes());
+                if let Ok(call) = node.config.commands.find(blocked.command.as_args(), false) {
+                    node.stats.command(call.index).failed += 1;
                 }
             }
-        }
-        if let (Some(text), Some(blocked)) = (error, &blocked) {
-            self.stats.count_error(text.as_bytes());
-            if let Ok(call) = self.config.commands.find(blocked.command.as_args(), false) {
-                self.stats.command(call.index).failed += 1;
+            (None, OnTimeout::Fixed(answer)) => answer.write(&mut conn.encoder()),
+            (None, OnTimeout::Acks(offset)) => {
+                conn.encoder().integer(node.replication.replicas_at(*offset) as i64);
             }
-        }
-        self.finish(conn);
-        self.blocking.resume(id);
-        blocked.is_some()
+        })
     }
 
     /// Unblocks a client with the given reply.
     pub(crate) fn answer_waiting(&mut self, id: ConnId, answer: impl FnOnce(&mut dyn Reply)) {
-        let Some(mut conn) = self.conns.take(id) else { return };
-        if self.unblock(&mut conn).is_some() {
-            answer(&mut conn.encoder());
-        }
-        self.finish(conn);
+        self.end_wait(id, |_, conn, _| answer(&mut conn.encoder()));
+    }
+
+    /// Unblocks a client, lets `answer` reply, and schedules its buffered input. False if it was not blocked.
+    pub(crate) fn end_wait(
+        &mut self,
+        id: ConnId,
+        answer: impl FnOnce(&mut Node, &mut Conn, Blocked),
+    ) -> bool {
+        let unblock =
+            |node: &mut Node, conn: &mut Conn| node.unblock(conn).map(|blocked| answer(node, conn, blocked));
+        let Some(answered) = self.with_conn(id, unblock) else { return false };
         self.blocking.resume(id);
+        answered.is_some()
     }
 
     /// Disconnects all blocked clients when the node becomes a replica.
@@ -285,7 +289,7 @@ impl Node {
             .iter()
             .filter(|conn| conn.blocked.is_some() && matches!(conn.kind, Kind::Client))
             // Redis finishes `MIGRATE` before it changes role, so that client gets its reply.
-            .filter(|conn| !self.is_migrating(conn.id))
+            .filter(|conn| !self.migrations.has_client(conn.id))
             .map(|conn| conn.id)
             .collect();
         for id in waiting {

@@ -6,6 +6,7 @@ use crate::effect::ConnId;
 use crate::layers::redirection::RoutingFlags;
 use crate::layers::trees::OverLimit;
 use crate::layers::wire::{CommandDecoder, Encoder, FrameDecoder};
+use crate::node::Node;
 use crate::node::barrier::Holds;
 use crate::node::blocking::Blocked;
 use crate::node::cluster::BusConn;
@@ -29,7 +30,7 @@ pub(crate) enum Kind {
     /// A link of the cluster bus.
     Bus(Box<BusConn>),
     /// A connection over which `MIGRATE` sends keys.
-    Migrate(Box<crate::node::cluster::MigrateSocket>),
+    Migrate(Box<ReplyDecoder>),
 }
 
 /// Input that has not been executed yet, and the state of its parser.
@@ -85,7 +86,7 @@ pub(crate) struct Conn {
     pub(crate) local_addr: String,
     /// The address we connected to, for an outgoing connection.
     pub(crate) target: Option<Endpoint>,
-    /// At least one byte has arrived.
+    /// The server at the other end has sent its first bytes.
     pub(crate) has_received: bool,
     pub(crate) name: Vec<u8>,
     pub(crate) db: usize,
@@ -214,7 +215,7 @@ const KEEP_OUT: usize = 64 * 1024;
 /// The connection table. Slots are reused, and a generation number distinguishes their occupants.
 ///
 /// While a command runs, its connection is taken out of the table, so that the command can modify both the
-/// connection and the node.
+/// connection and the node: see [`Node::with_conn`].
 #[derive(Debug, Default)]
 pub(crate) struct Conns {
     slots: Vec<Slot>,
@@ -274,16 +275,6 @@ impl Conns {
         self.slot_mut(id)?.conn.as_deref_mut()
     }
 
-    pub(crate) fn take(&mut self, id: ConnId) -> Option<Box<Conn>> {
-        self.slot_mut(id)?.conn.take()
-    }
-
-    pub(crate) fn put_back(&mut self, conn: Box<Conn>) {
-        if let Some(slot) = self.slot_mut(conn.id) {
-            slot.conn = Some(conn);
-        }
-    }
-
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Conn> {
         self.slots.iter().filter_map(|slot| slot.conn.as_deref())
     }
@@ -293,7 +284,37 @@ impl Conns {
         self.open
     }
 
+    /// Flags a connection that uses more than an equal share of `maxmemory-clients`. If the total is over the
+    /// limit, at least one connection is over its share.
+    #[inline]
+    pub(crate) fn check_share(&mut self, conn: &Conn, limit: Option<u64>) {
+        self.crowded |= limit.is_some_and(|limit| (conn.memory() * self.len()) as u64 > limit);
+    }
+
+    /// The maximum of `size` over all connections.
+    pub(crate) fn largest(&self, size: impl Fn(&Conn) -> usize) -> usize {
+        self.iter().map(size).max().unwrap_or(0)
+    }
+
     fn slot_mut(&mut self, id: ConnId) -> Option<&mut Slot> {
         self.slots.get_mut(id.slot()).filter(|slot| slot.generation == id.generation)
+    }
+}
+
+impl Node {
+    /// Takes a connection out of the table for the duration of `work`. Afterwards, checks its limits and
+    /// queues its new output. Returns `None` if the connection is closed, or is already taken out.
+    #[inline]
+    pub(crate) fn with_conn<T>(
+        &mut self,
+        id: ConnId,
+        work: impl FnOnce(&mut Node, &mut Conn) -> T,
+    ) -> Option<T> {
+        let mut conn = self.conns.slot_mut(id)?.conn.take()?;
+        let result = work(self, &mut conn);
+        self.finish(&mut conn);
+        // The slot is still ours: a connection that is taken out cannot be removed.
+        self.conns.slots[id.slot()].conn = Some(conn);
+        Some(result)
     }
 }

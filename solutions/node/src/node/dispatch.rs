@@ -97,7 +97,7 @@ impl Node {
             Err(text) => self.refuse(conn, args, &text),
         }
         if self.cluster.is_some() {
-            Node::update_routing_flags(conn, called);
+            conn.update_routing_flags(called);
         }
         withhold_reply(conn);
         self.publish_events(Some(conn));
@@ -139,7 +139,7 @@ impl Node {
         if let Some(call) = called {
             self.stats.command(call.index).rejected += 1;
         }
-        Node::refuse_transaction(conn);
+        conn.fail_transaction();
         let begin = conn.out.len();
         if called.is_some_and(|call| call.spec.name == "exec") {
             conn.transaction = None;
@@ -156,7 +156,7 @@ impl Node {
     /// Runs one command that has been admitted, counts it, and shows it to the monitors.
     pub(crate) fn run(&mut self, conn: &mut Conn, call: Call, args: Args<'_>, may_block: bool) {
         self.run_unmonitored(conn, call, args, may_block);
-        if !self.monitors.is_empty()
+        if !self.diagnostics.monitors.is_empty()
             && !call.spec.flags.contains(Flags::ADMIN)
             && !call.spec.flags.contains(Flags::SKIP_MONITOR)
         {
@@ -170,11 +170,13 @@ impl Node {
         self.stats.commands_processed += 1;
         let (begin, begun) = (conn.out.len(), self.gauges.begun());
         match call.command.run {
-            Run::Data(handler) => match self.refused_in_cluster(call.spec, args) {
-                None => self.run_data(conn, handler, args, may_block),
-                Some(text) => conn.encoder().error(text),
-            },
-            Run::Node(place) => HANDLERS[place].1(self, conn, args),
+            Run::Data(handler) => {
+                match self.router().and_then(|router| router.unsupported(call.spec, args)) {
+                    None => self.run_data(conn, handler, args, may_block),
+                    Some(text) => conn.encoder().error(text),
+                }
+            }
+            Run::Node(index) => HANDLERS[index].1(self, conn, args),
         }
         let took = self.gauges.lap(begun);
         let failed = conn.out.get(begin) == Some(&b'-');
@@ -191,7 +193,14 @@ impl Node {
             && self.config.slowlog_log_slower_than >= 0
             && !call.spec.flags.contains(Flags::SKIP_SLOWLOG)
         {
-            self.slowlog.add(self.now, took, call.spec.name, args, conn, self.config.slowlog_max_len);
+            self.diagnostics.slowlog.add(
+                self.now,
+                took,
+                call.spec.name,
+                args,
+                conn,
+                self.config.slowlog_max_len,
+            );
         }
     }
 
@@ -234,7 +243,8 @@ impl Node {
         let all = |flag| spec.flags.contains(flag) && queued.is_none_or(|queued| queued.all(flag));
         let write = any(Flags::WRITE);
         if (write || spec.name == "ping")
-            && let Some(text) = self.disk_refusal()
+            && let Some(text) = self.persistence.write_error(&self.config).map(String::from)
+            && !self.replication.is_replica()
         {
             return Err(text);
         }

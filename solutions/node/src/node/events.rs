@@ -4,16 +4,16 @@ use core_types::Millis;
 
 use super::blocked_transaction::Event;
 use crate::effect::{ConnId, ConnectError, Peer};
+use crate::migrate::Ended;
 use crate::node::Node;
-use crate::node::cluster::Ended;
-use crate::node::conn::Kind;
+use crate::node::conn::{Conn, Kind};
 
 impl Node {
     /// A client has connected. If it is rejected, an error reply is pending and a `Close` follows.
     pub fn accept(&mut self, now: Millis, peer: Peer) -> ConnId {
         self.now = now;
         self.stats.connections_received += 1;
-        let full = self.conns.len() - self.bus_links() >= self.config.maxclients;
+        let full = self.conns.len() - self.cluster_host.bus.open >= self.config.maxclients;
         let id = self.conns.open(peer.addr, peer.local_addr, now);
         let refusal = if full {
             Some("-ERR max number of clients reached\r\n")
@@ -42,52 +42,62 @@ impl Node {
         }
         self.stats.net_input_bytes += data.len() as u64;
         self.stats.reads += 1;
-        let Some(mut conn) = self.conns.take(id) else { return };
+        let Some(conn) = self.conns.get_mut(id) else { return };
         conn.last_input = now;
-        if !conn.has_received {
-            conn.has_received = true;
-            self.check_first_bytes(&conn, data);
+        if !matches!(conn.kind, Kind::Client | Kind::Replica) && self.receive_from_server(id, data) {
+            return;
         }
-        if !conn.closing {
-            match conn.kind {
-                Kind::Client | Kind::Replica => {}
-                Kind::Sentinel(_) => return self.receive_for_sentinel(conn, data),
-                Kind::Bus(_) => return self.receive_for_bus(conn, data),
-                Kind::Migrate(_) => {
-                    self.receive_for_migrate(conn, data);
-                    return self.end_event();
-                }
-                Kind::MasterLink => {
-                    self.stats.repl_input_bytes += data.len() as u64;
-                    self.conns.put_back(conn);
-                    self.receive_from_master(data);
-                    return self.end_event();
-                }
-            }
-            let mut input = std::mem::take(&mut conn.input);
-            if conn.waits() || self.persistence.is_exiting() {
-                input.pending.extend_from_slice(data);
-            } else if input.pending.is_empty() {
-                // The usual case: complete commands are executed directly from the driver's buffer.
-                let used = self.execute_all(&mut conn, &mut input, data);
-                input.pending.extend_from_slice(&data[used..]);
-            } else {
-                input.pending.extend_from_slice(data);
-                let pending = std::mem::take(&mut input.pending);
-                let used = self.execute_all(&mut conn, &mut input, &pending);
-                input.pending = pending;
-                let _ = input.pending.split_to(used);
-            }
-            if input.pending.is_empty() {
-                input.pending = bytes::BytesMut::new();
-            }
-            if self.check_input(&mut conn, input.pending.len()) {
-                conn.input = input;
-            }
-        }
-        self.finish(conn);
+        self.with_conn(id, |node, conn| node.receive_commands(conn, data));
         self.resume_clients();
         self.end_event();
+    }
+
+    /// Passes bytes from another server to the owner of the connection. Returns false if it is closing.
+    fn receive_from_server(&mut self, id: ConnId, data: &[u8]) -> bool {
+        self.check_first_bytes(id, data);
+        match self.conns.get(id).filter(|conn| !conn.closing).map(|conn| &conn.kind) {
+            Some(Kind::Sentinel(_)) => self.receive_for_sentinel(id, data),
+            Some(Kind::Bus(_)) => self.receive_for_bus(id, data),
+            Some(Kind::Migrate(_)) => {
+                self.receive_for_migrate(id, data);
+                self.end_event();
+            }
+            Some(Kind::MasterLink) => {
+                self.stats.repl_input_bytes += data.len() as u64;
+                self.receive_from_master(data);
+                self.end_event();
+            }
+            Some(Kind::Client | Kind::Replica) | None => return false,
+        }
+        true
+    }
+
+    /// Executes a client's complete commands, and buffers the rest of its input.
+    #[inline]
+    fn receive_commands(&mut self, conn: &mut Conn, data: &[u8]) {
+        if conn.closing {
+            return;
+        }
+        let mut input = std::mem::take(&mut conn.input);
+        if conn.waits() || self.persistence.is_exiting() {
+            input.pending.extend_from_slice(data);
+        } else if input.pending.is_empty() {
+            // The usual case: complete commands are executed directly from the driver's buffer.
+            let used = self.execute_all(conn, &mut input, data);
+            input.pending.extend_from_slice(&data[used..]);
+        } else {
+            input.pending.extend_from_slice(data);
+            let pending = std::mem::take(&mut input.pending);
+            let used = self.execute_all(conn, &mut input, &pending);
+            input.pending = pending;
+            let _ = input.pending.split_to(used);
+        }
+        if input.pending.is_empty() {
+            input.pending = bytes::BytesMut::new();
+        }
+        if self.check_input(conn, input.pending.len()) {
+            conn.input = input;
+        }
     }
 
     /// Records the resolved address of an `Effect::Connect`. A driver that resolves host names calls this
@@ -114,7 +124,7 @@ impl Node {
         self.link_connected(id);
         self.sentinel_connected(id);
         self.bus_connected(id);
-        self.migrate_connected(id);
+        self.in_migrations(|migrations| migrations.connected(now, id));
         self.end_event();
     }
 
@@ -136,10 +146,10 @@ impl Node {
             self.bus_connect_failed(&conn, why);
         }
         let ended = match error {
-            ConnectError::UnknownHost => Ended::Unknown,
+            ConnectError::UnknownHost => Ended::UnknownHost,
             ConnectError::Unreachable => Ended::Closed,
         };
-        self.migrate_failed(id, ended);
+        self.in_migrations(|migrations| migrations.lost(now, id, ended));
         self.end_event();
     }
 
@@ -170,7 +180,7 @@ impl Node {
                     self.in_replication(|context| context.replica_sent(id, count));
                     self.end_event();
                 }
-                Kind::Migrate(_) => self.migrate_sent(id),
+                Kind::Migrate(_) => self.migrations.sent(now, id, conn.out.is_empty()),
                 // The client has read enough of its replies, so resume executing its input.
                 Kind::Client if conn.throttled && conn.out.len() < OUTPUT_HIGH_WATER => {
                     self.receive(now, id, &[]);
@@ -186,7 +196,7 @@ impl Node {
         self.run_due_upkeep();
         self.publish_events(None);
         if self.persistence.emptied_now && !self.has_blocked_transaction() {
-            self.save_emptied();
+            self.in_persistence(|context| context.save_emptied());
         }
         if self.conns.crowded {
             self.evict_clients();

@@ -23,24 +23,14 @@ impl Node {
         self.schedule_upkeep();
         self.touch_databases(databases);
         if self.blocking.clients() > 0 {
-            self.recheck_waiting();
+            self.blocking.recheck(&self.keyspace);
         }
-    }
-
-    /// Another data set takes the place of the present one: that of our master, or one from a file.
-    pub(crate) fn take_data(&mut self, keyspace: Keyspace) {
-        let old = std::mem::replace(&mut self.keyspace, keyspace);
-        self.keyspace.free_later(old);
-        self.config.apply_to(&mut self.keyspace);
-        self.expiry.own.clear();
-        let all: Vec<usize> = (0..self.keyspace.databases()).collect();
-        self.data_replaced(&all);
     }
 
     /// Starts a new expiry cycle, if the last one has finished.
     pub(crate) fn begin_expiry(&mut self) {
         if !self.replication.is_replica() {
-            self.expiry.own.clear();
+            self.expiry.clear_own();
             self.keyspace.begin_expiry();
         }
     }
@@ -76,6 +66,11 @@ pub(super) struct Expiry {
 }
 
 impl Expiry {
+    /// Stops tracking the keys that clients have written on a replica.
+    pub(super) fn clear_own(&mut self) {
+        self.own = OwnExpiries::default();
+    }
+
     /// Tracks the TTLs of keys that a client has changed on a replica.
     pub(super) fn remember_own(&mut self, keyspace: &Keyspace, events: &[Event]) {
         for Event { db, key, .. } in events {
@@ -96,10 +91,6 @@ struct OwnExpiries {
 const OWN_KEYS_PER_STEP: usize = 20;
 
 impl OwnExpiries {
-    fn clear(&mut self) {
-        *self = OwnExpiries::default();
-    }
-
     /// Records the key's current expiry time.
     fn note(&mut self, keyspace: &Keyspace, db: usize, key: &[u8]) {
         let name = (db, Box::from(key));

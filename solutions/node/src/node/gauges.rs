@@ -1,6 +1,7 @@
 //! Time and memory readings from the driver's meters.
 
 use crate::meters::{Meters, NoMeters};
+use crate::node::info::fields;
 
 pub(super) struct Gauges {
     pub(super) meters: Box<dyn Meters>,
@@ -46,6 +47,21 @@ impl Gauges {
     /// Adds a stall of the driver to the current command's duration.
     pub(super) fn stall(&mut self, micros: u64) {
         self.stalled += micros;
+    }
+
+    /// `INFO cpu`
+    pub(super) fn cpu_info(&self) -> Vec<(String, String)> {
+        let (system, user) = self.meters.cpu();
+        let (main_system, main_user) = self.meters.cpu_of_thread();
+        let seconds = |micros: u64| format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000);
+        fields([
+            ("used_cpu_sys", seconds(system)),
+            ("used_cpu_user", seconds(user)),
+            ("used_cpu_sys_children", seconds(0)),
+            ("used_cpu_user_children", seconds(0)),
+            ("used_cpu_sys_main_thread", seconds(main_system)),
+            ("used_cpu_user_main_thread", seconds(main_user)),
+        ])
     }
 
     pub(super) fn sample_memory(&mut self) {

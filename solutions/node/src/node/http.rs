@@ -2,6 +2,7 @@
 
 use core_types::{Args, Millis, NotRedis};
 
+use crate::effect::ConnId;
 use crate::node::Node;
 use crate::node::conn::Conn;
 
@@ -33,7 +34,7 @@ impl Node {
     /// send any commands to this port in such a body.
     #[cold]
     pub(super) fn close_http_client(&mut self, conn: &mut Conn) {
-        if is_due(&mut self.http_warnings.browser, self.now) {
+        if is_due(&mut self.diagnostics.http_warnings.browser, self.now) {
             self.warn(format!(
                 "Possible SECURITY ATTACK detected: {} sends POST or Host: as a command, as a browser does that is made to \
                  talk to this port. Connection aborted.",
@@ -45,12 +46,14 @@ impl Node {
 
     /// Warns if the first bytes on an outgoing connection come from a web server. The protocol errors that
     /// follow would be hard to understand.
-    #[cold]
-    pub(super) fn check_first_bytes(&mut self, conn: &Conn, data: &[u8]) {
+    pub(super) fn check_first_bytes(&mut self, id: ConnId, data: &[u8]) {
+        let Some(conn) = self.conns.get_mut(id).filter(|conn| !conn.has_received) else { return };
+        conn.has_received = true;
         let Some(target) = &conn.target else { return };
         let Some(found) = NotRedis::of(data, target.port) else { return };
-        if is_due(&mut self.http_warnings.web_server, self.now) {
-            self.warn(format!("At {}, {found}. {}.", target.host, found.advice()));
+        if is_due(&mut self.diagnostics.http_warnings.web_server, self.now) {
+            let text = format!("At {}, {found}. {}.", target.host, found.advice());
+            self.warn(text);
         }
     }
 }

@@ -2,15 +2,13 @@
 
 use std::fmt::Write;
 
-use crate::config::Choice;
+use keyspace::Keyspace;
+
+use crate::config::{Choice, REDIS_VERSION};
 use crate::node::Node;
 use crate::node::conn::{Conn, Kind};
 use crate::node::learner;
 use crate::node::pubsub::Space;
-use crate::table;
-
-/// The Redis release whose behaviour we follow. Clients and other nodes read it.
-pub const REDIS_VERSION: &str = "7.0.15";
 
 /// Redis's sections in Redis's order, followed by our own.
 const SECTIONS: [&str; 15] = [
@@ -125,35 +123,36 @@ impl Node {
                     self.cluster.as_ref().map_or(0, |cluster| cluster.wanted_links()).to_string(),
                 ),
                 ("maxclients", self.config.maxclients.to_string()),
-                ("client_recent_max_input_buffer", self.largest_buffer(|conn| conn.input.pending.len())),
-                ("client_recent_max_output_buffer", self.largest_buffer(|conn| conn.out.len())),
+                (
+                    "client_recent_max_input_buffer",
+                    self.conns.largest(|conn| conn.input.pending.len()).to_string(),
+                ),
+                ("client_recent_max_output_buffer", self.conns.largest(|conn| conn.out.len()).to_string()),
                 ("blocked_clients", (self.blocking.clients() + self.postponed_clients()).to_string()),
                 ("tracking_clients", "0".into()),
-                ("clients_in_timeout_table", self.clients_with_deadline().to_string()),
+                ("clients_in_timeout_table", self.blocking.clients_with_deadline().to_string()),
             ]),
             "memory" => self.info_memory(),
-            "persistence" => self.info_persistence(),
+            "persistence" => {
+                self.persistence.info(self.now, self.replication.is_receiving(), self.is_async_loading())
+            }
             "stats" => self.info_stats(),
             "replication" => self.replication.info(self.now, &self.config),
-            "cpu" => self.info_cpu(),
+            "cpu" => self.gauges.cpu_info(),
             "modules" => Vec::new(),
             "sentinel" => {
                 self.sentinel.as_ref().map_or_else(Vec::new, |watcher| watcher.machine.info(self.now))
             }
-            "commandstats" => self.info_commandstats(),
-            "latencystats" => self.info_latencystats(),
+            "commandstats" => self.stats.command_info(),
+            "latencystats" => self.stats.latency_info(&self.config.latency_percentiles),
             "errorstats" => {
                 let errors = self.stats.errors.iter();
                 errors.map(|(word, count)| (format!("errorstat_{word}"), format!("count={count}"))).collect()
             }
             "exercises" => learner::info(),
             "cluster" => fields([("cluster_enabled", u8::from(self.cluster.is_some()).to_string())]),
-            _ => self.info_keyspace(),
+            _ => info_keyspace(&self.keyspace),
         }
-    }
-
-    fn largest_buffer(&self, size: impl Fn(&Conn) -> usize) -> String {
-        self.conns.iter().map(size).max().unwrap_or(0).to_string()
     }
 
     fn info_memory(&self) -> Vec<(String, String)> {
@@ -166,7 +165,7 @@ impl Node {
         let for_replicas = self.replication.replicas().len() > 0;
         let backlog = if for_replicas { log.min(self.config.repl_backlog_size) } else { log };
         let replicas = on_connections + log - backlog;
-        let bus = self.bus_memory();
+        let bus = self.cluster_host.bus.memory(&self.conns);
         let clients = self.conns.iter().filter(|conn| !matches!(conn.kind, Kind::Bus(_)));
         let clients = clients.map(Conn::memory).sum::<usize>().saturating_sub(on_connections);
         let overhead = (replicas + backlog + clients + bus) as u64 + self.gauges.startup_memory();
@@ -204,41 +203,12 @@ impl Node {
             ("mem_clients_slaves", replicas.to_string()),
             ("mem_clients_normal", clients.to_string()),
             ("mem_cluster_links", bus.to_string()),
-            ("mem_aof_buffer", self.aof_buffer_memory().to_string()),
+            ("mem_aof_buffer", self.persistence.aof.memory().to_string()),
             ("mem_allocator", "mimalloc".into()),
             ("active_defrag_running", "0".into()),
             ("lazyfree_pending_objects", self.keyspace.leftovers().to_string()),
             ("lazyfreed_objects", "0".into()),
         ])
-    }
-
-    fn info_cpu(&self) -> Vec<(String, String)> {
-        let (system, user) = self.gauges.meters.cpu();
-        let (main_system, main_user) = self.gauges.meters.cpu_of_thread();
-        let seconds = |micros: u64| format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000);
-        fields([
-            ("used_cpu_sys", seconds(system)),
-            ("used_cpu_user", seconds(user)),
-            ("used_cpu_sys_children", seconds(0)),
-            ("used_cpu_user_children", seconds(0)),
-            ("used_cpu_sys_main_thread", seconds(main_system)),
-            ("used_cpu_user_main_thread", seconds(main_user)),
-        ])
-    }
-
-    fn info_commandstats(&self) -> Vec<(String, String)> {
-        let counted = table::specs().zip(&self.stats.commands);
-        let counted = counted.filter(|(_, stats)| stats.calls + stats.rejected > 0);
-        counted
-            .map(|(spec, stats)| {
-                let each = stats.micros as f64 / stats.calls.max(1) as f64;
-                let text = format!(
-                    "calls={},usec={},usec_per_call={each:.2},rejected_calls={},failed_calls={}",
-                    stats.calls, stats.micros, stats.rejected, stats.failed
-                );
-                (format!("cmdstat_{}", spec.name), text)
-            })
-            .collect()
     }
 
     fn clients(&self) -> usize {
@@ -248,7 +218,7 @@ impl Node {
 
     fn info_server(&self) -> Vec<(String, String)> {
         let uptime = self.now.since(self.process.started).as_secs();
-        let leaving = self.shutdown.deadline().map(|deadline| deadline.since(self.now).0.to_string());
+        let leaving = self.process.shutdown.deadline().map(|deadline| deadline.since(self.now).0.to_string());
         let leaving = leaving.map(|left| ("shutdown_in_milliseconds".to_string(), left));
         let mut list = fields([
             ("redis_version", REDIS_VERSION.into()),
@@ -303,13 +273,13 @@ impl Node {
             ("evicted_clients", self.stats.evicted_clients.to_string()),
             ("keyspace_hits", stats.keyspace_hits.to_string()),
             ("keyspace_misses", stats.keyspace_misses.to_string()),
-            ("pubsub_channels", self.subscribed_channels(Space::Channel).to_string()),
-            ("pubsub_patterns", self.subscribed_channels(Space::Pattern).to_string()),
-            ("pubsubshard_channels", self.subscribed_channels(Space::Shard).to_string()),
+            ("pubsub_channels", self.listeners.subscribed_channels(Space::Channel).to_string()),
+            ("pubsub_patterns", self.listeners.subscribed_channels(Space::Pattern).to_string()),
+            ("pubsubshard_channels", self.listeners.subscribed_channels(Space::Shard).to_string()),
             // We write snapshots in small steps and never fork.
             ("latest_fork_usec", "0".into()),
             ("total_forks", stats.snapshots.to_string()),
-            ("migrate_cached_sockets", self.cluster_host.migrations.cached().to_string()),
+            ("migrate_cached_sockets", self.migrations.cached().to_string()),
             ("slave_expires_tracked_keys", "0".into()),
             ("tracking_total_keys", "0".into()),
             ("tracking_total_items", "0".into()),
@@ -321,21 +291,21 @@ impl Node {
             ("total_writes_processed", stats.writes.to_string()),
         ])
     }
-
-    fn info_keyspace(&self) -> Vec<(String, String)> {
-        let databases = (0..self.keyspace.databases()).filter(|&index| self.keyspace.len(index) > 0);
-        databases
-            .map(|index| {
-                let db = self.keyspace.db(index);
-                // Redis estimates the average time to live in its expiry cycle; we keep no such estimate.
-                let text = format!("keys={},expires={},avg_ttl=0", db.len(), db.volatile_len());
-                (format!("db{index}"), text)
-            })
-            .collect()
-    }
 }
 
-fn fields<const N: usize>(list: [(&str, String); N]) -> Vec<(String, String)> {
+fn info_keyspace(keyspace: &Keyspace) -> Vec<(String, String)> {
+    let databases = (0..keyspace.databases()).filter(|&index| keyspace.len(index) > 0);
+    databases
+        .map(|index| {
+            let db = keyspace.db(index);
+            // Redis estimates the average time to live in its expiry cycle; we keep no such estimate.
+            let text = format!("keys={},expires={},avg_ttl=0", db.len(), db.volatile_len());
+            (format!("db{index}"), text)
+        })
+        .collect()
+}
+
+pub(super) fn fields<const N: usize>(list: [(&str, String); N]) -> Vec<(String, String)> {
     list.into_iter().map(|(name, value)| (name.to_string(), value)).collect()
 }
 

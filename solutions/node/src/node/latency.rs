@@ -2,9 +2,8 @@
 
 use core_types::{Args, Reply};
 
-use crate::node::Node;
 use crate::node::conn::Conn;
-use crate::node::stats::CommandStats;
+use crate::node::stats::{CommandStats, Stats};
 use crate::table;
 
 /// A histogram of durations in microseconds. A bucket spans 1/32 of its value, for an error of about 3 %.
@@ -84,10 +83,10 @@ fn end_of(bucket: usize) -> u64 {
     (next % STEPS + STEPS) << doublings
 }
 
-impl Node {
+impl Stats {
     /// `INFO latencystats`
-    pub(crate) fn info_latencystats(&self) -> Vec<(String, String)> {
-        let percentiles: Vec<&str> = self.config.latency_percentiles.split_whitespace().collect();
+    pub(crate) fn latency_info(&self, percentiles: &str) -> Vec<(String, String)> {
+        let percentiles: Vec<&str> = percentiles.split_whitespace().collect();
         let line = |stats: &CommandStats| {
             let shown = percentiles.iter().map(|percent| {
                 let micros = stats.latency.percentile(percent.parse().unwrap_or(0.0));
@@ -102,13 +101,13 @@ impl Node {
 
     /// The commands that have at least one latency sample.
     fn timed_commands(&self) -> impl Iterator<Item = (&'static str, &CommandStats)> {
-        let counted = table::specs().zip(&self.stats.commands);
+        let counted = table::specs().zip(&self.commands);
         counted.filter(|(_, stats)| !stats.latency.buckets.is_empty()).map(|(spec, stats)| (spec.name, stats))
     }
 }
 
 /// `LATENCY HISTOGRAM [command …]`
-pub(crate) fn histogram(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
+pub(crate) fn histogram(stats: &Stats, conn: &mut Conn, args: Args<'_>) {
     let wanted = |name: &str| {
         let family = name.split('|').next().unwrap_or_default();
         args.len() == 2
@@ -117,7 +116,7 @@ pub(crate) fn histogram(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
                 .skip(2)
                 .any(|asked| [name, family].iter().any(|name| name.as_bytes().eq_ignore_ascii_case(asked)))
     };
-    let found: Vec<_> = node.timed_commands().filter(|(name, _)| wanted(name)).collect();
+    let found: Vec<_> = stats.timed_commands().filter(|(name, _)| wanted(name)).collect();
     let found: Vec<_> = found
         .into_iter()
         .map(|(name, stats)| (name, stats.latency.total(), stats.latency.doublings()))

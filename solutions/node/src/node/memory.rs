@@ -140,14 +140,6 @@ impl Node {
         }
     }
 
-    /// Flags a connection that uses more than an equal share of `maxmemory-clients`. If the total is over the
-    /// limit, at least one connection is over its share.
-    #[inline]
-    pub(crate) fn check_share(&mut self, conn: &Conn) {
-        let limit = self.config.limit_of_clients();
-        self.conns.crowded |= limit.is_some_and(|limit| (conn.memory() * self.conns.len()) as u64 > limit);
-    }
-
     fn counted_memory(&self) -> u64 {
         self.gauges.meters.used_memory().saturating_sub(self.memory_for_slow_replicas())
     }
@@ -192,9 +184,8 @@ impl Node {
             .map(|conn| conn.id)
             .collect();
         for id in late {
-            if let Some(conn) = self.conns.take(id) {
-                self.finish(conn);
-            }
+            // `with_conn` checks the limits.
+            self.with_conn(id, |_, _| {});
         }
     }
 
@@ -220,9 +211,6 @@ impl Node {
 
     /// Like `drop_taken`, for a connection that is in the table.
     pub(crate) fn drop_now(&mut self, id: ConnId) {
-        if let Some(mut conn) = self.conns.take(id) {
-            self.drop_taken(&mut conn);
-            self.finish(conn);
-        }
+        self.with_conn(id, Node::drop_taken);
     }
 }

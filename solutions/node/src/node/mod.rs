@@ -1,8 +1,8 @@
 //! The node: client connections, command execution, and the host of the state machines.
 //!
 //! The state machines ([`replication`](crate::replication), [`cluster`](crate::cluster),
-//! [`sentinel`](crate::sentinel)), the users, the configuration and the command table are outside this
-//! module, and do not depend on it.
+//! [`sentinel`](crate::sentinel), [`persistence`](crate::persistence), [`migrate`](crate::migrate)), the
+//! users, the configuration and the command table are outside this module, and do not depend on it.
 //!
 //! | modules | purpose |
 //! |---|---|
@@ -10,8 +10,8 @@
 //! | `dispatch`, `permit`, `commands`, `propagate` | a command, from its bytes to its reply and replicas |
 //! | `transaction`, `watch`, `blocked_transaction` | transactions |
 //! | `blocking`, `pause` | clients that wait |
-//! | `replication`, `cluster`, `sentinel`, `persistence` | the hosts of the state machines |
-//! | `users_file`, `barrier` | the ACL file; output that waits for a file |
+//! | `replication`, `cluster`, `sentinel`, `persistence`, `migrate` | the hosts of the state machines |
+//! | `files`, `users_file`, `barrier` | file events; the ACL file; output that waits for a file |
 //! | `pubsub`, `monitor` | messages to clients |
 //! | `upkeep`, `expiry`, `memory` | background work between commands |
 //! | `info`, `stats`, `gauges`, `latency`, `spikes`, `slowlog` | statistics |
@@ -27,12 +27,14 @@ mod conn;
 mod dispatch;
 mod events;
 mod expiry;
+mod files;
 mod gauges;
 mod http;
 mod info;
 mod latency;
 mod learner;
 mod memory;
+mod migrate;
 mod monitor;
 mod observe;
 mod output;
@@ -42,7 +44,6 @@ mod permit;
 mod persistence;
 mod process;
 mod propagate;
-mod propagated;
 mod pubsub;
 mod replication;
 mod sentinel;
@@ -66,9 +67,10 @@ use crate::cluster::Cluster;
 use crate::config::{Config, Mode};
 use crate::effect::{ConnId, Effect};
 use crate::meters::{Host, Meters};
+use crate::migrate::Migrations;
+use crate::persistence::Persistence;
 use crate::replication::Replication;
 
-pub use info::REDIS_VERSION;
 pub use sentinel::{Watched, WatchedReplica};
 
 /// A Redis node without sockets or a clock. The crate's documentation explains how to drive it.
@@ -79,7 +81,6 @@ pub struct Node {
     now: Millis,
     timers: timers::Timers,
     process: process::Process,
-    shutdown: shutdown::Shutdown,
 
     // Connections, and the commands on them.
     conns: conn::Conns,
@@ -91,8 +92,6 @@ pub struct Node {
     blocked_transaction: Option<Box<blocked_transaction::BlockedTransaction>>,
     paused: Option<pause::Pause>,
     listeners: pubsub::Listeners,
-    /// Connections that get every command.
-    monitors: BTreeSet<ConnId>,
     partition: partition::Partition,
 
     // The data set, and its files.
@@ -100,23 +99,29 @@ pub struct Node {
     propagation: propagate::Propagation,
     expiry: expiry::Expiry,
     upkeep: upkeep::Upkeep,
-    persistence: persistence::Persistence,
+    files: files::Files,
     barrier: barrier::Barrier,
-    /// The file of users is being read or written.
-    users_file: Option<users_file::FileJob>,
-    /// The configuration file is being rewritten.
-    rewrite: Option<commands::Rewrite>,
 
-    // The three state machines, each with what the node keeps for it.
+    // The state machines, and the state of their hosts.
     replication: Replication,
     replication_host: replication::ReplicationHost,
     cluster: Option<Box<Cluster>>,
     cluster_host: cluster::ClusterHost,
     sentinel: Option<Box<sentinel::SentinelHost>>,
+    persistence: Persistence,
+    migrations: Migrations,
 
     // Statistics and diagnostics.
     stats: stats::Stats,
     gauges: gauges::Gauges,
+    diagnostics: Diagnostics,
+}
+
+/// The tools with which an operator investigates a problem.
+#[derive(Default)]
+struct Diagnostics {
+    /// The connections that have sent `MONITOR`.
+    monitors: BTreeSet<ConnId>,
     slowlog: slowlog::Slowlog,
     spikes: spikes::Spikes,
     http_warnings: http::HttpWarnings,
@@ -151,7 +156,7 @@ impl Node {
         }
         let mut node = Node::build(config, seed, now);
         if !node.begin_cluster_load() {
-            node.begin_load();
+            node.in_persistence(|context| context.begin_load());
         }
         node
     }
@@ -175,14 +180,12 @@ impl Node {
             ),
             timers: timers::Timers::new(now),
             process: process::Process::new(run_id, now),
-            persistence: persistence::Persistence::new(now),
-            shutdown: Default::default(),
+            persistence: Persistence::new(now),
             conns: Default::default(),
             outbox: Default::default(),
             watches: Default::default(),
             blocking: Default::default(),
             listeners: Default::default(),
-            monitors: Default::default(),
             partition: Default::default(),
             propagation: Default::default(),
             expiry: Default::default(),
@@ -192,13 +195,11 @@ impl Node {
             cluster_host: Default::default(),
             stats: Default::default(),
             gauges: Default::default(),
-            slowlog: Default::default(),
-            spikes: Default::default(),
-            http_warnings: Default::default(),
+            diagnostics: Default::default(),
             blocked_transaction: None,
             paused: None,
-            users_file: None,
-            rewrite: None,
+            files: Default::default(),
+            migrations: Default::default(),
             cluster: None,
             now,
             keyspace,

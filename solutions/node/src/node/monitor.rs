@@ -31,7 +31,7 @@ impl Node {
             let _ = write!(line, " \"{}\"", show_bytes(arg));
         }
         line.push_str("\r\n");
-        for id in self.monitors.clone() {
+        for id in self.diagnostics.monitors.clone() {
             if id == conn.id {
                 conn.out.extend_from_slice(line.as_bytes());
             } else {

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::effect::{ConnId, Effect};
-use crate::node::cluster::Ended;
+use crate::migrate::Ended;
 use crate::node::conn::{Conn, Input, Kind};
 use crate::node::{Node, learner};
 
@@ -33,7 +33,9 @@ impl Node {
     /// The next effect that the driver must carry out.
     pub fn poll_effect(&mut self) -> Option<Effect> {
         if self.outbox.effects.is_empty() {
-            self.flush_files_by_itself();
+            if !self.files.deferred {
+                self.flush_files(self.now);
+            }
             if learner::HAS_OWN_CODE {
                 self.log_first_runs();
             }
@@ -56,24 +58,20 @@ impl Node {
 
     /// The bytes that are ready to be written to this connection.
     pub fn pending(&self, id: ConnId) -> &[u8] {
-        self.conns.get(id).map_or(&[], |conn| &conn.out[..self.free_output(conn)])
+        self.conns.get(id).map_or(&[], |conn| &conn.out[..self.barrier.free_output(conn)])
     }
 
-    /// Gives a connection that was taken out back, and notes whether it has something to say.
-    pub(crate) fn finish(&mut self, mut conn: Box<Conn>) {
-        self.check_output(&mut conn);
-        self.check_share(&conn);
-        self.hold_output(&mut conn);
-        self.outbox.add_writer(&mut conn);
-        self.conns.put_back(conn);
+    /// Checks a connection's limits, and holds or queues its new output.
+    pub(super) fn finish(&mut self, conn: &mut Conn) {
+        self.check_output(conn);
+        self.conns.check_share(conn, self.config.limit_of_clients());
+        self.hold_output(conn);
+        self.outbox.add_writer(conn);
     }
 
     /// Appends bytes to a connection's output.
     pub(crate) fn send_raw(&mut self, id: ConnId, bytes: &[u8]) {
-        if let Some(mut conn) = self.conns.take(id) {
-            conn.out.extend_from_slice(bytes);
-            self.finish(conn);
-        }
+        self.with_conn(id, |_, conn| conn.out.extend_from_slice(bytes));
     }
 
     /// Queues a connection for writing, after its held output was released.
@@ -85,10 +83,7 @@ impl Node {
 
     /// Closes a connection after its pending output is written.
     pub(crate) fn close(&mut self, id: ConnId) {
-        if let Some(mut conn) = self.conns.take(id) {
-            self.close_taken(&mut conn);
-            self.finish(conn);
-        }
+        self.with_conn(id, Node::close_taken);
     }
 
     /// Like `close`, for a connection that is taken out.
@@ -105,14 +100,15 @@ impl Node {
     pub(crate) fn detach(&mut self, conn: &mut Conn) {
         self.unblock(conn);
         conn.postponed = false;
-        self.monitors.remove(&conn.id);
+        self.diagnostics.monitors.remove(&conn.id);
         self.watches.unwatch_all(conn);
-        self.unsubscribe_all(conn);
+        self.listeners.unsubscribe_all(conn);
+        let now = self.now;
         match conn.kind {
             Kind::Client => {}
             Kind::Replica => self.in_replication(|context| context.replica_closed(conn.id)),
             Kind::MasterLink => self.link_lost(conn.id, None),
-            Kind::Migrate(_) => self.migrate_failed(conn.id, Ended::Closed),
+            Kind::Migrate(_) => self.in_migrations(|migrations| migrations.lost(now, conn.id, Ended::Closed)),
             Kind::Sentinel(_) => self.sentinel_link_lost(conn.id, "Server closed the connection"),
             Kind::Bus(_) => self.bus_lost(conn),
         }

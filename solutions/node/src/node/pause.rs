@@ -59,7 +59,7 @@ impl Node {
     pub(crate) fn is_paused(&self) -> bool {
         self.paused.is_some()
             || self.replication.is_failing_over()
-            || self.shutdown.deadline().is_some()
+            || self.process.shutdown.deadline().is_some()
             || self.cluster.as_ref().is_some_and(|cluster| cluster.holds_writes(self.now))
     }
 

@@ -5,6 +5,7 @@ use core_types::{LogLevel, Millis, ReplId};
 use crate::config::OomScoreMode;
 use crate::meters::{Host, NoHost, OomScore};
 use crate::node::Node;
+use crate::node::shutdown::Shutdown;
 
 pub(super) struct Process {
     /// The run ID shown in `INFO`. It changes with each restart.
@@ -13,13 +14,21 @@ pub(super) struct Process {
     pub(super) id: u32,
     pub(super) started: Millis,
     pub(super) host: Box<dyn Host>,
+    pub(super) shutdown: Shutdown,
     /// The score that was last requested.
     oom_score: Option<OomScore>,
 }
 
 impl Process {
     pub(super) fn new(run_id: ReplId, now: Millis) -> Process {
-        Process { run_id, id: 0, started: now, host: Box::new(NoHost), oom_score: None }
+        Process {
+            run_id,
+            id: 0,
+            started: now,
+            host: Box::new(NoHost),
+            shutdown: Shutdown::default(),
+            oom_score: None,
+        }
     }
 }
 

@@ -46,26 +46,13 @@ pub(crate) struct Listeners {
 }
 
 impl Listeners {
-    /// Queues a keyspace event, to be published after the current command.
-    pub(super) fn announce(&mut self, event: Event) {
-        self.events.push(event);
-    }
-}
-
-/// The kind and the name of a channel or pattern.
-pub(crate) type Subscription = (Space, Box<[u8]>);
-
-/// The subscriptions of one connection.
-pub(crate) type Subscriptions = BTreeSet<Subscription>;
-
-impl Node {
     /// `SUBSCRIBE`, `PSUBSCRIBE` and `SSUBSCRIBE`
     pub(super) fn subscribe(&mut self, conn: &mut Conn, space: Space, args: Args<'_>) {
         for name in args.iter().skip(1) {
             let key: Subscription = (space, Box::from(name));
             if conn.subscriptions.insert(key.clone()) {
                 conn.names += size_of_name(name);
-                self.listeners.by_name.entry(key).or_default().insert(conn.id);
+                self.by_name.entry(key).or_default().insert(conn.id);
             }
             let count = count(conn, space);
             confirm(conn, space.words().0, Some(name), count);
@@ -95,10 +82,10 @@ impl Node {
             return;
         }
         conn.names -= size_of_name(&key.1);
-        if let Some(ids) = self.listeners.by_name.get_mut(key) {
+        if let Some(ids) = self.by_name.get_mut(key) {
             ids.remove(&conn.id);
             if ids.is_empty() {
-                self.listeners.by_name.remove(key);
+                self.by_name.remove(key);
             }
         }
     }
@@ -110,6 +97,48 @@ impl Node {
         }
     }
 
+    /// Completes `drop_channels` for the connection whose command caused it.
+    pub(crate) fn drop_own_channels(&mut self, conn: &mut Conn) {
+        for (id, key) in std::mem::take(&mut self.lost) {
+            debug_assert_eq!(id, conn.id, "only one connection is away at a time");
+            self.drop_channel(conn, &key);
+        }
+    }
+
+    fn drop_channel(&mut self, conn: &mut Conn, key: &Subscription) {
+        self.remove_listener(conn, key);
+        let count = count(conn, Space::Shard);
+        confirm(conn, Space::Shard.words().1, Some(&key.1), count);
+    }
+
+    fn channels(&self, space: Space) -> impl Iterator<Item = (&[u8], usize)> {
+        let all = self.by_name.iter().filter(move |((of, _), _)| *of == space);
+        all.map(|((_, name), ids)| (&**name, ids.len()))
+    }
+
+    /// True if a client has subscribed to this channel by its name.
+    pub(super) fn has_subscribers(&self, channel: &[u8]) -> bool {
+        self.by_name.contains_key(&(Space::Channel, channel.into()))
+    }
+
+    /// The number of channels of this kind that have subscribers (`INFO stats`).
+    pub(crate) fn subscribed_channels(&self, space: Space) -> usize {
+        self.channels(space).count()
+    }
+
+    /// Queues a keyspace event, to be published after the current command.
+    pub(super) fn announce(&mut self, event: Event) {
+        self.events.push(event);
+    }
+}
+
+/// The kind and the name of a channel or pattern.
+pub(crate) type Subscription = (Space, Box<[u8]>);
+
+/// The subscriptions of one connection.
+pub(crate) type Subscriptions = BTreeSet<Subscription>;
+
+impl Node {
     /// Delivers a message and returns the number of receivers. `publisher` is passed separately because it is
     /// taken out of the connection table, and may be a subscriber too.
     pub(crate) fn publish(
@@ -138,9 +167,8 @@ impl Node {
             let own = publisher.as_deref_mut().filter(|conn| conn.id == id);
             if let Some(conn) = own {
                 deliver(conn, word, pattern.as_deref(), channel, message);
-            } else if let Some(mut conn) = self.conns.take(id) {
-                deliver(&mut conn, word, pattern.as_deref(), channel, message);
-                self.finish(conn);
+            } else {
+                self.with_conn(id, |_, conn| deliver(conn, word, pattern.as_deref(), channel, message));
             }
         }
         receivers
@@ -180,44 +208,11 @@ impl Node {
         // Slot by slot, as Redis does.
         subscribers.sort_by_key(|(_, (_, name))| key_slot(name));
         for (id, key) in subscribers {
-            match self.conns.take(id) {
-                Some(mut conn) => {
-                    self.drop_channel(&mut conn, &key);
-                    self.finish(conn);
-                }
+            if self.with_conn(id, |node, conn| node.listeners.drop_channel(conn, &key)).is_none() {
                 // The client whose command is running is notified together with its reply.
-                None => self.listeners.lost.push((id, key)),
+                self.listeners.lost.push((id, key));
             }
         }
-    }
-
-    /// Completes `drop_channels` for the connection whose command caused it.
-    pub(crate) fn drop_own_channels(&mut self, conn: &mut Conn) {
-        for (id, key) in std::mem::take(&mut self.listeners.lost) {
-            debug_assert_eq!(id, conn.id, "only one connection is away at a time");
-            self.drop_channel(conn, &key);
-        }
-    }
-
-    fn drop_channel(&mut self, conn: &mut Conn, key: &Subscription) {
-        self.remove_listener(conn, key);
-        let count = count(conn, Space::Shard);
-        confirm(conn, Space::Shard.words().1, Some(&key.1), count);
-    }
-
-    fn channels(&self, space: Space) -> impl Iterator<Item = (&[u8], usize)> {
-        let all = self.listeners.by_name.iter().filter(move |((of, _), _)| *of == space);
-        all.map(|((_, name), ids)| (&**name, ids.len()))
-    }
-
-    /// True if a client has subscribed to this channel by its name.
-    pub(super) fn has_subscribers(&self, channel: &[u8]) -> bool {
-        self.listeners.by_name.contains_key(&(Space::Channel, channel.into()))
-    }
-
-    /// The number of channels of this kind that have subscribers (`INFO stats`).
-    pub(crate) fn subscribed_channels(&self, space: Space) -> usize {
-        self.channels(space).count()
     }
 }
 
@@ -318,7 +313,7 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
             let space = if sub[0] == b's' { Space::Shard } else { Space::Channel };
             let fits = |name: &[u8]| args.get(2).is_none_or(|pattern| keyspace::matches(pattern, name));
             let names: Vec<&[u8]> =
-                node.channels(space).map(|(name, _)| name).filter(|name| fits(name)).collect();
+                node.listeners.channels(space).map(|(name, _)| name).filter(|name| fits(name)).collect();
             conn.encoder().list(&names);
         }
         (b"numsub" | b"shardnumsub", _) => {
@@ -331,7 +326,7 @@ pub(crate) fn pubsub(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
                 reply.integer(subscribers.map_or(0, BTreeSet::len) as i64);
             }
         }
-        (b"numpat", _) => conn.encoder().integer(node.subscribed_channels(Space::Pattern) as i64),
+        (b"numpat", _) => conn.encoder().integer(node.listeners.subscribed_channels(Space::Pattern) as i64),
         _ => help::answer(&mut conn.encoder(), "PUBSUB", help::PUBSUB),
     }
 }

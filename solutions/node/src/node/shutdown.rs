@@ -3,11 +3,13 @@
 //! Writes are paused so that the replicas can catch up. The wait ends when all of them have, or after
 //! `shutdown-timeout`.
 
-use core_types::Millis;
+use core_types::{Args, Millis, Reply};
 
 use super::blocked_transaction::Event;
 use crate::effect::ConnId;
 use crate::node::Node;
+use crate::node::conn::Conn;
+use crate::persistence::NO_SHUTDOWN;
 
 /// The state of a requested shutdown that cannot proceed yet.
 #[derive(Default)]
@@ -44,11 +46,11 @@ impl Node {
         // A second Ctrl-C means: do not wait for replicas or for the last save.
         if signal == "SIGINT" && self.is_leaving() {
             self.warn("You insist... exiting now.");
-            self.exit_unsaved();
+            self.in_persistence(|context| context.exit_unsaved());
             return self.end_event();
         }
         self.warn(format!("Received {signal} scheduling shutdown..."));
-        self.shutdown.signal = Some(signal.to_owned());
+        self.process.shutdown.signal = Some(signal.to_owned());
         self.handle_signal();
         self.end_event();
     }
@@ -56,17 +58,20 @@ impl Node {
     /// Is the node shutting down, that is, waiting for replicas or writing its final files? A shutdown is
     /// refused while the first append-only file is incomplete.
     pub fn is_leaving(&self) -> bool {
-        self.shutdown.for_replicas.is_some() || self.persistence.is_exiting()
+        self.process.shutdown.for_replicas.is_some() || self.persistence.is_exiting()
     }
 
     /// `DEBUG PAUSE-CRON` defers signals, which Redis handles in its cron. Other periodic work continues.
     pub(super) fn pause_cron(&mut self, pause: bool) {
-        self.shutdown.cron_paused = pause;
+        self.process.shutdown.cron_paused = pause;
         self.handle_signal();
     }
 
     fn handle_signal(&mut self) {
-        let Some(signal) = self.shutdown.signal.take_if(|_| !self.shutdown.cron_paused) else { return };
+        let Some(signal) = self.process.shutdown.signal.take_if(|_| !self.process.shutdown.cron_paused)
+        else {
+            return;
+        };
         let wanted = match signal.as_str() {
             "SIGINT" => self.config.shutdown_on_sigint,
             _ => self.config.shutdown_on_sigterm,
@@ -83,7 +88,7 @@ impl Node {
         at_once: bool,
         client: Option<ConnId>,
     ) {
-        if let Some(request) = &mut self.shutdown.for_replicas {
+        if let Some(request) = &mut self.process.shutdown.for_replicas {
             // A shutdown is already in progress, and this client joins it.
             return request.clients.extend(client);
         }
@@ -97,14 +102,15 @@ impl Node {
             return self.shut_down_with(save, force, clients);
         }
         self.notice("Waiting for replicas before shutting down.");
-        self.shutdown.for_replicas = Some(Request { save, force, clients, deadline: self.now + timeout });
+        self.process.shutdown.for_replicas =
+            Some(Request { save, force, clients, deadline: self.now + timeout });
     }
 
     /// Continues the shutdown if the replicas have caught up or the timeout has passed.
     pub(super) fn advance_shutdown(&mut self) {
         let is_over =
             |request: &mut Request| self.now >= request.deadline || !self.replication.has_lagging_replicas();
-        if let Some(request) = self.shutdown.for_replicas.take_if(is_over) {
+        if let Some(request) = self.process.shutdown.for_replicas.take_if(is_over) {
             self.in_replication(|context| context.report_lagging_replicas());
             self.shut_down_with(request.save, request.force, request.clients);
             // If the shutdown failed, the node keeps serving.
@@ -112,18 +118,60 @@ impl Node {
         }
     }
 
+    /// Writes the final files, and then exits.
+    fn shut_down_with(&mut self, save: Option<bool>, force: bool, clients: Vec<ConnId>) {
+        if self.in_persistence(|context| context.prepare_exit(force, &clients)) {
+            self.in_persistence(|context| context.begin_exit(save, force, clients));
+        }
+    }
+
     /// `SHUTDOWN ABORT`. Returns false if there is nothing to abort.
     pub(super) fn abort_shutdown(&mut self) -> bool {
-        let (signal, request) = (self.shutdown.signal.take(), self.shutdown.for_replicas.take());
+        let (signal, request) =
+            (self.process.shutdown.signal.take(), self.process.shutdown.for_replicas.take());
         if signal.is_none() && request.is_none() {
             return false;
         }
         self.notice("Shutdown manually aborted.");
         let Some(request) = request else { return true };
         for client in request.clients {
-            self.answer_waiting(client, |reply| reply.error("ERR Errors trying to SHUTDOWN. Check logs."));
+            self.answer_waiting(client, |reply| reply.error(NO_SHUTDOWN));
         }
         self.release_postponed();
         true
     }
+}
+
+/// `SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE] [ABORT]`
+pub(crate) fn shutdown(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
+    let (mut save, mut force, mut abort, mut at_once) = (None, false, false, false);
+    for index in 1..args.len() {
+        if args.is(index, "nosave") && save != Some(true) {
+            save = Some(false);
+        } else if args.is(index, "save") && save != Some(false) {
+            save = Some(true);
+        } else if args.is(index, "force") {
+            force = true;
+        } else if args.is(index, "abort") {
+            abort = true;
+        } else if args.is(index, "now") {
+            at_once = true;
+        } else {
+            return conn.encoder().error("ERR syntax error");
+        }
+    }
+    if abort {
+        return match args.len() {
+            3.. => conn.encoder().error("ERR syntax error"),
+            _ if node.abort_shutdown() => conn.encoder().simple("OK"),
+            _ => conn.encoder().error("ERR No shutdown in progress."),
+        };
+    }
+    if !force && !node.in_persistence(|context| context.may_exit()) {
+        return conn.encoder().error(NO_SHUTDOWN);
+    }
+    // Never save while loading: a partial data set must not replace a complete one.
+    let save = if node.persistence.is_loading() { Some(false) } else { save };
+    node.blocking.block_until_done(conn, args);
+    node.begin_shutdown(save, force, at_once, Some(conn.id));
 }

@@ -54,7 +54,7 @@ impl Node {
     pub(crate) fn note_latency(&mut self, event: &'static str, micros: u64) {
         let threshold = self.config.latency_monitor_threshold;
         if threshold > 0 && micros / 1000 >= threshold {
-            self.spikes.add(event, self.now.as_secs(), micros / 1000);
+            self.diagnostics.spikes.add(event, self.now.as_secs(), micros / 1000);
         }
     }
 }

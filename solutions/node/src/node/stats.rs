@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use core_types::Millis;
 
 use crate::node::latency::Latency;
+use crate::table;
 
 /// Counters since the start, or since `CONFIG RESETSTAT`, as `INFO stats` shows them.
 #[derive(Clone, Debug, Default)]
@@ -79,6 +80,22 @@ impl Stats {
         } else if self.errors.len() < MAX_ERROR_CODES {
             self.errors.insert(code.into_owned(), 1);
         }
+    }
+
+    /// `INFO commandstats`
+    pub(super) fn command_info(&self) -> Vec<(String, String)> {
+        let counted = table::specs().zip(&self.commands);
+        let counted = counted.filter(|(_, stats)| stats.calls + stats.rejected > 0);
+        counted
+            .map(|(spec, stats)| {
+                let each = stats.micros as f64 / stats.calls.max(1) as f64;
+                let text = format!(
+                    "calls={},usec={},usec_per_call={each:.2},rejected_calls={},failed_calls={}",
+                    stats.calls, stats.micros, stats.rejected, stats.failed
+                );
+                (format!("cmdstat_{}", spec.name), text)
+            })
+            .collect()
     }
 
     /// Samples the counters for the per-second rates. Runs ten times a second.

@@ -3,6 +3,7 @@
 use core_types::{LogLevel, Millis};
 
 use crate::effect::ConnId;
+use crate::migrate::Ended;
 use crate::node::Node;
 use crate::node::conn::Kind;
 
@@ -57,7 +58,7 @@ impl Node {
             self.evict_clients();
             self.update_oom_score();
             self.cluster_cron();
-            self.close_idle_migrate_sockets();
+            self.close_migrate_sockets(self.migrations.expired_sockets(now), Ended::Closed);
             self.stats.sample(now);
             self.gauges.sample_memory();
         }
@@ -100,7 +101,7 @@ impl Node {
     /// When `tick` must be called next.
     pub fn next_deadline(&self) -> Option<Millis> {
         if self.has_blocked_transaction() {
-            return self.blocked_transaction_deadline();
+            return self.migrations.deadline();
         }
         if self.job_is_ready() {
             return Some(self.now);
@@ -111,9 +112,9 @@ impl Node {
             self.cluster.as_ref().map(|cluster| cluster.next_tick()),
             self.cluster.as_ref().and_then(|cluster| cluster.election_deadline()),
             self.paused.map(|pause| pause.until),
-            self.shutdown.deadline(),
-            self.migrate_deadline(),
-            self.wait_deadline(),
+            self.process.shutdown.deadline(),
+            self.migrations.deadline(),
+            self.blocking.deadline(),
             self.upkeep.deadline(),
         ];
         Some(deadlines.into_iter().flatten().fold(self.timers.cron.min(self.timers.second), Millis::min))

@@ -78,10 +78,12 @@ impl Node {
         conn.encoder().simple("QUEUED");
         true
     }
+}
 
+impl Conn {
     /// Makes the open transaction fail at `EXEC`, because one of its commands was rejected.
-    pub(crate) fn refuse_transaction(conn: &mut Conn) {
-        if let Some(transaction) = &mut conn.transaction {
+    pub(crate) fn fail_transaction(&mut self) {
+        if let Some(transaction) = &mut self.transaction {
             transaction.refused = true;
         }
     }
@@ -137,7 +139,8 @@ impl Node {
                 Ok(call) => self.run(conn, call, args, false),
                 Err(text) => conn.encoder().error(&text),
             }
-            if self.put_aside(&mut commands) {
+            if let Some(blocked) = &mut self.blocked_transaction {
+                blocked.rest = commands;
                 return;
             }
         }

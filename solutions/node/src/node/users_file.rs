@@ -23,12 +23,12 @@ impl Node {
         if name.is_empty() {
             return conn.encoder().error(NO_FILE);
         }
-        if self.users_file.is_some() {
+        if self.files.users.is_some() {
             return conn.encoder().error("ERR The ACL file is in use by another client");
         }
-        let file = self.persistence.new_file();
+        let file = self.files.ids.allocate();
         let loads = args.is(1, "load");
-        self.users_file = Some(FileJob { client: conn.id, file, read: loads.then(Vec::new) });
+        self.files.users = Some(FileJob { client: conn.id, file, read: loads.then(Vec::new) });
         if loads {
             self.file(FileEffect::Read { file, name });
         } else {
@@ -44,7 +44,7 @@ impl Node {
 
     /// Handles an event of the ACL file. Returns false if the event is for another file.
     pub(crate) fn users_file_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
-        let Some(job) = self.users_file.as_mut().filter(|job| job.file == file) else { return false };
+        let Some(job) = self.files.users.as_mut().filter(|job| job.file == file) else { return false };
         let name = &self.config.aclfile;
         match (event, &mut job.read) {
             (FileEvent::Piece(bytes), Some(read)) => read.extend_from_slice(bytes),
@@ -89,8 +89,10 @@ impl Node {
     }
 
     fn users_file_ended(&mut self, error: Option<&str>) {
-        let Some(job) = self.users_file.take() else { return };
-        self.answer_waiting(job.client, |reply| reply.done(error.map_or(Ok(()), Err)));
+        let Some(job) = self.files.users.take() else { return };
+        self.answer_waiting(job.client, |reply| {
+            reply.done(error.map_or(Ok(()), |text| Err(text.to_owned())));
+        });
     }
 }
 

@@ -1,4 +1,4 @@
-//! What may depend on what, as `solutions/README.md` says it; and that the paths it traces through the code are there.
+//! Checks the dependency rules and the code paths that `solutions/README.md` describes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -13,9 +13,9 @@ fn read(path: impl AsRef<Path>) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The crates of this repository that another one is built with. What only its tests need may come from anywhere.
-fn dependencies(room: &str) -> Vec<String> {
-    let manifest = read(Path::new(room).join("Cargo.toml"));
+/// The workspace crates that the crate in `folder` depends on. Dev-dependencies are not included.
+fn dependencies(folder: &str) -> Vec<String> {
+    let manifest = read(Path::new(folder).join("Cargo.toml"));
     let own = manifest.split("\n[dependencies]\n").nth(1).unwrap_or_default();
     let own = own.split("\n[").next().unwrap_or_default();
     let ours = read("Cargo.toml");
@@ -25,12 +25,12 @@ fn dependencies(room: &str) -> Vec<String> {
 }
 
 #[test]
-fn crates_depend_on_those_further_down() {
+fn crates_depend_only_on_lower_layers() {
     // `switch` is a copy of the solutions, with their known wrong answers.
     let decisions =
         |name: &str| name.starts_with("solution-") || name.starts_with("lab-") || name == "switch";
     let shared = ["core-types"];
-    // What a lab is built with, and so its solution.
+    // The crates that a lab, and therefore its solution, may depend on.
     let given = ["core-types", "design", "drill"];
     let chapters = [
         "wire",
@@ -60,17 +60,17 @@ fn crates_depend_on_those_further_down() {
             assert!(others.iter().all(allowed), "labs/{name} is built with {others:?}");
         }
     }
-    for (room, allowed) in
+    for (folder, allowed) in
         [("keyspace", &shared[..]), ("bus", &shared[..]), ("node", &["core-types", "keyspace", "bus"][..])]
     {
-        for name in dependencies(&format!("solutions/{room}")) {
-            let is_allowed = allowed.contains(&name.as_str()) || (room == "node" && decisions(&name));
-            assert!(is_allowed, "solutions/{room} is built with {name}");
+        for name in dependencies(&format!("solutions/{folder}")) {
+            let is_allowed = allowed.contains(&name.as_str()) || (folder == "node" && decisions(&name));
+            assert!(is_allowed, "solutions/{folder} is built with {name}");
         }
     }
 }
 
-/// The modules of `node` that stand side by side: for each, the others that it uses.
+/// The top-level modules of `node`, each with the other modules that it uses.
 fn modules() -> BTreeMap<String, BTreeSet<String>> {
     let source = root().join("solutions/node/src");
     let mut modules: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -84,9 +84,9 @@ fn modules() -> BTreeMap<String, BTreeSet<String>> {
         let name = name.to_string_lossy().trim_end_matches(".rs").to_owned();
         let text = read(&path);
         let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
-        let used = code.flat_map(|line| line.split("crate::").skip(1)).map(|rest| {
-            rest.split(|letter: char| !letter.is_alphanumeric() && letter != '_').next().unwrap_or_default()
-        });
+        let used = code
+            .flat_map(|line| line.split("crate::").skip(1))
+            .map(|rest| rest.split(|ch: char| !ch.is_alphanumeric() && ch != '_').next().unwrap_or_default());
         modules.entry(name).or_default().extend(used.map(str::to_owned));
     }
     modules.remove("lib").expect("the crate has a root");
@@ -102,21 +102,30 @@ fn modules() -> BTreeMap<String, BTreeSet<String>> {
 }
 
 #[test]
-fn modules_of_the_node_form_no_circle() {
+fn node_modules_have_no_dependency_cycle() {
     let mut left = modules();
-    for machine in ["replication", "cluster", "sentinel"] {
-        assert!(left.contains_key(machine) && left["node"].contains(machine), "{left:?}");
-    }
     while !left.is_empty() {
         let last = left.iter().find(|(_, used)| used.is_empty()).map(|(name, _)| name.clone());
-        let Some(last) = last else { panic!("these use each other in a circle: {left:#?}") };
+        let Some(last) = last else { panic!("these use each other in a cycle: {left:#?}") };
         left.remove(&last);
         left.values_mut().for_each(|used| _ = used.remove(&last));
     }
 }
 
 #[test]
-fn replication_knows_no_data_set() {
+fn state_machines_use_neither_their_host_nor_each_other() {
+    let machines = ["replication", "cluster", "sentinel", "persistence", "migrate"];
+    let modules = modules();
+    for machine in machines {
+        assert!(modules["node"].contains(machine), "the node does not host {machine}");
+        for other in machines.iter().chain(&["node"]) {
+            assert!(!modules[machine].contains(*other), "{machine} uses {other}");
+        }
+    }
+}
+
+#[test]
+fn replication_does_not_use_the_keyspace() {
     for entry in fs::read_dir(root().join("solutions/node/src/replication")).expect("a folder") {
         let path = entry.expect("a file").path();
         assert!(!read(&path).contains("keyspace::"), "{} uses the keyspace", path.display());
@@ -124,12 +133,12 @@ fn replication_knows_no_data_set() {
 }
 
 #[test]
-fn paths_through_the_code_are_there() {
+fn functions_named_in_the_readme_exist() {
     let mut steps = 0;
     for line in
         read("solutions/README.md").lines().filter(|line| line.starts_with("| ") && line.contains(".rs`, `"))
     {
-        let [file, function] = [1, 3].map(|place| line.split('`').nth(place).unwrap_or_default());
+        let [file, function] = [1, 3].map(|index| line.split('`').nth(index).unwrap_or_default());
         let text = read(Path::new("solutions").join(file));
         assert!(text.contains(&format!("fn {function}(")), "{file} has no function {function}");
         steps += 1;

@@ -79,7 +79,7 @@ pub(super) fn known(node: &mut Node) -> &mut Cluster {
 fn act(node: &mut Node, conn: &mut Conn, act: impl FnOnce(&mut Context<'_>) -> Result<(), Refusal>) {
     let done = node.in_cluster(act).unwrap_or(Ok(()));
     // The client that gives up slots may itself subscribe to their shard channels.
-    node.drop_own_channels(conn);
+    node.listeners.drop_own_channels(conn);
     conn.encoder().done(done);
 }
 

@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 
 use bus::{Arrival, Body, Decoder, Kind as PacketKind, Packet, PacketError};
-use core_types::{LogLevel, Millis, NodeId, Reply, Role, Slot};
+use core_types::{LogLevel, Millis, Reply, Role, Slot};
 use keyspace::Keyspace;
 
 use crate::address::ip_of;
 use crate::cluster::{Context, Data, LinkId, Member, Output};
+use crate::config::Config;
 use crate::effect::{ConnId, Peer};
 use crate::layers::one_replica::ReplicaOf;
 use crate::node::Node;
 use crate::node::barrier::{Change, Record};
-use crate::node::conn::{Conn, Kind};
+use crate::node::conn::{Conn, Conns, Kind};
 use crate::node::pubsub::Space;
 use crate::reply::ReplyExt;
 
@@ -32,11 +33,39 @@ pub(crate) struct BusConn {
 pub(crate) struct BusConns {
     by_link: BTreeMap<LinkId, ConnId>,
     /// The number of bus connections, including those that are closing.
-    open: usize,
+    pub(crate) open: usize,
     /// The cluster's outputs are being carried out. Nested events append theirs to the queue.
     serving: bool,
     /// Incoming packets of this type are dropped, for tests.
     pub(super) dropped: Option<u16>,
+}
+
+impl BusConns {
+    /// Counts a new connection, and returns its state.
+    fn add(&mut self, config: &Config, link: Option<LinkId>) -> Kind {
+        // The largest `PUBLISH` packet holds a channel and a message, each of the maximum bulk length.
+        let longest = (config.proto_max_bulk_len as u64).saturating_mul(2);
+        self.open += 1;
+        Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }))
+    }
+
+    /// The memory of the bus connections, including unused buffer capacity (`mem_cluster_links`).
+    pub(crate) fn memory(&self, conns: &Conns) -> usize {
+        let of = |conn: &Conn| match &conn.kind {
+            Kind::Bus(bus) => size_of_val(&**bus) + conn.memory() + bus.decoder.allocated(),
+            _ => 0,
+        };
+        match self.open {
+            0 => 0,
+            _ => conns.iter().map(of).sum(),
+        }
+    }
+
+    /// The length and the capacity of a link's output buffer (`CLUSTER LINKS`).
+    fn output_buffer(&self, conns: &Conns, link: LinkId) -> (usize, usize) {
+        let conn = self.by_link.get(&link).and_then(|id| conns.get(*id));
+        conn.map_or((0, 0), |conn| (conn.out.len(), conn.out.capacity()))
+    }
 }
 
 impl Node {
@@ -49,7 +78,7 @@ impl Node {
             is_receiving: self.replication.is_receiving(),
             is_loading: self.persistence.is_loading(),
             is_incomplete: self.replication.is_incomplete(),
-            is_migrating: self.cluster_host.migrations.is_any_under_way(),
+            is_migrating: self.migrations.has_keys_in_flight(),
             master_link: self.replication.master_link(),
         };
         let (conns, barrier, keyspace): (_, _, &Keyspace) =
@@ -82,23 +111,22 @@ impl Node {
         match output {
             Output::Log { level, text } => self.log(level, text),
             Output::Connect { link, to } => {
-                let kind = self.new_bus_conn(Some(link));
+                let kind = self.cluster_host.bus.add(&self.config, Some(link));
                 let id = self.connect(to, kind);
                 self.cluster_host.bus.by_link.insert(link, id);
             }
             Output::Send { link, packet, after } => {
                 let Some(id) = self.cluster_host.bus.by_link.get(&link).copied() else { return };
-                let Some(mut conn) = self.conns.take(id) else { return };
+
                 let is_member =
                     self.cluster.as_ref().is_some_and(|cluster| cluster.member_of_link(link).is_some());
-                if !is_member && conn.out.len() > NON_MEMBER_OUTPUT_LIMIT {
-                    self.close_taken(&mut conn);
-                } else {
-                    let from = conn.queued_until();
-                    self.hold_from(&mut conn, from, Change(Record::NodesOnDisk, after));
+                self.with_conn(id, |node, conn| {
+                    if !is_member && conn.out.len() > NON_MEMBER_OUTPUT_LIMIT {
+                        return node.close_taken(conn);
+                    }
+                    node.barrier.hold_from(conn, conn.queued_until(), Change(Record::NodesOnDisk, after));
                     conn.out.extend_from_slice(&packet);
-                }
-                self.finish(conn);
+                });
             }
             Output::Close { link } => {
                 if let Some(id) = self.cluster_host.bus.by_link.remove(&link) {
@@ -117,16 +145,9 @@ impl Node {
             Output::DeleteAllKeys => drop(self.keyspace.flush_all()),
             Output::ResumeWrites => self.release_postponed(),
             Output::PauseLater { link, replica } => {
-                self.cluster_host.migrations.pause_wanted = Some((link, replica));
+                self.cluster_host.pause_wanted = Some((link, replica));
             }
         }
-    }
-
-    fn new_bus_conn(&mut self, link: Option<LinkId>) -> Kind {
-        // The largest `PUBLISH` packet holds a channel and a message, each of the maximum bulk length.
-        let longest = (self.config.proto_max_bulk_len as u64).saturating_mul(2);
-        self.cluster_host.bus.open += 1;
-        Kind::Bus(Box::new(BusConn { link, decoder: Decoder::new(longest) }))
     }
 
     /// Another node has connected to our bus port.
@@ -137,7 +158,7 @@ impl Node {
         let ready = !self.persistence.is_loading();
         let accept = |context: &mut Context<'_>| context.accept(ip_of(&peer.addr), ip_of(&peer.local_addr));
         let link = if ready { self.in_cluster(accept) } else { None };
-        let kind = self.new_bus_conn(link);
+        let kind = self.cluster_host.bus.add(&self.config, link);
         if let Some(conn) = self.conns.get_mut(id) {
             conn.kind = kind;
         }
@@ -154,11 +175,6 @@ impl Node {
         self.conns.get(id).is_some_and(|conn| matches!(conn.kind, Kind::Bus(_)))
     }
 
-    /// How many connections of the bus there are. They are no clients.
-    pub(crate) fn bus_links(&self) -> usize {
-        self.cluster_host.bus.open
-    }
-
     /// Removes a closed connection from the table.
     pub(crate) fn forget_conn(&mut self, id: ConnId) -> Option<Box<Conn>> {
         let conn = self.conns.remove(id)?;
@@ -172,12 +188,10 @@ impl Node {
     }
 
     /// Handles bytes on a bus connection.
-    pub(crate) fn receive_for_bus(&mut self, mut conn: Box<Conn>, data: &[u8]) {
-        let id = conn.id;
-        if let Kind::Bus(bus) = &mut conn.kind {
+    pub(crate) fn receive_for_bus(&mut self, id: ConnId, data: &[u8]) {
+        if let Some(Conn { kind: Kind::Bus(bus), .. }) = self.conns.get_mut(id) {
             bus.decoder.feed(data);
         }
-        self.conns.put_back(conn);
         // Handling a packet may close its connection.
         while let Some(Conn { kind: Kind::Bus(bus), closing: false, addr, .. }) = self.conns.get_mut(id) {
             let Some(link) = bus.link else { break };
@@ -310,29 +324,6 @@ impl Node {
         }
     }
 
-    /// The keys that were on their way have arrived: a replica may have its pause now.
-    pub(super) fn grant_pause(&mut self, link: LinkId, replica: NodeId) {
-        self.in_cluster(|context| context.receive_pause_request(link, replica));
-    }
-
-    /// The memory of the bus connections, including unused buffer capacity (`mem_cluster_links`).
-    pub(crate) fn bus_memory(&self) -> usize {
-        let of = |conn: &Conn| match &conn.kind {
-            Kind::Bus(bus) => size_of_val(&**bus) + conn.memory() + bus.decoder.allocated(),
-            _ => 0,
-        };
-        match self.cluster_host.bus.open {
-            0 => 0,
-            _ => self.conns.iter().map(of).sum(),
-        }
-    }
-
-    /// The length and the capacity of a link's output buffer (`CLUSTER LINKS`).
-    pub(super) fn bus_waiting(&self, link: LinkId) -> (usize, usize) {
-        let conn = self.cluster_host.bus.by_link.get(&link).and_then(|id| self.conns.get(*id));
-        conn.map_or((0, 0), |conn| (conn.out.len(), conn.out.capacity()))
-    }
-
     /// `CLUSTER LINKS`
     pub(super) fn cluster_links(&mut self, conn: &mut Conn) {
         let Some(cluster) = &self.cluster else { return };
@@ -344,7 +335,7 @@ impl Node {
         let mut reply = conn.encoder();
         reply.array(links.len());
         for (direction, id, link) in links {
-            let (waiting, held) = self.bus_waiting(link.id);
+            let (waiting, held) = self.cluster_host.bus.output_buffer(&self.conns, link.id);
             let events = if waiting > 0 { "rw" } else { "r" };
             reply.map(6);
             reply.field("direction", direction);
@@ -362,7 +353,8 @@ impl Node {
         if limit == 0 {
             return;
         }
-        let is_full = |link: &LinkId| self.bus_waiting(*link).1 as u64 > limit;
+        let is_full =
+            |link: &LinkId| self.cluster_host.bus.output_buffer(&self.conns, *link).1 as u64 > limit;
         let full: Vec<LinkId> = self.cluster_host.bus.by_link.keys().copied().filter(is_full).collect();
         for link in full {
             // Discard the pending output, so that the close does not wait for it.

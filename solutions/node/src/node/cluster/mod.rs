@@ -1,32 +1,29 @@
-//! What a node does for its cluster, or with it. What the cluster itself decides is in [`crate::cluster`].
+//! The host of the state machine [`crate::cluster`].
 //!
-//! - `host`: connections, and all that the state machine asks for.
-//! - `storage`: when `nodes.conf` is read and written.
-//! - `commands`, `steering`: `CLUSTER`, and how tests disturb it.
-//! - `routing`: every command on its way in. The decision is chapter 8's.
-//! - `keys`: the keys of a slot; `migrate`: keys on their way to another node, which does not stop this one,
-//!   but inside a transaction.
+//! - `host`: bus connections, and the outputs of the state machine.
+//! - `storage`: reading and writing `nodes.conf`.
+//! - `commands`, `keys`, `steering`: the `CLUSTER` command, the keys of a slot, and fault injection.
+//! - `routing`: serving or redirecting each command.
 
 mod commands;
 mod host;
 mod keys;
-mod migrate;
 mod routing;
 mod steering;
 mod storage;
 
+use core_types::NodeId;
+
+use crate::cluster::LinkId;
 pub(super) use commands::cluster;
 pub(crate) use host::BusConn;
-pub(crate) use migrate::{Ended, MigrateSocket, Migration, migrate};
 pub(super) use routing::set_routing_flag;
 
-/// What the node keeps for its cluster, besides the state machine.
+/// The node's state for its cluster, outside the state machine.
 #[derive(Default)]
 pub(super) struct ClusterHost {
-    /// Its connections with the other nodes.
-    bus: host::BusConns,
-    /// `nodes.conf`
+    pub(super) bus: host::BusConns,
     storage: storage::Storage,
-    /// Keys on their way to other nodes. `MIGRATE` also works outside of a cluster.
-    pub(super) migrations: migrate::Migrations,
+    /// A replica's request for a manual failover (`MFSTART`), deferred until no keys are in flight.
+    pub(super) pause_wanted: Option<(LinkId, NodeId)>,
 }

@@ -1,10 +1,11 @@
 //! Routing: decides whether a command is served here or redirected. The decision is chapter 8's
 //! [`route`](crate::layers::redirection::route), and this module supplies its inputs.
 
-use core_types::{Args, Endpoint, NodeId, Reply, Slot, SlotSet};
-use keyspace::{CommandSpec, Flags};
+use core_types::{Args, Endpoint, Millis, NodeId, Reply, Slot, SlotSet};
+use keyspace::{CommandSpec, Flags, Keyspace};
 
 use crate::cluster::{Cluster, preferred_name};
+use crate::config::Config;
 use crate::effect::ConnId;
 use crate::layers::redirection::{Asked, KeyCounts, LastCommand, Moving, Route, Serving, View, route};
 use crate::layers::sharding::key_slot;
@@ -16,10 +17,17 @@ use crate::table::Call;
 /// Commands whose "keys" are shard channels. Channels always count as present, even in a migrating slot.
 const ON_CHANNELS: [&str; 3] = ["spublish", "ssubscribe", "sunsubscribe"];
 
-impl Node {
+/// The state that routing decisions depend on.
+pub(crate) struct Router<'a> {
+    cluster: &'a Cluster,
+    config: &'a Config,
+    keyspace: &'a Keyspace,
+    now: Millis,
+}
+
+impl Router<'_> {
     /// The redirection or error for a command that cannot be served here.
-    pub(crate) fn redirection(&self, conn: &Conn, call: Call, args: Args<'_>) -> Option<String> {
-        let cluster = self.cluster.as_ref()?;
+    fn redirection(&self, conn: &Conn, call: Call, args: Args<'_>) -> Option<String> {
         let spec = call.spec;
         if spec.name == "exec" {
             let transaction = conn.transaction.as_ref()?;
@@ -33,7 +41,7 @@ impl Node {
             };
             let mut asked = asked_about(keys())?;
             asked.write = transaction.any(Flags::WRITE);
-            return self.decide(cluster, conn, asked, false, keys());
+            return self.decide(conn, asked, false, keys());
         }
         if spec.keys.first == 0 && !spec.flags.contains(Flags::MOVABLE_KEYS) {
             return None;
@@ -43,12 +51,11 @@ impl Node {
         asked.write = spec.flags.contains(Flags::WRITE);
         asked.migrate = spec.name == "migrate";
         asked.asking = spec.flags.contains(Flags::ASKING);
-        self.decide(cluster, conn, asked, ON_CHANNELS.contains(&spec.name), keys())
+        self.decide(conn, asked, ON_CHANNELS.contains(&spec.name), keys())
     }
 
     fn decide<'a>(
         &self,
-        cluster: &Cluster,
         conn: &Conn,
         mut asked: Asked,
         channels: bool,
@@ -69,15 +76,15 @@ impl Node {
             }
             held
         };
-        let view = self.view(cluster, slot, channels);
+        let view = self.view(slot, channels);
         // Keep the common case cheap: only an error needs the member's address.
         let decision = route(&asked, &view, held);
-        if decision == Route::Serve { None } else { decision.error(slot, |id| self.endpoint_of(cluster, id)) }
+        if decision == Route::Serve { None } else { decision.error(slot, |id| self.endpoint_of(id)) }
     }
 
-    fn view(&self, cluster: &Cluster, slot: Slot, channels: bool) -> View<NodeId> {
-        let me = cluster.myself();
-        let serving = match cluster.health.ok {
+    fn view(&self, slot: Slot, channels: bool) -> View<NodeId> {
+        let me = self.cluster.myself();
+        let serving = match self.cluster.health.ok {
             true => Serving::All,
             false if channels => match self.config.cluster_allow_pubsubshard_when_down {
                 true => Serving::All,
@@ -89,29 +96,76 @@ impl Node {
         View {
             me: me.id,
             my_master: me.master.filter(|_| !me.is_master()),
-            owner: cluster.owner(slot),
+            owner: self.cluster.owner(slot),
             moving: Moving {
-                to: cluster.migrating.get(&slot).copied(),
-                from: cluster.importing.get(&slot).copied(),
+                to: self.cluster.migrating.get(&slot).copied(),
+                from: self.cluster.importing.get(&slot).copied(),
             },
             serving,
         }
     }
 
     /// The client address of a member, as it appears in redirections.
-    fn endpoint_of(&self, cluster: &Cluster, id: &NodeId) -> Endpoint {
-        let member = cluster.member(id);
+    fn endpoint_of(&self, id: &NodeId) -> Endpoint {
+        let member = self.cluster.member(id);
         Endpoint::new(
-            member.map_or("", |member| preferred_name(&self.config, member)),
+            member.map_or("", |member| preferred_name(self.config, member)),
             member.map_or(0, |member| member.port),
         )
     }
 
+    /// The error for a command that needs other databases or arbitrary keys, which a cluster does not allow.
+    pub(crate) fn unsupported(&self, spec: &CommandSpec, args: Args<'_>) -> Option<&'static str> {
+        match spec.name {
+            "move" => Some("ERR MOVE is not allowed in cluster mode"),
+            "swapdb" => Some("ERR SWAPDB is not allowed in cluster mode"),
+            "copy" => self.refused_copy(args),
+            "sort" | "sort_ro" => refused_sort(args),
+            _ => None,
+        }
+    }
+
+    fn refused_copy(&self, args: Args<'_>) -> Option<&'static str> {
+        let chosen = (3..args.len().saturating_sub(1)).find(|index| args.is(*index, "db"))?;
+        let db = usize::try_from(parse_integer(&args[chosen + 1])?).ok()?;
+        let elsewhere = db > 0 && db < self.keyspace.databases();
+        elsewhere.then_some("ERR Copying to another database is not allowed in cluster mode")
+    }
+}
+
+impl Conn {
+    /// Updates the `ASKING` and `READONLY` flags after a command has been answered.
+    pub(crate) fn update_routing_flags(&mut self, call: Option<Call>) {
+        let name = call.map_or("", |call| call.spec.name);
+        let in_transaction = self.transaction.is_some();
+        let failed = self.out.last().is_none();
+        let dealt = match () {
+            () if in_transaction || failed => LastCommand::Other,
+            () if name == "asking" => LastCommand::Asking,
+            () if name == "readonly" => LastCommand::ReadOnly,
+            () if name == "readwrite" => LastCommand::ReadWrite,
+            () if name == "reset" => LastCommand::Reset,
+            () => LastCommand::Other,
+        };
+        self.routing.after(dealt, in_transaction);
+    }
+}
+
+impl Node {
+    /// Returns `None` outside a cluster.
+    #[inline]
+    pub(crate) fn router(&self) -> Option<Router<'_>> {
+        let cluster = self.cluster.as_deref()?;
+        Some(Router { cluster, config: &self.config, keyspace: &self.keyspace, now: self.now })
+    }
+
     /// Replies with a redirection, if the command needs one. Returns true if it did.
     pub(crate) fn redirect(&mut self, conn: &mut Conn, call: Call, args: Args<'_>) -> bool {
-        let Some(text) = self.redirection(conn, call, args) else { return false };
+        let Some(text) = self.router().and_then(|router| router.redirection(conn, call, args)) else {
+            return false;
+        };
         self.reject_redirected(conn, call, &text);
-        Node::update_routing_flags(conn, Some(call));
+        conn.update_routing_flags(Some(call));
         true
     }
 
@@ -123,27 +177,11 @@ impl Node {
             conn.transaction = None;
             self.watches.unwatch_all(conn);
         } else {
-            Node::refuse_transaction(conn);
+            conn.fail_transaction();
         }
         let begin = conn.out.len();
         conn.encoder().error(text);
         self.stats.count_error(&conn.out[begin + 1..]);
-    }
-
-    /// Updates the `ASKING` and `READONLY` flags after a command has been answered.
-    pub(crate) fn update_routing_flags(conn: &mut Conn, call: Option<Call>) {
-        let name = call.map_or("", |call| call.spec.name);
-        let in_transaction = conn.transaction.is_some();
-        let failed = conn.out.last().is_none();
-        let dealt = match () {
-            () if in_transaction || failed => LastCommand::Other,
-            () if name == "asking" => LastCommand::Asking,
-            () if name == "readonly" => LastCommand::ReadOnly,
-            () if name == "readwrite" => LastCommand::ReadWrite,
-            () if name == "reset" => LastCommand::Reset,
-            () => LastCommand::Other,
-        };
-        conn.routing.after(dealt, in_transaction);
     }
 
     /// Records the slots of the keys that a client blocks on.
@@ -161,7 +199,7 @@ impl Node {
         if self.blocking.clients() == 0 {
             return;
         }
-        let Some(cluster) = &self.cluster else { return };
+        let Some(router @ Router { cluster, .. }) = self.router() else { return };
         let is_served =
             |slot| cluster.owner(slot) == Some(cluster.me()) || cluster.importing.contains_key(&slot);
         // Scan the clients only if a slot was lost.
@@ -174,12 +212,12 @@ impl Node {
             let mut keys = conn.blocked.as_ref()?.keys();
             let first = keys.next().filter(|_| matches!(conn.kind, Kind::Client))?;
             if !cluster.health.ok {
-                return Route::Down.error(key_slot(first), |id| self.endpoint_of(cluster, id));
+                return Route::Down.error(key_slot(first), |id| router.endpoint_of(id));
             }
             std::iter::once(first).chain(keys).map(key_slot).find_map(|slot| {
                 let decision =
                     lost.contains(slot).then(|| cluster.owner(slot).map_or(Route::Unbound, Route::Moved))?;
-                decision.error(slot, |id| self.endpoint_of(cluster, id))
+                decision.error(slot, |id| router.endpoint_of(id))
             })
         };
         let leave: Vec<(ConnId, String)> =
@@ -190,25 +228,6 @@ impl Node {
         for (id, text) in leave {
             self.abort_wait(id, Some(&text));
         }
-    }
-
-    /// The error for a command that needs other databases or arbitrary keys, which a cluster does not allow.
-    pub(crate) fn refused_in_cluster(&self, spec: &CommandSpec, args: Args<'_>) -> Option<&'static str> {
-        self.cluster.as_ref()?;
-        match spec.name {
-            "move" => Some("ERR MOVE is not allowed in cluster mode"),
-            "swapdb" => Some("ERR SWAPDB is not allowed in cluster mode"),
-            "copy" => self.refused_copy(args),
-            "sort" | "sort_ro" => refused_sort(args),
-            _ => None,
-        }
-    }
-
-    fn refused_copy(&self, args: Args<'_>) -> Option<&'static str> {
-        let chosen = (3..args.len().saturating_sub(1)).find(|index| args.is(*index, "db"))?;
-        let db = usize::try_from(parse_integer(&args[chosen + 1])?).ok()?;
-        let elsewhere = db > 0 && db < self.keyspace.databases();
-        elsewhere.then_some("ERR Copying to another database is not allowed in cluster mode")
     }
 }
 

@@ -86,7 +86,7 @@ impl Node {
         if !self.config.cluster_enabled {
             return false;
         }
-        let file = self.persistence.new_file();
+        let file = self.files.ids.allocate();
         self.cluster_host.storage.state = State::Reading { file, bytes: Vec::new() };
         self.persistence.before_load = true;
         let name = self.config.cluster_config_file.clone();
@@ -168,7 +168,7 @@ impl Node {
                 }
                 self.begin_cluster(cluster);
                 self.persistence.before_load = false;
-                self.begin_load();
+                self.in_persistence(|context| context.begin_load());
             }
             Err(corrupt) => {
                 self.log(LogLevel::Verbose, format!("nodes file: {}", corrupt.0));
@@ -195,7 +195,7 @@ impl Node {
         // A replaced file needs no extra fsync: it is synced before the rename.
         storage.to_sync |= std::mem::take(&mut cluster.todo.sync) && in_place;
         let change = cluster.change();
-        let file = self.persistence.new_file();
+        let file = self.files.ids.allocate();
         storage.state = State::Writing { file, change, in_place };
         storage.is_block = bytes.len() == BLOCK;
         let name = self.config.cluster_config_file.clone();
@@ -214,7 +214,7 @@ impl Node {
             return;
         }
         storage.to_sync = false;
-        let file = self.persistence.new_file();
+        let file = self.files.ids.allocate();
         self.cluster_host.storage.syncing = Some((file, self.cluster_host.storage.written));
         let name = self.config.cluster_config_file.clone();
         self.file(FileEffect::SyncNamed { file, name });
@@ -253,7 +253,7 @@ impl Node {
         if !args.is(1, "saveconfig") || self.propagation.in_unit() {
             // The client's next commands run meanwhile, so that one write serves many commands.
             let record = if cluster.todo.sync { Record::NodesOnDisk } else { Record::Nodes };
-            return self.hold_from(conn, conn.sent + begin as u64, Change(record, change));
+            return self.barrier.hold_from(conn, conn.sent + begin as u64, Change(record, change));
         }
         // `SAVECONFIG` replies with an error if the file cannot be written.
         let answer = conn.out.split_off(begin);

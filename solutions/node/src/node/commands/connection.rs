@@ -117,7 +117,7 @@ pub(crate) fn hello(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     let mut reply = conn.encoder();
     reply.map(if is_sentinel { 6 } else { 7 });
     reply.field("server", "redis");
-    reply.field("version", crate::node::info::REDIS_VERSION);
+    reply.field("version", crate::config::REDIS_VERSION);
     reply.number_field("proto", version);
     reply.number_field("id", id);
     reply.field("mode", mode.word());
@@ -144,11 +144,11 @@ pub(crate) fn reset(node: &mut Node, conn: &mut Conn, _: Args<'_>) {
     }
     conn.transaction = None;
     conn.is_monitor = false;
-    node.monitors.remove(&conn.id);
+    node.diagnostics.monitors.remove(&conn.id);
     conn.replies = Replies::On;
     conn.no_evict = false;
     node.watches.unwatch_all(conn);
-    node.unsubscribe_all(conn);
+    node.listeners.unsubscribe_all(conn);
     conn.db = 0;
     conn.name.clear();
     conn.protocol = Protocol::Resp2;

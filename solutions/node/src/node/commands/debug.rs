@@ -58,7 +58,8 @@ pub(crate) fn debug(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
         }
         (b"loadaof", 2) => {
             node.blocking.block_until_done(conn, args);
-            node.begin_loading_aof(conn.id);
+            node.in_persistence(|context| context.abandon_job());
+            node.in_persistence(|context| context.begin_loading_aof(conn.id));
         }
         (b"aof-flush-sleep", 3) => {
             let micros = parse_integer(&args[2]).and_then(|micros| u64::try_from(micros).ok()).unwrap_or(0);
@@ -152,10 +153,12 @@ fn reload(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     if !(2..args.len()).all(known) {
         return conn.encoder().error("ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.");
     }
-    match node.begin_reload(conn.id, !has_option("nosave"), has_option("noflush") || has_option("merge")) {
+    let (save, merge) = (!has_option("nosave"), has_option("noflush") || has_option("merge"));
+    let is_replica = node.replication.is_replica();
+    node.in_persistence(|context| context.abandon_job());
+    match node.in_persistence(|context| context.begin_reload(conn.id, save, merge, is_replica)) {
         None => node.blocking.block_until_done(conn, args),
-        Some(Ok(())) => conn.encoder().simple("OK"),
-        Some(Err(_)) => conn.encoder().error("ERR Error trying to load the RDB dump"),
+        Some(result) => conn.encoder().done(result),
     }
 }
 

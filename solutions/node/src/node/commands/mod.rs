@@ -16,7 +16,7 @@ pub(crate) use rewrite::{Rewrite, RewriteFor};
 
 use super::cluster;
 use super::replication::commands as replication;
-use super::{Node, monitor, persistence, pubsub, sentinel, transaction, watch};
+use super::{Node, migrate, monitor, persistence, pubsub, sentinel, shutdown, transaction, watch};
 use crate::node::conn::Conn;
 use crate::table;
 
@@ -35,9 +35,9 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("lolwut", |_, conn, args| observe::lolwut(conn, args)),
     ("memory", observe::memory),
     ("module", |_, conn, args| absent::module(conn, args)),
-    ("monitor", |node, conn, _| monitor::monitor(&mut node.monitors, conn)),
+    ("monitor", |node, conn, _| monitor::monitor(&mut node.diagnostics.monitors, conn)),
     ("script", |_, conn, args| absent::script(conn, args)),
-    ("slowlog", |node, conn, args| observe::slowlog(&mut node.slowlog, conn, args)),
+    ("slowlog", |node, conn, args| observe::slowlog(&mut node.diagnostics.slowlog, conn, args)),
     ("client", client::client),
     ("command", |node, conn, args| {
         table::command(&mut conn.encoder(), args, &node.config.commands, node.sentinel.is_some());
@@ -49,15 +49,15 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("info", server::info),
     ("multi", |_, conn, _| transaction::multi(conn)),
     ("exec", transaction::exec),
-    ("psubscribe", |node, conn, args| node.subscribe(conn, pubsub::Space::Pattern, args)),
+    ("psubscribe", |node, conn, args| node.listeners.subscribe(conn, pubsub::Space::Pattern, args)),
     ("publish", pubsub::publish),
     ("pubsub", pubsub::pubsub),
-    ("punsubscribe", |node, conn, args| node.unsubscribe(conn, pubsub::Space::Pattern, args)),
+    ("punsubscribe", |node, conn, args| node.listeners.unsubscribe(conn, pubsub::Space::Pattern, args)),
     ("ping", |_, conn, args| connection::ping(conn, args)),
     ("psync", replication::psync),
     ("readonly", |node, conn, _| cluster::set_routing_flag(node.cluster.is_some(), conn)),
     ("readwrite", |node, conn, _| cluster::set_routing_flag(node.cluster.is_some(), conn)),
-    ("migrate", cluster::migrate),
+    ("migrate", migrate::migrate),
     ("quit", connection::quit),
     ("failover", replication::failover),
     ("wait", replication::wait),
@@ -71,15 +71,15 @@ pub(crate) static HANDLERS: &[(&str, Handler)] = &[
     ("sentinel", sentinel::sentinel),
     ("select", connection::select),
     ("save", persistence::save),
-    ("shutdown", persistence::shutdown),
+    ("shutdown", shutdown::shutdown),
     ("slaveof", replication::replicaof),
     ("spublish", pubsub::spublish),
-    ("ssubscribe", |node, conn, args| node.subscribe(conn, pubsub::Space::Shard, args)),
-    ("subscribe", |node, conn, args| node.subscribe(conn, pubsub::Space::Channel, args)),
-    ("sunsubscribe", |node, conn, args| node.unsubscribe(conn, pubsub::Space::Shard, args)),
+    ("ssubscribe", |node, conn, args| node.listeners.subscribe(conn, pubsub::Space::Shard, args)),
+    ("subscribe", |node, conn, args| node.listeners.subscribe(conn, pubsub::Space::Channel, args)),
+    ("sunsubscribe", |node, conn, args| node.listeners.unsubscribe(conn, pubsub::Space::Shard, args)),
     ("sync", replication::psync),
     ("time", |node, conn, _| server::time(node.now, conn)),
-    ("unsubscribe", |node, conn, args| node.unsubscribe(conn, pubsub::Space::Channel, args)),
+    ("unsubscribe", |node, conn, args| node.listeners.unsubscribe(conn, pubsub::Space::Channel, args)),
     ("unwatch", |node, conn, _| watch::unwatch(&mut node.watches, conn)),
     ("watch", watch::watch),
 ];

@@ -52,12 +52,12 @@ fn slowlog_get(slowlog: &Slowlog, conn: &mut Conn, args: Args<'_>) {
 /// `LATENCY subcommand`
 pub(crate) fn latency(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
     match args[1].to_ascii_lowercase().as_slice() {
-        b"latest" => spikes::latest(&node.spikes, conn),
-        b"history" => spikes::history(&node.spikes, conn, args),
-        b"reset" => spikes::reset(&mut node.spikes, conn, args),
-        b"histogram" => latency::histogram(node, conn, args),
-        b"doctor" => spikes::doctor(&node.spikes, node.config.latency_monitor_threshold, conn),
-        b"graph" => spikes::graph(&node.spikes, node.now, conn, args),
+        b"latest" => spikes::latest(&node.diagnostics.spikes, conn),
+        b"history" => spikes::history(&node.diagnostics.spikes, conn, args),
+        b"reset" => spikes::reset(&mut node.diagnostics.spikes, conn, args),
+        b"histogram" => latency::histogram(&node.stats, conn, args),
+        b"doctor" => spikes::doctor(&node.diagnostics.spikes, node.config.latency_monitor_threshold, conn),
+        b"graph" => spikes::graph(&node.diagnostics.spikes, node.now, conn, args),
         _ => help::answer(&mut conn.encoder(), "LATENCY", help::LATENCY),
     }
 }
@@ -108,6 +108,6 @@ fn memory_stats(node: &mut Node, conn: &mut Conn) {
 
 /// `LOLWUT`: Redis draws a picture. We only print the Redis version that we are compatible with.
 pub(crate) fn lolwut(conn: &mut Conn, _: Args<'_>) {
-    let text = format!("Redis ver. {}\n", crate::node::info::REDIS_VERSION);
+    let text = format!("Redis ver. {}\n", crate::config::REDIS_VERSION);
     conn.encoder().verbatim("txt", text.as_bytes());
 }

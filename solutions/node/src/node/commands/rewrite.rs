@@ -47,11 +47,11 @@ pub(crate) fn rewrite(node: &mut Node, conn: &mut Conn, args: core_types::Args<'
     if node.config.file.is_empty() {
         return conn.encoder().error("ERR The server is running without a config file");
     }
-    if node.rewrite.is_some() {
+    if node.files.rewrite.is_some() {
         return conn.encoder().error("ERR Rewriting config file: another rewrite is in progress");
     }
     node.rewrite_file(RewriteFor::Client(conn.id));
-    if let Some(rewrite) = &mut node.rewrite {
+    if let Some(rewrite) = &mut node.files.rewrite {
         rewrite.everything = everything;
     }
     node.blocking.block_until_done(conn, args);
@@ -63,8 +63,8 @@ impl Node {
         if self.config.file.is_empty() {
             return false;
         }
-        let file = self.persistence.new_file();
-        self.rewrite = Some(Rewrite {
+        let file = self.files.ids.allocate();
+        self.files.rewrite = Some(Rewrite {
             wanted_by,
             everything: false,
             file,
@@ -80,7 +80,7 @@ impl Node {
 
     /// Handles an event of the configuration file. Returns false if the event is for another file.
     pub(crate) fn rewrite_event(&mut self, file: FileId, event: &FileEvent<'_>) -> bool {
-        let Some(rewrite) = self.rewrite.as_mut().filter(|rewrite| rewrite.file == file) else {
+        let Some(rewrite) = self.files.rewrite.as_mut().filter(|rewrite| rewrite.file == file) else {
             return false;
         };
         match event {
@@ -99,8 +99,8 @@ impl Node {
                     lines.extend(self.acl.lines(self.config.requirepass.as_deref()));
                 }
                 let new = Bytes::from(self.config.rewrite_with(&old, &lines, everything));
-                let file = self.persistence.new_file();
-                if let Some(rewrite) = &mut self.rewrite {
+                let file = self.files.ids.allocate();
+                if let Some(rewrite) = &mut self.files.rewrite {
                     (rewrite.file, rewrite.new, rewrite.old_length) = (file, new.clone(), old.len());
                 }
                 let name = self.config.file.clone();
@@ -129,8 +129,8 @@ impl Node {
     }
 
     fn lengthen_file(&mut self) {
-        let file = self.persistence.new_file();
-        let Some(rewrite) = &mut self.rewrite else { return };
+        let file = self.files.ids.allocate();
+        let Some(rewrite) = &mut self.files.rewrite else { return };
         (rewrite.file, rewrite.method) = (file, Method::Lengthen);
         let blank = vec![b'\n'; rewrite.new.len().saturating_sub(rewrite.old_length)];
         let name = self.config.file.clone();
@@ -140,8 +140,8 @@ impl Node {
     }
 
     fn overwrite_file(&mut self) {
-        let file = self.persistence.new_file();
-        let Some(rewrite) = &mut self.rewrite else { return };
+        let file = self.files.ids.allocate();
+        let Some(rewrite) = &mut self.files.rewrite else { return };
         (rewrite.file, rewrite.method) = (file, Method::Overwrite);
         let mut bytes = rewrite.new.to_vec();
         bytes.resize(bytes.len().max(rewrite.old_length), b'\n');
@@ -150,7 +150,7 @@ impl Node {
     }
 
     fn rewrite_ended(&mut self, failure: Option<&str>) {
-        let Some(rewrite) = self.rewrite.take() else { return };
+        let Some(rewrite) = self.files.rewrite.take() else { return };
         let client = match rewrite.wanted_by {
             RewriteFor::Client(client) => client,
             RewriteFor::Sentinel(_) => return self.sentinel_saved(failure),

@@ -62,10 +62,10 @@ fn config_set(node: &mut Node, conn: &mut Conn, args: Args<'_>) {
                 node.acl.set_default_password(node.config.requirepass.as_deref());
             }
             node.in_replication(|context| context.configure());
-            node.refresh_appendonly();
+            node.in_persistence(|context| context.refresh_appendonly());
             node.in_cluster(|context| context.configure());
             node.config.apply_to(&mut node.keyspace);
-            node.slowlog.entries.truncate(node.config.slowlog_max_len);
+            node.diagnostics.slowlog.entries.truncate(node.config.slowlog_max_len);
             node.evict();
             // A lower `maxmemory-clients` evicts clients only after this reply.
             node.conns.crowded = true;

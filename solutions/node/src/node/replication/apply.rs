@@ -6,7 +6,8 @@ use keyspace::Undo;
 use crate::layers::one_replica::expired_key;
 use crate::node::Node;
 use crate::node::memory::OUT_OF_MEMORY;
-use crate::node::propagated::{Action, ApplyError, Write, rehearse};
+use crate::node::pubsub::Space;
+use crate::propagated::{self, Action, ApplyError, Write};
 use crate::replication::{Batch, Work};
 use crate::table::Command;
 
@@ -49,7 +50,7 @@ impl Node {
     /// Decodes a command, and evicts keys for it if this replica enforces its own memory limit.
     #[inline]
     fn admit_step<'a>(&mut self, db: usize, args: Args<'a>) -> Result<Step<'a>, ApplyError> {
-        let (action, command) = self.decode(args)?;
+        let (action, command) = propagated::decode(&self.config.commands, args)?;
         match &action {
             Action::Write(write) if !self.enforce_maxmemory_for_master(write.command.spec) => {
                 Err(ApplyError::failed(args, OUT_OF_MEMORY.into()))
@@ -66,13 +67,13 @@ impl Node {
         let steps = commands.iter().map(|(db, command)| self.admit_step(*db, command.as_args()));
         let mut steps: Vec<Step<'_>> = steps.collect::<Result<_, _>>()?;
         // A published message cannot be undone, so messages go last.
-        steps.sort_by_key(|step| matches!(step.action, Action::Publish(_)));
+        steps.sort_by_key(|step| matches!(step.action, Action::Publish { .. }));
         let undo = self.save_keys(&steps);
         if undo.is_none() {
             let mut scratch = self.keyspace.empty_like();
             for step in &steps {
                 if let Action::Write(write) = &step.action {
-                    rehearse(&mut scratch, step.db, self.now, write, step.args)?;
+                    write.dry_run(&mut scratch, step.db, self.now, step.args)?;
                 }
             }
         }
@@ -99,7 +100,7 @@ impl Node {
                 undo.save(&self.keyspace, step.db, write.command.spec, write.args(step.args))
             }
             Action::DeleteSlots(_) | Action::SetSlot => false,
-            Action::Select(_) | Action::Publish(_) | Action::Functions | Action::Nothing => true,
+            Action::Select(_) | Action::Publish { .. } | Action::Functions | Action::Nothing => true,
         });
         is_complete.then_some(undo)
     }
@@ -126,11 +127,16 @@ impl Node {
         match action {
             Action::Write(write) => self.apply_write(db, write, args)?,
             Action::DeleteSlots(ranges) => {
-                for (db, key) in self.delete_slots(ranges) {
+                for (db, key) in
+                    propagated::delete_slots(&mut self.keyspace, self.config.cluster_enabled, ranges)
+                {
                     self.note_dropped_key(db, &key);
                 }
             }
-            Action::Publish(space) => _ = self.publish(*space, &args[1], &args[2], None),
+            Action::Publish { sharded } => {
+                let space = if *sharded { Space::Shard } else { Space::Channel };
+                self.publish(space, &args[1], &args[2], None);
+            }
             Action::Functions => self.log(LogLevel::Notice, "Skipped libraries of functions from the master"),
             Action::SetSlot => {}
             // The stream's reader keeps track of the database.
@@ -143,7 +149,8 @@ impl Node {
     #[inline]
     fn apply_write(&mut self, db: usize, write: &Write, args: Args<'_>) -> Result<(), ApplyError> {
         self.propagation.effects.wanted = self.wanted_events(Origin::MasterLink);
-        self.run_write(db, expired_key(self.replication.role(), Origin::MasterLink), write, args)?;
+        let expired = expired_key(self.replication.role(), Origin::MasterLink);
+        write.run(&mut self.keyspace, &mut self.propagation.effects, (db, self.now, expired), args)?;
         self.note_changes(db);
         // Sub-replicas get the master's original bytes, so this only feeds our append-only file.
         if self.persistence.aof.is_recording() {

@@ -15,7 +15,8 @@ pub(super) struct Load {
 
 impl Node {
     pub(super) fn begin_master_load(&mut self) {
-        self.replication_host.load = Some(Load { loader: self.loader(), error: None });
+        let loader = self.in_persistence(|context| context.loader());
+        self.replication_host.load = Some(Load { loader, error: None });
     }
 
     pub(super) fn load_from_master(&mut self, bytes: &[u8]) {
@@ -27,7 +28,7 @@ impl Node {
         if let Some(error) = error.filter(is_permanent) {
             self.in_replication(|context| context.halt(&format!("the snapshot ({error})")));
         }
-        self.delay_loading(loaded);
+        self.in_persistence(|context| context.delay_loading(loaded));
     }
 
     pub(super) fn finish_master_load(&mut self) {
@@ -45,7 +46,7 @@ impl Node {
         let (keyspace, aux) = loader.finish().map_err(|error| error.to_string())?;
         let count = |data: &Keyspace| (0..data.databases()).map(|db| data.len(db) as u64).sum();
         let (new_keys, own_keys) = (count(&keyspace), count(&self.keyspace));
-        if self.has_subscribers(HELLO_CHANNEL.as_bytes())
+        if self.listeners.has_subscribers(HELLO_CHANNEL.as_bytes())
             && self.in_replication(|context| context.refuses_snapshot(new_keys, own_keys))
         {
             self.keyspace.free_later(keyspace);
@@ -55,11 +56,15 @@ impl Node {
                  that the sentinels can fail over"
             ));
         }
-        self.log_skipped("The snapshot of our master", &passed_over);
-        // A snapshot in progress is of the old data.
-        self.abandon_job();
-        self.take_data(keyspace);
-        self.restart_aof();
+        self.in_persistence(|context| {
+            context.log_skipped("The snapshot of our master", &passed_over);
+            // A snapshot in progress is of the old data.
+            context.abandon_job();
+        });
+        self.in_persistence(|context| {
+            context.replace_data(keyspace);
+            context.restart_aof();
+        });
         Ok(aux.repl_stream_db.and_then(|db| usize::try_from(db).ok()).unwrap_or(0))
     }
 

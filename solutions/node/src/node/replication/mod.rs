@@ -54,7 +54,7 @@ impl Node {
     #[inline]
     fn activity(&self) -> Activity {
         Activity {
-            is_saving: self.persistence.job.is_some(),
+            is_saving: self.persistence.is_saving(),
             in_transaction: self.propagation.in_unit(),
             is_paused: self.is_paused(),
             is_handing_over: self.cluster.as_ref().is_some_and(|cluster| cluster.election.is_pausing()),
@@ -74,12 +74,17 @@ impl Node {
             Output::Close(replica) => self.close(replica),
             Output::Abort(replica) => self.drop_now(replica),
             Output::BeginSnapshot => {
-                self.begin_replica_job();
+                self.in_persistence(|context| context.begin_replica_job());
+                // A small data set needs only this one step.
+                self.advance_job();
                 self.repeat_migrations();
                 self.replicate_migrations();
             }
             Output::ReplicaContinues => self.repeat_migrations(),
-            Output::EmptySnapshot(replica) => self.send_empty_snapshot(replica),
+            Output::EmptySnapshot(replica) => {
+                let snapshot = self.in_persistence(|context| context.empty_snapshot());
+                self.in_replication(|context| context.empty_snapshot(replica, snapshot.into()));
+            }
             Output::Connect(to) => self.replication_host.master = Some(self.connect(to, Kind::MasterLink)),
             Output::SendToMaster(bytes) => {
                 if let Some(master) = self.replication_host.master {

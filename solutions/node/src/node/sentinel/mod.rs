@@ -95,11 +95,9 @@ impl Node {
     }
 
     /// Handles bytes on a sentinel link.
-    pub(crate) fn receive_for_sentinel(&mut self, mut conn: Box<Conn>, data: &[u8]) {
-        let Kind::Sentinel(own) = &mut conn.kind else { return self.conns.put_back(conn) };
-        let (id, link) = (conn.id, own.link);
-        let (frames, broken) = own.answers.receive(data);
-        self.conns.put_back(conn);
+    pub(crate) fn receive_for_sentinel(&mut self, id: ConnId, data: &[u8]) {
+        let Some(Conn { kind: Kind::Sentinel(own), .. }) = self.conns.get_mut(id) else { return };
+        let (link, (frames, broken)) = (own.link, own.answers.receive(data));
         if let Some(host) = &mut self.sentinel {
             frames.into_iter().for_each(|frame| host.machine.answered(self.now, link, frame));
         }

@@ -1,10 +1,12 @@
 //! The snapshot in progress, and its destination.
 
+use super::Persistence;
+use super::machine::{Context, Output};
 use core_types::Millis;
 use keyspace::{Keyspace, Snapshot, rdb};
 
-use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
-use crate::node::Node;
+use crate::config::{Config, REDIS_VERSION};
+use crate::effect::{FileEffect, FileEvent, FileId};
 
 /// The bytes of a snapshot that are produced per step: about 0.1 ms of work.
 const STEP: usize = 64 * 1024;
@@ -13,7 +15,7 @@ const STEP: usize = 64 * 1024;
 const MAX_UNWRITTEN: usize = 1024 * 1024;
 
 /// A snapshot in progress.
-pub(crate) struct Job {
+pub(super) struct Job {
     snapshot: Snapshot,
     pub(super) started: Millis,
     /// The number of changes to the data set when it began.
@@ -62,20 +64,49 @@ impl Job {
     pub(super) fn progress(&self) -> (u64, u64) {
         (self.snapshot.keys_written(), self.snapshot.keys())
     }
+
+    /// Applies `rdb-key-save-delay`. Keys that were saved early, because a client changed them, count too.
+    fn is_delayed(&self, now: Millis, config: &Config) -> bool {
+        let (written, keys) = self.progress();
+        let micros = now.since(self.started).0 * 1000;
+        match u64::try_from(config.rdb_key_save_delay) {
+            Ok(delay @ 1..) => {
+                let due = micros / delay;
+                due < keys && written >= due
+            }
+            _ => false,
+        }
+    }
 }
 
-impl Node {
+impl Persistence {
+    /// Can the snapshot take a step now? Not while the disk is far behind, or the replicas have no room.
+    pub(crate) fn job_is_ready(
+        &self,
+        now: Millis,
+        config: &Config,
+        replicas_have_room: impl Fn() -> bool,
+    ) -> bool {
+        let Some(job) = self.job.as_ref().filter(|job| !job.is_delayed(now, config)) else { return false };
+        match &job.target {
+            Target::Replicas => replicas_have_room(),
+            Target::File { unwritten, complete, .. } => !complete && *unwritten < MAX_UNWRITTEN,
+        }
+    }
+}
+
+impl Context<'_> {
     /// The RDB metadata for a snapshot taken now.
-    pub(crate) fn aux(&self, aof_base: bool) -> rdb::Aux {
+    pub(super) fn aux(&self, aof_base: bool) -> rdb::Aux {
         // A replica that resumes from this snapshot must start in the stream's selected database. An AOF
         // base, or a node without a stream, stores no replication position.
-        let selected = self.replication.stream_db().filter(|_| !aof_base);
+        let stream = self.host.stream.filter(|_| !aof_base);
         rdb::Aux {
-            redis_ver: crate::node::info::REDIS_VERSION.to_string(),
+            redis_ver: REDIS_VERSION.to_string(),
             ctime: Some(self.now.as_secs()),
-            repl_stream_db: selected.map(|db| db as i64),
-            repl_id: selected.map(|_| self.replication.history().id),
-            repl_offset: selected.map(|_| self.replication.offset()),
+            repl_stream_db: stream.map(|(_, db)| db as i64),
+            repl_id: stream.map(|(position, _)| position.id),
+            repl_offset: stream.map(|(position, _)| position.offset),
             aof_base,
             ..rdb::Aux::default()
         }
@@ -84,19 +115,17 @@ impl Node {
     /// Starts a snapshot for the replicas that wait for one.
     pub(crate) fn begin_replica_job(&mut self) {
         self.begin_job(Target::Replicas, false);
-        // A small data set is through at once.
-        self.advance_job();
     }
 
     /// A snapshot without keys, for a client that asked for one.
-    pub(crate) fn send_empty_snapshot(&mut self, replica: ConnId) {
+    pub(crate) fn empty_snapshot(&mut self) -> Vec<u8> {
         let mut snapshot = Vec::new();
         rdb::save(&Keyspace::new(1, self.rng.next_u64()), &self.aux(false), &mut snapshot);
-        self.in_replication(|context| context.empty_snapshot(replica, snapshot.into()));
+        snapshot
     }
 
     pub(super) fn begin_file_job(&mut self, name: String, purpose: Purpose) {
-        let file = self.persistence.new_file();
+        let file = self.file_ids.allocate();
         self.file(FileEffect::Create { file, name });
         self.begin_job(
             Target::File { file, purpose, unwritten: 0, complete: false },
@@ -108,45 +137,22 @@ impl Node {
         let aux = self.aux(false);
         let snapshot = match aof_base {
             true => self.base_snapshot(),
-            false => Snapshot::begin(&mut self.keyspace, &aux),
+            false => Snapshot::begin(self.keyspace, &aux),
         };
         let dirty = self.persistence.changes;
-        self.stats.snapshots += 1;
+        self.emit(Output::SnapshotBegun);
         self.persistence.job = Some(Box::new(Job { snapshot, started: self.now, dirty, bytes: 0, target }));
     }
 
-    /// Can the snapshot take a step now? Not while its receiver is far behind.
-    pub(crate) fn job_is_ready(&self) -> bool {
-        let Some(job) = &self.persistence.job else { return false };
-        if self.job_is_delayed(job) {
-            return false;
+    /// Takes one step. A snapshot for replicas is cancelled if no replica waits for it any more.
+    pub(crate) fn advance_job(&mut self, has_replicas: bool) {
+        if let Some(job) = self.persistence.job.take_if(|job| job.file().is_none() && !has_replicas) {
+            self.warn("Diskless rdb transfer, last replica dropped, killing fork child.");
+            self.emit(Output::SnapshotCancelled);
+            return job.snapshot.cancel(self.keyspace);
         }
-        match &job.target {
-            Target::Replicas => self.replication.has_room_for_piece(),
-            Target::File { unwritten, complete, .. } => !complete && *unwritten < MAX_UNWRITTEN,
-        }
-    }
-
-    /// Applies `rdb-key-save-delay`. Keys that were saved early, because a client changed them, count too.
-    fn job_is_delayed(&self, job: &Job) -> bool {
-        let (written, keys) = job.progress();
-        let micros = self.now.since(job.started).0 * 1000;
-        match u64::try_from(self.config.rdb_key_save_delay) {
-            Ok(delay @ 1..) => {
-                let due = micros / delay;
-                due < keys && written >= due
-            }
-            _ => false,
-        }
-    }
-
-    /// Makes one step, if it can be made.
-    pub(crate) fn advance_job(&mut self) {
         // With a delay, each step writes one key.
-        let step = if self.config.rdb_key_save_delay > 0 { 1 } else { STEP };
-        if self.job_is_ready() {
-            self.step_job(step);
-        }
+        self.step_job(if self.config.rdb_key_save_delay > 0 { 1 } else { STEP });
     }
 
     /// Produces the rest of the snapshot at once. Only for shutdown.
@@ -161,19 +167,14 @@ impl Node {
 
     fn step_job(&mut self, budget: usize) {
         let Some(mut job) = self.persistence.job.take() else { return };
-        if matches!(job.target, Target::Replicas) && !self.replication.needs_snapshot() {
-            self.warn("Diskless rdb transfer, last replica dropped, killing fork child.");
-            self.in_replication(|context| context.snapshot_cancelled());
-            return job.snapshot.cancel(&mut self.keyspace);
-        }
         let mut bytes = Vec::with_capacity(budget + budget / 8);
-        let done = job.snapshot.step(&mut self.keyspace, budget, &mut bytes);
+        let done = job.snapshot.step(self.keyspace, budget, &mut bytes);
         job.bytes += bytes.len() as u64;
         match &mut job.target {
             Target::Replicas => {
-                self.in_replication(|context| context.snapshot_piece(bytes.into()));
+                self.emit(Output::SnapshotPiece(bytes.into()));
                 if done {
-                    self.in_replication(|context| context.snapshot_complete());
+                    self.emit(Output::SnapshotComplete);
                     return self.notice("Background saving terminated with success");
                 }
             }
@@ -224,12 +225,12 @@ impl Node {
     }
 
     /// Cancels the snapshot in progress. Waiting clients get an error, and replicas must reconnect.
-    pub(crate) fn cancel_job(&mut self) {
+    pub(super) fn cancel_job(&mut self) {
         let Some(job) = self.persistence.job.take() else { return };
         let (purpose, started) = (job.purpose(), job.started);
-        job.snapshot.cancel(&mut self.keyspace);
+        job.snapshot.cancel(self.keyspace);
         match job.target {
-            Target::Replicas => self.in_replication(|context| context.snapshot_cancelled()),
+            Target::Replicas => self.emit(Output::SnapshotCancelled),
             Target::File { file, .. } => self.file(FileEffect::Discard { file }),
         }
         self.persistence.last_try = started;

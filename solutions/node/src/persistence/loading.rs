@@ -15,15 +15,15 @@
 use core_types::{ArgsBuf, Millis, Position};
 use keyspace::{Keyspace, rdb};
 
+use super::error::LoadError;
+use super::machine::{Context, Output};
 use super::manifest::Manifest;
 use super::reload::Reload;
 use super::replay::Commands;
 use crate::effect::{ConnId, Effect, FileEffect, FileEvent, FileId};
 use crate::layers::sharding::key_slot;
-use crate::node::Node;
-use crate::replication::Saved;
 
-pub(crate) struct Loading {
+pub(super) struct Loading {
     pub(super) begun: Millis,
     file: FileId,
     pub(super) name: String,
@@ -94,11 +94,6 @@ impl Loading {
         }
     }
 
-    /// The name of the current file without its directory, as Redis's messages show it.
-    pub(super) fn short_name(&self) -> &str {
-        self.name.rsplit_once('/').map_or(&self.name, |(_, name)| name)
-    }
-
     /// Is the current part the last one?
     pub(super) fn is_last_part(&self) -> bool {
         self.part == self.manifest.increments.len()
@@ -110,7 +105,7 @@ impl Loading {
     }
 }
 
-impl Node {
+impl Context<'_> {
     /// Starts loading the files of an earlier run. Replication starts only after that.
     pub(crate) fn begin_load(&mut self) {
         let mut loading = Box::new(Loading::new(self.now, Stage::Manifest(Vec::new())));
@@ -130,7 +125,7 @@ impl Node {
 
     /// `DEBUG LOADAOF`: replaces the data with the contents of the append-only file, once that is flushed.
     pub(crate) fn begin_loading_aof(&mut self, client: ConnId) {
-        self.abandon_job();
+        assert!(self.persistence.job.is_none(), "a snapshot of the old data could not be finished");
         let mut loading = Loading::new(self.now, Stage::Written(self.persistence.aof.position));
         loading.aof = true;
         loading.client = Some(client);
@@ -139,7 +134,7 @@ impl Node {
     }
 
     /// Continues loading, if it was waiting for a write that has now finished.
-    pub(super) fn continue_loading(&mut self) {
+    pub(crate) fn continue_loading(&mut self) {
         let aof = &self.persistence.aof;
         match self.persistence.loading.as_ref().map(|loading| &loading.stage) {
             Some(Stage::Written(position)) if !aof.is_recording() || aof.written >= *position => {
@@ -156,8 +151,7 @@ impl Node {
     fn load_aof_again(&mut self) {
         let Some(mut loading) = self.persistence.loading.take() else { return };
         self.keyspace.flush_all();
-        let all: Vec<usize> = (0..self.keyspace.databases()).collect();
-        self.data_replaced(&all);
+        self.emit(Output::DataReplaced);
         loading.stage = Stage::Manifest(Vec::new());
         self.read_next(&mut loading, self.manifest_path());
         self.persistence.loading = Some(loading);
@@ -172,26 +166,23 @@ impl Node {
             FileEvent::Piece(bytes) => self.load_piece(&mut loading, bytes).map(|()| true),
             FileEvent::End => self.load_end(&mut loading),
             FileEvent::Missing => self.load_missing(&mut loading),
-            FileEvent::Failed(why) => Err(format!(
-                "Fatal error loading the DB, check server logs. Exiting. Can't open {} for reading: {why}",
-                loading.name
-            )),
+            FileEvent::Failed(why) => Err(LoadError::Read(why)),
             FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => Ok(true),
         };
         match outcome {
             Ok(true) => self.persistence.loading = Some(loading),
             Ok(false) => self.loaded(loading),
-            Err(text) => {
+            Err(error) => {
+                self.warn(error.message(&loading.name));
                 // Keep the state, so that clients do not see a partial data set before the process exits.
                 loading.failed = true;
                 self.persistence.loading = Some(loading);
-                self.warn(text);
                 self.ask(Effect::Exit { code: 1 });
             }
         }
     }
 
-    pub(super) fn load_piece(&mut self, loading: &mut Loading, bytes: &[u8]) -> Result<(), String> {
+    pub(super) fn load_piece(&mut self, loading: &mut Loading, bytes: &[u8]) -> Result<(), LoadError> {
         loading.bytes += bytes.len() as u64;
         if let Stage::Part = loading.stage {
             // A snapshot starts with `REDIS` or `VALKEY`. Commands never start with a letter.
@@ -203,7 +194,7 @@ impl Node {
             Stage::Part | Stage::Written(_) | Stage::Opening => {}
             Stage::Rdb(loader) => {
                 let before = loader.keys_loaded();
-                let taken = loader.feed_until_end(bytes).map_err(|error| bad_rdb(&loading.name, &error))?;
+                let taken = loader.feed_until_end(bytes)?;
                 self.delay_loading(loader.keys_loaded() - before);
                 // Bytes after the end of an RDB file are ignored. In an append-only file they are commands.
                 if loading.aof && loader.is_complete() {
@@ -233,11 +224,10 @@ impl Node {
     }
 
     /// Handles the end of a file. Returns `Ok(false)` if it was the last one.
-    fn load_end(&mut self, loading: &mut Loading) -> Result<bool, String> {
+    fn load_end(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
         match std::mem::replace(&mut loading.stage, Stage::Part) {
             Stage::Manifest(text) => {
-                loading.manifest = Manifest::parse(&text)
-                    .map_err(|why| format!("Error reading the AOF manifest file {}: {why}", loading.name))?;
+                loading.manifest = Manifest::parse(&text).map_err(LoadError::Manifest)?;
                 return self.load_first(loading);
             }
             // An empty file holds no command.
@@ -257,7 +247,7 @@ impl Node {
         Ok(!loading.old_style && self.load_part(loading, loading.part + 1))
     }
 
-    fn load_missing(&mut self, loading: &mut Loading) -> Result<bool, String> {
+    fn load_missing(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
         match loading.stage {
             Stage::Manifest(_) => return self.load_first(loading),
             _ if !loading.aof => return Ok(false),
@@ -275,14 +265,11 @@ impl Node {
             self.load_old_style(loading);
             return Ok(true);
         }
-        Err(format!(
-            "Fatal error: can't open the append log file {} for reading: No such file or directory",
-            loading.name
-        ))
+        Err(LoadError::MissingPart)
     }
 
     /// Starts on the first data file, after the manifest was read or found missing.
-    fn load_first(&mut self, loading: &mut Loading) -> Result<bool, String> {
+    fn load_first(&mut self, loading: &mut Loading) -> Result<bool, LoadError> {
         loading.bytes = 0;
         if !loading.aof {
             loading.stage = self.rdb_stage();
@@ -315,7 +302,7 @@ impl Node {
     }
 
     fn read_next(&mut self, loading: &mut Loading, name: String) {
-        loading.file = self.persistence.new_file();
+        loading.file = self.file_ids.allocate();
         loading.name.clone_from(&name);
         self.file(FileEffect::Read { file: loading.file, name });
     }
@@ -324,7 +311,8 @@ impl Node {
         Stage::Rdb(Box::new(self.loader()))
     }
 
-    pub(in crate::node) fn loader(&mut self) -> rdb::Loader {
+    /// A loader for an RDB snapshot, set up for the current configuration.
+    pub(crate) fn loader(&mut self) -> rdb::Loader {
         let options = rdb::Options {
             compact: self.config.compact,
             usage: self.config.usage(),
@@ -340,18 +328,18 @@ impl Node {
     }
 
     /// Installs the data of a snapshot that has been read completely.
-    fn end_rdb(&mut self, loading: &mut Loading) -> Result<(), String> {
+    fn end_rdb(&mut self, loading: &mut Loading) -> Result<(), LoadError> {
         let Some(loader) = loading.take_loader() else { return Ok(()) };
         let keys = loader.keys_loaded();
         // The rest of the import follows in an append-only file, and a replica gets it from its master.
-        if loader.is_half_imported() && !loading.aof && !self.starts_as_replica() {
+        if loader.is_half_imported() && !loading.aof && !self.host.starts_as_replica {
             let error = rdb::RdbError { position: loader.position(), kind: rdb::RdbErrorKind::HalfImported };
-            return Err(bad_rdb(&loading.name, &error));
+            return Err(error.into());
         }
         let passed_over = loader.passed_over().to_vec();
         let (empty, empty_count) = loader.empty_keys();
         let empty: Vec<String> = empty.iter().map(|key| core_types::show_bytes(key)).collect();
-        let (keyspace, aux) = loader.finish().map_err(|error| bad_rdb(&loading.name, &error))?;
+        let (keyspace, aux) = loader.finish()?;
         self.log_skipped(&loading.name, &passed_over);
         for key in empty {
             self.warn(format!("{}: skipping empty key: {key}", loading.name));
@@ -363,7 +351,7 @@ impl Node {
                 0
             }
             true => {
-                self.take_data(keyspace);
+                self.replace_data(keyspace);
                 0
             }
             false => self.take_loaded(keyspace, &aux),
@@ -388,24 +376,23 @@ impl Node {
         }
     }
 
-    /// Installs the data of the RDB file. Returns the number of expired keys that were dropped.
-    fn take_loaded(&mut self, keyspace: Keyspace, aux: &rdb::Aux) -> u64 {
-        self.take_data(keyspace);
-        let as_replica = self.starts_as_replica();
-        if let (Some(id), Some(offset), false) = (aux.repl_id, aux.repl_offset, aux.aof_base) {
-            let db = aux.repl_stream_db.and_then(|db| usize::try_from(db).ok()).unwrap_or(0);
-            let saved = Saved { position: Position { id, offset }, db };
-            self.in_replication(|context| context.take_over_history(saved, as_replica));
-        }
-        if as_replica { 0 } else { self.drop_expired() }
+    /// Replaces the data set with one from a file or from our master. The old one is freed in the background.
+    pub(crate) fn replace_data(&mut self, keyspace: Keyspace) {
+        let old = std::mem::replace(self.keyspace, keyspace);
+        self.keyspace.free_later(old);
+        self.config.apply_to(self.keyspace);
+        self.emit(Output::DataReplaced);
     }
 
-    /// The data in its files are its master's. In a cluster `nodes.conf` says so, and not the configuration.
-    fn starts_as_replica(&self) -> bool {
-        match &self.cluster {
-            Some(cluster) => !cluster.myself().is_master(),
-            None => self.config.replicaof.is_some(),
+    /// Installs the data of the RDB file. Returns the number of expired keys that were dropped.
+    fn take_loaded(&mut self, keyspace: Keyspace, aux: &rdb::Aux) -> u64 {
+        self.replace_data(keyspace);
+        let as_replica = self.host.starts_as_replica;
+        if let (Some(id), Some(offset), false) = (aux.repl_id, aux.repl_offset, aux.aof_base) {
+            let db = aux.repl_stream_db.and_then(|db| usize::try_from(db).ok()).unwrap_or(0);
+            self.emit(Output::ResumeHistory { position: Position { id, offset }, db, as_replica });
         }
+        if as_replica { 0 } else { self.drop_expired() }
     }
 
     /// Deletes expired keys on a master. A replica that resumes from the file's offset still has them, so it
@@ -424,7 +411,7 @@ impl Node {
             .collect();
         for (db, key) in &expired {
             self.keyspace.db_mut(*db).delete(key);
-            self.replication.append(*db, ArgsBuf::from_parts([b"DEL".as_slice(), key]).as_args());
+            self.emit(Output::Replicate(*db, ArgsBuf::from_parts([b"DEL".as_slice(), key])));
         }
         expired.len() as u64
     }
@@ -436,7 +423,7 @@ impl Node {
                 self.persistence.aof.manifest = loading.manifest;
             }
             self.warn("Append Only File loaded by DEBUG LOADAOF");
-            return self.answer_waiting(client, |reply| reply.simple("OK"));
+            return self.emit(Output::Answer(client, Ok(())));
         }
         let seconds = self.now.since(loading.begun).0 as f64 / 1000.0;
         if loading.aof {
@@ -459,24 +446,6 @@ impl Node {
     /// Finishes startup. Clients are served from now on.
     fn end_start(&mut self) {
         self.persistence.last_save = self.now;
-        self.in_cluster(|context| context.claim_loaded_slots());
-        self.notice("Ready to accept connections");
-        if let Some(master) = self.config.replicaof.clone() {
-            self.in_replication(|context| context.start_as_replica(master));
-        }
-        self.in_cluster(|context| context.follow_master());
+        self.emit(Output::Started);
     }
-}
-
-fn bad_rdb(name: &str, error: &rdb::RdbError) -> String {
-    let advice = match error.kind {
-        rdb::RdbErrorKind::Unsupported { .. } => {
-            ". Start redis-server with this file, delete the keys of that type, let it save, and start again"
-        }
-        rdb::RdbErrorKind::HalfImported => {
-            ". Start the server that wrote this file, end or cancel the migration, and let it save again"
-        }
-        _ => "",
-    };
-    format!("Fatal error loading the DB, check server logs. Exiting. {name}: {error}{advice}")
 }

@@ -1,15 +1,13 @@
-//! What outlives the process: RDB files, the append-only file, and snapshots in general.
+//! Persistence as a state machine: snapshots, the RDB file, the append-only file (AOF), and loading.
 //!
-//! - `job`: the one snapshot that may be in progress, and for whom it is made: replicas, a file, or the base
-//!   of an append-only file. Several things that want one take turns.
-//! - `rdb_file`: `SAVE`, `BGSAVE`, save points, shutting down.
-//! - `reload`: `DEBUG RELOAD`.
-//! - `loading`, `replay`: files at the start, in pieces, while clients hear `-LOADING`.
-//! - `manifest`, `aof`: the append-only file in Redis 7's layout; `feed`, `outcome`: what is written to it,
-//!   replies that wait for the disk, and what happens if it refuses.
+//! Events are methods of [`Context`], which has access to the data set. Files, clients and replicas are
+//! reached only through [`Output`]s, and [`Context::file_event`] reports the result of each file operation.
 //!
-//! No file is touched here. [`FileEffect`](crate::effect::FileEffect) says what the driver is to do, in
-//! order, and [`Node::file_event`] hears what became of it.
+//! - `job`: the one snapshot that may be in progress, for replicas, the RDB file or an AOF base.
+//! - `commands`, `rdb_file`: `SAVE`, `BGSAVE`, save points and shutdown.
+//! - `loading`, `replay`, `reload`, `error`: reading files at startup and for `DEBUG RELOAD`.
+//! - `manifest`, `aof`: the AOF's parts, in Redis 7's layout, and rewrites.
+//! - `feed`, `outcome`: appending to the AOF, durability, and failed writes.
 //!
 //! # Differences from Redis
 //!
@@ -23,29 +21,26 @@
 
 mod aof;
 mod commands;
+mod error;
 mod feed;
 mod info;
 mod job;
 mod loading;
+mod machine;
 mod manifest;
 mod outcome;
 mod rdb_file;
 mod reload;
 mod replay;
 
-use std::collections::BTreeSet;
-
-use bytes::Bytes;
 use core_types::Millis;
 
-use crate::config::DisklessLoad;
-use crate::effect::{ConnId, FileEffect, FileEvent, FileId};
-use crate::node::Node;
-
-pub(crate) use aof::Aof;
-pub(crate) use commands::{bgrewriteaof, bgsave, lastsave, save, shutdown};
-pub(crate) use job::Job;
-pub(crate) use loading::Loading;
+use crate::effect::{ConnId, FileEvent, FileId};
+use aof::Aof;
+use job::Job;
+use loading::Loading;
+pub(crate) use machine::{Context, HostState, Output};
+pub(crate) use rdb_file::NO_SHUTDOWN;
 
 /// The state of snapshots, the append-only file and loading.
 #[derive(Default)]
@@ -53,9 +48,9 @@ pub(crate) struct Persistence {
     /// Loading has not started because `nodes.conf` is read first. Clients must wait.
     pub(crate) before_load: bool,
     /// Files are being loaded; clients must wait.
-    pub(crate) loading: Option<Box<Loading>>,
+    loading: Option<Box<Loading>>,
     /// The snapshot in progress.
-    pub(crate) job: Option<Box<Job>>,
+    job: Option<Box<Job>>,
     pub(crate) aof: Aof,
     /// The number of changes to the data set since the start.
     pub(crate) changes: u64,
@@ -67,7 +62,7 @@ pub(crate) struct Persistence {
     /// The process exits when its final file is durable.
     exiting: Option<Exit>,
     /// The time of the last successful save, or of the start.
-    last_save: Millis,
+    pub(crate) last_save: Millis,
     /// When a save was last attempted, and whether it failed.
     last_try: Millis,
     last_failed: bool,
@@ -83,11 +78,8 @@ pub(crate) struct Persistence {
     delayed: u64,
     /// The value of `changes` when the last successful save began.
     dirty_at_save: u64,
-    next_file: u64,
-    /// Files that are written beside the one whose place they take.
-    beside: BTreeSet<FileId>,
-    /// The driver decides when to flush the append-only file.
-    deferred: bool,
+    /// The requests that the host has not taken yet.
+    pub(crate) outputs: Vec<Output>,
 }
 
 /// A shutdown that is in progress.
@@ -122,71 +114,36 @@ impl Persistence {
         self.job.as_ref().is_some_and(|job| job.purpose() == Some(purpose))
     }
 
-    pub(crate) fn new_file(&mut self) -> FileId {
-        self.next_file += 1;
-        FileId(self.next_file)
+    /// Is a snapshot in progress?
+    pub(crate) fn is_saving(&self) -> bool {
+        self.job.is_some()
     }
 }
 
-impl Node {
-    /// Are files being loaded? Most commands are rejected meanwhile.
-    pub fn is_loading(&self) -> bool {
-        self.persistence.is_loading()
-    }
-
-    /// Redis's `async_loading`: with `repl-diskless-load swapdb`, the old data is served while a newer
-    /// snapshot of the same history loads. Some commands are rejected meanwhile.
-    pub(crate) fn is_async_loading(&self) -> bool {
-        self.config.repl_diskless_load == DisklessLoad::SwapDb && self.replication.is_receiving_newer()
-    }
-
-    /// Reports the result of a `FileEffect`.
-    pub fn file_event(&mut self, now: Millis, file: FileId, event: FileEvent<'_>) {
-        self.now = now;
-        let ends = matches!(event, FileEvent::Failed(_) | FileEvent::Committed);
-        // Delete the temporary file after a failure.
-        if ends && self.persistence.beside.remove(&file) && event != FileEvent::Committed {
-            self.file(FileEffect::Discard { file });
-        }
+impl Context<'_> {
+    /// Handles the result of a file operation.
+    pub(crate) fn file_event(&mut self, file: FileId, event: FileEvent<'_>) {
         if self.persistence.loading.as_ref().is_some_and(|loading| loading.file() == Some(file)) {
             self.loading_event(event);
         } else if self.persistence.loading.as_ref().is_some_and(|loading| loading.saving() == Some(file)) {
             self.reload_saved(&event);
         } else if self.persistence.job.as_ref().is_some_and(|job| job.file() == Some(file)) {
             self.job_event(event);
-        } else if !self.cluster_file_event(file, &event)
-            && !self.emptied_event(file, &event)
-            && !self.rewrite_event(file, &event)
-            && !self.users_file_event(file, &event)
-        {
+        } else if !self.emptied_event(file, &event) {
             self.aof_event(file, event);
         }
-        self.continue_loading();
-        self.resume_clients();
-        self.end_event();
     }
 
-    pub(crate) fn file(&mut self, effect: FileEffect) {
-        self.ask(crate::effect::Effect::File(effect));
-    }
-
-    /// Replaces a small file atomically, by writing a temporary file and renaming it. The temporary file is
-    /// deleted on failure.
-    pub(crate) fn replace_file(&mut self, file: FileId, path: &str, bytes: Bytes) {
-        self.persistence.beside.insert(file);
-        self.file(FileEffect::Create { file, name: temporary_name(path) });
-        self.file(FileEffect::Append { file, bytes, sync: false });
-        self.file(FileEffect::Commit { file, to: Some(path.to_string()) });
-    }
-
-    /// Ten times a second.
-    pub(crate) fn persistence_cron(&mut self) {
+    /// Retries failed writes, and starts scheduled snapshots and save points. Runs ten times a second.
+    /// Returns true if no snapshot was in progress or scheduled, so that other automatic ones may be
+    /// considered.
+    pub(crate) fn cron(&mut self) -> bool {
         if self.persistence.is_loading() || self.persistence.is_exiting() {
-            return;
+            return false;
         }
         self.aof_cron();
         if self.persistence.job.is_some() {
-            return;
+            return false;
         }
         if !self.persistence.next_savers.is_empty() {
             self.begin_save();
@@ -197,26 +154,8 @@ impl Node {
             self.begin_rewrite();
         } else {
             self.check_save_points();
-            self.in_replication(|context| context.start_due_snapshot());
-            self.check_rewrite_size();
+            return true;
         }
-    }
-}
-
-/// The path of a temporary file in the same directory as `path`, which may be a Windows path.
-fn temporary_name(path: &str) -> String {
-    let (folder, name) = path.rfind(['/', '\\']).map_or(("./", path), |index| path.split_at(index + 1));
-    format!("{folder}temp-{name}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::temporary_name;
-
-    #[test]
-    fn a_temporary_file_is_in_the_folder_of_its_target() {
-        assert_eq!(temporary_name("nodes.conf"), "./temp-nodes.conf");
-        assert_eq!(temporary_name("/etc/redis/users.acl"), "/etc/redis/temp-users.acl");
-        assert_eq!(temporary_name(r"C:\redis\sentinel.conf"), r"C:\redis\temp-sentinel.conf");
+        false
     }
 }

@@ -6,13 +6,11 @@
 //!
 //! A replica cannot pause its master's stream. It writes the file, but loads the same bytes from memory.
 
-use core_types::LogLevel;
 use keyspace::rdb;
 
 use super::loading::Loading;
+use super::machine::{Context, Output};
 use crate::effect::{ConnId, FileEvent, FileId};
-use crate::node::Node;
-use crate::reply::ReplyExt;
 
 /// A reload in progress.
 pub(super) struct Reload {
@@ -22,37 +20,31 @@ pub(super) struct Reload {
     /// Keep the existing keys.
     merge: bool,
     /// The reload has failed with this reply. The rest of the file is ignored.
-    broken: Option<String>,
+    broken: Option<&'static str>,
 }
 
 const NOT_LOADED: &str = "ERR Error trying to load the RDB dump";
 
-impl Node {
-    /// Begins it. False if it is done already, with the reply to give.
+impl Context<'_> {
+    /// Starts a reload. Returns the reply if it has finished already, as it does on a replica.
     pub(crate) fn begin_reload(
         &mut self,
         client: ConnId,
         save: bool,
         merge: bool,
-    ) -> Option<Result<(), String>> {
-        // A snapshot in progress walks the old data; it could not be finished.
-        self.abandon_job();
+        replica: bool,
+    ) -> Option<Result<(), &'static str>> {
+        assert!(self.persistence.job.is_none(), "a snapshot of the old data could not be finished");
         let name = self.config.dbfilename.clone();
         let mut bytes = Vec::new();
-        let mut saving = None;
-        let replica = self.replication.is_replica();
         if save || replica {
-            rdb::save(&self.keyspace, &self.aux(false), &mut bytes);
+            rdb::save(self.keyspace, &self.aux(false), &mut bytes);
         }
-        if save {
-            let file = self.persistence.new_file();
-            self.replace_file(file, &name, bytes.clone().into());
-            saving = Some(file);
-        }
+        let saving = save.then(|| self.replace_file(name.clone(), bytes.clone().into()));
         if replica {
             let mut loader = self.loader();
             let loaded = loader.feed(&bytes).and_then(|()| loader.finish());
-            return Some(self.take_reloaded(loaded, merge));
+            return Some(self.take_reloaded(loaded, merge).map_err(|_| NOT_LOADED));
         }
         self.begin_loading_rdb(name, Reload { client, saving, merge, broken: None });
         None
@@ -71,7 +63,7 @@ impl Node {
                 self.persistence.dirty_at_save = self.persistence.changes;
             }
             FileEvent::Failed(why) => {
-                (reload.saving, reload.broken) = (None, Some("ERR".into()));
+                (reload.saving, reload.broken) = (None, Some("ERR"));
                 self.warn(format!("Write error saving DB on disk: {why}"));
             }
             _ => {}
@@ -82,39 +74,40 @@ impl Node {
     pub(super) fn reload_event(&mut self, mut loading: Box<Loading>, event: FileEvent<'_>) {
         let Some(mut reload) = loading.reload.take() else { return };
         let ends = matches!(event, FileEvent::End | FileEvent::Missing | FileEvent::Failed(_));
-        let outcome = match event {
-            _ if reload.broken.is_some() => Ok(()),
-            FileEvent::Piece(bytes) => self.load_piece(&mut loading, bytes),
-            FileEvent::End => loading.take_loader().map_or(Ok(()), |loader| {
-                let loaded = loader.finish();
-                self.take_reloaded(loaded, reload.merge)
+        let error = match event {
+            _ if reload.broken.is_some() => None,
+            FileEvent::Piece(bytes) => {
+                self.load_piece(&mut loading, bytes).err().map(|error| error.message(&loading.name))
+            }
+            FileEvent::End => loading.take_loader().and_then(|loader| {
+                self.take_reloaded(loader.finish(), reload.merge).err().map(|error| error.to_string())
             }),
-            FileEvent::Missing => Err("No such file or directory".into()),
-            FileEvent::Failed(why) => Err(why),
-            FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => Ok(()),
+            FileEvent::Missing => Some("No such file or directory".into()),
+            FileEvent::Failed(why) => Some(why),
+            FileEvent::Written(_) | FileEvent::Synced | FileEvent::Committed => None,
         };
-        if let Err(why) = outcome {
-            self.log(LogLevel::Warning, format!("DEBUG RELOAD: {why}"));
-            reload.broken = Some(NOT_LOADED.into());
+        if let Some(why) = error {
+            self.warn(format!("DEBUG RELOAD: {why}"));
+            reload.broken = Some(NOT_LOADED);
         }
         if !ends {
             loading.reload = Some(reload);
             self.persistence.loading = Some(loading);
             return;
         }
-        self.answer_waiting(reload.client, |reply| reply.done(reload.broken.map_or(Ok(()), Err)));
+        self.emit(Output::Answer(reload.client, reload.broken.map_or(Ok(()), Err)));
     }
 
     fn take_reloaded(
         &mut self,
         loaded: Result<(keyspace::Keyspace, rdb::Aux), rdb::RdbError>,
         merge: bool,
-    ) -> Result<(), String> {
-        let (loaded, _) = loaded.map_err(|error| error.to_string())?;
+    ) -> Result<(), rdb::RdbError> {
+        let (loaded, _) = loaded?;
         if merge {
             self.merge(&loaded);
         } else {
-            self.take_data(loaded);
+            self.replace_data(loaded);
         }
         self.warn("DB reloaded by DEBUG RELOAD");
         Ok(())

@@ -1,7 +1,7 @@
 //! Commands that have already run on another server, or in an earlier process: those of the replication
 //! stream and of the append-only file.
 //!
-//! Each of them is applied, or the node stops following its source. [`Node::decode`] maps a command to an
+//! Each of them is applied, or the node stops following its source. [`decode`] maps a command to an
 //! [`Action`], and whatever it does not list is an [`ApplyError`]. So is any error reply: servers propagate
 //! only commands that succeeded, so a command that fails here leaves this node with other data than its
 //! source.
@@ -18,14 +18,12 @@ use std::ops::RangeInclusive;
 use core_types::{Args, ArgsBuf, show_bytes, show_command};
 use keyspace::{Flags, Handler};
 
-use crate::node::Node;
-use crate::node::pubsub::Space;
-use crate::table::{Command, Run};
+use crate::table::{Command, Names, Run};
 
-pub(super) use run::rehearse;
+pub(crate) use run::delete_slots;
 
 /// What a propagated command asks for.
-pub(super) enum Action {
+pub(crate) enum Action {
     /// Change the data set.
     Write(Write),
     /// Delete the keys of these slots, in every database.
@@ -33,7 +31,7 @@ pub(super) enum Action {
     /// The following commands belong to this database.
     Select(usize),
     /// Deliver a message to the subscribers.
-    Publish(Space),
+    Publish { sharded: bool },
     /// `CLUSTER SETSLOT`: the master has changed the migration state of a slot. No key changes.
     SetSlot,
     /// Change the function libraries. They hold no data, and a function's writes are propagated as plain
@@ -44,8 +42,8 @@ pub(super) enum Action {
 }
 
 /// A command that changes the data set.
-pub(super) struct Write {
-    pub(super) command: &'static Command,
+pub(crate) struct Write {
+    pub(crate) command: &'static Command,
     handler: Handler,
     /// The command in the syntax of Redis 7.0, if it arrived in a newer one.
     translated: Option<ArgsBuf>,
@@ -53,14 +51,14 @@ pub(super) struct Write {
 
 impl Write {
     /// The arguments to run: the translated ones if there are any, otherwise `received`.
-    pub(super) fn args<'a>(&'a self, received: Args<'a>) -> Args<'a> {
+    pub(crate) fn args<'a>(&'a self, received: Args<'a>) -> Args<'a> {
         self.translated.as_ref().map_or(received, ArgsBuf::as_args)
     }
 }
 
 /// Why a propagated command cannot be applied. Displays as a noun phrase.
 #[derive(Debug)]
-pub(super) enum ApplyError {
+pub(crate) enum ApplyError {
     /// No command has this name.
     UnknownCommand(String),
     /// The subcommand, the options or the number of arguments are not supported.
@@ -78,7 +76,7 @@ impl ApplyError {
         ApplyError::Unsupported { command: abbreviate(args) }
     }
 
-    pub(super) fn failed(args: Args<'_>, error: String) -> ApplyError {
+    pub(crate) fn failed(args: Args<'_>, error: String) -> ApplyError {
         ApplyError::Failed { command: abbreviate(args), error }
     }
 }
@@ -111,28 +109,29 @@ impl fmt::Display for ApplyError {
     }
 }
 
-impl Node {
-    /// Decodes a propagated command without running it. Also returns its row in the command table, if any.
-    #[inline]
-    pub(super) fn decode(&self, args: Args<'_>) -> Result<(Action, Option<&'static Command>), ApplyError> {
-        let Some(command) = self.config.commands.lookup_propagated(args.name()) else {
-            let action = newer::decode(args)?;
-            let command = if let Action::Write(write) = &action { Some(write.command) } else { None };
-            return Ok((action, command));
-        };
-        let spec = command.spec;
-        let action = match command.run {
-            _ if !spec.accepts(args.len()) => None,
-            Run::Data(handler) if spec.flags.contains(Flags::WRITE) => {
-                let translated = newer::without_condition(spec, args);
-                Some(Action::Write(Write { command, handler, translated }))
-            }
-            // No server propagates reads, and `SRANDMEMBER key -4000000000000000000` would never end.
-            Run::Data(_) if spec.flags.contains(Flags::READONLY) => Some(Action::Nothing),
-            Run::Data(_) | Run::Node(_) => decode_other(spec.name, args),
-        };
-        Ok((action.ok_or_else(|| ApplyError::unsupported(args))?, Some(command)))
-    }
+/// Decodes a propagated command without running it. Also returns its row in the command table, if any.
+#[inline]
+pub(crate) fn decode(
+    names: &Names,
+    args: Args<'_>,
+) -> Result<(Action, Option<&'static Command>), ApplyError> {
+    let Some(command) = names.lookup_propagated(args.name()) else {
+        let action = newer::decode(args)?;
+        let command = if let Action::Write(write) = &action { Some(write.command) } else { None };
+        return Ok((action, command));
+    };
+    let spec = command.spec;
+    let action = match command.run {
+        _ if !spec.accepts(args.len()) => None,
+        Run::Data(handler) if spec.flags.contains(Flags::WRITE) => {
+            let translated = newer::without_condition(spec, args);
+            Some(Action::Write(Write { command, handler, translated }))
+        }
+        // No server propagates reads, and `SRANDMEMBER key -4000000000000000000` would never end.
+        Run::Data(_) if spec.flags.contains(Flags::READONLY) => Some(Action::Nothing),
+        Run::Data(_) | Run::Node(_) => decode_other(spec.name, args),
+    };
+    Ok((action.ok_or_else(|| ApplyError::unsupported(args))?, Some(command)))
 }
 
 /// Decodes the propagated commands that do not operate on keys. `None` if servers never propagate it.
@@ -140,8 +139,8 @@ fn decode_other(name: &str, args: Args<'_>) -> Option<Action> {
     let has_subcommand = |names: &[&str]| names.iter().any(|name| args.is(1, name));
     match name {
         "select" => usize::try_from(keyspace::parse_i64(&args[1])?).ok().map(Action::Select),
-        "publish" => Some(Action::Publish(Space::Channel)),
-        "spublish" => Some(Action::Publish(Space::Shard)),
+        "publish" => Some(Action::Publish { sharded: false }),
+        "spublish" => Some(Action::Publish { sharded: true }),
         // The caller collects the commands between `MULTI` and `EXEC`.
         "multi" | "exec" | "ping" => Some(Action::Nothing),
         // Redis 6 fills its replicas' script cache. A call of a script is `EVAL` or `EVALSHA`, which are

@@ -18,11 +18,11 @@ use keyspace::Snapshot;
 
 use super::feed::{Piece, timestamp_line};
 use super::job::Purpose;
+use super::machine::Context;
 use super::manifest::{Manifest, Part};
 use super::outcome::WriteFailure;
 use crate::config::Config;
 use crate::effect::{FileEffect, FileId};
-use crate::node::Node;
 
 /// The interval between attempts to write the first base.
 const RETRY: Millis = Millis(5000);
@@ -127,7 +127,7 @@ impl Aof {
     }
 }
 
-impl Node {
+impl Context<'_> {
     pub(super) fn aof_path(&self, name: &str) -> String {
         format!("{}/{name}", self.config.appenddirname)
     }
@@ -149,10 +149,10 @@ impl Node {
     pub(super) fn base_snapshot(&mut self) -> Snapshot {
         if self.config.aof_use_rdb_preamble {
             let aux = self.aux(true);
-            return Snapshot::begin(&mut self.keyspace, &aux);
+            return Snapshot::begin(self.keyspace, &aux);
         }
         let header = if self.config.aof_timestamp_enabled { timestamp_line(self.now) } else { String::new() };
-        Snapshot::begin_commands(&mut self.keyspace, header.into())
+        Snapshot::begin_commands(self.keyspace, header.into())
     }
 
     /// Opens the AOF for appending after it was loaded, or was found missing. `old_style` means that the
@@ -175,7 +175,7 @@ impl Node {
         let aof = &mut self.persistence.aof;
         match aof.manifest.increments.last().cloned() {
             Some(last) => {
-                let file = self.persistence.new_file();
+                let file = self.file_ids.allocate();
                 self.persistence.aof.file = Some(file);
                 self.persistence.aof.exists = true;
                 self.notice(format!("Opening AOF incr file {} on server start", last.name));
@@ -205,9 +205,8 @@ impl Node {
         manifest.last_base = 1;
         manifest.base = Some(Part { name: name.clone(), number: 1 });
         let text = manifest.to_text();
-        let file = self.persistence.new_file();
-        self.replace_file(file, &self.manifest_path(), text.into());
-        let file = self.persistence.new_file();
+        self.replace_file(self.manifest_path(), text.into());
+        let file = self.file_ids.allocate();
         self.file(FileEffect::Open { file, name: name.clone() });
         self.file(FileEffect::Commit { file, to: Some(self.aof_path(&name)) });
         let folder = &self.config.appenddirname;
@@ -229,25 +228,21 @@ impl Node {
         self.notice(format!("Creating AOF base file {} on server start", part.name));
         let mut bytes = Vec::new();
         let mut snapshot = self.base_snapshot();
-        while !snapshot.step(&mut self.keyspace, usize::MAX, &mut bytes) {}
+        while !snapshot.step(self.keyspace, usize::MAX, &mut bytes) {}
         self.persistence.aof.base_size = bytes.len() as u64;
-        let path = self.aof_path(&part.name);
-        let file = self.persistence.new_file();
-        self.replace_file(file, &path, bytes.into());
+        self.replace_file(self.aof_path(&part.name), bytes.into());
         let manifest = &mut self.persistence.aof.manifest;
         manifest.last_base = part.number;
         manifest.base = Some(part);
     }
 
     pub(super) fn write_manifest(&mut self) {
-        let file = self.persistence.new_file();
         let aof = &mut self.persistence.aof;
-        aof.writing = Some(file);
         if let Some(failure) = &mut aof.failure {
             failure.manifest_is_stale = false;
         }
         let text = aof.manifest.to_text();
-        self.replace_file(file, &self.manifest_path(), text.into());
+        self.persistence.aof.writing = Some(self.replace_file(self.manifest_path(), text.into()));
     }
 
     /// Deletes the replaced parts, once the manifest on disk lists them as history.
@@ -288,7 +283,7 @@ impl Node {
         aof.increment = Some(part);
         (aof.selected, aof.selected_before, aof.exists) = (None, None, false);
         aof.increment_begins = aof.position;
-        let file = self.persistence.new_file();
+        let file = self.file_ids.allocate();
         self.persistence.aof.file = Some(file);
         let path = self.aof_path(&name);
         self.file(FileEffect::Create { file, name: path });
@@ -323,8 +318,7 @@ impl Node {
     /// Starts a rewrite or the first base, or schedules it if it cannot start now.
     pub(super) fn begin_rewrite(&mut self) {
         // Inside a transaction, the base would hold part of it and the increment all of it.
-        if self.persistence.job.is_some() || self.propagation.in_unit() || !self.persistence.aof.may_rewrite()
-        {
+        if self.persistence.job.is_some() || self.host.in_transaction || !self.persistence.aof.may_rewrite() {
             self.persistence.aof.rewrite_scheduled = true;
             return;
         }
@@ -339,7 +333,7 @@ impl Node {
             }
         }
         self.persistence.aof.new_base = Some(self.next_base());
-        let pid = self.process.id;
+        let pid = self.host.pid;
         self.notice(format!("Background append only file rewriting started by pid {pid}"));
         self.begin_file_job(self.aof_path(&format!("temp-rewriteaof-bg-{pid}.aof")), Purpose::Base);
     }
@@ -387,7 +381,7 @@ impl Node {
         self.persistence.aof.on = true;
         self.persistence.aof.starting = true;
         self.persistence.aof.last_sync = self.now;
-        if self.propagation.in_unit() {
+        if self.host.in_transaction {
             self.warn(
                 "AOF was enabled during a transaction. An AOF background was scheduled to start when possible.",
             );
@@ -406,7 +400,7 @@ impl Node {
     pub(super) fn stop_aof(&mut self) {
         self.close_aof();
         if self.persistence.writes(Purpose::Base) {
-            self.notice(format!("Killing running AOF rewrite child: {}", self.process.id));
+            self.notice(format!("Killing running AOF rewrite child: {}", self.host.pid));
             self.abandon_job();
         }
     }
@@ -438,7 +432,8 @@ impl Node {
         }
     }
 
-    pub(super) fn check_rewrite_size(&mut self) {
+    /// Starts an automatic rewrite if the file has grown enough.
+    pub(crate) fn check_rewrite_size(&mut self) {
         let aof = &self.persistence.aof;
         let percentage = self.config.auto_aof_rewrite_percentage;
         let waits = aof.starting || aof.rewrite_scheduled || !aof.may_rewrite();

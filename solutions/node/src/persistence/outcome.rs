@@ -11,9 +11,9 @@ use core_types::{ArgsBuf, Millis, write_command};
 use super::aof::Aof;
 use super::feed::Piece;
 use super::job::Purpose;
+use super::machine::Context;
 use crate::config::Fsync;
 use crate::effect::{Effect, FileEffect, FileEvent, FileId};
-use crate::node::Node;
 
 /// The interval between retries of a failed write (`serverCron` in Redis's `server.c`).
 const RETRY: Millis = Millis(1000);
@@ -55,7 +55,7 @@ impl Aof {
     }
 }
 
-impl Node {
+impl Context<'_> {
     pub(super) fn aof_event(&mut self, file: FileId, event: FileEvent<'_>) {
         let aof = &mut self.persistence.aof;
         let closing = aof.closing.iter().position(|closing| closing.file == file);
@@ -173,7 +173,7 @@ impl Node {
         let Some(name) = self.persistence.aof.increment.as_ref().map(|part| self.aof_path(&part.name)) else {
             return;
         };
-        let file = self.persistence.new_file();
+        let file = self.file_ids.allocate();
         let aof = &mut self.persistence.aof;
         aof.file = Some(file);
         if let Some(failure) = &mut aof.failure {

@@ -1,20 +1,39 @@
 //! Saving `dump.rdb`: on request, at save points, after `FLUSHALL` and at shutdown.
 
 use core_types::Millis;
-use keyspace::rdb;
+use keyspace::{ErrorReply, rdb};
 
-use super::Exit;
 use super::job::{Job, Purpose};
+use super::machine::{Context, Output};
+use super::{Exit, Persistence};
+use crate::config::Config;
 use crate::effect::{ConnId, Effect, FileEvent, FileId};
-use crate::node::Node;
 
 /// How long save points are suspended after a failed save (`CONFIG_BGSAVE_RETRY_DELAY`).
 const RETRY: Millis = Millis(5000);
 
-impl Node {
+impl Persistence {
+    /// The number of changes since the last save.
+    pub(super) fn unsaved_changes(&self) -> u64 {
+        // A pending save after `FLUSHALL` counts as done, because Redis finishes it before it replies.
+        let saved = self.emptied.map_or(self.dirty_at_save, |(_, dirty)| dirty);
+        self.changes.saturating_sub(saved)
+    }
+
+    /// The error for writes on a master, if a disk failure forbids them.
+    pub(crate) fn write_error(&self, config: &Config) -> Option<ErrorReply> {
+        if config.stop_writes_on_bgsave_error && self.last_failed && !config.save.is_empty() {
+            return Some(MISCONF.into());
+        }
+        let why = &self.aof.failure.as_ref()?.why;
+        Some(format!("MISCONF Errors writing to the AOF file: {why}").into())
+    }
+}
+
+impl Context<'_> {
     /// Starts a background save.
     pub(super) fn begin_save(&mut self) {
-        let pid = self.process.id;
+        let pid = self.host.pid;
         self.persistence.last_try = self.now;
         self.notice(format!("Background saving started by pid {pid}"));
         self.begin_file_job(format!("temp-{pid}.rdb"), Purpose::Save);
@@ -36,26 +55,15 @@ impl Node {
         } else {
             self.warn("Background saving error");
         }
-        for client in std::mem::take(&mut self.persistence.savers) {
-            self.answer_waiting(client, |reply| match outcome {
-                Ok(()) => reply.simple("OK"),
-                Err(()) => reply.error("ERR"),
-            });
-        }
+        let savers = std::mem::take(&mut self.persistence.savers);
+        self.answer(savers, outcome.map_err(|()| "ERR"));
         if self.persistence.exiting.is_some() {
             self.exit_after(outcome);
         }
     }
 
-    /// The number of changes since the last save.
-    pub(super) fn unsaved_changes(&self) -> u64 {
-        // A pending save after `FLUSHALL` counts as done, because Redis finishes it before it replies.
-        let saved = self.persistence.emptied.map_or(self.persistence.dirty_at_save, |(_, dirty)| dirty);
-        self.persistence.changes.saturating_sub(saved)
-    }
-
     pub(super) fn check_save_points(&mut self) {
-        let changes = self.unsaved_changes();
+        let changes = self.persistence.unsaved_changes();
         let age = self.now.since(self.persistence.last_save).as_secs();
         let rested = !self.persistence.last_failed || self.now.since(self.persistence.last_try) > RETRY;
         let due = self.config.save.iter().find(|(seconds, least)| changes >= *least && age > *seconds);
@@ -78,13 +86,12 @@ impl Node {
         if saving && (again || self.persistence.savers.is_empty()) {
             let savers = std::mem::take(&mut self.persistence.savers);
             self.abandon_job();
-            savers.into_iter().for_each(|client| self.answer_waiting(client, |reply| reply.simple("OK")));
+            self.answer(savers, Ok(()));
         }
         if again {
             let mut bytes = Vec::new();
-            rdb::save(&self.keyspace, &self.aux(false), &mut bytes);
-            let file = self.persistence.new_file();
-            self.replace_file(file, &self.config.dbfilename.clone(), bytes.into());
+            rdb::save(self.keyspace, &self.aux(false), &mut bytes);
+            let file = self.replace_file(self.config.dbfilename.clone(), bytes.into());
             self.persistence.emptied = Some((file, self.persistence.changes));
         }
     }
@@ -112,46 +119,43 @@ impl Node {
         true
     }
 
-    /// The error for writes, if a disk failure forbids them.
-    pub(crate) fn disk_refusal(&self) -> Option<String> {
-        if self.replication.is_replica() {
-            return None;
+    /// May the process exit without `FORCE`? Not before the first base is complete, because until then no
+    /// file holds the whole data set.
+    pub(crate) fn may_exit(&mut self) -> bool {
+        let is_incomplete = self.writes_first_aof();
+        if is_incomplete {
+            self.warn("Writing initial AOF, can't exit.");
         }
-        if self.config.stop_writes_on_bgsave_error
-            && self.persistence.last_failed
-            && !self.config.save.is_empty()
-        {
-            return Some(MISCONF.into());
-        }
-        let why = &self.persistence.aof.failure.as_ref()?.why;
-        Some(format!("MISCONF Errors writing to the AOF file: {why}"))
+        !is_incomplete
     }
 
-    /// Ends the process: after a last save, if `save` says so or, by default, if there are save points.
-    pub(crate) fn shut_down_with(&mut self, save: Option<bool>, force: bool, clients: Vec<ConnId>) {
+    /// The first step of a shutdown: stops loading and any snapshot. Returns false if it is refused.
+    pub(crate) fn prepare_exit(&mut self, force: bool, clients: &[ConnId]) -> bool {
+        if !force && !self.may_exit() {
+            self.refuse_exit(clients.to_vec());
+            return false;
+        }
         if self.writes_first_aof() {
-            // Until the first base is complete, no file holds the whole data set.
-            if !force {
-                self.warn(FIRST_AOF);
-                return self.refuse_exit(clients);
-            }
             self.warn("Writing initial AOF. Exit anyway.");
         }
-        self.persistence.exiting = Some(Exit { clients, force });
-        self.persistence.loading = None;
+        (self.persistence.exiting, self.persistence.loading) = (None, None);
         if self.persistence.job.is_some() {
             self.warn("There is a child saving an .rdb. Killing it!");
-            let exiting = self.persistence.exiting.take();
             self.abandon_job();
-            self.persistence.exiting = exiting;
         }
+        true
+    }
+
+    /// The second step: writes the final files. `save` defaults to whether there are save points.
+    pub(crate) fn begin_exit(&mut self, save: Option<bool>, force: bool, clients: Vec<ConnId>) {
+        self.persistence.exiting = Some(Exit { clients, force });
         if self.persistence.aof.on {
             self.notice("Calling fsync() on the AOF file.");
             self.close_aof();
         }
         if save.unwrap_or(!self.config.save.is_empty()) {
             self.notice("Saving the final RDB snapshot before exiting.");
-            self.begin_file_job(format!("temp-{}.rdb", self.process.id), Purpose::Save);
+            self.begin_file_job(format!("temp-{}.rdb", self.host.pid), Purpose::Save);
             // `rdb-key-save-delay` slows down the final save too.
             if self.config.rdb_key_save_delay <= 0 {
                 self.finish_job_now();
@@ -170,9 +174,7 @@ impl Node {
 
     fn refuse_exit(&mut self, clients: Vec<ConnId>) {
         self.warn("Errors trying to shut down the server. Check the logs for more information.");
-        for client in clients {
-            self.answer_waiting(client, |reply| reply.error(NO_SHUTDOWN));
-        }
+        self.answer(clients, Err(NO_SHUTDOWN));
     }
 
     /// Exits after the final save, or refuses to if the save failed.
@@ -186,12 +188,11 @@ impl Node {
             return self.refuse_exit(exit.clients);
         }
         self.persistence.exiting = Some(exit);
-        self.exit();
+        self.emit(Output::ReadyToExit);
     }
 }
 
-pub(super) const FIRST_AOF: &str = "Writing initial AOF, can't exit.";
-pub(super) const NO_SHUTDOWN: &str = "ERR Errors trying to SHUTDOWN. Check logs.";
+pub(crate) const NO_SHUTDOWN: &str = "ERR Errors trying to SHUTDOWN. Check logs.";
 
 const MISCONF: &str = "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to \
 disk. Commands that may modify the data set are disabled, because this instance is configured to report errors \

@@ -20,10 +20,9 @@ use bytes::{Bytes, BytesMut};
 use core_types::{Args, ArgsBuf, Millis, write_command};
 
 use super::aof::Aof;
+use super::machine::{Context, Output};
 use crate::config::Fsync;
 use crate::effect::{Effect, FileEffect};
-use crate::node::Node;
-use crate::node::barrier::{Change, Record};
 
 /// A write to the file that is in flight.
 pub(super) struct Piece {
@@ -45,7 +44,7 @@ pub(super) fn timestamp_line(now: Millis) -> String {
 impl Aof {
     /// Appends an executed write, if the AOF is on. With `now`, it is preceded by a timestamp.
     #[inline]
-    pub(in crate::node) fn record(&mut self, db: usize, command: Args<'_>, now: Option<Millis>) {
+    pub(crate) fn record(&mut self, db: usize, command: Args<'_>, now: Option<Millis>) {
         if self.is_recording() {
             if let Some(now) = now {
                 self.write_time(now);
@@ -89,6 +88,16 @@ impl Aof {
         Piece { bytes, end: self.position, sync, db }
     }
 
+    /// Are there buffered commands that could be written now?
+    pub(crate) fn wants_flush(&self) -> bool {
+        self.is_recording() && self.may_write() && !self.buffer.is_empty()
+    }
+
+    /// The memory of the buffer, in bytes.
+    pub(crate) fn memory(&self) -> usize {
+        self.buffer.capacity()
+    }
+
     /// May the next write start? Not while one is in flight, an increment is closing, or a failure is
     /// pending.
     fn may_write(&self) -> bool {
@@ -112,40 +121,9 @@ impl Aof {
     }
 }
 
-impl Node {
-    /// From now on, the append-only file is written only when the driver calls `flush_files`. A driver that
-    /// calls it after delivering all available input gets one write, and one `fsync`, for the whole batch. By
-    /// default the file is written after each event.
-    pub fn defer_files(&mut self) {
-        self.persistence.deferred = true;
-    }
-
-    /// Does `flush_files` have work to do?
-    pub fn wants_flush(&self) -> bool {
-        let aof = &self.persistence.aof;
-        aof.file.is_some() && aof.may_write() && !aof.buffer.is_empty()
-    }
-
-    /// Does a flush include an fsync? If so, it is expensive and worth batching.
-    pub fn flush_waits_for_disk(&self) -> bool {
-        self.config.appendfsync == Fsync::Always
-    }
-
-    /// Starts writing the buffered commands to the append-only file.
-    pub fn flush_files(&mut self, now: Millis) {
-        self.now = now;
-        self.pump_aof();
-    }
-
-    /// The same after each event, unless the driver does it.
-    pub(crate) fn flush_files_by_itself(&mut self) {
-        if !self.persistence.deferred {
-            self.pump_aof();
-        }
-    }
-
+impl Context<'_> {
     /// Starts the next write of the append-only file, unless one is in flight, and an fsync if it is due.
-    pub(super) fn pump_aof(&mut self) {
+    pub(crate) fn pump_aof(&mut self) {
         let aof = &mut self.persistence.aof;
         let Some(file) = aof.file.filter(|_| aof.may_write()) else { return };
         let policy = self.config.appendfsync;
@@ -185,6 +163,6 @@ impl Node {
     /// Reports the durable position, after a write has finished or the policy has changed.
     pub(super) fn report_durable(&mut self) {
         let durable = self.persistence.aof.durable(self.config.appendfsync);
-        self.mark_durable(Change(Record::AppendOnly, durable));
+        self.emit(Output::Durable(durable));
     }
 }

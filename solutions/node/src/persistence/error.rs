@@ -1,0 +1,102 @@
+//! Errors while loading, and their log messages.
+
+use keyspace::rdb::{RdbError, RdbErrorKind};
+
+use crate::propagated::ApplyError;
+
+/// Why a file cannot be loaded.
+pub(super) enum LoadError {
+    /// The system cannot read it, for this reason.
+    Read(String),
+    /// A part that the manifest lists does not exist.
+    MissingPart,
+    Manifest(&'static str),
+    Rdb(RdbError),
+    /// The command at byte `at` is malformed.
+    Format {
+        why: String,
+        at: u64,
+    },
+    /// The command at byte `at` cannot be applied.
+    Apply {
+        error: ApplyError,
+        at: u64,
+    },
+    /// The last part is truncated, and `aof-load-truncated` is off.
+    Truncated,
+    /// A part other than the last is truncated.
+    TruncatedInTheMiddle,
+}
+
+impl From<RdbError> for LoadError {
+    fn from(error: RdbError) -> LoadError {
+        LoadError::Rdb(error)
+    }
+}
+
+impl LoadError {
+    /// The log line for this error in the file at `path`, with advice for the operator.
+    pub(super) fn message(&self, path: &str) -> String {
+        const FATAL: &str = "Fatal error loading the DB, check server logs. Exiting.";
+        let name = file_name(path);
+        match self {
+            LoadError::Read(why) => format!("{FATAL} Can't open {path} for reading: {why}"),
+            LoadError::MissingPart => format!(
+                "Fatal error: can't open the append log file {path} for reading: No such file or directory"
+            ),
+            LoadError::Manifest(why) => format!("Error reading the AOF manifest file {path}: {why}"),
+            LoadError::Rdb(error) => format!("{FATAL} {path}: {error}{}", rdb_advice(error)),
+            LoadError::Format { why, at } => format!(
+                "Bad file format reading the append only file {name}: make a backup of your AOF file, then \
+                 use ./redis-check-aof --fix <filename.manifest> ({why}, at byte {at})"
+            ),
+            LoadError::Apply { error, at } => explain(error, name, *at),
+            LoadError::Truncated => format!(
+                "Unexpected end of file reading the append only file {name}. You can: 1) Make a backup of \
+                 your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you \
+                 can set the 'aof-load-truncated' configuration option to yes and restart the server."
+            ),
+            LoadError::TruncatedInTheMiddle => {
+                format!("Fatal error: the truncated file {name} is not the last file")
+            }
+        }
+    }
+}
+
+/// A path without its directory, as Redis's messages about commands show it.
+pub(super) fn file_name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
+fn rdb_advice(error: &RdbError) -> &'static str {
+    match error.kind {
+        RdbErrorKind::Unsupported { .. } => {
+            ". Start redis-server with this file, delete the keys of that type, let it save, and start again"
+        }
+        RdbErrorKind::HalfImported => {
+            ". Start the server that wrote this file, end or cancel the migration, and let it save again"
+        }
+        _ => "",
+    }
+}
+
+/// The log line for a command that cannot be applied, with what the operator can do.
+fn explain(error: &ApplyError, name: &str, at: u64) -> String {
+    let what = match error {
+        ApplyError::UnknownCommand(command) => format!("Unknown command '{command}'"),
+        ApplyError::Value { command, key, kind } => {
+            format!("Unknown type '{kind}' of key \"{key}\" in a command '{command}'")
+        }
+        ApplyError::Unsupported { .. } | ApplyError::Failed { .. } | ApplyError::Database { .. } => {
+            format!("Can't apply {error}")
+        }
+    };
+    let advice = match error {
+        ApplyError::Database { .. } => "Raise 'databases', and start again",
+        _ => {
+            "Start the server that wrote the file on this folder, delete the keys whose type does not exist here \
+             (streams, for example), let it run BGREWRITEAOF, and start again"
+        }
+    };
+    format!("{what} reading the append only file {name}, at byte {at}: data would be lost. {advice}")
+}
